@@ -28,13 +28,13 @@ lint: ## the pinned linter
 	.ci/run lint
 
 pictures: ## the report, the live pages and the terminal view in out/pictures, by Chromium: two widths, light and dark
-	go test -count=1 ./cmd/windtunnel/internal/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
+	go test -count=1 ./cmd/windtunnel/internal/load/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
 
 bench: ## the figures of docs/benchmarks.md
 	cd benchmarks && go run .
 
 clusters: ## how fast clusters of ordinary programs run, RUNS runs of one seed (1000); for docs/benchmarks.md
-	go test -count=1 -timeout=0 -v -run '^TestFigures$$' ./cmd/windtunnel/internal/nodes -figures -runs $(RUNS)
+	go test -count=1 -timeout=0 -v -run '^TestFigures$$' ./cmd/windtunnel/internal/gotests/nodes -figures -runs $(RUNS)
 
 fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
 	FUZZ_RUNS=$(FUZZ_RUNS) .ci/run fuzz
@@ -48,7 +48,7 @@ mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
 score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out/score.jsonl, remove it to measure afresh
 	mkdir -p out
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE) -resume out/score.jsonl -score testdata/mutants/SCORE.md
-	go generate ./cmd/windtunnel/internal/campaign
+	go generate ./cmd/windtunnel/internal/sim/campaign
 
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh

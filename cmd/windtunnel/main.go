@@ -21,7 +21,16 @@
 //	windtunnel completion SHELL            print a script that completes commands and flags
 //	windtunnel version
 //
-// docs/commands.md describes the flags and the exit codes of internal/outcome.
+// docs/commands.md describes the flags and the exit codes of internal/exitcode.
+//
+// It is three products. The names of its files, and the folders of its packages, say to which one they belong:
+//
+//	load tests    load_*.go, internal/load     the commands from run to compare, and target
+//	              node*.go                     the nodes that run them: up, gate, manager, worker, token, ledger
+//	Go tests      test*.go, internal/gotests   test, ops
+//	simulation    sim*.go, internal/sim        sim, replay, doctor, scenarios, vet
+//
+// The other files and packages serve all of them.
 //
 //simvet:outside a command on a real machine
 package main
@@ -38,9 +47,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/live"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/web"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/live"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/web"
 	"github.com/windtunnel/windtunnel/internal/certificates"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -83,14 +92,14 @@ type versionFlag bool
 // kong calls BeforeReset if the flag was given.
 func (versionFlag) BeforeReset(app *kong.Kong) error {
 	_ = versionCommand{}.Run(&console{out: app.Stdout})
-	app.Exit(outcome.Held)
+	app.Exit(exitcode.Held)
 	return nil
 }
 
 // Help returns what `windtunnel --help` prints besides the commands.
 func (commands) Help() string {
 	return "Each flag can be set in the environment, too: --stop-within as WINDTUNNEL_STOP_WITHIN.\n\n" +
-		"Exit codes:\n\n" + outcome.ExitCodesText()
+		"Exit codes:\n\n" + exitcode.Text()
 }
 
 // console is the input and output of a command.
@@ -158,7 +167,7 @@ func main() {
 func codeOf(command func() int) int {
 	code := make(chan int, 1)
 	go func() {
-		ended := outcome.Crashed
+		ended := exitcode.Crashed
 		defer func() { code <- ended }()
 		ended = command()
 	}()
@@ -170,7 +179,7 @@ func execute(c *console, args []string) (code int) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			fmt.Fprintf(c.err, "windtunnel: internal error: %v\n\n%s", cause, debug.Stack())
-			code = outcome.Crashed
+			code = exitcode.Crashed
 		}
 	}()
 	without := len(args) == 0
@@ -180,10 +189,10 @@ func execute(c *console, args []string) (code int) {
 	parsed, code, err := parse(c, args)
 	switch {
 	case without:
-		return outcome.Usage
+		return exitcode.Usage
 	case err != nil:
 		c.problem(err)
-		return outcome.Usage
+		return exitcode.Usage
 	case parsed == nil:
 		return code
 	}
@@ -230,10 +239,10 @@ func parse(c *console, args []string) (parsed *kong.Context, code int, err error
 
 func exitCode(c *console, err error) int {
 	if err == nil {
-		return outcome.Held
+		return exitcode.Held
 	}
 	var e *exit
-	code := outcome.NotStarted
+	code := exitcode.NotStarted
 	if errors.As(err, &e) {
 		code, err = e.code, e.err
 	}
@@ -241,7 +250,7 @@ func exitCode(c *console, err error) int {
 		c.problem(err)
 	}
 	if errors.Is(err, transport.ErrTaskPanicked) {
-		code = outcome.Crashed // the node's log has the stack
+		code = exitcode.Crashed // the node's log has the stack
 	}
 	return code
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 )
 
 // panicking is a writer that panics, like a bug anywhere in a command.
@@ -23,12 +23,12 @@ func (panicking) Write([]byte) (int, error) { panic("a mistake") }
 func TestAPanicPrintsItsStackAndHasAnExitCodeOfItsOwn(t *testing.T) {
 	var problems bytes.Buffer
 	c := &console{ctx: t.Context(), stopNow: t.Context(), out: panicking{}, err: &problems}
-	require.Equal(t, outcome.Crashed, execute(c, []string{"scenarios"}))
+	require.Equal(t, exitcode.Crashed, execute(c, []string{"scenarios"}))
 	require.Contains(t, problems.String(), "internal error: a mistake")
 	require.Contains(t, problems.String(), "main_test.go", "the stack begins where it panicked")
-	require.Equal(t, outcome.Crashed, codeOf(func() int {
+	require.Equal(t, exitcode.Crashed, codeOf(func() int {
 		runtime.Goexit()
-		return outcome.Held
+		return exitcode.Held
 	}), "a command that was ended by the death of its node")
 }
 
@@ -36,7 +36,7 @@ func TestHelpAndVersionAreNoFailures(t *testing.T) {
 	for _, args := range [][]string{{"--help"}, {"run", "--help"}, {"--version"}, {"version"}} {
 		var out bytes.Buffer
 		c := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out}
-		require.Equal(t, outcome.Held, execute(c, args), args)
+		require.Equal(t, exitcode.Held, execute(c, args), args)
 		require.Contains(t, out.String(), "windtunnel")
 	}
 }

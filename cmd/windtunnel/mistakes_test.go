@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 )
 
 func TestMistakesInACommandLineAreExplained(t *testing.T) {
@@ -40,7 +40,7 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		console := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out}
-		require.Equal(t, outcome.Usage, execute(console, c.args), c.args)
+		require.Equal(t, exitcode.Usage, execute(console, c.args), c.args)
 		require.Contains(t, out.String(), c.want, c.args)
 	}
 }
@@ -70,7 +70,7 @@ func TestACommandLineIsCheckedBeforeFilesAndTheNetwork(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		console := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out}
-		require.Equal(t, outcome.Usage, execute(console, c.args), c.args)
+		require.Equal(t, exitcode.Usage, execute(console, c.args), c.args)
 		require.Contains(t, out.String(), c.want, c.args)
 		require.NoDirExists(t, missing)
 	}

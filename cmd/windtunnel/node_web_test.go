@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/cluster"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
 	"github.com/windtunnel/windtunnel/core/gate"
 )
 

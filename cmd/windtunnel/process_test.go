@@ -20,8 +20,8 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/results"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/target"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/target"
 	"github.com/windtunnel/windtunnel/internal/group"
 )
 

@@ -11,9 +11,10 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/results"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -142,7 +143,7 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, released(t, "4fca5a1c/failures/go-test.json"), 0o644))
 	t.Chdir(module)
 	code, out := testCommandLine(t, "test", "--replay", file)
-	require.Equal(t, outcome.Failed, code, out)
+	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "loaded 2 times, want 1")
 }
 

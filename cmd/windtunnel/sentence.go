@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -108,10 +108,10 @@ func checkAddresses(flag string, values []string) error {
 func startFailure(err error) error {
 	var network *net.OpError
 	if !errors.As(err, &network) {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	if network.Op == "listen" {
 		err = &sentence{fmt.Sprintf("cannot listen on %v: %v", network.Addr, withoutCall(network.Err)), err}
 	}
-	return &exit{outcome.NotStarted, err}
+	return &exit{exitcode.NotStarted, err}
 }

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 )
 
 // sameInterrupt is how long after the first signal further ones count as the same interrupt. timeout(1) signals the
@@ -29,7 +29,7 @@ func interrupts() (first context.Context, interrupt func(), second context.Conte
 	go countInterrupts(signals, interrupt, force)
 	context.AfterFunc(second, func() {
 		time.Sleep(maxForced)
-		os.Exit(outcome.Cancelled)
+		os.Exit(exitcode.Cancelled)
 	})
 	return first, interrupt, second
 }
@@ -54,7 +54,7 @@ func countInterrupts(signals <-chan os.Signal, first, second func()) {
 // exitOnInterrupt lets an interrupt end the process at once, until stop is called: for work that cannot be canceled,
 // such as reading standard input, and that leaves nothing to shut down.
 func (c *console) exitOnInterrupt() (stop func() bool) {
-	return context.AfterFunc(c.ctx, func() { os.Exit(outcome.Cancelled) })
+	return context.AfterFunc(c.ctx, func() { os.Exit(exitcode.Cancelled) })
 }
 
 // stopWithReader makes a closed output count as an interrupt, for commands that must shut down in order: a reader

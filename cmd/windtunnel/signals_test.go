@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 )
 
 // endlessJob is shortJob with a duration longer than any test waits.
@@ -49,7 +49,7 @@ func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 			run.elapsed(0) // load is running
 			require.NoError(t, end(run))
 			_ = run.Wait()
-			require.Equal(t, outcome.Cancelled, run.ProcessState.ExitCode(), &run.problems)
+			require.Equal(t, exitcode.Cancelled, run.ProcessState.ExitCode(), &run.problems)
 			r := readResults(t, out)
 			require.Equal(t, "CANCELLED", r.State)
 			require.Positive(t, r.Requests)
@@ -68,7 +68,7 @@ func TestARunThatReadsItsJobCanBeEnded(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, run.Process.Signal(syscall.SIGTERM))
 	_ = run.Wait()
-	require.Equal(t, outcome.Cancelled, run.ProcessState.ExitCode())
+	require.Equal(t, exitcode.Cancelled, run.ProcessState.ExitCode())
 }
 
 // A killed run cannot stop its target, but the target detects the end of the run.
@@ -98,7 +98,7 @@ func TestOutputsAreCheckedBeforeAnyLoadIsSent(t *testing.T) {
 		"two to the pipe": {[]string{"--out", "-", "--report", "-"}, "both name"},
 	} {
 		code, out, problems := windtunnel(t, append([]string{"run", job}, c.args...)...)
-		require.Equal(t, outcome.Usage, code, name)
+		require.Equal(t, exitcode.Usage, code, name)
 		require.Contains(t, problems, c.says, name)
 		require.Empty(t, out, "%s: something was started", name)
 	}
@@ -114,7 +114,7 @@ func TestAResultThatCannotBeWrittenChangesTheExitCode(t *testing.T) {
 	defer target.Close()
 	job := strings.NewReplacer("builtin", target.URL, "duration: 2s", "duration: 100ms").Replace(shortJob)
 	code, said, problems := windtunnel(t, "run", jobFile(t, job), "--out", filepath.Join(folder, "results.json"))
-	require.Equal(t, outcome.NotWritten, code, said+problems)
+	require.Equal(t, exitcode.NotWritten, code, said+problems)
 	require.Contains(t, problems, "--out")
 }
 

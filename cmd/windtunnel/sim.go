@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -55,14 +55,14 @@ func (*simCommand) Help() string {
 func (s *simCommand) Run(c *console) error {
 	chosen, err := chosenScenarios(s.Scenarios)
 	if err != nil {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	search, err := s.search(chosen)
 	if err != nil {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	if err := s.writable(s.Out); err != nil {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	demands := map[string]explore.Demands{}
 	for _, sc := range chosen {
@@ -126,7 +126,7 @@ func (s *simCommand) play(c *console, search explore.Campaign, demands map[strin
 	started := time.Now()
 	reports, early, err := s.explore(c, search, demands, kept)
 	if err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	result := campaign.Result{
 		Base: search.Base, Strategy: search.Strategy.Name, Took: time.Since(started),
@@ -141,11 +141,11 @@ func (s *simCommand) play(c *console, search explore.Campaign, demands map[strin
 	unwritten := errors.Join(s.report(c, result), s.keepGuided(search.Kept, reports))
 	switch {
 	case c.ctx.Err() != nil:
-		return &exit{outcome.Cancelled, unwritten}
+		return &exit{exitcode.Cancelled, unwritten}
 	case result.Failed():
-		return &exit{outcome.Failed, unwritten}
+		return &exit{exitcode.Failed, unwritten}
 	case unwritten != nil:
-		return &exit{outcome.NotWritten, unwritten}
+		return &exit{exitcode.NotWritten, unwritten}
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/nodes"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodes"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -81,14 +81,14 @@ func (t *goTestCommand) Run(c *console) error {
 	}
 	binaries, err := os.MkdirTemp("", "windtunnel-")
 	if err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	defer os.RemoveAll(binaries)
 	s := &testSearch{goTestCommand: t, c: c, base: t.Seed}
 	s.tests, s.examined = map[string]gotest.Test{}, map[string]gotest.Examined{}
 	if t.SeedOf != "" {
 		if s.base, err = seedOf(t.SeedOf); err != nil {
-			return &exit{outcome.Usage, err}
+			return &exit{exitcode.Usage, err}
 		}
 	}
 	for s.base == 0 {
@@ -105,7 +105,7 @@ func (t *goTestCommand) Run(c *console) error {
 		err = s.searchAll(binaries)
 	}
 	wrong := (*exit)(nil)
-	if errors.As(err, &wrong) && wrong.code == outcome.Usage {
+	if errors.As(err, &wrong) && wrong.code == exitcode.Usage {
 		return err
 	}
 	if err != nil && c.ctx.Err() == nil { // a reader of the reports must learn of it, too
@@ -116,14 +116,14 @@ func (t *goTestCommand) Run(c *console) error {
 	case err != nil && c.ctx.Err() == nil:
 		return errors.Join(err, unwritten)
 	case c.ctx.Err() != nil:
-		return &exit{outcome.Cancelled, unwritten}
+		return &exit{exitcode.Cancelled, unwritten}
 	case s.result.Failed():
-		return &exit{outcome.Failed, unwritten}
+		return &exit{exitcode.Failed, unwritten}
 	case t.Replay == "" && s.result.Coverage().Percent() < t.MinDone:
-		return &exit{outcome.Incomplete, errors.Join(unwritten, fmt.Errorf(
+		return &exit{exitcode.Incomplete, errors.Join(unwritten, fmt.Errorf(
 			"%d%% of the tests were searched, fewer than --min-searched %d", s.result.Coverage().Percent(), t.MinDone))}
 	case unwritten != nil:
-		return &exit{outcome.NotWritten, unwritten}
+		return &exit{exitcode.NotWritten, unwritten}
 	}
 	return nil
 }
@@ -132,27 +132,27 @@ func (t *goTestCommand) Run(c *console) error {
 func (t *goTestCommand) validate() error {
 	if t.For <= 0 || t.Seeds <= 0 || t.Parallel < 0 || t.Shrink < 0 {
 		return &exit{
-			outcome.Usage, errors.New("--for and --seeds must be positive, --parallel and --shrink not negative"),
+			exitcode.Usage, errors.New("--for and --seeds must be positive, --parallel and --shrink not negative"),
 		}
 	}
 	if t.MinDone < 0 || t.MinDone > 100 {
-		return &exit{outcome.Usage, fmt.Errorf("--min-searched is %d, must be a percentage", t.MinDone)}
+		return &exit{exitcode.Usage, fmt.Errorf("--min-searched is %d, must be a percentage", t.MinDone)}
 	}
 	for _, pattern := range []struct{ flag, text string }{{"--run", t.Pattern}, {"--skip", t.Without}} {
 		if err := gotest.CheckPattern(pattern.text); err != nil {
-			return &exit{outcome.Usage, fmt.Errorf("%s: %w", pattern.flag, err)}
+			return &exit{exitcode.Usage, fmt.Errorf("%s: %w", pattern.flag, err)}
 		}
 	}
 	if t.Debug && t.Replay == "" {
-		return &exit{outcome.Usage, errors.New("--debug needs --replay FILE")}
+		return &exit{exitcode.Usage, errors.New("--debug needs --replay FILE")}
 	}
 	if t.Debug {
 		if _, err := gotest.FindDebugger(); err != nil {
-			return &exit{outcome.NotStarted, err}
+			return &exit{exitcode.NotStarted, err}
 		}
 	}
 	if err := t.writable("."); err != nil {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func (t *goTestCommand) validate() error {
 // searchAll builds, examines and searches the tests, and prints the failures.
 func (s *testSearch) searchAll(binaries string) error {
 	if err := s.build(binaries, s.Packages); err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	if len(s.packages) == 0 {
 		s.c.printf("no test can differ since %s\n", s.Changed)
@@ -168,16 +168,16 @@ func (s *testSearch) searchAll(binaries string) error {
 	}
 	all, err := s.listTests()
 	if err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	s.recall()
 	known := s.replayKept(all)
 	searched := s.examine(all)
 	if len(searched)+len(known)+len(s.races) == 0 && s.c.ctx.Err() == nil {
-		return &exit{outcome.NotStarted, errors.New("none of these tests can be searched")}
+		return &exit{exitcode.NotStarted, errors.New("none of these tests can be searched")}
 	}
 	if err := s.search(searched, known); err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	return nil
 }

@@ -7,9 +7,9 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -26,7 +26,7 @@ const maxSimilarTests = 100
 func (s *testSearch) replay(binaries string) error {
 	file, err := explore.ReadFile(s.Replay)
 	if err != nil {
-		return &exit{outcome.Usage, err}
+		return &exit{exitcode.Usage, err}
 	}
 	test, err := s.recorded(binaries, file)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *testSearch) replay(binaries string) error {
 	}
 	answer, err := explore.ReplayNearby(s.c.ctx, file, test.Scenario(s.c.ctx).Body, maxSimilarTests)
 	if err != nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	if s.c.ctx.Err() != nil {
 		return nil //nolint:nilerr // the caller reports the interrupt
@@ -57,20 +57,20 @@ func (s *testSearch) replay(binaries string) error {
 func (s *testSearch) recorded(binaries string, file explore.File) (gotest.Test, error) {
 	path, name, ok := testOf(file.Scenario)
 	if !ok {
-		return gotest.Test{}, &exit{outcome.Usage, fmt.Errorf(
+		return gotest.Test{}, &exit{exitcode.Usage, fmt.Errorf(
 			"%s is not a failure of a Go test: use `windtunnel replay`", s.Replay)}
 	}
 	s.Race = s.Race || gotest.IsRace(file)
 	if err := s.build(binaries, []string{path}); err != nil {
-		return gotest.Test{}, &exit{outcome.NotStarted, err}
+		return gotest.Test{}, &exit{exitcode.NotStarted, err}
 	}
 	if problem := s.packages[0].Problem; problem != "" {
-		return gotest.Test{}, &exit{outcome.NotStarted, fmt.Errorf("%s: %s", path, problem)}
+		return gotest.Test{}, &exit{exitcode.NotStarted, fmt.Errorf("%s: %s", path, problem)}
 	}
 	test := s.test(s.packages[0], name)
 	if names, err := test.Package.Tests(s.c.ctx, test.Pattern()); err != nil || len(names) == 0 {
 		err = cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
-		return test, &exit{outcome.NotStarted, fmt.Errorf("%s: %w", s.Replay, err)}
+		return test, &exit{exitcode.NotStarted, fmt.Errorf("%s: %w", s.Replay, err)}
 	}
 	return test.ForReplay(file), nil
 }
@@ -86,7 +86,7 @@ func (s *testSearch) debug(test gotest.Test, choices explore.Choices, finding go
 	signal.Notify(ignored, os.Interrupt)
 	defer signal.Stop(ignored)
 	if err := test.Debug(s.c.ctx, choices, s.Packages); err != nil && s.c.ctx.Err() == nil {
-		return &exit{outcome.NotStarted, err}
+		return &exit{exitcode.NotStarted, err}
 	}
 	return nil
 }

@@ -1,0 +1,54 @@
+// Package exitcode has the exit codes of all commands, and what each means.
+//
+// Scripts and CI systems decide by them, so a code keeps its number and its meaning in later versions. Held, Failed and
+// Incomplete are verdicts on what was tested. The others say why there is no verdict, or why it was not written.
+// Package outcome decides which one the result of a load test gets.
+package exitcode
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Exit codes of all commands.
+const (
+	Held       = 0
+	Failed     = 1
+	Usage      = 2
+	NotStarted = 3
+	Incomplete = 4
+	NotWritten = 5
+	Unreliable = 6
+	Crashed    = 70 // like EX_SOFTWARE in sysexits.h
+	Cancelled  = 130
+)
+
+// All returns all exit codes with their meaning, ascending. The help, the docs and the tests use this list.
+func All() []Meaning {
+	return []Meaning{
+		{Held, "passed"},
+		{Failed, "failed: a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
+		{Usage, "wrong usage or input; nothing was started"},
+		{NotStarted, "could not start: no gate there, address in use, ..."},
+		{Incomplete, "incomplete: load was lost, or part of the result is missing"},
+		{NotWritten, "passed, but a result or report could not be written"},
+		{Unreliable, "no verdict: the load generator was too slow, or ran out of files, ports or memory"},
+		{Crashed, "internal error; the stack is printed"},
+		{Cancelled, "cancelled by an interrupt or by `windtunnel cancel`"},
+	}
+}
+
+// Meaning is an exit code and its description.
+type Meaning struct {
+	Code int
+	Text string // one line
+}
+
+// Text returns the list as the help shows it: one line per code, indented by four spaces.
+func Text() string {
+	var b strings.Builder
+	for _, m := range All() {
+		fmt.Fprintf(&b, "    %3d  %s\n", m.Code, m.Text)
+	}
+	return b.String()
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+func TestWhoFollowsAJobJudgesItLikeRun(t *testing.T) {
+	job, err := jobfile.Parse("job.yaml", []byte(`
+name: shop
+target: http://127.0.0.1:9
+datacenters: [a, b]
+warm_up: 2s
+thresholds:
+  require: [p95 < 400ms, "p99{pay} < 1s or abort", "error_rate{datacenter:a} <= 1% or abort after 3s"]
+  failed: 5%
+  send_lag_p99: 20ms
+workflows:
+  - {name: browse, rate: 30/s, duration: 10s, http: {url: /}}
+  - {name: pay, stages: "0..20/s:5s, 20/s:5s", http: {url: /pay}}
+`))
+	require.NoError(t, err)
+	mine := criteriaOf(job.Spec, job.Thresholds)
+	status := protocol.JobStatus{
+		Criteria: mine.text(), Workflows: []protocol.WorkflowStatus{{Name: "browse"}, {Name: "pay"}},
+	}
+	theirs, err := followed(status, []string{"p50 < 1s"})
+	require.NoError(t, err)
+	require.Equal(t, "p50", theirs.thresholds.Conditions[3].Name)
+	theirs.thresholds.Conditions = theirs.thresholds.Conditions[:3]
+	delete(mine.thresholds.Stated, "require") // it has no default
+	require.Equal(t, mine, theirs)
+}
+
+// Ledgers have the criteria of jobs that were submitted by earlier versions.
+func TestKeptCriteriaStayReadable(t *testing.T) {
+	status := protocol.JobStatus{
+		Criteria: `{"require":["p95{pay} < 400ms or abort after 5s"],` +
+			`"limits":{"failed":0.05,"send_lag_p99":20000000},` +
+			`"warm_up":2000000000,"window":1000000000,"datacenters":["a"]}`,
+		Workflows: []protocol.WorkflowStatus{{Name: "pay"}},
+	}
+	c, err := followed(status, nil)
+	require.NoError(t, err)
+	require.Equal(t, "pay", c.thresholds.Conditions[0].Of.Workflow)
+	require.Equal(t, 5*time.Second, c.thresholds.Conditions[0].After)
+	require.Equal(t, 0.05, c.thresholds.Failed)
+	require.Equal(t, 20*time.Millisecond, c.thresholds.SendLagP99)
+	require.Equal(t, 2*time.Second, c.thresholds.WarmUp)
+	require.Equal(t, time.Second, c.recording.Window)
+	_, err = followed(protocol.JobStatus{}, []string{"p95 < 1s"})
+	require.NoError(t, err, "a job of an earlier version has none")
+}

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"flag"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+)
+
+var findRates = flag.Int("findrate", 0, "search so many times for the highest rate of a target, two minutes each")
+
+func TestASearchThatCannotWorkIsRefused(t *testing.T) {
+	t.Parallel()
+	url := []string{"run", "http://127.0.0.1:1/", "--find-rate"}
+	for _, c := range []struct {
+		flags []string
+		want  string
+	}{
+		{[]string{"p99 < 200"}, "--find-rate: \"p99 < 200\": 200 "},
+		{[]string{"p99 > 200ms"}, "p99 > 200ms gets easier with a higher rate: write <"},
+		{[]string{"p99 < 1s and requests > 5"}, "requests > 5 depends on the rate and the length of a step"},
+		{[]string{"p99 < 1s or abort"}, "leave out abort"},
+		{[]string{"p99{login} < 1s"}, "there is no workflow login"},
+		{[]string{"p99 < 1s", "--users", "5"}, "has users, who wait for their answers"},
+		{[]string{"p99 < 1s", "--for", "5s"}, "takes 20s or longer"},
+		{[]string{"p99 < 1s", "--threshold", "p50 < 1s"}, "joined by and"},
+		{[]string{"p99 < 1s", "--key", "a"}, "each step is a job of its own"},
+	} {
+		code, _, problems := windtunnel(t, append(url[:3:3], c.flags...)...)
+		require.Equal(t, exitcode.Usage, code, problems)
+		require.Contains(t, problems, c.want)
+	}
+}
+
+// The target answers 200 requests a second, whatever else the machine does: see target.Config.Parallel.
+func TestTheHighestRateOfATargetIsFound(t *testing.T) {
+	if *findRates == 0 {
+		t.Skip("takes two minutes or more; .ci/run rates plays it")
+	}
+	target := start(t, "target", "--listen", "127.0.0.1:0", "--latency", "20ms", "--parallel", "4")
+	for range *findRates {
+		out, began := filepath.Join(t.TempDir(), "results.json"), time.Now()
+		code, said, problems := windtunnel(t, "run", "http://"+target.address+"/", "--out", out,
+			"--find-rate", "p99 < 200ms and error_rate < 1%")
+		t.Logf("after %v\n%s%s", time.Since(began).Round(time.Second), said, problems)
+		require.Zero(t, code)
+		found := readResults(t, out).HighestRate
+		require.Equal(t, results.LimitTarget, found.Limit)
+		require.InEpsilon(t, 200, found.Rate, 0.1, "on a quiet machine it is within 5 %%")
+	}
+}
+
+// The target does nothing, so that it is faster than the load generator.
+func TestTheLoadGeneratorIsNamedAsTheLimit(t *testing.T) {
+	if *findRates == 0 {
+		t.Skip("takes a minute; .ci/run rates plays it")
+	}
+	target := start(t, "target", "--listen", "127.0.0.1:0")
+	out := filepath.Join(t.TempDir(), "results.json")
+	code, said, problems := windtunnel(t, "run", "http://"+target.address+"/", "--out", out, "--rate", "500/s",
+		"--find-rate", "p99 < 200ms")
+	t.Logf("%s%s", said, problems)
+	require.Equal(t, exitcode.Unreliable, code)
+	found := readResults(t, out).HighestRate
+	require.Equal(t, results.LimitGenerator, found.Limit)
+	require.Nil(t, found.High)
+	require.Contains(t, said, "the load generator is the limit")
+}

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+)
+
+// initialize runs init, and returns what it has printed.
+func initialize(t *testing.T, code int, args ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	c := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out, data: &out}
+	require.Equal(t, code, execute(c, append([]string{"init"}, args...)), out.String())
+	return out.String()
+}
+
+// A browser's command has flags that init has not, and quotes that another pair of quotes would end.
+func TestACopiedCommandFollowsInit(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "job.yaml")
+	initialize(t, exitcode.Held, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
+	job, err := jobfile.Read(file)
+	require.NoError(t, err)
+	require.Equal(t, "http://127.0.0.1/a", job.Spec.Workflows[0].Target.URL)
+	require.Equal(t, "it's", job.Spec.Workflows[0].Target.Headers[0].Value)
+	require.Contains(t, initialize(t, exitcode.Usage, file, "curl", "http://127.0.0.1/a"), "exists")
+	require.Contains(t, initialize(t, exitcode.Held, "curl", "http://127.0.0.1/a"), "url: /a")
+}
+
+func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
+	folder := t.TempDir()
+	targets := filepath.Join(folder, "targets.txt")
+	text := append(bytes.Repeat([]byte("GET http://127.0.0.1/a\n"), 99), "GET http://127.0.0.1/\n"...)
+	require.NoError(t, os.WriteFile(targets, text, 0o600))
+	file := filepath.Join(folder, "job.yaml")
+	initialize(t, exitcode.Held, file, "--vegeta", targets)
+	job, err := jobfile.Read(file)
+	require.NoError(t, err)
+	require.EqualValues(t, 100, job.Spec.Workflows[0].Target.Iteration.Rows.Count)
+	require.NoError(t, os.Remove(file))
+	require.Contains(t, initialize(t, exitcode.Usage, file, "--vegeta", targets), "job.csv exists")
+	require.NoFileExists(t, file, "both files are written, or none")
+	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets), "100 targets need a data file")
+	require.Contains(t, initialize(t, exitcode.Usage, "--har", targets), "targets.txt: not a HAR file")
+	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets, "--pauses"), "need a --har FILE")
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// place is a gate that runs jobs, and a client of it.
+type place struct {
+	gate      core.Address
+	submitter *client.Client
+	group     *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
+	stops     []func()       // in the order in which they were started
+}
+
+// openPlace starts a cluster in this process for jobs like spec, unless the flags name a gate, and a client.
+func (r *runCommand) openPlace(c *console, spec *protocol.JobSpec) (p *place, err error) {
+	p = &place{gate: core.Address(r.Gate)}
+	defer func() {
+		if err != nil {
+			_ = p.close() // err is the error that matters
+		}
+	}()
+	log := logger(c, r.Logs)
+	if r.Gate != "" {
+		err = connectSecurely(c, r.Gate, r.joinFlag, r.certificateFlags)
+	} else {
+		err = p.startCluster(c, r, spec, cluster.Local{Log: log, Engine: r.sampled})
+	}
+	if err != nil {
+		return p, err
+	}
+	submitter, stop, err := startClient(c, p.gate, log, r.unattended())
+	if err == nil {
+		p.submitter, p.stops = submitter, append(p.stops, stop)
+	}
+	return p, err
+}
+
+// localDatacenter is the only one of a job that runs on this machine and names none. Reports do not mention it.
+const localDatacenter = "local"
+
+// localDatacenters returns the datacenters of a job that runs on this machine and names none: those that its thresholds
+// are about, or one.
+func localDatacenters(t jobfile.Thresholds) (names []string) {
+	for _, condition := range t.Conditions {
+		if name := condition.Of.Datacenter; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return []string{localDatacenter}
+	}
+	return names
+}
+
+func (p *place) startCluster(c *console, r *runCommand, spec *protocol.JobSpec, local cluster.Local) error {
+	local.GateListen, local.Datacenters = "127.0.0.1:0", spec.Datacenters
+	local.Workers, local.Cores = r.Workers, coresOf(*spec, r.Workers)
+	if r.Program != "" {
+		workers, err := newProgram(c, r.Program, coresOf(*spec, 1))
+		if err != nil {
+			return &exit{exitcode.Usage, err}
+		}
+		p.stops = append(p.stops, workers.stop)
+		local.StartWorkers = workers.start
+	}
+	group, address, err := local.Start()
+	if err != nil {
+		return &exit{exitcode.NotStarted, err}
+	}
+	p.group, p.gate = group, address
+	p.stops = append(p.stops, func() { stopSoon(group.Stop) }) // what a node loses now does not matter
+	return nil
+}
+
+// close stops everything, and returns why nodes in this process have failed: a bug in windtunnel.
+func (p *place) close() (crashed error) {
+	if p.group != nil {
+		crashed = p.group.Err()
+	}
+	for i := len(p.stops) - 1; i >= 0; i-- {
+		p.stops[i]()
+	}
+	return crashed
+}

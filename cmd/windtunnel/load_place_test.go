@@ -1,0 +1,20 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+)
+
+func TestALocalRunHasTheDatacentersThatItsThresholdsAreAbout(t *testing.T) {
+	for text, want := range map[string][]string{
+		"p99 < 1s":                  {"local"},
+		"p99{datacenter:dc-a} < 1s": {"dc-a"},
+	} {
+		thresholds, err := jobfile.ThresholdsOf([]string{"a"}, []string{text})
+		require.NoError(t, err)
+		require.Equal(t, want, localDatacenters(thresholds))
+	}
+}

@@ -1,0 +1,64 @@
+//go:build unix
+
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+// The page's job runs with the page's command, here for a shorter time.
+func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
+	text, err := os.ReadFile("../../docs/workloads-in-go.md")
+	require.NoError(t, err)
+	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]
+	arguments := regexp.MustCompile(`windtunnel run job.yaml --program (\S+)\n`).FindStringSubmatch(string(text))
+	require.NotNil(t, arguments)
+
+	var pages, logins atomic.Int64
+	target := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/login" {
+			logins.Add(1)
+		} else {
+			pages.Add(1)
+		}
+	}))
+	defer target.Close()
+	job = strings.NewReplacer("http://127.0.0.1:8080", target.URL, "50/s", "10/s", "30s", "1s").Replace(job) +
+		"  - {name: login, rate: 5/s, duration: 1s, http: {url: /login}}\n" +
+		"thresholds: {send_lag_p99: 1m, not_started: 100%}\ndatacenters: [dc-a]\n"
+	out := filepath.Join(t.TempDir(), "results.json")
+	program, err := filepath.Abs(filepath.Join("..", "..", arguments[1]))
+	require.NoError(t, err)
+	code, said, problems := windtunnel(t, "run", jobFile(t, job), "--program", program, "--out", out)
+	require.Equal(t, exitcode.Held, code, "%s%s", said, problems)
+	require.EqualValues(t, 20, pages.Load(), "two steps each")
+	require.EqualValues(t, 5, logins.Load(), "the program sends requests of job files, too")
+	require.Len(t, readResults(t, out).Workflows[0].Steps, 2)
+}
+
+func TestAProgramThatCannotBeBuiltIsNoJob(t *testing.T) {
+	job := jobFile(t, "name: a\ntarget: http://127.0.0.1\n"+
+		"workflows: [{name: a, rate: 1/s, duration: 1s, function: f}]\n")
+	code, _, problems := windtunnel(t, "run", job)
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "--program ./PATH")
+	code, _, problems = windtunnel(t, "run", job, "--program", "./nothing")
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "./nothing cannot be built")
+	broken := filepath.Join(t.TempDir(), "broken")
+	require.NoError(t, os.WriteFile(broken, []byte("#!/bin/sh\nexit 3\n"), 0o700))
+	code, _, problems = windtunnel(t, "run", job, "--program", broken)
+	require.NotEqual(t, exitcode.Held, code)
+	require.Contains(t, problems, "--program has ended: exit status 3")
+}

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+)
+
+// A gate keeps what `run` writes, longer than the job, and others can list, fetch, compare and look at it.
+func TestAGateKeepsResults(t *testing.T) {
+	t.Parallel()
+	kept := filepath.Join(t.TempDir(), "kept")
+	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--results", kept, "--retention", "5s", "--web", "127.0.0.1:0")
+	at := regexp.MustCompile(`listens on (\S+)`).FindStringSubmatch(gate.said)[1]
+	site := gate.next(t, `see (http://\S+)/`)
+	manager := start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", at)
+	leads := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1]
+	start(t, "worker", "--name", "a", "--cores", "2", "--manager", leads)
+
+	out := filepath.Join(t.TempDir(), "results.json")
+	job := strings.NewReplacer("name: short", "name: <i>short</i>", "dc-a, dc-b", "dc").Replace(shortJob)
+	code, said, problems := windtunnel(t, "run", jobFile(t, job), "--gate", at, "--out", out)
+	require.Zero(t, code, "%s%s", said, problems)
+	own, err := results.Read(out)
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		_, err := os.Stat(filepath.Join(kept, own.Job+".json"))
+		return err == nil
+	}, time.Minute, 50*time.Millisecond)
+
+	code, said, problems = windtunnel(t, "results", "--gate", at)
+	require.Zero(t, code, problems)
+	require.Regexp(t, own.Job+` +\S+ \S+ +passed +120 +0 .*<i>short</i>`, said)
+	code, said, problems = windtunnel(t, "results", own.Job, "--gate", at)
+	require.Zero(t, code, problems)
+	fetched, err := results.Parse("kept", []byte(said))
+	require.NoError(t, err)
+	fetched.Started = own.Started // by the gate's clock
+	require.Equal(t, own, fetched)
+	code, said, problems = windtunnel(t, "compare", out, own.Job, "--gate", at)
+	require.Zero(t, code, problems)
+	require.Contains(t, said, "error_rate  0 %")
+	code, _, problems = windtunnel(t, "results", "nosuch", "--gate", at)
+	require.Equal(t, 2, code)
+	require.Contains(t, problems, "this gate has no result of job nosuch")
+
+	require.Contains(t, get(t, site+"/results"), "&lt;i&gt;short&lt;/i&gt;")
+	require.Contains(t, get(t, site+"/results/"+own.Job), ">passed<")
+}

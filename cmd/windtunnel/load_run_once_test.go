@@ -1,0 +1,110 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+const jobToTry = `
+name: shop
+target: URL
+workflows:
+  - name: buy
+    after: [login]
+    rate: 50/s
+    duration: 1h
+    steps:
+      - {name: cart, pause: 10m, http: {url: /cart, bearer: "${login.token}"}}
+      - {name: pay, http: {url: /pay}, checks: {body: paid}}
+      - {name: thanks, http: {url: /thanks}}
+  - {name: login, users: 20, duration: 1h, http: {url: "/login?${secrets.KEY}"}, provide: {token: {json: /token}}}
+  - {name: report, after: [buy], rate: 1/s, duration: 1s, http: {url: /report}}
+`
+
+func TestATryShowsWhatIsSentReceivedAndWrong(t *testing.T) {
+	t.Setenv("KEY", "k7f3a9")
+	var mu sync.Mutex
+	var paths []string
+	target := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		paths = append(paths, r.URL.Path)
+		mu.Unlock()
+		w.Header()["Date"] = nil
+		switch r.URL.Path {
+		case "/login":
+			_, _ = io.WriteString(w, `{"token": "t1", "key": "`+r.URL.RawQuery+`"}`)
+		case "/cart":
+			http.Redirect(w, r, "/cart/"+strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "), http.StatusFound)
+		default:
+			_, _ = io.WriteString(w, "\x1b[2Jnot yet")
+		}
+	}))
+	defer target.Close()
+	job := jobFile(t, strings.ReplaceAll(jobToTry, "URL", target.URL))
+	code, said, problems := windtunnel(t, "run", job, "--once")
+	require.Equal(t, exitcode.Failed, code, "%s%s", said, problems)
+	mu.Lock()
+	require.Equal(t, []string{"/login", "/cart", "/pay"}, paths)
+	mu.Unlock()
+	said = regexp.MustCompile(`after .*?\)`).ReplaceAllString(strings.ReplaceAll(said, target.URL, "URL"), "after TIME")
+	said = regexp.MustCompile(`  [<>] (Host|Content-(Length|Type)): .*\n`).ReplaceAllString(said, "")
+	require.Equal(t, `
+login
+  > GET URL/login?***
+  < 200 OK
+  <
+  < {"token": "t1", "key": "***"}
+  ${token} is t1
+  ok after TIME
+
+buy cart
+  > GET URL/cart
+  > Authorization: Bearer t1
+  < 302 Found
+  < Location: /cart/t1
+  <
+  < <a href="/cart/t1">Found</a>.
+  ok after TIME
+
+buy pay
+  > GET URL/pay
+  < 200 OK
+  <
+  < `+"\ufffd"+`[2Jnot yet
+  FAILED after TIME: check: the body does not contain "paid"
+
+report
+  not tried: it starts after buy
+
+2 of 3 requests ok
+`, said)
+
+	code, said, _ = windtunnel(t, "run", target.URL+"/login", "--once")
+	require.Zero(t, code, said)
+	require.Contains(t, said, "\n1 of 1 requests ok\n")
+	for _, flags := range [][]string{
+		{"--gate", "127.0.0.1:1"}, {"--rate", "1/s"}, {"--out", "x"}, {"--threshold", "p95 < 1s"},
+	} {
+		code, _, problems := windtunnel(t, append([]string{"run", target.URL, "--once"}, flags...)...)
+		require.Equal(t, exitcode.Usage, code)
+		require.Contains(t, problems, "--once: leave out "+flags[0]+": ")
+	}
+}
+
+func TestAJobFileRunsForAMomentWithLessLoad(t *testing.T) {
+	server := newWitness(t, func(int, *http.Request) int { return http.StatusOK })
+	job := jobFile(t, "name: long\nthresholds: {send_lag_p99: 1h}\ntarget: "+server.URL+"\n"+
+		`workflows: [{name: a, rate: 50/s, duration: 5h, http: {url: /}}]`)
+	code, said, problems := windtunnel(t, "run", job, "--rate", "20/s", "--for", "200ms")
+	require.Zero(t, code, "%s%s", said, problems)
+	require.Equal(t, 4, server.received)
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"bufio"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/browser"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/metrics"
+)
+
+// get returns the content of a page, as far as it was sent until it ended.
+func get(t *testing.T, url string) string {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
+	require.NoError(t, err)
+	answer, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	require.NoError(t, err)
+	require.Equal(t, http.StatusOK, answer.StatusCode, "%s: %s", url, text)
+	return string(text)
+}
+
+// A gate has a list of its jobs, a page for each, and metrics that Prometheus' own linter accepts.
+func TestClusterCanBeWatchedInABrowser(t *testing.T) {
+	t.Parallel()
+	up := start(t, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0")
+	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
+	site := up.next(t, `see (http://\S+)/`)
+	require.Contains(t, get(t, site), "No job yet")
+
+	job := strings.Replace(shortJob, "name: short", `name: "<i>short</i>"`, 1)
+	code, said, problems := windtunnel(t, "run", jobFile(t, job), "--gate", gate)
+	require.Zero(t, code, "%s%s", said, problems)
+
+	list := get(t, site)
+	require.Contains(t, list, "&lt;i&gt;short&lt;/i&gt;")
+	page := regexp.MustCompile(`jobs/\w+`).FindString(list)
+	require.NotEmpty(t, page, list)
+	events := get(t, site+"/"+page+"/events")
+	require.True(t, strings.HasSuffix(events, "event: ended\ndata: \n\n"), events)
+	require.Contains(t, events, ">120<")
+	require.Contains(t, events, ">completed<", "the gate does not know the thresholds")
+	if b, found := browser.Find(); found {
+		for after := 2 * time.Second; ; after *= 2 { // the browser may need long on a busy machine
+			shown, err := b.Text(t.Context(), site+"/"+page, after)
+			require.NoError(t, err)
+			if strings.Contains(shown, ">120<") {
+				break
+			}
+			require.Less(t, after, time.Minute, shown)
+		}
+	}
+
+	text := get(t, site+"/metrics")
+	for _, role := range []string{"", "gate", "manager", "worker"} {
+		for _, m := range metrics.Metrics(role) {
+			if !strings.Contains(m.Name, "certificate") { // there are none here
+				require.Contains(t, text, "\n"+m.Name)
+			}
+		}
+	}
+	require.Equal(t, "ready\n", get(t, site+"/readyz"))
+	require.Equal(t, "alive\n", get(t, site+"/healthz"))
+	require.Regexp(t, `windtunnel_job_requests_total{job="\w+",name="<i>short</i>",node="gate",outcome="ok"} 120`, text)
+	mistakes, err := promlint.New(strings.NewReader(text)).Lint()
+	require.NoError(t, err)
+	require.Empty(t, mistakes)
+	require.Zero(t, up.stop(), up.problems)
+}
+
+// The page of a run is updated while it runs, and has the verdict at its end.
+func TestRunCanBeWatchedInABrowser(t *testing.T) {
+	t.Parallel()
+	running := make(chan struct{})
+	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-running }))
+	defer target.Close()
+	seen := sync.OnceFunc(func() { close(running) })
+	defer seen()
+	job := strings.NewReplacer("builtin", target.URL, "timeout: 20s", "timeout: 5m").Replace(shortJob)
+	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
+	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
+	require.Contains(t, get(t, site), "short")
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site+"/events", http.NoBody)
+	require.NoError(t, err)
+	answer, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer answer.Body.Close()
+	events := bufio.NewReader(answer.Body)
+	for line := ""; !strings.Contains(line, ">running<"); {
+		line, err = events.ReadString('\n')
+		require.NoError(t, err)
+	}
+	seen() // the requests are answered now, and the job can end
+	rest, err := io.ReadAll(events)
+	require.NoError(t, err)
+	_, last, _ := strings.Cut(string(rest), ">passed<")
+	require.Contains(t, last, ">120<")
+	require.NoError(t, run.Wait())
+}
+
+// Another web site could otherwise read results through a name that leads to this machine.
+func TestPagesAreForLocalhost(t *testing.T) {
+	t.Parallel()
+	job := strings.Replace(shortJob, "duration: 2s", "duration: 10m", 1)
+	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
+	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site, http.NoBody)
+	require.NoError(t, err)
+	request.Host = "shop.example"
+	answer, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	answer.Body.Close()
+	require.Equal(t, http.StatusForbidden, answer.StatusCode)
+	_ = run.Process.Signal(os.Interrupt)
+}

@@ -1,0 +1,151 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/storage"
+)
+
+// ledgerCommand works on what a gate has stored.
+type ledgerCommand struct {
+	Words []string `arg:"" name:"action" help:"inspect, verify or compact, and DIR; or backup DIR FILE."`
+}
+
+// Help returns what --help prints besides the flags.
+func (ledgerCommand) Help() string {
+	return `DIR is the directory that a gate has as --data. The gate must be stopped.
+
+    windtunnel ledger inspect DIR       list the jobs
+    windtunnel ledger verify DIR        check the whole file, and that a gate can read every job
+    windtunnel ledger compact DIR       free the space of forgotten jobs
+    windtunnel ledger backup DIR FILE   write a copy; to use it, name it ledger.db in a directory of its own
+
+Exit codes: 0 everything can be read, 2 there is no such file, 3 it is in use, or something cannot be read or written.`
+}
+
+// Run executes the command.
+func (l *ledgerCommand) Run(c *console) error {
+	actions := map[string]struct {
+		arguments int
+		run       func(c *console, arguments []string) error
+	}{
+		"inspect": {1, inspectLedger}, "verify": {1, verifyLedger},
+		"compact": {1, compactLedger}, "backup": {2, backupLedger},
+	}
+	words := l.Words
+	action, known := actions[words[0]]
+	if !known && len(words) == 1 { // as in the first version of this command
+		action, words = actions["inspect"], append([]string{"inspect"}, words...)
+	}
+	if action.run == nil || len(words) != 1+action.arguments {
+		return &exit{exitcode.Usage,
+			errors.New("ledger: want inspect DIR, verify DIR, compact DIR, or backup DIR FILE")}
+	}
+	dir := words[1]
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return &exit{exitcode.Usage, fmt.Errorf("%s is a file: put a copy into a directory of its own, as %s, "+
+			"and name that", dir, storage.FileName)}
+	}
+	if _, err := os.Stat(filepath.Join(dir, storage.FileName)); errors.Is(err, fs.ErrNotExist) {
+		return &exit{exitcode.Usage, fmt.Errorf("%s has no %s: is it the --data of a gate?", dir, storage.FileName)}
+	}
+	err := action.run(c, words[1:])
+	if errors.Is(err, storage.ErrInUse) {
+		err = fmt.Errorf("%w: stop the gate, or ask it with windtunnel list", err)
+	}
+	if err != nil {
+		return &exit{exitcode.NotStarted, err}
+	}
+	return nil
+}
+
+// readLedger opens the ledger of a stopped gate, calls read, and closes it.
+func readLedger(dir string, read func(*storage.File) error) error {
+	file, err := storage.OpenStopped(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(read(file), file.Close())
+}
+
+func inspectLedger(c *console, arguments []string) error {
+	return readLedger(arguments[0], func(file *storage.File) error {
+		jobs, err := gate.Inspect(file)
+		table := tabwriter.NewWriter(printer{c}, 0, 0, 2, ' ', 0)
+		_, _ = fmt.Fprintln(table, "job\tstate\tstored at (UTC)\tsent\tbytes\tname")
+		for i := range jobs {
+			j := &jobs[i]
+			_, _ = fmt.Fprintf(table, "%s\t%v\t%s\t%d\t%d\t%s\n", j.ID, j.State, j.Stored.Format(time.DateTime),
+				j.Totals.Sent(), j.Bytes, oneLine(j.Name))
+		}
+		_ = table.Flush()
+		return err
+	})
+}
+
+func verifyLedger(c *console, arguments []string) error {
+	return readLedger(arguments[0], func(file *storage.File) error {
+		jobs, err := gate.Inspect(file) // opening it has checked its structure
+		if err != nil {
+			return err
+		}
+		size, err := file.Size()
+		c.printf("%d jobs in %d bytes: everything can be read\n", len(jobs), size)
+		return err
+	})
+}
+
+func backupLedger(c *console, arguments []string) error {
+	return readLedger(arguments[0], func(file *storage.File) error {
+		if err := file.Backup(arguments[1]); err != nil {
+			return err
+		}
+		c.printf("copied to %s; only you may read it, as it holds what jobs hold, such as passwords\n", arguments[1])
+		return nil
+	})
+}
+
+func compactLedger(c *console, arguments []string) error {
+	path := filepath.Join(arguments[0], storage.FileName)
+	before, err := os.Stat(path)
+	if err == nil {
+		err = storage.Compact(arguments[0])
+	}
+	if err != nil {
+		return err
+	}
+	after, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	c.printf("%s has %d bytes, and had %d\n", path, after.Size(), before.Size())
+	return nil
+}
+
+// printer writes what people read, without characters that could control their terminal.
+type printer struct{ c *console }
+
+func (p printer) Write(text []byte) (int, error) {
+	p.c.printf("%s", text)
+	return len(text), nil
+}
+
+// oneLine replaces all control characters, also those that would begin another line or column of a table.
+func oneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return '\ufffd'
+		}
+		return r
+	}, text)
+}

@@ -1,0 +1,119 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+var releasedProgram = flag.String("released", "", "play clusters of two versions: the path of a windtunnel of a "+
+	"released version, or \"build\" to build all of them from the history of this repository")
+
+// releasedCommits are the released versions.
+var releasedCommits = []string{"afa659d", "4fca5a1c"}
+
+// buildReleased builds a released version, and returns its path.
+func buildReleased(t *testing.T, commit string) string {
+	folder := t.TempDir()
+	var archive, problems bytes.Buffer
+	pack := exec.Command("git", "archive", commit)
+	pack.Dir, pack.Stdout, pack.Stderr = filepath.Join("..", ".."), &archive, &problems
+	require.NoError(t, pack.Run(), "%s: a clone with its whole history is needed", &problems)
+	unpack := exec.Command("tar", "-x", "-C", folder)
+	unpack.Stdin = &archive
+	require.NoError(t, unpack.Run())
+	program := filepath.Join(folder, "windtunnel")
+	build := exec.Command("go", "build", "-o", program, "./cmd/windtunnel")
+	build.Dir = folder
+	text, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", text)
+	return program
+}
+
+// A cluster is upgraded node by node: each role must work with the others when only it runs the released version,
+// and when only it runs this one.
+func TestNodesOfTheReleasedVersionWorkWithOurs(t *testing.T) {
+	switch *releasedProgram {
+	case "":
+		t.Log("give -released to play clusters of two versions")
+	case "build":
+		for _, commit := range releasedCommits {
+			t.Run(commit, func(t *testing.T) { worksWithOurs(t, buildReleased(t, commit)) })
+		}
+	default:
+		worksWithOurs(t, *releasedProgram)
+	}
+}
+
+func worksWithOurs(t *testing.T, program string) {
+	roles := []string{"gate", "manager", "worker", "run"}
+	for _, role := range roles {
+		alone, others := map[string]string{role: program}, map[string]string{}
+		for _, other := range roles {
+			if other != role {
+				others[other] = program
+			}
+		}
+		t.Run("old "+role, func(t *testing.T) { t.Parallel(); survivesFailures(t, alone) })
+		t.Run("new "+role, func(t *testing.T) { t.Parallel(); survivesFailures(t, others) })
+		if role == "gate" { // the first released gate keeps no jobs
+			t.Run("upgrade after the gate", func(t *testing.T) { t.Parallel(); restartsAll(t, others) })
+		} else {
+			t.Run("upgrade of each "+role, func(t *testing.T) { t.Parallel(); restartsAll(t, alone) })
+		}
+	}
+}
+
+const mixedJob = `
+name: mixed
+target: %s
+datacenters: [dc-a, dc-b]
+accept_lost: true
+thresholds: {send_lag_p99: 1m, not_started: 100%%, unwindowed: 100%%}
+workflows:
+  - {name: login, rate: 4/s, duration: 500ms, http: {url: /login}, provide: {token: {json: /token}}}
+  - {name: steady, after: [login], rate: 200/s, duration: %s, cores: 2, http: {url: "/${login.token}"}}
+`
+
+// survivesFailures runs a job during which a worker is replaced and a manager restarts, and another that is
+// cancelled.
+func survivesFailures(t *testing.T, programs map[string]string) {
+	f := startFleet(t, programs, "dc-a")
+	run := func(duration string) *process {
+		job := jobFile(t, strings.TrimSpace(fmt.Sprintf(mixedJob, f.target.URL, duration)))
+		return f.run("run", job, "--gate", f.nodes["gate"].address, "--out", "results.json")
+	}
+	job := run("30s") // time to start a worker on a busy machine
+	f.target.more(t, 100, job)
+	f.kill("dc-a-w1")
+	f.startWorker("dc-a", "dc-a-w1")
+	f.target.more(t, 100, job)
+	address := f.nodes["dc-b"].address
+	f.kill("dc-b")
+	f.startManager("dc-b", address)
+	require.Equal(t, exitcode.Held, job.end(), job.output)
+	r, received := job.resultsOf(t), f.target.total()
+	require.Equal(t, "COMPLETED", r.State, job.output)
+	continued(t, r, "dc-a", "dc-a-w1")
+	require.GreaterOrEqual(t, received, r.Requests-r.Unknown)
+	require.LessOrEqual(t, received, r.Requests+r.Reconciliation[len(r.Reconciliation)-1].UnknownAtMost)
+
+	job = run("10m")
+	f.target.more(t, 100, job)
+	require.Equal(t, exitcode.Cancelled, job.interrupt(), job.output)
+	r = job.resultsOf(t)
+	require.Equal(t, "CANCELLED", r.State, job.output)
+	received = f.target.total() - received
+	require.GreaterOrEqual(t, received, r.Requests-r.Unknown, "a cancelled job is counted exactly")
+	require.LessOrEqual(t, received, r.Requests)
+}

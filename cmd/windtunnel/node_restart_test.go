@@ -1,0 +1,145 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+// restartGate kills the gate and starts it again, with the same address and data. It returns what the gate found.
+func (p *processes) restartGate(t *testing.T, data string) string {
+	t.Helper()
+	p.gate.kill(t)
+	p.gate = start(t, "gate", "--listen", p.gate.address, "--data", data)
+	return p.gate.next(t, `^found in .*: (.*)`)
+}
+
+// A gate that keeps its jobs is killed while one runs and another waits, and when both have ended.
+func TestAGateThatWasKilledContinuesItsJobs(t *testing.T) {
+	t.Parallel()
+	data := filepath.Join(t.TempDir(), "new", "data")
+	p := boot(t, 2, "--data", data)
+	job := func(seconds float64) string {
+		text := strings.Replace(steady(seconds), "maximum_age: 2s", "maximum_age: 1m", 1)
+		return p.job(t, strings.TrimSpace(text)+"\ndeadline: 30m")
+	}
+	at := []string{"--gate", p.gate.address}
+	first := filepath.Join(t.TempDir(), "first.json")
+	running := show(t, append([]string{"run", job(12), "--out", first}, at...)...)
+	id := running.job()
+	waiting := show(t, append([]string{"run", job(1), "--detach"}, at...)...)
+	second := waiting.job()
+	code, output := waiting.end()
+	require.Zero(t, code, output)
+	require.Equal(t, []string{second}, waiting.said[:1], "a script can use it as it is")
+	running.elapsed(1)
+
+	require.Contains(t, []string{
+		"2 jobs that continue, 0 that have ended",
+		"1 jobs that continue, 1 that have ended", // a busy machine took too long to submit the second one
+	}, p.restartGate(t, data))
+	running.elapsed(2)
+	p.restartGate(t, data)
+	code, output = running.end()
+	require.Equal(t, exitcode.Held, code, output)
+	r := readResults(t, first)
+	require.Equal(t, "COMPLETED", r.State)
+	require.EqualValues(t, 720, r.Requests)
+	require.Empty(t, r.Lost)
+
+	code, output, problems := windtunnel(t, append([]string{"follow", second}, at...)...)
+	require.Equal(t, exitcode.Held, code, output+problems)
+	require.Equal(t, "0 jobs that continue, 2 that have ended", p.restartGate(t, data))
+	for _, id := range []string{id, second} {
+		code, output, problems = windtunnel(t, append([]string{"status", id}, at...)...)
+		require.Zero(t, code, problems)
+		require.Contains(t, output, "COMPLETED")
+	}
+	require.Zero(t, p.target.stop())
+	require.EqualValues(t, 780, received(t, p.report).Received, "each request was sent once, and counted once")
+}
+
+// keptLedger returns a copy of the ledger of the released version, with a job in every state: j5sbghsx is COMPLETED,
+// j1a710yo PARTIAL, j4cyjdkq was RUNNING when the gate was killed, and j4d665xq QUEUED.
+func keptLedger(t *testing.T) (data string) {
+	t.Helper()
+	text, err := gzip.NewReader(bytes.NewReader(released(t, "4fca5a1c/ledger.db.gz")))
+	require.NoError(t, err)
+	data = t.TempDir()
+	file, err := os.Create(filepath.Join(data, "ledger.db"))
+	require.NoError(t, err)
+	_, err = io.Copy(file, text)
+	require.NoError(t, err)
+	require.NoError(t, file.Close())
+	return data
+}
+
+func TestALedgerOfTheReleasedVersionIsRead(t *testing.T) {
+	t.Parallel()
+	data := keptLedger(t)
+	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--data", data)
+	require.Contains(t, []string{
+		"2 jobs that continue, 2 that have ended",
+		"1 jobs that continue, 3 that have ended", // the deadline of one has passed since it was stored
+		"0 jobs that continue, 4 that have ended",
+	}, gate.next(t, `^found in .*: (.*)`))
+	for _, action := range []string{"inspect", "compact"} {
+		code, _, problems := windtunnel(t, "ledger", action, data)
+		require.Equal(t, exitcode.NotStarted, code)
+		require.Contains(t, problems, "is in use by another process")
+	}
+	code, output, problems := windtunnel(t, "follow", "j5sbghsx", "--gate", gate.address)
+	require.Equal(t, exitcode.Held, code, problems)
+	require.Regexp(t, `requests sent +1568\b`, output, "in 1560 arrivals, of which some have steps")
+	code, _, problems = windtunnel(t, "status", "j4d665xq", "--gate", gate.address)
+	require.Zero(t, code, problems)
+}
+
+// What a stopped gate has stored can be listed; a file that is damaged, or not there, is named.
+func TestTheJobsOfAStoppedGateAreListed(t *testing.T) {
+	t.Parallel()
+	data := keptLedger(t)
+	code, output, problems := windtunnel(t, "ledger", data)
+	require.Zero(t, code, problems)
+	require.Regexp(t, `(?m)^j5sbghsx +COMPLETED +2026-12-20 20:59:13 +1560 +\d+ +shop$`, output)
+	require.Regexp(t, `(?m)^j4d665xq +QUEUED `, output)
+
+	copied := filepath.Join(t.TempDir(), "ledger.db")
+	for _, action := range []struct {
+		words []string
+		says  string
+	}{
+		{[]string{"inspect", data}, "j5sbghsx"},
+		{[]string{"verify", data}, `4 jobs in \d+ bytes: everything can be read`},
+		{[]string{"backup", data, copied}, "copied to"}, {[]string{"compact", data}, `has \d+ bytes, and had \d+`},
+		{[]string{"inspect", data}, "j5sbghsx"}, {[]string{"verify", filepath.Dir(copied)}, "4 jobs"},
+	} {
+		code, output, problems = windtunnel(t, append([]string{"ledger"}, action.words...)...)
+		require.Zero(t, code, problems)
+		require.Regexp(t, action.says, output)
+	}
+
+	code, _, problems = windtunnel(t, "ledger", "backup", data)
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "backup DIR FILE")
+	code, _, problems = windtunnel(t, "ledger", "verify", copied)
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "put a copy into a directory of its own, as ledger.db")
+	code, _, problems = windtunnel(t, "ledger", t.TempDir())
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "has no ledger.db")
+	require.NoError(t, os.WriteFile(filepath.Join(data, "ledger.db"), make([]byte, 1<<16), 0o600))
+	code, _, problems = windtunnel(t, "ledger", data)
+	require.Equal(t, exitcode.NotStarted, code)
+	require.Contains(t, problems, "is damaged, or not a ledger")
+}

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"archive/zip"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+// What the comments of package sim/cluster promise, and a race between machines.
+func TestClustersOfOrdinaryPrograms(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	module := t.TempDir()
+	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/cluster")))
+	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
+	t.Chdir(module)
+	release(t, "example.com/store", "v1.0.0", "cmd/store/main.go")
+
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "6 of 10 tests repeat exactly")
+	require.Regexp(t, `TestProgramWithWrongFlag: .* node a has ended by itself, exit code 2\nflag provided`, out)
+	require.Regexp(t, `TestWaitsForEver: .* deadlock at store_test.go:\d+`, out)
+	require.Regexp(t, `TestNoSuchPackage: .* start a: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)
+	require.Contains(t, out, "start a: the function uses variables of the test")
+	require.Regexp(t, `--- FAIL: example\.com/store\.TestCopiesLinesInOneOrder: .*\nstore_test\.go:\d+\n  b has `, out)
+	for _, passes := range []string{"CopiesLines:", "UpgradesOneByOne", "MachinesHave", "ProgramsEnd", "Connections"} {
+		require.NotContains(t, out, "FAIL: example.com/store.Test"+passes)
+	}
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	code, out = testCommandLine(t, "test", "--replay", files[0])
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "b has ")
+}
+
+// release has the go command find a version of the module in the current folder, with these files.
+func release(t *testing.T, module, version string, files ...string) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMODCACHE").Output()
+	require.NoError(t, err)
+	cache := strings.TrimSpace(string(out))
+	proxy := t.TempDir()
+	folder := filepath.Join(proxy, filepath.FromSlash(module), "@v")
+	require.NoError(t, os.MkdirAll(folder, 0o700))
+	requirements, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(folder, version+".mod"), requirements, 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "list"), []byte(version+"\n"), 0o600))
+	info := fmt.Sprintf(`{"Version":%q}`, version)
+	require.NoError(t, os.WriteFile(filepath.Join(folder, version+".info"), []byte(info), 0o600))
+	archive, err := os.Create(filepath.Join(folder, version+".zip"))
+	require.NoError(t, err)
+	packed := zip.NewWriter(archive)
+	for _, name := range append(files, "go.mod") {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		entry, err := packed.Create(module + "@" + version + "/" + name)
+		require.NoError(t, err)
+		_, err = entry.Write(text)
+		require.NoError(t, err)
+	}
+	require.NoError(t, packed.Close())
+	require.NoError(t, archive.Close())
+	t.Setenv("GOPROXY", "file://"+proxy+",file://"+cache+"/cache/download")
+	t.Setenv("GOMODCACHE", t.TempDir()) // that of the machine stays as it is
+	t.Setenv("GOSUMDB", "off")
+	t.Setenv("GOFLAGS", strings.TrimSpace(os.Getenv("GOFLAGS")+" -modcacherw"))
+}

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+var allPlanted = flag.Bool("planted", false, "search all types with planted bugs, not one for each kind of finding")
+
+// Each type of the module has a bug that go test seldom finds, except one that has none.
+func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	module := t.TempDir()
+	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/ops")))
+	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
+	t.Chdir(module)
+
+	planted := []string{"LostWakeUp", "DoubleClose", "OffByOne", "SendInGoroutine", "LeakOnTimeout"}
+	if *allPlanted {
+		planted = append(planted, "LockOrder", "SendAfterClose", "StopDuringStart", "CheckThenAct", "StaleAfterReset",
+			"LostUpdate", "CloseDuringSleep", "RestartBesideWait")
+	}
+	// The number of runs ends the search, also on a busy machine.
+	code, out := testCommandLine(t, "test", ".", "--run", "^Test("+strings.Join(planted, "|")+"|Correct)$",
+		"--seed", "1", "--seeds", "20", "--for", "20m", "--shrink", "10s")
+	require.Equal(t, exitcode.Failed, code, out)
+	for _, name := range planted {
+		require.Contains(t, out, "--- FAIL: example.com/planted.Test"+name)
+	}
+	require.NotContains(t, out, "FAIL: example.com/planted.TestCorrect")
+	require.Contains(t, out, "plain Go test: testdata/failures/Stop_Stop-", "it needs only the standard library")
+
+	// Every finding is there again in a new process.
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, len(files), len(planted), out)
+	for _, file := range files {
+		code, out = testCommandLine(t, "test", "--replay", file)
+		require.Equal(t, exitcode.Failed, code, "%s: %s", file, out)
+	}
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+)
+
+// enterModule makes a copy of a folder the working folder, as a module of a workspace that has this module, too.
+func enterModule(t *testing.T, folder string) {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	module := t.TempDir()
+	require.NoError(t, os.CopyFS(module, os.DirFS(folder)))
+	if _, err := os.Stat(filepath.Join(module, "go.mod")); err != nil {
+		text := fmt.Sprintf("module example.com/%s\n\ngo 1.26.0\n", filepath.Base(folder))
+		require.NoError(t, os.WriteFile(filepath.Join(module, "go.mod"), []byte(text), 0o600))
+	}
+	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
+	t.Chdir(module)
+}
+
+// The check for stores finds and explains each mistake of an example within 100 seeds. Without one, the store passes.
+func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "../../examples/logstore")
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "100", "--for", "20m", "--shrink", "10s")
+	t.Log(out)
+	require.Equal(t, exitcode.Failed, code, out)
+	require.NotContains(t, out, "FAIL: example.com/logstore.TestPowerCuts:")
+	for test, lost := range map[string]string{
+		"TestPowerCutsWithATornTail":          `bytes of /log at \d+ are lost, .* s\.log\.Write\(`,
+		"TestPowerCutsWithARenameWithoutSync": `bytes of /snapshot at 0 are lost.* file\.Write\(`,
+		"TestPowerCutsWithAnIgnoredSyncError": `a sync fails, and \d+ bytes of /log at \d+ are lost, .* s\.log\.Sync\(`,
+	} {
+		require.Regexp(t, `(?s)--- FAIL: example\.com/logstore\.`+test+`: wrong result, in \d+ of 100 runs\n`+
+			`.{1,600}\n  store after \S+: the power fails.{1,800}`+lost, out)
+	}
+
+	// An ordinary build of the program finds the same on the disk that was kept.
+	disks, err := filepath.Glob("testdata/failures/*WithoutSync*.disks/store")
+	require.NoError(t, err)
+	require.NotEmpty(t, disks)
+	program := filepath.Join(t.TempDir(), "logstore")
+	built, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/logstore").CombinedOutput()
+	require.NoError(t, err, "%s", built)
+	for _, disk := range disks {
+		read := exec.CommandContext(t.Context(), program, "read")
+		read.Dir = disk
+		printed, err := read.CombinedOutput()
+		require.True(t, err != nil || len(printed) < len("has 0\n")*20, "%s", printed)
+	}
+}
+
+// Faults of machines and disks happen as the run decides. What a program has synced survives all of them.
+func TestDisturbancesFindAMissingSync(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "testdata/ledger")
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "60", "--for", "20m", "--shrink", "20s")
+	t.Log(out)
+	require.Equal(t, exitcode.Failed, code, out)
+	require.NotContains(t, out, "FAIL: example.com/ledger.TestLinesAreKept:")
+	require.NotContains(t, out, "FAIL: example.com/ledger.TestDisksHaveFaults:")
+	require.Regexp(t, `(?s)--- FAIL: example\.com/ledger\.TestLinesAreKeptWithoutSync: .*`+
+		`\n  a after \S+: the power fails.*`+
+		` (is|are) lost, by cmd/ledger/main\.go:\d+ `, out)
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	code, out = testCommandLine(t, "test", "--replay", files[0])
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, " is lost; there are ")
+}
