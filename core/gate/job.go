@@ -21,6 +21,7 @@ type job struct {
 	owner    string           // the client by its certificate; empty without one
 	group    string           // with which its owner shares a budget and its turns; see Rights
 	spec     protocol.JobSpec // with every default filled in
+	outline  []protocol.WorkflowSpec
 	token    uint64
 	order    uint64   // of acceptance
 	targets  []string // of all its workflows
@@ -92,6 +93,7 @@ func (g *term) newJob(key, id string, spec protocol.JobSpec, now core.Instant) (
 		order: g.accepted, targets: targetsOf(spec), losses: map[stats.Stream]*loss{},
 		clock:      stats.NewClock(stats.At(g.env.Wall()), time.Duration(now)),
 		signal:     signal,
+		outline:    outlineOf(spec.Workflows),
 		commands:   core.NewMailbox[func()](signal, queue),
 		relayParts: core.NewMailbox[relayPart](signal, queue),
 		specSize:   encodedSize(&spec),

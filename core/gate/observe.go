@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -16,6 +17,10 @@ type JobReport struct {
 	Name     string
 	Status   protocol.JobStatus
 	Measures stats.Measures // response times and delays so far
+	// Totals is what was applied so far, by datacenter and workflow.
+	Totals []stats.Total
+	// Workflows are those of the job. Of their targets they have only the names and tags of steps.
+	Workflows []protocol.WorkflowSpec
 }
 
 // Jobs returns the newest jobs that the gate keeps, at most limit, in the order of their acceptance. Any goroutine
@@ -138,8 +143,9 @@ func (g *Gate) Job(id string) (report JobReport, known bool) {
 }
 
 func (j *job) report() JobReport {
-	report := JobReport{Name: j.spec.Name, Status: j.statusNow()}
-	for _, total := range j.accounting.totals() {
+	report := JobReport{Name: j.spec.Name, Status: j.statusNow(), Totals: j.accounting.totals()}
+	report.Workflows = j.outline
+	for _, total := range report.Totals {
 		requests := total.Tally.InRequests()
 		report.Measures.Merge(&requests.Measures)
 	}
@@ -210,4 +216,20 @@ func (a *accounting) totals() []stats.Total {
 	a.lock.Lock()
 	defer a.lock.Unlock()
 	return a.collector.Totals()
+}
+
+// outlineOf returns workflows without their requests, which take memory and may contain secrets.
+func outlineOf(workflows []protocol.WorkflowSpec) []protocol.WorkflowSpec {
+	outline := slices.Clone(workflows)
+	for i := range outline {
+		outline[i].Target = load.Target{}
+		if iteration := workflows[i].Target.Iteration; iteration != nil {
+			outline[i].Target.Iteration = &load.Iteration{}
+			for _, step := range iteration.Steps {
+				outline[i].Target.Iteration.Steps = append(outline[i].Target.Iteration.Steps,
+					load.Step{Name: step.Name, Tags: step.Tags})
+			}
+		}
+	}
+	return outline
 }
