@@ -15,7 +15,7 @@ func (m *Manager) adopt(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		j := m.job(in.Job)
 		switch {
-		case !m.knowsJobs || m.registering:
+		case !m.standing.registered():
 			// Without an incarnation, its statements would have no number, and a new term would drop the job again.
 			r.Fail(m.notSynced())
 			return
@@ -91,25 +91,27 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		}
 		j.shares = append(j.shares, s)
 		for i, shard := range given.Split.Shards {
-			if !s.opened {
-				s.attempts = append(s.attempts, m.allocateCores(s, shard, 1, true))
-				m.awaitsWorkers = true
-				continue
+			if s.opened {
+				s.attempts = append(s.attempts, m.adoptAttempt(s, shard, given.Attempts[i]))
+			} else {
+				s.attempts = append(s.attempts, m.allocateCores(s, shard, 1, adopted))
 			}
-			s.attempts = append(s.attempts, m.adoptAttempt(s, shard, given.Attempts[i]))
 		}
 		attempts += len(given.Attempts)
 		for _, a := range s.attempts {
-			if x := m.members.find(a.shard.Worker); x != nil {
-				m.resumeAttempt(a, x)
+			if a.state.mayRun() {
+				m.awaited = append(m.awaited, a)
+			}
+			if a.state == stateRunning && m.workerOf(a) != nil {
+				m.run(a, runRequested)
 			}
 		}
 		m.updateResult(s)
 	}
-	if j.ended {
+	if j.ended() {
 		m.stopAttempts(j) // the gate waits for how they ended
 	}
-	m.env.Note(fact.Adopted{Job: j.id, Attempts: attempts, Ended: j.ended})
+	m.env.Note(fact.Adopted{Job: j.id, Attempts: attempts, Ended: j.ended()})
 	m.env.Log().Info("job adopted", "job", j.id, "attempts", attempts)
 }
 
@@ -121,24 +123,24 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	if given.Cores > 0 {
 		shard.Cores = given.Cores
 	}
-	if !given.Closed {
-		a := &attempt{share: s, shard: shard, adopted: true, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}
-		if a.hasEnded = given.Final; !a.hasEnded {
-			a = m.allocateCores(s, shard, given.Attempt.Attempt, true)
+	a := &attempt{share: s, shard: shard, origin: adopted, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}
+	switch {
+	case given.Closed:
+		a.state, a.end, a.reason = stateClosing, protocol.EndLost, "an earlier manager gave it up"
+		if given.Next {
+			a.stoppedAt = m.stoppedBy(a)
+			m.awaitSuccessor(a, given.Left)
+		} else {
+			a.apply(attemptEnds)
 		}
-		a.final, a.applied = given.Final, given.Final
-		a.moveTo(stateRunning)
-		a.began = m.env.Now().Add(-given.Elapsed)
-		m.awaitsWorkers = true
 		return a
+	case given.Final:
+		a.origin, a.applied = adoptedEnded, true
+	default:
+		a = m.allocateCores(s, shard, given.Attempt.Attempt, adopted)
 	}
-	a := &attempt{share: s, shard: shard, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}
-	a.applied, a.end, a.reason = true, protocol.EndLost, "an earlier manager gave it up"
-	a.moveTo(stateEnded)
-	if given.Next {
-		a.stopped = m.stoppedBy(a)
-		m.awaitSuccessor(a, given.Left)
-	}
+	a.state = stateRunning
+	a.beganAt = m.env.Now().Add(-given.Elapsed)
 	return a
 }
 
@@ -146,17 +148,11 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 // job has ended, it starts none.
 func (m *Manager) resume(x *member) {
 	for _, j := range m.jobs {
-		for _, s := range j.shares {
-			for _, a := range s.attempts {
-				m.resumeAttempt(a, x)
+		for a := range j.attempts() {
+			if a.state == stateRunning && a.assignedTo(x) {
+				m.run(a, runRequested)
 			}
 		}
-	}
-}
-
-func (m *Manager) resumeAttempt(a *attempt, x *member) {
-	if a.assignedTo(x) && a.state == stateRunning {
-		m.run(a)
 	}
 }
 
@@ -166,21 +162,17 @@ func (m *Manager) giveUpAwaited(now core.Instant) {
 	if m.untilGiveUpAwaited(now) > 0 {
 		return
 	}
-	m.awaitsWorkers = false
-	for _, j := range m.jobs {
-		for _, s := range j.shares {
-			for _, a := range s.attempts {
-				if x := m.members.find(a.shard.Worker); a.mayRun() && (x == nil || !a.assignedTo(x)) {
-					m.giveUpAttempt(a, protocol.EndLost, "its worker never came back")
-				}
-			}
+	for _, a := range m.awaited {
+		if a.state.mayRun() && m.workerOf(a) == nil && !a.share.job.forgotten() {
+			m.giveUpAttempt(a, protocol.EndLost, "its worker never came back")
 		}
 	}
+	m.awaited = nil
 }
 
 func (m *Manager) untilGiveUpAwaited(now core.Instant) time.Duration {
 	switch {
-	case !m.awaitsWorkers:
+	case len(m.awaited) == 0:
 		return core.Forever
 	case m.config.WorkersEnded:
 		return 0

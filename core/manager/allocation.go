@@ -89,9 +89,9 @@ func planShards(w protocol.WorkflowSpec, shards []protocol.Shard) error {
 }
 
 // allocateCores allocates a shard's cores on its worker for one attempt. A shard without any shares those in use.
-func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, adopted bool) *attempt {
-	a := &attempt{share: s, shard: shard, adopted: adopted, stream: m.streamOf(s, shard.Shard, number)}
-	if !adopted {
+func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, from origin) *attempt {
+	a := &attempt{share: s, shard: shard, origin: from, stream: m.streamOf(s, shard.Shard, number)}
+	if from == allocatedHere {
 		m.env.Note(fact.Assigned{Stream: a.stream, Worker: shard.Worker})
 	}
 	m.hold(a, shard.Cores)
@@ -112,7 +112,7 @@ func (m *Manager) hold(a *attempt, cores uint32) {
 	if cores > 0 {
 		m.env.Note(fact.Allocated{
 			Worker: a.shard.Worker, Incarnation: a.shard.Incarnation, Job: a.stream.Job, Workflow: a.stream.Workflow,
-			Shard: a.shard.Shard, Cores: cores, Of: of, Adopted: a.adopted,
+			Shard: a.shard.Shard, Cores: cores, Of: of, Adopted: a.origin != allocatedHere,
 		})
 	}
 }

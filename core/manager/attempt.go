@@ -11,40 +11,101 @@ import (
 
 // attemptState is the state of an attempt.
 //
-//	allocated ── opened ── running ── finished
-//	                │         │           │  its worker died, and the gate may lack its last entry
-//	                └─────────┴─ closing  └─ confirming
-//	                                │
-//	                                └─ awaitingSuccessor ── another attempt takes its place
+//	allocated ── opened ── starting ─ running ⇄ queried ── finished
+//	                │                    │                    │  its worker died, and the gate may lack its last entry
+//	                └────── closing ─────┘                 confirming
+//	                           │
+//	                   awaitingSuccessor ── another attempt takes its place
 //
 // Each state may also change to ended. An attempt that ended before its share was opened is still closed once the
 // gate has opened it.
 type attemptState uint8
 
 const (
-	// stateAllocated: it holds cores for a share that the gate has not opened.
-	stateAllocated attemptState = iota //nolint:unused // the zero value of an attempt
-	// stateOpened: it may run.
-	stateOpened
-	// stateRunning: its worker runs it, or may run it, because a request to do so was sent.
-	stateRunning
-	// stateFinished: its worker ran it to its end. Its last entries may still be in transit.
-	stateFinished
-	// stateClosing: it was given up or stopped early, and the gate was requested to close its stream.
-	stateClosing
-	// stateConfirming: its worker died after the attempt had finished. The gate closes its stream, unless it
-	// already has all entries.
-	stateConfirming
-	// stateAwaitingSuccessor: its stream is closed, and another attempt may run the remainder.
-	stateAwaitingSuccessor
-	// stateEnded: nothing more is expected of it.
-	stateEnded
+	stateAllocated         attemptState = iota // it holds cores for a share that the gate has not opened
+	stateOpened                                // it may run
+	stateStarting                              // a task asks its worker to run it; it may be running already
+	stateRunning                               // its worker runs it, or may run it
+	stateQueried                               // its job has ended, and a task asks its worker how it ended
+	stateFinished                              // its worker ran it to its end; entries may still be in transit
+	stateClosing                               // it was given up or stopped early: the gate is asked to close it
+	stateConfirming                            // the gate is asked to close it, unless it has all entries
+	stateAwaitingSuccessor                     // it is closed, and another attempt may run the remainder
+	stateEnded                                 // nothing more is expected of it
 )
 
-func (s attemptState) String() string {
-	names := [...]string{"allocated", "opened", "running", "finished", "closing", "confirming",
-		"awaiting a successor", "ended"}
-	return names[s]
+// attemptEvent is something that changes the state of an attempt.
+type attemptEvent uint8
+
+const (
+	gateOpens attemptEvent = iota
+	runRequested
+	endQueried
+	workerAnswers // a request to run it, or a query
+	workerFinishes
+	closeRequested
+	remainderLeft // the gate has closed it before the end of its plan
+	attemptEnds
+)
+
+// after returns the state after an event. An event that does not apply to the state changes nothing.
+func (s attemptState) after(e attemptEvent) attemptState {
+	switch {
+	case e == gateOpens && s != stateEnded:
+		return stateOpened
+	case e == runRequested && (s <= stateOpened || s == stateRunning):
+		return stateStarting
+	case e == endQueried && s == stateRunning:
+		return stateQueried
+	case e == workerAnswers && s.runs():
+		return stateRunning
+	case e == workerFinishes && s.mayRun():
+		return stateFinished
+	case e == closeRequested && s == stateFinished:
+		return stateConfirming
+	case e == closeRequested && s != stateConfirming:
+		return stateClosing
+	case e == remainderLeft && s == stateClosing:
+		return stateAwaitingSuccessor
+	case e == attemptEnds:
+		return stateEnded
+	}
+	return s
+}
+
+// mayRun reports whether the attempt runs or may still run: it has neither ended nor been given up.
+func (s attemptState) mayRun() bool { return s < stateFinished }
+
+// runs reports whether a worker was asked to run the attempt, and may still be running it.
+func (s attemptState) runs() bool { return s >= stateStarting && s.mayRun() }
+
+// done reports whether the manager can say how the attempt ended.
+func (s attemptState) done() bool { return s == stateFinished || s == stateEnded }
+
+// origin says how a manager came to an attempt. It never changes.
+type origin uint8
+
+const (
+	allocatedHere origin = iota
+	adopted              // an earlier manager allocated it, and may have had it run
+	adoptedEnded         // and the gate had its last entry by then: its worker is only asked how it ended
+)
+
+// reported says which entries of an attempt have passed through this manager.
+type reported uint8
+
+const (
+	noEntry reported = iota
+	someEntries
+	lastEntry
+)
+
+// after returns what has passed after one more entry, which is the attempt's last if final is true.
+func (r reported) after(final bool) reported {
+	if final {
+		return lastEntry
+	}
+	return max(r, someEntries)
 }
 
 // attempt is one attempt of a shard on one worker. The manager's task owns it.
@@ -52,25 +113,21 @@ type attempt struct {
 	share      *share
 	stream     stats.Stream
 	shard      protocol.Shard
+	origin     origin
 	state      attemptState
-	began      core.Instant // of a later attempt: start of the shard's plan, by the elapsed time from the gate
+	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
+	beganAt    core.Instant // of a later attempt: start of the shard's plan, by the elapsed time from the gate
 	holdsCores bool         // or shares them, if its shard has none
-	adopted    bool         // an earlier manager allocated it, and may have had it run
-	hasEnded   bool         // it was adopted after its end: its worker is only asked how it ended
-	requesting bool         // a task is asking the worker to run it
-	accepted   bool         // its worker is known to have accepted it
-	over       atomic.Bool  // the attempt need not run any more; read by that task
 	end        protocol.EndState
 	reason     string        // why it ended
-	stopped    core.Instant  // by then its worker has certainly stopped
+	stoppedAt  core.Instant  // by then its worker has certainly stopped
 	counted    *stats.Counts // all that it did, when that is known before the gate closes it; else nil
 	provided   []load.Value
 	successor  *successor // set in stateAwaitingSuccessor
 
-	reported bool  // an entry of it passed through this manager
-	through  int64 // the newest window of such an entry
-	final    bool  // the last entry passed through, too
-	applied  bool  // the gate has all of it, or wants no more
+	reported reported
+	through  int64 // the newest window of the entries that were reported
+	applied  bool  // the gate has all of it, or wants no more; that may be known in any state
 }
 
 // assignedTo reports whether the attempt is assigned to worker x in its current incarnation.
@@ -78,33 +135,29 @@ func (a *attempt) assignedTo(x *member) bool {
 	return a.shard.Worker == x.name && a.shard.Incarnation == x.incarnation
 }
 
-// moveTo is the only function that changes the state.
-func (a *attempt) moveTo(next attemptState) {
-	a.state = next
-	a.over.Store(!a.mayRun())
-	if next != stateAwaitingSuccessor {
+// apply changes the state by an event, and reports whether it has changed. Only adoption begins in another state than
+// stateAllocated.
+func (a *attempt) apply(e attemptEvent) bool {
+	before := a.state
+	a.state = before.after(e)
+	a.over.Store(!a.state.mayRun())
+	if a.state != stateAwaitingSuccessor {
 		a.successor = nil
 	}
+	return a.state != before
 }
-
-// mayRun reports whether the attempt runs or may still run: it has neither ended nor been given up.
-func (a *attempt) mayRun() bool { return a.state <= stateRunning }
 
 // neverRan records that no worker ran any of the attempt. Otherwise the result would have to allow for all requests
-// that were due. A worker that accepted it earlier has only forgotten it.
-func (a *attempt) neverRan() {
-	if !a.accepted {
-		a.counted = &stats.Counts{}
-	}
-}
+// that were due.
+func (a *attempt) neverRan() { a.counted = &stats.Counts{} }
 
-// done reports whether the manager can say how the attempt ended.
-func (a *attempt) done() bool { return a.state == stateFinished || a.state == stateEnded }
+// unconfirmed reports whether the attempt has finished, and the gate may still lack its last entries.
+func (a *attempt) unconfirmed() bool { return a.state == stateFinished && !a.applied }
 
 // isLater reports whether the attempt runs the remainder of an earlier one.
 func (a *attempt) isLater() bool { return a.stream.Attempt > 1 }
 
 // willReport reports whether more entries of the attempt are expected.
 func (a *attempt) willReport() bool {
-	return !a.final && a.state != stateAwaitingSuccessor && a.state != stateEnded
+	return a.reported != lastEntry && a.origin != adoptedEnded && a.state < stateAwaitingSuccessor
 }

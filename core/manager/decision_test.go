@@ -83,9 +83,9 @@ func TestAWorkersHealthByItsSilence(t *testing.T) {
 }
 
 func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
-	running := func(through int64) *attempt { return &attempt{reported: true, through: through} }
+	running := func(through int64) *attempt { return &attempt{reported: someEntries, through: through} }
 	final := func(through int64) *attempt {
-		return &attempt{reported: true, through: through, final: true, state: stateFinished}
+		return &attempt{reported: lastEntry, through: through, state: stateFinished}
 	}
 	for _, c := range []struct {
 		name     string
@@ -101,13 +101,13 @@ func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 		{"all said all", []*attempt{final(5), final(7)}, 7, true},
 		{"a lost one is not waited for", []*attempt{running(5), {state: stateEnded}}, 4, true},
 		{"nor is one that was lost after it had reported",
-			[]*attempt{running(5), {state: stateEnded, reported: true, through: 1}},
+			[]*attempt{running(5), {state: stateEnded, reported: someEntries, through: 1}},
 			4, true},
 		{"one that ended, with its last entry on the way, is", []*attempt{running(5),
-			{state: stateFinished, reported: true, through: 2}}, 1, true},
+			{state: stateFinished, reported: someEntries, through: 2}}, 1, true},
 		{"also when nothing of it came yet", []*attempt{running(5), {state: stateFinished}}, 0, false},
 		{"nor one that waits for another to run the rest",
-			[]*attempt{running(5), {state: stateAwaitingSuccessor, reported: true, through: 1}}, 4, true},
+			[]*attempt{running(5), {state: stateAwaitingSuccessor, reported: someEntries, through: 1}}, 4, true},
 		{"only lost ones", []*attempt{{state: stateEnded}}, 0, false},
 	} {
 		j := &job{shares: []*share{{attempts: c.attempts}}}
@@ -127,9 +127,9 @@ func TestReportsWaitForCompanyButFinalOnesDoNot(t *testing.T) {
 		want   time.Duration
 	}{
 		{"nothing there", buffer{}, core.Forever},
-		{"one waits", buffer{reports: one, due: 120}, 20},
-		{"it waited long enough", buffer{reports: one, due: 90}, -10},
-		{"a final entry does not wait", buffer{reports: one, due: 120, urgent: true}, 0},
+		{"one waits", buffer{reports: one, dueAt: 120}, 20},
+		{"it waited long enough", buffer{reports: one, dueAt: 90}, -10},
+		{"a final entry does not wait", buffer{reports: one, dueAt: 120, urgent: true}, 0},
 		{"one relay at a time", buffer{reports: one, urgent: true, sending: true}, core.Forever},
 	} {
 		require.Equal(t, c.want, c.buffer.untilFlush(100), c.name)
@@ -224,7 +224,7 @@ func TestALaterAttemptRunsWhatIsLeftWhenItIsAsked(t *testing.T) {
 	first := stats.Stream{Attempt: 1}
 	plan := protocol.Shard{Plan: load.Plan{Duration: 20 * time.Second}}
 	a := &attempt{share: &share{job: j}, stream: first, shard: plan}
-	a.began = 5 * second
+	a.beganAt = 5 * second
 	require.Zero(t, a.request(12*second).Elapsed, "the first one runs all of it")
 	a.stream.Attempt = 2
 	require.Equal(t, 7*time.Second, a.request(12*second).Elapsed)

@@ -31,7 +31,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 		return nil, m.stale(j, in.Token)
 	case j != nil && j.cancelled:
 		return &protocol.Split{Cancelled: true}, nil
-	case j != nil && j.ended:
+	case j != nil && j.ended():
 		return nil, rpc.Errorf(rpc.Conflict, "job %s has ended here", j.id)
 	}
 	if j != nil {
@@ -68,7 +68,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 		job: j, workflow: in.Workflow, split: protocol.Split{Shards: shards, Silence: m.config.silence()},
 	}
 	for _, shard := range shards {
-		s.attempts = append(s.attempts, m.allocateCores(s, shard, 1, false))
+		s.attempts = append(s.attempts, m.allocateCores(s, shard, 1, allocatedHere))
 	}
 	j.shares = append(j.shares, s)
 	return &s.split, nil
@@ -77,13 +77,9 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 // open runs the attempts that the gate has opened.
 func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 	m.commands.Answer(r, func() {
-		j := m.job(in.Job)
-		switch {
-		case j == nil:
-			r.Fail(m.unknown("job " + in.Job))
-			return
-		case in.Token < j.token:
-			r.Fail(m.stale(j, in.Token))
+		j, err := m.jobFor(in.Job, in.Token)
+		if err != nil {
+			r.Fail(err)
 			return
 		}
 		if s := j.share(in.Workflow); s != nil && !s.opened {
@@ -97,18 +93,18 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 	for _, a := range s.attempts {
 		if a.state == stateEnded { // its worker was lost, or its job ended, before the gate opened it
-			if !a.adopted {
+			if a.origin == allocatedHere {
 				a.neverRan()
 			}
 			m.requestClose(a, a.reason)
 			continue
 		}
-		a.moveTo(stateOpened)
+		a.apply(gateOpens)
 		isOpen := slices.ContainsFunc(opened, func(o protocol.Attempt) bool {
 			return o.Shard == a.stream.Shard && o.Attempt == a.stream.Attempt && o.Worker == a.shard.Worker
 		})
 		if isOpen {
-			m.run(a)
+			m.run(a, runRequested)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 type former struct {
 	name        string
 	incarnation uint64
-	answered    core.Instant // when this manager answered its last heartbeat, in its present term; otherwise 0
+	answeredAt  core.Instant // when this manager answered its last heartbeat, in its present term; otherwise 0
 	displaced   bool
 }
 
@@ -34,13 +34,13 @@ func (m *Manager) displaceOthers(name string, incarnation uint64) {
 
 func (m *Manager) rememberFormer(x *member) {
 	if f := m.findFormer(x.name, x.incarnation); f != nil {
-		f.answered = x.answered
+		f.answeredAt = x.answeredAt
 		return
 	}
 	if len(m.former) == maxFormer {
 		m.former = slices.Delete(m.former, 0, 1)
 	}
-	m.former = append(m.former, former{name: x.name, incarnation: x.incarnation, answered: x.answered})
+	m.former = append(m.former, former{name: x.name, incarnation: x.incarnation, answeredAt: x.answeredAt})
 }
 
 func (m *Manager) findFormer(name string, incarnation uint64) *former {
@@ -65,10 +65,10 @@ func (m *Manager) refuseDisplaced(name string, incarnation uint64) error {
 // unknown worker was last answered by another manager, before this one led.
 func (m *Manager) stoppedBy(a *attempt) core.Instant {
 	answered, isKnown := m.leadsSince, true
-	if x := m.members.find(a.shard.Worker); x != nil && a.assignedTo(x) {
-		answered = x.answered
-	} else if f := m.findFormer(a.shard.Worker, a.shard.Incarnation); f != nil && f.answered > 0 {
-		answered = f.answered
+	if x := m.workerOf(a); x != nil {
+		answered = x.answeredAt
+	} else if f := m.findFormer(a.shard.Worker, a.shard.Incarnation); f != nil && f.answeredAt > 0 {
+		answered = f.answeredAt
 	} else {
 		isKnown = false
 	}

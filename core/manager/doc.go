@@ -1,6 +1,8 @@
 // Package manager runs one datacenter: it registers workers, allocates their cores to shares of workflows, relays
 // their reports, and reports to the gate how each share ended.
 //
+//	standing.go   the states of a manager towards the gate, and their transitions
+//	attempt.go    the states of an attempt, and their transitions
 //	health.go     registers workers, tracks their heartbeats, gives them up
 //	displaced.go  refuses older processes of a worker's name
 //	dispatch.go   splits a share over workers, and opens it for the gate

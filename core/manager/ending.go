@@ -22,7 +22,7 @@ func (m *Manager) attemptEnded(_ core.Address, in *protocol.Ended, r rpc.Respond
 			r.Fail(m.unknown("attempt " + in.Stream.String()))
 			return
 		}
-		m.ended(a, &protocol.Running{
+		m.recordEnd(a, &protocol.Running{
 			Ended: true, State: in.State, Error: in.Error, Rest: in.Rest, Provided: in.Provided,
 			Counted: in.Counted,
 		})
@@ -30,30 +30,30 @@ func (m *Manager) attemptEnded(_ core.Address, in *protocol.Ended, r rpc.Respond
 	})
 }
 
-// ended records how an attempt ended on its worker: for good, or with a remainder that another worker may run at
+// recordEnd records how an attempt ended on its worker: for good, or with a remainder that another worker may run at
 // once, because this one has stopped.
-func (m *Manager) ended(a *attempt, how *protocol.Running) {
-	if a.done() {
+func (m *Manager) recordEnd(a *attempt, how *protocol.Running) {
+	if a.state.done() {
 		return
 	}
 	a.provided = merge(a.provided, how.Provided)
 	switch {
-	case !a.mayRun():
-		a.stopped = min(a.stopped, m.env.Now()) // it was given up, but its worker is alive
+	case !a.state.mayRun():
+		a.stoppedAt = min(a.stoppedAt, m.env.Now()) // it was given up, but its worker is alive
 	case how.Rest:
-		a.stopped, a.end, a.reason = m.env.Now(), how.State, how.Error
+		a.stoppedAt, a.end, a.reason = m.env.Now(), how.State, how.Error
 		a.counted = &how.Counted
 		m.requestClose(a, "its worker stopped it: "+cmp.Or(how.Error, how.State.String()))
 	default:
 		a.reason = how.Error
-		m.finish(a, stateFinished, how.State)
+		m.finish(a, workerFinishes, how.State)
 	}
 }
 
 // finish records how an attempt ended and frees its cores. After the share's last attempt it states the share's
 // result.
-func (m *Manager) finish(a *attempt, state attemptState, end protocol.EndState) {
-	a.moveTo(state)
+func (m *Manager) finish(a *attempt, e attemptEvent, end protocol.EndState) {
+	a.apply(e)
 	a.end = end
 	m.freeCores(a)
 	m.updateResult(a.share)
@@ -62,20 +62,20 @@ func (m *Manager) finish(a *attempt, state attemptState, end protocol.EndState) 
 // giveUpAttempt gives up an attempt. If it was opened, the gate closes it first: until then its entries still count.
 func (m *Manager) giveUpAttempt(a *attempt, end protocol.EndState, why string) {
 	m.counters.attemptsLost.Add(1)
-	if a.hasEnded { // the gate has all of it, and nobody knows better
-		m.finish(a, stateEnded, protocol.EndCompleted)
+	if a.origin == adoptedEnded { // the gate has all of it, and nobody knows better
+		m.finish(a, attemptEnds, protocol.EndCompleted)
 		return
 	}
 	a.reason = why
 	if !a.share.opened {
-		m.finish(a, stateEnded, end)
+		m.finish(a, attemptEnds, end)
 		return
 	}
-	a.end, a.stopped = end, m.env.Now()
+	a.end, a.stoppedAt = end, m.env.Now()
 	switch {
 	case a.counted != nil: // it has certainly stopped
-	case a.state == stateRunning || a.adopted:
-		a.stopped = m.stoppedBy(a)
+	case a.state.runs() || a.origin == adopted:
+		a.stoppedAt = m.stoppedBy(a)
 	default: // its worker was never asked to run it
 		a.neverRan()
 	}
@@ -86,17 +86,12 @@ func (m *Manager) giveUpAttempt(a *attempt, end protocol.EndState, why string) {
 // remainder. It also serves a finished attempt whose worker died with entries that the gate may lack: if the gate
 // has them all, the attempt's end does not change.
 func (m *Manager) requestClose(a *attempt, why string) {
-	switch a.state {
-	case stateClosing, stateConfirming:
-		return
-	case stateFinished:
-		a.moveTo(stateConfirming)
-	default:
-		a.moveTo(stateClosing)
+	if !a.apply(closeRequested) {
+		return // a task is asking already
 	}
 	request := protocol.CloseStream{
 		Stream: a.stream, Token: a.share.job.token, Worker: a.shard.Worker, Incarnation: a.shard.Incarnation,
-		Reason: why, MayRun: max(a.stopped.Sub(m.env.Now()), 0), Term: a.share.job.term,
+		Reason: why, MayRun: max(a.stoppedAt.Sub(m.env.Now()), 0), Term: a.share.job.term,
 	}
 	if a.counted != nil {
 		request.Stopped, request.Counted = true, *a.counted
@@ -122,17 +117,17 @@ func (m *Manager) closed(a *attempt, closed protocol.StreamClosed, why string) {
 		a.reason = why
 	}
 	a.applied = true
-	if next && !a.share.job.ended {
+	if next && !a.share.job.ended() {
 		a.end = end
 		m.awaitSuccessor(a, closed.Left)
 		return
 	}
-	m.finish(a, stateEnded, end)
+	m.finish(a, attemptEnds, end)
 }
 
 // callUntilAnswered repeats a call until it is answered, by a result or a refusal, or the job is forgotten.
 func (m *Manager) callUntilAnswered(j *job, method string, call func(context.Context) error) error {
-	return m.callWhile(func() bool { return !j.dropped.Load() }, method, call)
+	return m.callWhile(func() bool { return !j.forgotten() }, method, call)
 }
 
 // errUnwanted means that a call was not repeated, because nobody needs its answer any more.
@@ -175,7 +170,7 @@ func (m *Manager) attemptRefused(ctx context.Context, _ core.Address,
 // jobEnd takes the gate's message that a job is terminal, or is about to be.
 func (m *Manager) jobEnd(_ core.Address, in *protocol.JobEnd, r rpc.Responder) {
 	m.commands.Answer(r, func() {
-		if !m.knowsJobs || m.registering {
+		if !m.standing.registered() {
 			m.stopBeforeTerm(in)
 			r.Fail(m.notSynced()) // the manager that leads must learn of it, and a new term would forget it
 			return
@@ -200,7 +195,7 @@ func (m *Manager) jobEnd(_ core.Address, in *protocol.JobEnd, r rpc.Responder) {
 // stopBeforeTerm stops the load of a job that has ended while this manager registers. The gate may be unable to answer
 // the registration for a long time, because of a full disk, and the load must not wait for that.
 func (m *Manager) stopBeforeTerm(in *protocol.JobEnd) {
-	if j := m.job(in.Job); j != nil && in.Token >= j.token && !j.ended {
+	if j := m.job(in.Job); j != nil && in.Token >= j.token && !j.ended() {
 		j.cancelled = j.cancelled || in.State == protocol.JobCancelled
 		for _, x := range m.running(j) {
 			m.stopJob(j.id, in.Token, x)
@@ -218,12 +213,12 @@ func (m *Manager) stopBeforeTerm(in *protocol.JobEnd) {
 // end stops what still runs of a job. Attempts that never ran end at once; the others end when their workers report
 // it.
 func (m *Manager) end(j *job) {
-	if j.ended {
+	if j.ended() {
 		return
 	}
-	j.ended, j.endedAt = true, m.env.Now()
+	j.state.Store(jobEnded)
+	j.endedAt = m.env.Now()
 	j.queryAt = j.endedAt.Add(m.config.RetryMost)
-	j.stopped.Store(true)
 	m.env.Note(fact.EndReached{Job: j.id})
 	m.stopAttempts(j)
 	for _, x := range m.members {
@@ -235,25 +230,23 @@ func (m *Manager) stopAttempts(j *job) {
 	for _, x := range m.running(j) {
 		m.stopJob(j.id, j.token, x)
 	}
-	for _, s := range j.shares {
-		for _, a := range s.attempts {
-			waits := a.successor != nil && a.successor.next == nil // otherwise the gate may have opened the next one
-			if waits || a.state < stateRunning {
-				m.finish(a, stateEnded, protocol.EndStopped)
-			}
+	for a := range j.attempts() {
+		waits := a.successor != nil && a.successor.next == nil // otherwise the gate may have opened the next one
+		if waits || a.state <= stateOpened {
+			m.finish(a, attemptEnds, protocol.EndStopped)
 		}
 	}
 }
 
 // stopJob requests a worker to stop a job's load, until it answers, even if the job is forgotten meanwhile.
 func (m *Manager) stopJob(job string, token uint64, x *member) {
-	request := protocol.Stop{Job: job, Token: token, Reason: protocol.EndStopped}
-	m.sendStop("stop", x, &request, func() bool { return !x.removed.Load() })
-}
-
-func (m *Manager) sendStop(task string, x *member, request *protocol.Stop, wanted func() bool) {
-	to := x.address
-	m.env.Go(task+"/"+request.Job+"/"+x.name, func() {
+	request := &protocol.Stop{Job: job, Token: token, Reason: protocol.EndStopped}
+	wanted := func() bool { return !x.removed.Load() }
+	task, to := "stop/", x.address
+	if token == anyToken {
+		task = "stray/"
+	}
+	m.env.Go(task+job+"/"+x.name, func() {
 		_ = m.callWhile(wanted, protocol.MethodStop, func(ctx context.Context) error {
 			_, err := rpc.Call[protocol.Taken](ctx, m.node, to, core.Critical, protocol.MethodStop, request)
 			return err
@@ -265,37 +258,37 @@ func (m *Manager) sendStop(task string, x *member, request *protocol.Stop, wante
 // longer while a worker may still run its load, because that worker has no cores for other jobs yet.
 func (m *Manager) removeOldJobs(now core.Instant) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(j *job) bool {
-		if !j.ended && now >= j.abandonedAt(m) {
+		if !j.ended() && now >= j.abandonedAt(m) {
 			m.env.Log().Warn("job given up: its gate never ended it", "job", j.id)
 			m.end(j)
 		}
-		if j.ended && now >= j.queryAt {
+		if j.ended() && now >= j.queryAt {
 			j.queryAt = now.Add(m.config.RetryMost)
 			m.queryEnds(j)
 		}
-		if !j.ended || now.Sub(j.endedAt) <= m.config.Retention || len(m.running(j)) > 0 {
+		if !j.ended() || now.Sub(j.endedAt) <= m.config.Retention || len(m.running(j)) > 0 {
 			return false
 		}
-		j.dropped.Store(true)
-		j.stopped.Store(true)
-		for a := range j.all() {
-			m.freeCores(a)
-		}
-		m.env.Note(fact.Forgotten{Job: j.id})
+		m.forget(j)
 		return true
 	})
+}
+
+// forget ends a job's tasks and frees its cores.
+func (m *Manager) forget(j *job) {
+	j.state.Store(jobForgotten)
+	for a := range j.all() {
+		m.freeCores(a)
+	}
+	m.env.Note(fact.Forgotten{Job: j.id})
 }
 
 // queryEnds asks the workers that still run load of an ended job how that ended. They report it by themselves, but
 // a worker that nobody answered for its retention has stopped trying, and nothing else would free its cores.
 func (m *Manager) queryEnds(j *job) {
-	for _, s := range j.shares {
-		for _, a := range s.attempts {
-			x := m.members.find(a.shard.Worker)
-			if a.state == stateRunning && !a.requesting && x != nil && a.assignedTo(x) {
-				a.accepted = true
-				m.run(a)
-			}
+	for a := range j.attempts() {
+		if a.state == stateRunning && m.workerOf(a) != nil {
+			m.run(a, endQueried)
 		}
 	}
 }

@@ -12,16 +12,12 @@ import (
 // extend takes a later deadline of a job from the gate, and sends it to the workers that run the job.
 func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
 	m.commands.Answer(r, func() {
-		j := m.job(in.Job)
-		switch {
-		case j == nil:
-			r.Fail(m.unknown("job " + in.Job))
-			return
-		case in.Token < j.token:
-			r.Fail(m.stale(j, in.Token))
+		j, err := m.jobFor(in.Job, in.Token)
+		if err != nil {
+			r.Fail(err)
 			return
 		}
-		if j.extend(m.env.Now().Add(in.Left)) && !j.ended {
+		if j.extend(m.env.Now().Add(in.Left)) && !j.ended() {
 			for _, x := range m.running(j) {
 				m.sendExtension(j, x)
 			}
@@ -33,8 +29,7 @@ func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
 // running returns the workers that run attempts of a job.
 func (m *Manager) running(j *job) (workers []*member) {
 	for a := range j.all() {
-		x := m.members.find(a.shard.Worker)
-		if a.state == stateRunning && x != nil && a.assignedTo(x) && !slices.Contains(workers, x) {
+		if x := m.workerOf(a); a.state.runs() && x != nil && !slices.Contains(workers, x) {
 			workers = append(workers, x)
 		}
 	}
@@ -44,7 +39,7 @@ func (m *Manager) running(j *job) (workers []*member) {
 // sendExtension sends a worker a job's deadline until it answers.
 func (m *Manager) sendExtension(j *job, x *member) {
 	to := x.address
-	wanted := func() bool { return !j.stopped.Load() && !x.removed.Load() }
+	wanted := func() bool { return !j.ended() && !x.removed.Load() }
 	m.env.Go("extend/"+j.id+"/"+x.name, func() {
 		_ = m.callWhile(wanted, protocol.MethodAttemptExtend, func(ctx context.Context) error {
 			_, err := rpc.Call[protocol.Taken](ctx, m.node, to, core.High, protocol.MethodAttemptExtend,

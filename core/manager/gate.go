@@ -15,22 +15,20 @@ import (
 
 // gateLink is the gate task's view of the gate.
 type gateLink struct {
-	registered bool
-	since      core.Instant // when it was registered
-	failed     int          // calls since the last answer
-	answered   core.Instant // when the last answered call was sent; initially the boot
-	lost       bool         // it has not answered for the gate timeout
-	standby    bool         // by its last answer another manager leads
+	standing
+	registeredAt core.Instant
+	answeredAt   core.Instant // when the last answered call was sent; initially the boot
+	failed       int          // calls since the last answer
 }
 
 // gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the level changes.
 func (m *Manager) gateLoop() {
-	gate := gateLink{answered: m.bootAt}
+	gate := gateLink{answeredAt: m.bootAt}
 	for m.ctx.Err() == nil {
 		sent := m.env.Now()
 		m.contact.Call(m.gates.Current())
-		if !gate.registered {
-			m.commands.MustDo(func() { m.registering = true })
+		if !gate.registered() {
+			m.commands.MustDo(func() { m.standing = m.standing.after(registrationDue) })
 		}
 		hello, err := m.callGate(&gate)
 		interval := m.config.Heartbeat
@@ -41,8 +39,8 @@ func (m *Manager) gateLoop() {
 		case errors.Is(err, rpc.Conflict):
 			m.commands.MustDo(m.stopReplaced)
 			return
-		case err != nil && gate.registered && rpc.IsPermanent(err):
-			gate.registered = false // another gate, or one that has forgotten this manager
+		case err != nil && gate.registered() && rpc.IsPermanent(err):
+			gate.standing = gate.after(registrationDue) // another gate, or one that has forgotten this manager
 			continue
 		case err != nil:
 			m.gateFailed(&gate, sent, err)
@@ -52,7 +50,7 @@ func (m *Manager) gateLoop() {
 			m.gateAnswered(&gate, sent, hello)
 		}
 		wait := interval - m.env.Now().Sub(sent)
-		if !gate.registered && gate.failed > 0 {
+		if !gate.registered() && gate.failed > 0 {
 			wait = m.retries.Wait(m.env.Rand(), gate.failed)
 		}
 		_ = m.wakeGate.Wait(m.ctx, max(wait, 0)) // woken early by a change of level or cores
@@ -65,8 +63,8 @@ func (m *Manager) gateLoop() {
 func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 	gate.failed++
 	m.contact.Failed(m.env, err)
-	if !gate.lost && sent.Sub(gate.answered) >= m.config.gateTimeout() {
-		gate.lost = true
+	if !gate.gateLost && sent.Sub(gate.answeredAt) >= m.config.gateTimeout() {
+		gate.standing = gate.after(gateTimedOut)
 		m.commands.MustDo(m.loseGate)
 	}
 }
@@ -77,18 +75,21 @@ const maxAdoptionWait = 30 * time.Second
 
 func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol.GateHello) {
 	m.contact.Answered(m.env)
-	gate.answered, gate.failed, gate.lost, gate.standby = sent, 0, false, false
+	gate.answeredAt, gate.failed = sent, 0
 	m.gateAnsweredAt.Store(int64(sent))
-	if gate.registered {
-		overdue := m.awaitsJobs.Load() && sent.Sub(gate.since) >= maxAdoptionWait
-		gate.registered = !overdue && !m.env.Rare("manager/registers-again")
+	if gate.registered() {
+		gate.standing = gate.after(heartbeatAnswered)
+		overdue := m.awaitsJobs.Load() && sent.Sub(gate.registeredAt) >= maxAdoptionWait
+		if overdue || m.env.Rare("manager/registers-again") {
+			gate.standing = gate.after(registrationDue)
+		}
 		m.commands.Do(func() { m.handleHello(hello) }) // the next heartbeat repeats it
 		return
 	}
-	gate.registered, gate.since = true, sent
+	gate.standing, gate.registeredAt = gate.after(registrationAnswered), sent
 	m.commands.MustDo(func() {
-		m.registering = false
 		m.beginTerm(&hello)
+		m.standing = m.standing.after(registrationAnswered)
 		m.handleHello(hello)
 		m.awaitAdoptions(hello.Adopt)
 	})
@@ -98,8 +99,8 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 // nobody could end the job. The workers keep their measurements until the gate returns, and the manager keeps their
 // attempts, so that the remainder may still run.
 func (m *Manager) loseGate() {
-	m.gateLost = true
-	runs := func(j *job) bool { return !j.ended }
+	m.standing = m.standing.after(gateTimedOut)
+	runs := func(j *job) bool { return !j.ended() }
 	unknown := func(x *member) bool { return len(x.unverified) > 0 }
 	if !slices.ContainsFunc(m.jobs, runs) && !slices.ContainsFunc(m.members, unknown) {
 		return
@@ -111,14 +112,14 @@ func (m *Manager) loseGate() {
 // callGate makes one call: a registration, or a heartbeat.
 func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error) {
 	timeout := m.config.Heartbeat
-	if !link.registered {
+	if !link.registered() {
 		timeout = role.RegistrationTimeout(m.config.Heartbeat, m.config.RetryMost, link.failed)
 	}
 	ctx, cancel := rpc.WithTimeout(m.env, m.ctx, timeout)
 	defer cancel()
 	gate := m.gates.Current()
 	defer func() { m.gates.Called(gate, err) }()
-	if !link.registered {
+	if !link.registered() {
 		return rpc.Call[protocol.GateHello](ctx, m.node, gate, core.Critical,
 			protocol.MethodManagerRegister, &protocol.ManagerHello{
 				Datacenter: m.config.Datacenter, Boot: m.boot, Cores: m.cores.Load(),
@@ -136,7 +137,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 // handleHello processes the gate's hello. A gate with another boot id knows nothing of its predecessor's jobs, so they
 // end here. Only the manager's task calls it.
 func (m *Manager) handleHello(hello protocol.GateHello) {
-	m.incarnation, m.gateLost = hello.Incarnation, false
+	m.incarnation, m.standing = hello.Incarnation, m.standing.after(heartbeatAnswered)
 	m.gateLevel = hello.Level
 	if !m.gateLevel.Known() {
 		m.gateLevel = backpressure.Reject
@@ -144,7 +145,7 @@ func (m *Manager) handleHello(hello protocol.GateHello) {
 	if m.gateBoot != hello.GateBoot {
 		m.gateBoot = hello.GateBoot
 		for _, j := range m.jobs {
-			if j.gateBoot != hello.GateBoot && !j.ended {
+			if j.gateBoot != hello.GateBoot && !j.ended() {
 				m.env.Log().Warn("job ended: its gate was restarted", "job", j.id)
 				m.end(j)
 			}

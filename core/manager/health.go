@@ -88,7 +88,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
 		if x := m.members.find(worker); x != nil && x.incarnation == incarnation {
-			x.received = m.env.Now()
+			x.receivedAt = m.env.Now()
 		}
 		return err
 	}
@@ -98,8 +98,8 @@ func (m *Manager) refuse(worker string, incarnation uint64, several bool) error 
 // recordHeartbeat records a heartbeat in the same step that answers it.
 func (m *Manager) recordHeartbeat(x *member, from core.Address, wall int64, leaving bool) {
 	x.address, x.leaving = from, x.leaving || leaving
-	x.answered = m.env.Now()
-	x.received = x.answered
+	x.answeredAt = m.env.Now()
+	x.receivedAt = x.answeredAt
 	m.recordClockOffset(x, time.Duration(wall-int64(stats.At(m.env.Wall()))))
 	m.setHealth(x, live)
 	m.publish()
@@ -126,7 +126,7 @@ func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 // reply returns the answer to a worker, nil for an unknown one.
 func (m *Manager) reply(x *member) *protocol.ManagerReply {
 	return &protocol.ManagerReply{
-		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.gateLost,
+		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
 		Heartbeat: m.config.Heartbeat, Silence: m.config.silence(), GateBoot: m.gateBoot, Term: m.term,
 		Assigned: x != nil && x.held+x.sharing > 0,
 	}
@@ -146,7 +146,7 @@ func (m *Manager) updateHealth(now core.Instant) {
 	var gone []*member
 	m.members = slices.DeleteFunc(m.members, func(x *member) bool { return m.hasLeft(x, now) })
 	for _, x := range m.members {
-		h, giveUp := m.config.healthAt(now.Sub(x.received))
+		h, giveUp := m.config.healthAt(now.Sub(x.receivedAt))
 		m.setHealth(x, h)
 		if giveUp {
 			gone = append(gone, x)
@@ -161,12 +161,12 @@ func (m *Manager) updateHealth(now core.Instant) {
 
 // hasLeft reports whether a worker has ended after its shutdown, and left nothing to wait for.
 func (m *Manager) hasLeft(x *member, now core.Instant) bool {
-	if !x.leaving || now.Sub(x.received) < m.config.Suspected {
+	if !x.leaving || now.Sub(x.receivedAt) < m.config.Suspected {
 		return false
 	}
 	for _, j := range m.jobs {
 		for a := range j.all() {
-			if a.assignedTo(x) && (a.mayRun() || a.state == stateFinished && !a.applied) {
+			if a.assignedTo(x) && (a.state.mayRun() || a.unconfirmed()) {
 				return false
 			}
 		}
@@ -180,15 +180,13 @@ func (m *Manager) hasLeft(x *member, now core.Instant) bool {
 func (m *Manager) giveUp(x *member, why string) {
 	m.env.Log().Warn("worker given up", "worker", x.name, "why", why)
 	for _, j := range m.jobs {
-		for _, s := range j.shares {
-			for _, a := range s.attempts {
-				switch {
-				case !a.assignedTo(x):
-				case a.mayRun():
-					m.giveUpAttempt(a, protocol.EndLost, why)
-				case a.state == stateFinished && !a.applied:
-					m.requestClose(a, why)
-				}
+		for a := range j.attempts() {
+			switch {
+			case !a.assignedTo(x):
+			case a.state.mayRun():
+				m.giveUpAttempt(a, protocol.EndLost, why)
+			case a.unconfirmed():
+				m.requestClose(a, why)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package manager
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -18,20 +19,28 @@ type job struct {
 	term     uint64 // of the manager, when it took the job
 	gateBoot uint64
 	windows  stats.Config
-	deadline atomic.Int64 // core.Instant; it may be extended while tasks start the job's attempts
+	deadline atomic.Int64  // core.Instant; it may be extended while tasks start the job's attempts
+	state    atomic.Uint32 // read by its tasks, too
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
-	ended   bool // its gate ended it, or is gone
 	// cancelled means that a gate ended it because of a cancellation. A gate that takes over may not know of that.
 	cancelled bool
 	endedAt   core.Instant
 	queryAt   core.Instant // after its end: when workers that still run its load are asked how that ended
 	hinted    bool
-	hint      int64       // the last "complete through" that was sent
-	stopped   atomic.Bool // ended: nothing more of it may run
-	dropped   atomic.Bool // forgotten: its tasks end
+	hint      int64 // the last "complete through" that was sent
 }
+
+// The states of a job.
+const (
+	jobActive    = iota
+	jobEnded     // its gate ended it, or is gone: nothing more of it may run
+	jobForgotten // its tasks end
+)
+
+func (j *job) ended() bool     { return j.state.Load() != jobActive }
+func (j *job) forgotten() bool { return j.state.Load() == jobForgotten }
 
 // share is this datacenter's part of one workflow.
 type share struct {
@@ -49,12 +58,7 @@ func (s *share) silence(c Config) time.Duration { return cmp.Or(s.split.Silence,
 
 // allEnded reports whether every attempt of the share has ended.
 func (s *share) allEnded() bool {
-	for _, a := range s.attempts {
-		if !a.done() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(s.attempts, func(a *attempt) bool { return !a.state.done() })
 }
 
 // completeThrough returns the newest window that every attempt here has reported completely: the one before the
@@ -63,17 +67,15 @@ func (s *share) allEnded() bool {
 func (j *job) completeThrough() (k int64, ok bool) {
 	newest := int64(-1 << 62)
 	k = 1<<62 - 1
-	for _, s := range j.shares {
-		for _, a := range s.attempts {
-			if a.willReport() && !a.reported {
-				return 0, false
-			}
-			if a.reported {
-				newest = max(newest, a.through)
-			}
-			if a.willReport() {
-				k = min(k, a.through-1)
-			}
+	for a := range j.attempts() {
+		if a.willReport() && a.reported == noEntry {
+			return 0, false
+		}
+		if a.reported != noEntry {
+			newest = max(newest, a.through)
+		}
+		if a.willReport() {
+			k = min(k, a.through-1)
 		}
 	}
 	return min(k, newest), newest > -1<<62
@@ -81,7 +83,7 @@ func (j *job) completeThrough() (k int64, ok bool) {
 
 // untilRemoved returns the time until removeOldJobs has something to do for the job.
 func (j *job) untilRemoved(m *Manager, now core.Instant) time.Duration {
-	if !j.ended {
+	if !j.ended() {
 		return j.abandonedAt(m).Sub(now) + 1
 	}
 	until := j.queryAt.Sub(now)
@@ -115,12 +117,12 @@ func (j *job) share(workflow string) *share {
 	return nil
 }
 
-// all iterates over the attempts that may hold cores: the current ones and their successors.
-func (j *job) all() iter.Seq[*attempt] {
+// attempts iterates over the current attempt of each shard.
+func (j *job) attempts() iter.Seq[*attempt] {
 	return func(yield func(*attempt) bool) {
 		for _, s := range j.shares {
 			for _, a := range s.attempts {
-				if !yield(a) || a.successor != nil && a.successor.next != nil && !yield(a.successor.next) {
+				if !yield(a) {
 					return
 				}
 			}
@@ -128,22 +130,28 @@ func (j *job) all() iter.Seq[*attempt] {
 	}
 }
 
-// find returns the attempt of a stream.
-func (m *Manager) find(stream stats.Stream) *attempt {
-	for _, j := range m.jobs {
-		if j.id != stream.Job {
-			continue
-		}
-		for _, s := range j.shares {
-			if s.workflow.Name != stream.Workflow || int(stream.Shard) >= len(s.attempts) {
-				continue
-			}
-			if a := s.attempts[stream.Shard]; a.stream == stream {
-				return a
+// all iterates over the attempts that may hold cores: the current ones and their successors.
+func (j *job) all() iter.Seq[*attempt] {
+	return func(yield func(*attempt) bool) {
+		for a := range j.attempts() {
+			if !yield(a) || a.successor != nil && a.successor.next != nil && !yield(a.successor.next) {
+				return
 			}
 		}
 	}
-	return nil
+}
+
+// find returns the attempt of a stream.
+func (m *Manager) find(stream stats.Stream) *attempt {
+	j := m.job(stream.Job)
+	if j == nil {
+		return nil
+	}
+	s := j.share(stream.Workflow)
+	if s == nil || int(stream.Shard) >= len(s.attempts) || s.attempts[stream.Shard].stream != stream {
+		return nil
+	}
+	return s.attempts[stream.Shard]
 }
 
 func (m *Manager) job(id string) *job {

@@ -18,7 +18,7 @@ func (m *Manager) awaitLeave() {
 
 // stopReplaced stops a manager that another one has replaced in its datacenter: that one has its jobs.
 func (m *Manager) stopReplaced() {
-	m.replaced = true
+	m.standing = m.standing.after(toldReplaced)
 	m.env.Log().Error("manager ends: another of its datacenter has registered", "datacenter",
 		m.config.Datacenter)
 	m.stop()
@@ -60,7 +60,7 @@ func (m *Manager) waitsFor(now core.Instant) string {
 // resultTaken reports whether the gate knows how the share ended here.
 func (s *share) resultTaken() bool {
 	if !s.opened {
-		return s.job.ended // otherwise it may still be opened
+		return s.job.ended() // otherwise it may still be opened
 	}
 	return s.allEnded() && s.result.exists && s.result.taken == s.result.current.Count
 }

@@ -54,27 +54,23 @@ type Manager struct {
 	awaitsJobs atomic.Bool
 
 	// The fields below are owned by the manager's task.
-	members       members
-	former        []former
-	jobs          []*job
-	waiting       []*attempt // closed attempts that await a successor
-	awaitsWorkers bool       // some attempts' workers have not registered yet
-	registering   bool       // a registration is not answered yet, and what it says may replace what is known
-	knowsJobs     bool       // the gate has named the jobs that an earlier manager may have known
-	expected      []string   // those of these jobs that have not arrived yet
-	leaving       role.Shutdown
-	replaced      bool // another manager has replaced it
-	relay         buffer
-	encoded       []byte // the last measured report; kept to reuse its memory
-	gauge         backpressure.Gauge
-	pressure      backpressure.Gauge
-	gateBoot      uint64
-	gateLost      bool // no answer for the gate timeout: load stops
-	gateLevel     backpressure.Level
-	incarnation   uint64 // assigned by the gate
-	standby       bool   // another manager leads
-	term          uint64 // the one in which it leads; 0 before the first
-	leadsSince    core.Instant
+	standing    standing
+	members     members
+	former      []former
+	jobs        []*job
+	waiting     []*attempt // closed attempts that await a successor
+	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
+	expected    []string   // jobs that the gate has named, and that have not arrived yet
+	leaving     role.Shutdown
+	relay       buffer
+	encoded     []byte // the last measured report; kept to reuse its memory
+	gauge       backpressure.Gauge
+	pressure    backpressure.Gauge
+	gateBoot    uint64
+	gateLevel   backpressure.Level
+	incarnation uint64 // assigned by the gate
+	term        uint64 // the one in which it leads; 0 before the first
+	leadsSince  core.Instant
 }
 
 // firstRetry is the maximum of the first wait before a call is repeated.
@@ -165,10 +161,10 @@ func (m *Manager) Run() error {
 	m.env.Go("leave", m.awaitLeave)
 	err := m.node.Serve(m.ctx)
 	switch {
-	case m.replaced:
-		return fmt.Errorf("manager of %s: %w", m.config.Datacenter, ErrDisplaced)
 	case m.ctx.Err() == nil:
 		return fmt.Errorf("manager: %w", err)
+	case m.standing.phase == replaced:
+		return fmt.Errorf("manager of %s: %w", m.config.Datacenter, ErrDisplaced)
 	}
 	m.env.Log().Info("manager stopped", "counters", role.CounterGroup(m.Counters()...))
 	return nil // shutdown was requested
@@ -197,7 +193,7 @@ func (m *Manager) untilWork(now core.Instant) time.Duration {
 	until := min(m.relay.untilFlush(now), m.untilSuccessor(now), m.untilGiveUpAwaited(now),
 		m.leaving.UntilNext(now))
 	for _, x := range m.members {
-		until = min(until, m.config.untilWorse(now.Sub(x.received)))
+		until = min(until, m.config.untilWorse(now.Sub(x.receivedAt)))
 	}
 	for _, j := range m.jobs {
 		until = min(until, j.untilRemoved(m, now))

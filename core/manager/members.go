@@ -38,8 +38,8 @@ type member struct {
 	leaving     bool           // shutdown was requested: it gets no new work
 	removed     atomic.Bool    // it is no longer a member; read by tasks that call it
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
-	received    core.Instant   // when its last heartbeat arrived
-	answered    core.Instant   // when one was answered last; later ones were refused, for lack of a gate
+	receivedAt  core.Instant   // when its last heartbeat arrived
+	answeredAt  core.Instant   // when one was answered last; later ones were refused, for lack of a gate
 	stamp       atomic.Uint64  // of that heartbeat; sent back with requests, also by other tasks
 	health      health
 

@@ -8,7 +8,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -18,7 +17,7 @@ type buffer struct {
 	sizes   []int // of the reports, in bytes on the wire
 	entries int
 	bytes   int
-	due     core.Instant // when the reports have waited long enough
+	dueAt   core.Instant // when the reports have waited long enough
 	urgent  bool         // one has a final entry
 	sending bool         // the relay task has a relay
 }
@@ -67,7 +66,7 @@ func (b *buffer) untilFlush(now core.Instant) time.Duration {
 	case b.urgent:
 		return 0
 	}
-	return b.due.Sub(now)
+	return b.dueAt.Sub(now)
 }
 
 // report buffers a worker's report, or drops it whole: the worker sends it again, because none of it was marked
@@ -76,7 +75,7 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 	m.commands.Offer(func() {
 		m.encoded = wire.Append(m.encoded[:0], in)
 		size := len(m.encoded)
-		if m.standby {
+		if m.standing.phase == standby {
 			m.counters.reportsDropped.Add(1) // its worker sends it again, to the manager that leads
 			return
 		}
@@ -90,14 +89,14 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 			return
 		}
 		if len(m.relay.reports) == 0 {
-			m.relay.due = m.env.Now().Add(m.relayAfter())
+			m.relay.dueAt = m.env.Now().Add(m.relayAfter())
 		}
 		m.relay.add(in, size)
 		for i := range in.Entries {
 			e := &in.Entries[i]
 			m.relay.urgent = m.relay.urgent || e.Final
 			if a := m.find(e.Stream); a != nil {
-				a.through, a.reported, a.final = max(a.through, e.K), true, a.final || e.Final
+				a.through, a.reported = max(a.through, e.K), a.reported.after(e.Final)
 			}
 		}
 		m.publish()
@@ -179,8 +178,11 @@ func (m *Manager) relayLoop() {
 func (m *Manager) gateMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder) {
 	m.commands.Offer(func() {
 		for i := range in.Marks {
-			if in.Marks[i].Ended {
-				m.applied(in.Marks[i].Stream)
+			if !in.Marks[i].Ended {
+				continue
+			}
+			if a := m.find(in.Marks[i].Stream); a != nil {
+				a.applied = true
 			}
 		}
 		for marks := in.Marks; len(marks) > 0; {
@@ -194,11 +196,4 @@ func (m *Manager) gateMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder)
 			marks = marks[n:]
 		}
 	})
-}
-
-// applied records that the gate has all entries of an attempt, or wants no more of them.
-func (m *Manager) applied(stream stats.Stream) {
-	if a := m.find(stream); a != nil {
-		a.applied = true
-	}
 }

@@ -110,7 +110,7 @@ func (m *Manager) sendResult(s *share) {
 	next := func() (more bool) {
 		done := core.NewLatch(m.env)
 		m.commands.MustDo(func() {
-			more = s.result.taken < s.result.current.Count && !s.job.dropped.Load()
+			more = s.result.taken < s.result.current.Count && !s.job.forgotten()
 			s.result.sending = more
 			s.result.sends++
 			result = s.result.current

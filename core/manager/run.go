@@ -11,19 +11,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// run starts a task that asks a worker to run an attempt, until it answers or the attempt is over. The worker may
-// already be running it meanwhile.
-func (m *Manager) run(a *attempt) {
-	x := m.members.find(a.shard.Worker)
-	if x == nil || !a.assignedTo(x) {
+// run starts a task that asks a worker to run an attempt, or how it ended, until the worker answers or the attempt is
+// over. The worker may already be running it meanwhile.
+func (m *Manager) run(a *attempt, e attemptEvent) {
+	x := m.workerOf(a)
+	if x == nil {
 		m.giveUpAttempt(a, protocol.EndLost, "its worker is gone")
 		return
 	}
-	a.moveTo(stateRunning)
-	if a.requesting {
-		return
+	if !a.apply(e) {
+		return // a task is asking already
 	}
-	a.requesting = true
 	to := x.address
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
@@ -40,11 +38,11 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 		Cores: a.shard.Cores, Windows: a.share.job.windows, Deadline: a.share.job.endsAt().Sub(now),
 		Silence: a.share.split.Silence,
 	}
-	if a.hasEnded || a.share.job.stopped.Load() {
+	if a.origin == adoptedEnded || a.share.job.ended() {
 		r.Deadline = min(r.Deadline, 0)
 	}
 	if a.isLater() {
-		r.Elapsed = min(max(now.Sub(a.began), 0), r.Plan.Duration)
+		r.Elapsed = min(max(now.Sub(a.beganAt), 0), r.Plan.Duration)
 	}
 	return r
 }
@@ -55,7 +53,7 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 func (m *Manager) callRun(
 	a *attempt, x *member, to core.Address,
 ) (how protocol.Running, d core.Instant, err error) {
-	wanted := func() bool { return !a.over.Load() && !a.share.job.dropped.Load() }
+	wanted := func() bool { return !a.over.Load() && !a.share.job.forgotten() }
 	err = m.repeatWhile(wanted, func(ctx context.Context) (err error) {
 		request := a.request(m.env.Now())
 		request.Stamp = x.stamp.Load()
@@ -69,12 +67,12 @@ func (m *Manager) callRun(
 // runAnswered handles a worker's answer. A process that does not know the incarnation is a different one: its own
 // registration will show that.
 func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.Instant, err error) {
-	a.requesting = false
-	j := a.share.job
+	j, queried := a.share.job, a.state == stateQueried
+	a.apply(workerAnswers)
 	switch {
-	case !a.mayRun():
+	case !a.state.mayRun():
 	case err == nil && how.Ended:
-		m.ended(a, &how)
+		m.recordEnd(a, &how)
 	case err == nil:
 		if x := m.members.find(a.shard.Worker); x != nil && j.endsAt().Sub(deadline) > time.Millisecond {
 			m.sendExtension(j, x) // the deadline was extended in between
@@ -83,10 +81,11 @@ func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.In
 	default:
 		m.counters.runsRefused.Add(1)
 		end, why := protocol.EndFailed, role.Reason(err)
-		if j.ended {
+		if j.ended() {
 			end, why = protocol.EndStopped, "its job has ended"
 		}
-		if errors.Is(err, rpc.Conflict) || errors.Is(err, rpc.Invalid) {
+		// A worker that refuses a query has accepted the attempt earlier, and has only forgotten it.
+		if !queried && (errors.Is(err, rpc.Conflict) || errors.Is(err, rpc.Invalid)) {
 			a.neverRan() // or its worker would have answered how it ended
 		}
 		m.giveUpAttempt(a, end, why)

@@ -11,62 +11,52 @@ import (
 // every heartbeat.
 func (m *Manager) gateStandby(gate *gateLink, sent core.Instant) {
 	m.contact.Answered(m.env)
-	gate.answered, gate.failed, gate.lost = sent, 0, false
-	if !gate.standby {
-		gate.standby = true
+	if gate.phase != standby {
 		m.commands.MustDo(m.standBy)
 	}
+	gate.standing, gate.answeredAt, gate.failed = gate.after(toldToStandBy), sent, 0
 }
 
 // standBy makes the manager wait until the gate has it lead. Its workers are refused, and go to the one that leads.
 func (m *Manager) standBy() {
 	m.env.Log().Info("another manager leads: this one stands by", "datacenter", m.config.Datacenter)
 	m.env.Note(fact.Leads{Datacenter: m.config.Datacenter})
-	m.standby = true
+	m.standing = m.standing.after(toldToStandBy)
 	m.forgetAll()
 }
 
 // beginTerm prepares for leading. Workers that do not register may have been answered by earlier managers until
 // leadsSince. An older gate, which may replace a newer one, has no terms: every manager that it answers leads.
 func (m *Manager) beginTerm(hello *protocol.GateHello) {
-	if !m.standby && (hello.Term == 0 || m.term == hello.Term && m.gateBoot == hello.GateBoot) {
+	if m.standing.phase != standby && (hello.Term == 0 || m.term == hello.Term && m.gateBoot == hello.GateBoot) {
 		return
 	}
 	if m.term != 0 && m.term != hello.Term && m.gateBoot == hello.GateBoot {
 		m.forgetAll() // another manager led since: what this one knows is out of date
 	}
-	if m.standby {
+	if m.standing.phase == standby {
 		m.env.Log().Info("this manager leads", "datacenter", m.config.Datacenter)
 	}
 	m.leadsSince = m.env.Now().Add(hello.Earlier)
-	m.standby, m.term = false, hello.Term
+	m.term = hello.Term
 	m.env.Note(fact.Leads{Datacenter: m.config.Datacenter, Term: m.term, Gate: hello.GateBoot})
 }
 
 // forgetAll drops workers and jobs without stopping any load: it continues under the manager that leads.
 func (m *Manager) forgetAll() {
 	for _, j := range m.jobs {
-		j.dropped.Store(true)
-		j.stopped.Store(true)
-		for a := range j.all() {
-			m.freeCores(a)
-			a.over.Store(true)
+		m.forget(j)
+		for a := range j.attempts() {
+			a.apply(attemptEnds)
 		}
-		for _, s := range j.shares {
-			for _, a := range s.attempts {
-				a.moveTo(stateEnded)
-			}
-		}
-		m.env.Note(fact.Forgotten{Job: j.id})
 	}
 	for _, x := range m.members {
 		x.removed.Store(true)
 	}
 	for i := range m.former {
-		m.former[i].answered = 0 // another manager may answer it from now on
+		m.former[i].answeredAt = 0 // another manager may answer it from now on
 	}
-	m.jobs, m.waiting, m.members, m.expected = nil, nil, nil, nil
-	m.awaitsWorkers, m.knowsJobs, m.gateLost = false, false, false
+	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)
 	m.relay = buffer{sending: m.relay.sending} // workers send again what is not marked
 	m.publish()
@@ -77,10 +67,10 @@ func (m *Manager) forgetAll() {
 // until this one has certainly stopped answering.
 func (m *Manager) refuseWorkers(several bool) error {
 	switch {
-	case m.standby:
+	case m.standing.phase == standby:
 		return rpc.Errorf(rpc.NotOwner, "it stands by, because another manager leads datacenter %s: start workers "+
 			"with the addresses of both", m.config.Datacenter)
-	case several && !m.knowsJobs:
+	case several && !m.standing.knowsJobs():
 		return rpc.Errorf(rpc.NotOwner, "the manager of %s has not reached the gate yet", m.config.Datacenter)
 	case several && m.env.Now().Sub(core.Instant(m.gateAnsweredAt.Load())) >= m.config.answersWithoutGate():
 		return rpc.Errorf(rpc.NotOwner, "no gate has answered the manager of %s for %v", m.config.Datacenter,

@@ -12,8 +12,8 @@ import (
 
 // successor is the state of a closed attempt that waits for a worker to run the remainder of the plan.
 type successor struct {
-	until core.Instant // then nothing of the plan is left
-	next  *attempt     // the gate was requested to open it; nil while there is no worker for it or it is too early
+	endsAt core.Instant // then nothing of the plan is left
+	next   *attempt     // the gate was requested to open it; nil while there is no worker for it or it is too early
 }
 
 // afterClose returns how an attempt ended, given where the gate closed it, and whether another attempt runs the
@@ -34,8 +34,8 @@ func afterClose(end protocol.EndState, confirming bool, closed protocol.StreamCl
 
 // awaitSuccessor makes a closed attempt wait for another to run the remainder, until nothing of the plan is left.
 func (m *Manager) awaitSuccessor(a *attempt, left time.Duration) {
-	a.moveTo(stateAwaitingSuccessor)
-	a.successor = &successor{until: m.env.Now().Add(left)}
+	a.apply(remainderLeft)
+	a.successor = &successor{endsAt: m.env.Now().Add(left)}
 	m.freeCores(a)
 	m.waiting = append(m.waiting, a)
 }
@@ -45,12 +45,12 @@ func (m *Manager) awaitSuccessor(a *attempt, left time.Duration) {
 func (m *Manager) startSuccessors(now core.Instant) {
 	m.waiting = slices.DeleteFunc(m.waiting, func(a *attempt) bool {
 		switch {
-		case a.successor == nil || a.share.job.dropped.Load():
+		case a.successor == nil || a.share.job.forgotten():
 			return true
-		case now >= a.successor.until:
-			m.finish(a, stateEnded, a.end)
+		case now >= a.successor.endsAt:
+			m.finish(a, attemptEnds, a.end)
 			return true
-		case now < a.stopped:
+		case now < a.stoppedAt:
 			return false
 		case !m.synced():
 			return false
@@ -68,11 +68,11 @@ func (m *Manager) startSuccessors(now core.Instant) {
 func (m *Manager) untilSuccessor(now core.Instant) time.Duration {
 	until := core.Forever
 	for _, a := range m.waiting {
-		if now < a.stopped {
-			until = min(until, a.stopped.Sub(now))
+		if now < a.stoppedAt {
+			until = min(until, a.stoppedAt.Sub(now))
 		}
 		if a.successor != nil {
-			until = min(until, a.successor.until.Sub(now))
+			until = min(until, a.successor.endsAt.Sub(now))
 		}
 	}
 	return until
@@ -83,7 +83,7 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 	shard := a.share.split.Shards[a.stream.Shard]
 	shard.Cores = min(max(shard.Cores, 1), x.free()) // none: it shares those of the load that runs there
 	shard.Worker, shard.Incarnation = x.name, x.incarnation
-	next := m.allocateCores(a.share, shard, a.stream.Attempt+1, false)
+	next := m.allocateCores(a.share, shard, a.stream.Attempt+1, allocatedHere)
 	next.provided = a.provided
 	a.successor.next = next
 	request := protocol.NextAttempt{
@@ -107,27 +107,27 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answered core.Instant, err error) {
 	j := a.share.job
 	switch {
-	case j.dropped.Load():
+	case j.forgotten():
 		return
 	case err != nil:
 		m.counters.nextRefused.Add(1)
 		m.freeCores(a.successor.next)
 		end := a.end
-		if j.ended {
+		if j.ended() {
 			end = protocol.EndStopped
 		}
-		m.finish(a, stateEnded, end)
+		m.finish(a, attemptEnds, end)
 		return
 	}
 	m.counters.attemptsNext.Add(1)
 	next := a.successor.next
-	a.moveTo(stateEnded)
-	next.moveTo(stateOpened)
-	next.stream.Attempt, next.began = opened.Attempt, answered.Add(-opened.Elapsed)
+	a.apply(attemptEnds)
+	next.apply(gateOpens)
+	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
 	a.share.attempts[a.stream.Shard] = next
-	if j.ended {
+	if j.ended() {
 		m.giveUpAttempt(next, protocol.EndStopped, "its job has ended")
 		return
 	}
-	m.run(next)
+	m.run(next, runRequested)
 }

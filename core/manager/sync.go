@@ -3,14 +3,12 @@ package manager
 import (
 	"slices"
 
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // awaitAdoptions takes from a registration's answer the names of the jobs that an earlier manager may have known.
 func (m *Manager) awaitAdoptions(jobs []string) {
-	m.knowsJobs = true
 	m.expected = slices.DeleteFunc(slices.Clone(jobs), func(id string) bool {
 		j := m.job(id)
 		return j != nil && !j.partial
@@ -32,7 +30,7 @@ func (m *Manager) adoptionArrived(job string) {
 
 // synced reports whether the manager knows all jobs that an earlier one did. Until then an unknown job may still
 // arrive, and cores that seem free may be in use.
-func (m *Manager) synced() bool { return m.knowsJobs && len(m.expected) == 0 }
+func (m *Manager) synced() bool { return m.standing.knowsJobs() && len(m.expected) == 0 }
 
 func (m *Manager) notSynced() error {
 	m.counters.unsyncedRefused.Add(1)
@@ -58,6 +56,18 @@ func (m *Manager) unknown(what string) error {
 	return rpc.Errorf(rpc.NotFound, "%s is not known here", what)
 }
 
+// jobFor returns the job that a request of the gate is about, unless it is unknown or the request's token is stale.
+func (m *Manager) jobFor(id string, token uint64) (*job, error) {
+	j := m.job(id)
+	switch {
+	case j == nil:
+		return nil, m.unknown("job " + id)
+	case token < j.token:
+		return nil, m.stale(j, token)
+	}
+	return j, nil
+}
+
 func (m *Manager) stale(j *job, token uint64) error {
 	m.counters.staleRefused.Add(1)
 	return rpc.Errorf(rpc.NotOwner, "job %s: token %d is stale, %d is known", j.id, token, j.token)
@@ -72,7 +82,7 @@ func (m *Manager) checkReceiver(gateBoot, incarnation uint64) error {
 	}
 	m.counters.staleRefused.Add(1)
 	code := rpc.Busy // a gate that leads tries again, with the present incarnation
-	if gateBoot == m.gateBoot && incarnation < m.incarnation && !m.registering {
+	if gateBoot == m.gateBoot && incarnation < m.incarnation && m.standing.registered() {
 		code = rpc.NotOwner
 	}
 	return rpc.Errorf(code, "the request is for incarnation %d of the manager of %s, this is %d", incarnation,
@@ -92,14 +102,13 @@ func (m *Manager) stopUnknownLoad(x *member) {
 		switch {
 		case j == nil && !m.synced():
 			return false
-		case again || j != nil && !j.ended:
+		case again || j != nil && !j.ended():
 			return true
 		case j != nil:
 			m.stopJob(j.id, j.token, x)
 		default:
 			m.counters.strangersStopped.Add(1)
-			m.sendStop("stray", x, &protocol.Stop{Job: s.Job, Token: anyToken, Reason: protocol.EndStopped},
-				func() bool { return !x.removed.Load() })
+			m.stopJob(s.Job, anyToken, x)
 		}
 		checked = append(checked, s.Job)
 		return true

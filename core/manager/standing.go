@@ -1,0 +1,54 @@
+package manager
+
+// phase says whether a manager leads its datacenter.
+type phase uint8
+
+const (
+	joining   phase = iota // no gate has answered its registration yet
+	standby                // another manager leads; this one registers again at every heartbeat
+	leading                // it is registered, and the gate has named the jobs of earlier managers
+	rejoining              // it leads and registers again; the answer may replace what it knows
+	replaced               // another manager has its jobs, and it stops; this may follow any phase
+)
+
+// standing is the state of a manager towards the gate. The gate task sees each event first, and has the manager's task
+// apply it to a copy of its own.
+type standing struct {
+	phase    phase
+	gateLost bool // no answer for the gate timeout, in whichever phase: load stops
+}
+
+// gateEvent is something that changes a standing.
+type gateEvent uint8
+
+const (
+	registrationDue gateEvent = iota
+	registrationAnswered
+	heartbeatAnswered
+	toldToStandBy
+	toldReplaced
+	gateTimedOut
+)
+
+// after returns the standing after an event.
+func (s standing) after(e gateEvent) standing {
+	switch {
+	case s.phase == replaced || e == toldReplaced:
+		return standing{phase: replaced}
+	case e == registrationAnswered:
+		return standing{phase: leading}
+	case e == toldToStandBy:
+		return standing{phase: standby}
+	case e == heartbeatAnswered || e == gateTimedOut:
+		s.gateLost = e == gateTimedOut
+	case s.phase == leading:
+		s.phase = rejoining
+	}
+	return s
+}
+
+// knowsJobs reports whether the gate has named the jobs that an earlier manager may have known.
+func (s standing) knowsJobs() bool { return s.phase == leading || s.phase == rejoining }
+
+// registered reports whether the manager leads, and no answer to a registration can replace what it knows.
+func (s standing) registered() bool { return s.phase == leading }

@@ -1,0 +1,81 @@
+package manager
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestThePhaseAfterEachEvent(t *testing.T) {
+	events := [...]gateEvent{
+		registrationDue, registrationAnswered, heartbeatAnswered, toldToStandBy, toldReplaced, gateTimedOut,
+	}
+	for from, row := range [...][len(events)]phase{
+		joining:   {joining, leading, joining, standby, replaced, joining},
+		standby:   {standby, leading, standby, standby, replaced, standby},
+		leading:   {rejoining, leading, leading, standby, replaced, leading},
+		rejoining: {rejoining, leading, rejoining, standby, replaced, rejoining},
+		replaced:  {replaced, replaced, replaced, replaced, replaced, replaced},
+	} {
+		for i, e := range events {
+			for _, lost := range []bool{false, true} {
+				// Every answer of the gate ends its loss, and a new registration does not.
+				want := standing{row[i], row[i] != replaced && (e == gateTimedOut || lost && e == registrationDue)}
+				require.Equal(t, want, standing{phase(from), lost}.after(e), "phase %d, event %d", from, e)
+			}
+		}
+	}
+}
+
+func TestOnlyALeaderKnowsItsJobs(t *testing.T) {
+	for p, want := range [...]struct{ knowsJobs, registered bool }{
+		joining: {}, standby: {}, leading: {true, true}, rejoining: {true, false}, replaced: {},
+	} {
+		s := standing{phase: phase(p)}
+		require.Equal(t, want.knowsJobs, s.knowsJobs(), "phase %d", p)
+		require.Equal(t, want.registered, s.registered(), "phase %d", p)
+	}
+}
+
+func TestTheStateOfAnAttemptAfterEachEvent(t *testing.T) {
+	type changes map[attemptState]attemptState // the states that are not listed stay
+	for e, want := range [...]changes{
+		gateOpens: {
+			stateAllocated: stateOpened, stateStarting: stateOpened, stateRunning: stateOpened,
+			stateQueried: stateOpened, stateFinished: stateOpened, stateClosing: stateOpened,
+			stateConfirming: stateOpened, stateAwaitingSuccessor: stateOpened,
+		},
+		runRequested:  {stateAllocated: stateStarting, stateOpened: stateStarting, stateRunning: stateStarting},
+		endQueried:    {stateRunning: stateQueried},
+		workerAnswers: {stateStarting: stateRunning, stateQueried: stateRunning},
+		workerFinishes: {
+			stateAllocated: stateFinished, stateOpened: stateFinished, stateStarting: stateFinished,
+			stateRunning: stateFinished, stateQueried: stateFinished,
+		},
+		closeRequested: {
+			stateAllocated: stateClosing, stateOpened: stateClosing, stateStarting: stateClosing,
+			stateRunning: stateClosing, stateQueried: stateClosing, stateFinished: stateConfirming,
+			stateAwaitingSuccessor: stateClosing, stateEnded: stateClosing,
+		},
+		remainderLeft: {stateClosing: stateAwaitingSuccessor},
+	} {
+		for from := stateAllocated; from <= stateEnded; from++ {
+			to, changed := want[from]
+			if !changed {
+				to = from
+			}
+			a := &attempt{state: from, successor: &successor{}}
+			require.Equal(t, changed, a.apply(attemptEvent(e)), "state %d, event %d", from, e)
+			require.Equal(t, to, a.state, "state %d, event %d", from, e)
+			require.Equal(t, to >= stateFinished, a.over.Load(), "state %d", to)
+			require.Equal(t, to == stateAwaitingSuccessor, a.successor != nil, "state %d", to)
+			require.Equal(t, stateEnded, from.after(attemptEnds))
+		}
+	}
+}
+
+func TestAnEntryThatIsSentAgainDoesNotHideTheLastOne(t *testing.T) {
+	require.Equal(t, someEntries, noEntry.after(false))
+	require.Equal(t, lastEntry, noEntry.after(true))
+	require.Equal(t, lastEntry, lastEntry.after(false))
+}
