@@ -23,6 +23,7 @@ type targetCommand struct {
 	Parallel int           `help:"Requests that it works on at a time; others wait. 0 for all." default:"0"`
 	Fail     float64       `help:"Share of requests answered with 500, 0 to 1." default:"0"`
 	JSON     string        `help:"Answer with this JSON, such as a login's token, instead of OK." placeholder:"TEXT"`
+	Shop     bool          `help:"Be a small shop to practise on: login, cart, slow and failing routes."`
 	Report   string        `help:"Write what was received to this file; - for standard output." placeholder:"FILE"`
 
 	// Child is set by run, which reads the address from standard output and ends the target by closing its standard
@@ -50,8 +51,9 @@ func (t *targetCommand) Run(c *console) error {
 		messages = c.out
 	}
 	config := target.Config{
-		Addr: t.Listen, Latency: t.Latency, Parallel: t.Parallel, Fail: t.Fail, JSON: t.JSON, Report: t.Report,
-		Ready: func(address string) { fmt.Fprintf(messages, "%s%s\n", listening, address) },
+		Addr: t.Listen, Latency: t.Latency, Parallel: t.Parallel, Fail: t.Fail, JSON: t.JSON, Shop: t.Shop,
+		Report: t.Report,
+		Ready:  func(address string) { fmt.Fprintf(messages, "%s%s\n", listening, address) },
 	}
 	if t.Report == standardOutput {
 		config.Report = "" // standard output gets only the final report

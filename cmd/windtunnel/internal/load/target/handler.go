@@ -1,6 +1,7 @@
 package target
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"time"
@@ -10,25 +11,27 @@ import (
 type handler struct {
 	requests *recorder
 	queue    queue
-	json     string // the body of successful answers; if empty, the text of the status
+	json     string       // the body of successful answers; if empty, the text of the status
+	shop     http.Handler // answers in its place; may be nil
 }
 
 // ServeHTTP implements http.Handler.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	due := h.queue.enter(time.Now())
 	status := h.requests.receive(r.URL.Path)
-	// The server would close the connection if the body were not read.
-	if _, err := io.Copy(io.Discard, r.Body); err != nil {
+	if h.shop != nil && status == http.StatusOK {
+		answer := statusWriter{ResponseWriter: w, status: http.StatusOK}
+		if sleep(r.Context(), time.Until(due)) {
+			h.shop.ServeHTTP(&answer, r)
+		}
+		if r.Context().Err() == nil {
+			h.requests.answer(answer.status)
+		}
 		return
 	}
-	if wait := time.Until(due); wait > 0 {
-		timer := time.NewTimer(wait)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-r.Context().Done():
-			return
-		}
+	// The server would close the connection if the body were not read.
+	if _, err := io.Copy(io.Discard, r.Body); err != nil || !sleep(r.Context(), time.Until(due)) {
+		return
 	}
 	body := http.StatusText(status) + "\n"
 	if h.json != "" && status == http.StatusOK {
@@ -39,4 +42,30 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if _, err := io.WriteString(w, body); err == nil {
 		h.requests.answer(status)
 	}
+}
+
+// sleep waits, and returns false if ctx has ended first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	if d <= 0 {
+		return true
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// statusWriter notes the status of an answer.
+type statusWriter struct {
+	http.ResponseWriter
+	status int
+}
+
+func (w *statusWriter) WriteHeader(status int) {
+	w.status = status
+	w.ResponseWriter.WriteHeader(status)
 }

@@ -86,13 +86,16 @@ func (r *recorder) report(complete bool) Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report := Report{
-		Addr: r.addr, Received: r.received, OK: r.byStatus[http.StatusOK],
+		Addr: r.addr, Received: r.received,
 		ByStatus: map[string]uint64{}, ByPath: maps.Clone(r.byPath),
 		First: r.first, Last: r.last, Complete: complete,
 	}
 	for status, n := range r.byStatus {
 		report.ByStatus[strconv.Itoa(status)] = n
 		report.Answered += n
+		if status < http.StatusBadRequest {
+			report.OK += n
+		}
 	}
 	report.Failed = report.Answered - report.OK
 	return report

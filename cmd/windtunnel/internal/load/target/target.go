@@ -21,6 +21,7 @@ type Config struct {
 	// evenly, so that n requests have n * Fail failures, rounded down.
 	Fail   float64
 	JSON   string        // the body of every successful answer; if empty, the text of the status
+	Shop   bool          // answer as a small shop with a login and carts, instead
 	Report string        // file to which the report is written while the target runs; may be empty
 	Every  time.Duration // how often the report is replaced: 10 ms to 1 m; 0: 1 s
 	Drain  time.Duration // how long to wait for requests in flight at the end: up to 1 m; 0: 5 s
@@ -42,6 +43,8 @@ func (c Config) validate() error {
 		return fmt.Errorf("target: fail: %v: must be 0 to 1", c.Fail)
 	case c.JSON != "" && !json.Valid([]byte(c.JSON)):
 		return fmt.Errorf("target: json: %q: must be JSON", c.JSON)
+	case c.JSON != "" && c.Shop:
+		return fmt.Errorf("target: json: the shop has answers of its own: leave out one of the two")
 	case c.Every != 0 && (c.Every < 10*time.Millisecond || c.Every > time.Minute):
 		return fmt.Errorf("target: every: %v: must be 0 (1s), or 10ms to 1m", c.Every)
 	case c.Drain < 0 || c.Drain > time.Minute:
@@ -72,12 +75,16 @@ func Run(ctx context.Context, config Config) (Report, error) {
 		return Report{}, err
 	}
 	var opened unused
+	answers := &handler{
+		requests: requests, json: config.JSON,
+		queue: queue{takes: config.Latency, free: make([]time.Time, config.Parallel)},
+	}
+	if config.Shop {
+		answers.shop = newShop()
+	}
 	server := &http.Server{
-		ConnState: opened.watch,
-		Handler: &handler{
-			requests: requests, json: config.JSON,
-			queue: queue{takes: config.Latency, free: make([]time.Time, config.Parallel)},
-		},
+		ConnState:         opened.watch,
+		Handler:           answers,
 		ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog:          log.New(io.Discard, "", 0), // closed connections are no errors of the target
 	}
