@@ -75,6 +75,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	require.Equal(t, "ready\n", get(t, site+"/readyz"))
 	require.Equal(t, "alive\n", get(t, site+"/healthz"))
 	require.Regexp(t, `windtunnel_job_requests_total{job="\w+",name="<i>short</i>",node="gate",outcome="ok"} 120`, text)
+	require.Regexp(t, `windtunnel_workflow_requests_total{job="\w+",.*,outcome="ok",workflow="\w+"} [1-9]`, text)
 	mistakes, err := promlint.New(strings.NewReader(text)).Lint()
 	require.NoError(t, err)
 	require.Empty(t, mistakes)

@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,7 +24,7 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 		names := regexp.MustCompile(`windtunnel_\w+`).FindAllString(string(text), -1)
 		require.NotEmpty(t, names, file)
 		for _, name := range names {
-			name = strings.TrimSuffix(strings.TrimSuffix(name, "_sum"), "_count") // of a summary
+			name = regexp.MustCompile(`_(sum|count|bucket)$`).ReplaceAllString(name, "") // of a distribution
 			require.True(t, known[name], "%s: there is no metric %s", file, name)
 		}
 	}

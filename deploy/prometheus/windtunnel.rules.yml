@@ -38,6 +38,18 @@ groups:
         expr: windtunnel_job_generator_delay_seconds{quantile="0.99"} > 0.1
         annotations:
           summary: "{{ $labels.name }} sends late: its workers need more cores, or its response times are wrong"
+      - alert: WindtunnelWorkflowFails
+        expr: >-
+          sum without (outcome) (rate(windtunnel_workflow_requests_total{outcome=~"failed|unknown"}[1m]))
+          / sum without (outcome) (rate(windtunnel_workflow_requests_total{outcome!="not_sent"}[1m])) > 0.05
+        for: 1m
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of {{ $labels.workflow }} in {{ $labels.name }} fail"
+      - alert: WindtunnelStepIsSlow
+        expr: histogram_quantile(0.99, rate(windtunnel_step_response_time_seconds_bucket[1m])) > 1
+        for: 1m
+        annotations:
+          summary: "p99 of step {{ $labels.step }} in {{ $labels.name }} is {{ $value | humanizeDuration }}"
       - alert: WindtunnelCertificateEnds
         expr: windtunnel_certificate_end_timestamp_seconds - time() < 7 * 86400
         annotations:

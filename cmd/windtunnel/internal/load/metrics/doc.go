@@ -7,7 +7,8 @@
 // Each metric is read when Prometheus scrapes the node: nothing is counted twice, and a node that is not scraped does
 // no work for it. docs/metrics.md has the same list.
 //
-// Names of jobs and datacenters are label values, so their number is bounded: a gate shows its newest maxJobs jobs.
+// Names of jobs and datacenters are label values, so their number is bounded: a gate shows its newest maxJobs jobs,
+// and maxParts of their workflows and steps.
 //
 //simvet:outside it serves HTTP
 package metrics

@@ -1,11 +1,14 @@
 package metrics
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // Metric describes one metric. Counters have names that end in _total, as Prometheus advises.
@@ -22,8 +25,9 @@ func Metrics(role string) []Metric {
 	case "gate":
 		return []Metric{
 			leads, jobs, jobsEnded, maxWait, ledgerWrite,
-			jobRequests, jobPlanned, jobElapsed, jobResponse, jobDelay, jobPhases, datacenterCores,
-			datacenterFree,
+			jobRequests, jobPlanned, jobIterations, jobElapsed, jobResponse, jobDelay, jobPhases,
+			workflowRequests, workflowResponse, stepRequests, stepResponse, partsLeftOut,
+			datacenterCores, datacenterFree,
 		}
 	case "manager":
 		return []Metric{managerWorkers, managerCores, managerFree}
@@ -68,6 +72,17 @@ var (
 	jobPhases = Metric{"windtunnel_job_phase_seconds", "Parts of the response times, of requests that had them: " +
 		"lookup, connect, tls, first_byte, transfer; the same quantiles.", []string{"job", "name", "phase"}}
 
+	workflowRequests = Metric{"windtunnel_workflow_requests_total", "Requests of a workflow, by how they ended.",
+		[]string{"job", "name", "workflow", "outcome"}}
+	workflowResponse = Metric{"windtunnel_workflow_response_time_seconds", "Response times of a workflow, from " +
+		"the planned start: a histogram.", []string{"job", "name", "workflow"}}
+	stepRequests = Metric{"windtunnel_step_requests_total", "Requests of a step, by how they ended.",
+		[]string{"job", "name", "workflow", "step", "outcome"}}
+	stepResponse = Metric{"windtunnel_step_response_time_seconds", "Response times of a step, from its send: a " +
+		"histogram.", []string{"job", "name", "workflow", "step"}}
+	partsLeftOut = Metric{"windtunnel_gate_workflows_and_steps_left_out", "Workflows and steps without these four " +
+		"metrics, because 500 of newer jobs have them.", nil}
+
 	datacenterCores = Metric{"windtunnel_datacenter_cores", "Cores that the workers of a datacenter offer; " +
 		"0 while it has no manager.",
 		[]string{"datacenter"}}
@@ -82,14 +97,35 @@ var (
 		"they ended: ok, failed, unknown (no answer), interrupted, not_sent.", []string{"outcome"}}
 )
 
-func (m Metric) desc() *prometheus.Desc { return prometheus.NewDesc(m.Name, m.Help, m.Labels, nil) }
+func (m Metric) desc() *prometheus.Desc { return m.with(nil).Desc }
 
 func (m Metric) counter(n uint64, labels ...string) prometheus.Metric {
-	return prometheus.MustNewConstMetric(m.desc(), prometheus.CounterValue, float64(n), inUTF8(labels)...)
+	return m.with(nil).counter(n, labels...)
 }
 
 func (m Metric) gauge(v float64, labels ...string) prometheus.Metric {
 	return prometheus.MustNewConstMetric(m.desc(), prometheus.GaugeValue, v, inUTF8(labels)...)
+}
+
+// tagged is a metric with labels besides its own.
+type tagged struct{ *prometheus.Desc }
+
+func (m Metric) with(tags prometheus.Labels) tagged {
+	return tagged{prometheus.NewDesc(m.Name, m.Help, m.Labels, tags)}
+}
+
+func (m tagged) counter(n uint64, labels ...string) prometheus.Metric {
+	return prometheus.MustNewConstMetric(m.Desc, prometheus.CounterValue, float64(n), inUTF8(labels)...)
+}
+
+// outcomes emits a counter for each outcome, which is the last label.
+func (m tagged) outcomes(n *stats.Counts, emit func(prometheus.Metric), labels ...string) {
+	for outcome, count := range map[string]uint64{
+		"ok": n.OK, "failed": n.Failed, "unknown": n.Unknown, "interrupted": n.Interrupted,
+		"not_sent": n.NotSentTotal(),
+	} {
+		emit(m.counter(count, append(slices.Clip(labels), outcome)...))
+	}
 }
 
 // inUTF8 returns labels that Prometheus accepts: other bytes are escaped. Names come from the flags of any node that

@@ -70,9 +70,11 @@ const maxJobs = 100
 func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 	return func(emit func(prometheus.Metric)) {
 		counters("gate", g.Counters(), emit)
-		for _, j := range g.Jobs(maxJobs) {
-			jobMetrics(&j, emit)
+		reports := g.Jobs(maxJobs)
+		for i := range reports {
+			jobMetrics(&reports[i], emit)
 		}
+		partMetrics(reports, emit)
 		states := g.States()
 		for state := protocol.JobSubmitted; state.Known(); state++ { // those without a job are 0, not missing
 			emit(jobs.gauge(float64(states[state]), strings.ToLower(state.String())))
@@ -94,11 +96,7 @@ func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 func jobMetrics(j *gate.JobReport, emit func(prometheus.Metric)) {
 	t, _, planned := j.Status.InRequests()
 	id, name := j.Status.Job, j.Name
-	emit(jobRequests.counter(t.OK, id, name, "ok"))
-	emit(jobRequests.counter(t.Failed, id, name, "failed"))
-	emit(jobRequests.counter(t.Unknown, id, name, "unknown"))
-	emit(jobRequests.counter(t.Interrupted, id, name, "interrupted"))
-	emit(jobRequests.counter(t.NotSentTotal(), id, name, "not_sent"))
+	jobRequests.with(nil).outcomes(&t, emit, id, name)
 	if planned > 0 { // it is not known while the number depends on the answers
 		emit(jobPlanned.gauge(float64(planned), id, name))
 	}
