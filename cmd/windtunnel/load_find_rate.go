@@ -143,10 +143,10 @@ func (r *runCommand) findRate(c *console, p *place, spec protocol.JobSpec, thres
 			Unit: scaled.Unit(), Criteria: findrate.Text(thresholds.Conditions), Steps: []results.RateStep{},
 		},
 	}
-	c.printf("looking for the highest rate, for up to %v, at which\n  %s\n\n%s\n", s.config.For, s.found.Criteria,
+	c.sayf("looking for the highest rate, for up to %v, at which\n  %s\n\n%s\n", s.config.For, s.found.Criteria,
 		outcome.RateStepHeader())
 	defer context.AfterFunc(c.ctx, func() {
-		c.printf("interrupted: ending the search; interrupt again to stop waiting for its step\n")
+		c.sayf("interrupted: ending the search; interrupt again to stop waiting for its step\n")
 	})()
 	next := ratesearch.Plan(s.config, nil)
 	for next.State == ratesearch.Searching && !s.stopped {
@@ -210,7 +210,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()
-	s.console.printf("%s\n", strings.TrimRight(outcome.RateStepLine(&row)+"  "+row.Reason, " "))
+	s.console.sayf("%s\n", strings.TrimRight(outcome.RateStepLine(&row)+"  "+row.Reason, " "))
 	step.Took += s.coolDown(taken.CoolDown(step))
 	s.mu.Lock()
 	s.found.Steps = append(s.found.Steps, row)

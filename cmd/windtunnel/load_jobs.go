@@ -163,6 +163,7 @@ func (followCommand) Help() string {
 
 // Run executes the command.
 func (f *followCommand) Run(c *console) error {
+	c.folds = true
 	err := f.check()
 	if err == nil && f.WarmUp < 0 {
 		err = fmt.Errorf("--warm-up is %v, must be 0s or longer", f.WarmUp)

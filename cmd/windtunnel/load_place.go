@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -43,9 +44,6 @@ func (r *runCommand) openPlace(c *console, spec *protocol.JobSpec) (p *place, er
 	return p, err
 }
 
-// localDatacenter is the only one of a job that runs on this machine and names none. Reports do not mention it.
-const localDatacenter = "local"
-
 // localDatacenters returns the datacenters of a job that runs on this machine and names none: those that its thresholds
 // are about, or one.
 func localDatacenters(t jobfile.Thresholds) (names []string) {
@@ -55,7 +53,7 @@ func localDatacenters(t jobfile.Thresholds) (names []string) {
 		}
 	}
 	if names == nil {
-		return []string{localDatacenter}
+		return []string{outcome.LocalDatacenter}
 	}
 	return names
 }

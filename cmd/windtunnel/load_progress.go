@@ -58,7 +58,7 @@ func (p *progress) callbacks() client.Callbacks {
 		Status:  func(s protocol.JobStatus) { p.update(s, time.Now()) },
 		Windows: p.windows,
 		Gap: func(g protocol.Gap) {
-			p.console.printf("%d reports of the gate were lost on the way: the times shown are of the rest\n",
+			p.console.sayf("%d reports of the gate were lost on the way: the times shown are of the rest\n",
 				g.To-g.From+1)
 		},
 		Final: func(protocol.JobResult) {
@@ -120,26 +120,26 @@ func (p *progress) update(s protocol.JobStatus, now time.Time) {
 	if p.at.IsZero() {
 		p.since, p.began = now, now.Add(-s.Elapsed)
 		if s.State < protocol.JobRunning {
-			p.console.printf("job %s starting\n", p.job)
+			p.console.sayf("job %s starting\n", p.job)
 		} else {
 			p.state = outcome.State(s)
-			p.console.printf("%s\n", p.state)
+			p.console.sayf("%s\n", p.state)
 		}
 	}
 	if outcome.State(s) != outcome.State(p.status) {
 		p.since = now
 	}
 	for _, text := range s.Degraded[min(p.lost, len(s.Degraded)):] {
-		p.console.printf("%s\n", text)
+		p.console.sayf("%s\n", text)
 	}
 	for _, w := range s.Workflows {
 		if len(s.Workflows) > 1 && w.State.Ended() && w.State != p.workflows[w.Name] {
-			p.console.printf("%s\n", outcome.Workflow(w))
+			p.console.sayf("%s\n", outcome.Workflow(w))
 		}
 		p.workflows[w.Name] = w.State
 	}
 	if p.status.Deadline > 0 && s.Deadline > p.status.Deadline {
-		p.console.printf("the deadline was extended by %v, to %v\n", s.Deadline-p.status.Deadline, s.Deadline)
+		p.console.sayf("the deadline was extended by %v, to %v\n", s.Deadline-p.status.Deadline, s.Deadline)
 	}
 	p.status, p.at, p.lost = s, now, len(s.Degraded)
 }
@@ -158,9 +158,9 @@ func (p *progress) tick(now time.Time, silence time.Duration) {
 	if silent := silence >= silentFor; silent != p.silent {
 		p.silent = silent
 		if silent {
-			p.console.printf("%s\n", p.whySilent(silence))
+			p.console.sayf("%s\n", p.whySilent(silence))
 		} else {
-			p.console.printf("the gate answers again\n")
+			p.console.sayf("the gate answers again\n")
 		}
 	}
 	if p.at.IsZero() || silence >= staleAfter {
@@ -177,7 +177,7 @@ func (p *progress) tick(now time.Time, silence time.Duration) {
 	state := outcome.State(p.status)
 	if !running && !p.status.State.Terminal() && state != p.state && now.Sub(p.since) >= time.Second {
 		p.state = state
-		p.console.printf("%s\n", state)
+		p.console.sayf("%s\n", state)
 	}
 }
 
@@ -205,21 +205,25 @@ func (p *progress) draw(now time.Time, silence time.Duration) {
 	p.console.screen.Show(view.Lines)
 }
 
+// lineFormat has the columns of the lines. With a few failed requests, they fit 80 columns.
+const lineFormat = "%7s %22s %8s %10s %7s %7s  %s\n"
+
 // line prints how much was sent, and the answers since the last line.
 func (p *progress) line(elapsed time.Duration) {
 	counts, _, _ := p.status.InRequests()
-	sent, rate, answered, times := max(p.sent, counts.Started, counts.Sent()), "", "", ""
-	if p.elapsed > 0 && elapsed > p.elapsed {
+	sent, rate, answered, p50, p99 := max(p.sent, counts.Started, counts.Sent()), "", "", "", ""
+	if p.elapsed == 0 {
+		p.console.sayf(lineFormat, "time", "sent", "rate", "answered", "p50", "p99", "errors")
+	} else if elapsed > p.elapsed {
 		seconds := (elapsed - p.elapsed).Seconds()
 		rate = fmt.Sprintf("%.0f/s", float64(sent-p.sent)/seconds)
-		answered = fmt.Sprintf("%.0f/s answered", float64(p.answers)/seconds)
+		answered = fmt.Sprintf("%.0f/s", float64(p.answers)/seconds)
 	}
 	if p.recent.Count() > 0 {
-		times = fmt.Sprintf("p50 %-8s p99 %-8s", outcome.Duration(p.recent.Quantile(0.5)),
-			outcome.Duration(p.recent.Quantile(0.99)))
+		p50, p99 = outcome.Duration(p.recent.Quantile(0.5)), outcome.Duration(p.recent.Quantile(0.99))
 	}
-	p.console.printf("%6.1fs  %8s  %8s  %14s  %-25s %s\n", elapsed.Seconds(), outcome.Sent(p.status), rate, answered,
-		times, outcome.Problems(p.status))
+	p.console.sayf(lineFormat, fmt.Sprintf("%.1fs", elapsed.Seconds()), outcome.Sent(p.status), rate, answered,
+		p50, p99, outcome.Problems(p.status))
 	p.sent, p.elapsed, p.answers = sent, elapsed, 0
 	p.recent.Reset()
 }

@@ -3,12 +3,14 @@ package main
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // The first status of a job may already be the one in which it stays.
@@ -34,4 +36,27 @@ func TestTextOfUsersDoesNotControlTheTerminal(t *testing.T) {
 	require.Equal(t, "job j1 RUNNING: \ufffd[2J\ufffd]0;title\ufffd\ufffd1A é\tdone\n", out.String())
 	c.problem(errors.New("two\nlines\x1b[2J"))
 	require.Equal(t, "windtunnel: two\nlines\ufffd[2J\n", problems.String())
+}
+
+func TestLinesOfALargeJobFitEightyColumns(t *testing.T) {
+	var out bytes.Buffer
+	p := newProgress(&console{out: &out}, "j1", nil)
+	p.status = protocol.JobStatus{Planned: 3_600_000, Totals: stats.Counts{OK: 3_599_000}}
+	for _, elapsed := range []time.Duration{3598 * time.Second, 3599 * time.Second} {
+		p.recent.Add(310 * time.Microsecond)
+		p.answers = 100_000
+		p.line(elapsed)
+	}
+	require.Contains(t, out.String(), "3599000 of 3600000")
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		require.LessOrEqual(t, len(line), 80, line)
+	}
+}
+
+func TestAJobOnOneMachineWaitsForNoDatacenter(t *testing.T) {
+	var out bytes.Buffer
+	newProgress(&console{out: &out, local: true}, "j1", nil).update(protocol.JobStatus{
+		Job: "j1", State: protocol.JobRunning, Message: "datacenter local has no workers",
+	}, time.Now())
+	require.Equal(t, "job j1 RUNNING: this machine has no workers\n", out.String())
 }

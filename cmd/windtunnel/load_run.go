@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/jobspec"
@@ -27,7 +29,7 @@ type runCommand struct {
 	Detach  bool          `help:"Submit the job to the gate, print its id and leave it running."`
 	Report  string        `help:"Write what a built-in target received to this file, or -." placeholder:"FILE"`
 	Key     string        `help:"Idempotency key: the same key and job twice is one job." placeholder:"TEXT"`
-	Workers int           `help:"Workers in each datacenter of a cluster in this process." default:"2"`
+	Workers int           `help:"Workers of a cluster in this process." default:"2"`
 	Program string        `help:"Your worker in Go (package or program), for jobs with functions." placeholder:"PATH"`
 	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
 	Connect time.Duration `help:"How long to try to submit the job." default:"30s"`
@@ -51,16 +53,17 @@ type thresholdFlags struct {
 // requestFlags describe a job without a file. They are not read from the environment, where other tools use such
 // names.
 type requestFlags struct {
-	URL      string   `env:"-" placeholder:"URL" help:"Where to send it."`
-	Rate     string   `env:"-" placeholder:"10/s" help:"How often: 100/s, 5/m; 10/s if left out."`
-	For      string   `env:"-" placeholder:"10s" help:"For how long; 10s if left out."`
-	Stages   string   `env:"-" placeholder:"0..100/s:30s,100/s:1m" help:"Ramps and steps, instead of --rate and --for."`
-	Arrivals string   `env:"-" placeholder:"even" help:"Or poisson: at random, like independent users."`
-	Users    string   `env:"-" placeholder:"20" help:"Instead of --rate: users who each wait for their answer."`
-	Pause    string   `env:"-" placeholder:"1s" help:"Of each of the users, after an answer."`
-	Method   string   `env:"-" short:"X" placeholder:"GET" help:"Its method; POST with a body."`
-	Header   []string `env:"-" short:"H" sep:"none" placeholder:"NAME: VALUE" help:"A header; may be repeated."`
-	Data     string   `env:"-" short:"d" placeholder:"TEXT" help:"Its body; @FILE for the content of a file."`
+	URL        string   `env:"-" placeholder:"URL" help:"Where to send it."`
+	Rate       string   `env:"-" placeholder:"10/s" help:"How often: 100/s, 5/m; 10/s if left out."`
+	For        string   `env:"-" placeholder:"10s" help:"For how long; 10s if left out."`
+	Stages     string   `env:"-" placeholder:"0..100/s:30s,100/s:1m" help:"Ramps and steps, instead of a rate."`
+	Arrivals   string   `env:"-" placeholder:"even" help:"Or poisson: at random, like independent users."`
+	Users      string   `env:"-" placeholder:"20" help:"Instead of --rate: users who each wait for their answer."`
+	Pause      string   `env:"-" placeholder:"1s" help:"Of each of the users, after an answer."`
+	Iterations string   `env:"-" placeholder:"100" help:"Requests of each of the users, who then ends."`
+	Method     string   `env:"-" short:"X" placeholder:"GET" help:"Its method; POST with a body."`
+	Header     []string `env:"-" short:"H" sep:"none" placeholder:"NAME: VALUE" help:"A header; may be repeated."`
+	Data       string   `env:"-" short:"d" placeholder:"TEXT" help:"Its body; @FILE for the content of a file."`
 	httpFlags
 }
 
@@ -71,12 +74,15 @@ func (r *runCommand) job(c *console) (*jobfile.Job, error) {
 	}
 	f := r.requestFlags
 	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users}
-	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Method+f.Data != "" || len(f.Header) > 0 ||
+	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Iterations+f.Method+f.Data != "" || len(f.Header) > 0 ||
 		f.httpFlags != (httpFlags{})
+	if f.Iterations != "" && f.Rate+f.Stages == "" {
+		f.Users = cmp.Or(f.Users, "1")
+	}
 	if f.Stages == "" && f.Users == "" {
 		f.Rate = cmp.Or(f.Rate, "10/s")
 	}
-	if f.Stages == "" && !strings.ContainsAny(f.Users, ":") {
+	if f.Stages == "" && !strings.ContainsAny(f.Users, ":") && (f.Iterations == "" || f.Users == "") {
 		f.For = cmp.Or(f.For, "10s")
 	}
 	http, checks := f.settings()
@@ -89,10 +95,11 @@ func (r *runCommand) job(c *console) (*jobfile.Job, error) {
 	case r.Job == "":
 		job, err := jobfile.Request{
 			URL: f.URL, Rate: f.Rate, For: f.For, Stages: f.Stages, Arrivals: f.Arrivals, Users: f.Users,
-			Pause: f.Pause, Method: f.Method, Headers: f.Header, Body: f.Data, HTTP: http, Checks: checks,
+			Pause: f.Pause, Iterations: f.Iterations,
+			Method: f.Method, Headers: f.Header, Body: f.Data, HTTP: http, Checks: checks,
 		}.Job()
 		if err == nil && r.Gate == "" {
-			job.Spec.Datacenters = []string{localDatacenter}
+			job.Spec.Datacenters = []string{outcome.LocalDatacenter}
 		}
 		return job, err
 	case byFlags && missing != nil && c.splitValue(r.Job) != "":
@@ -138,7 +145,7 @@ func (r *runCommand) addThresholds(job *jobfile.Job) error {
 func (runCommand) Help() string {
 	return "One request, without a job file:\n\n" +
 		"    windtunnel run http://127.0.0.1:8080/ --rate 100/s --for 30s\n\n" +
-		"A job file (docs/job-file.md has every detail):\n\n" + indented(jobfile.Template()) + `
+		"A job file (`windtunnel init` writes one with every key):\n\n" + indented(jobfile.Example()) + `
 Ctrl-C cancels the job and waits for its result; pressed again, it stops waiting. A job whose client is gone
 is cancelled after ` + unattended.String() + `, unless somebody else follows it; --detach leaves it running.`
 }
@@ -150,6 +157,7 @@ func indented(text string) string {
 
 // Run executes the command.
 func (r *runCommand) Run(c *console) error {
+	c.folds = true
 	stop := c.exitOnInterrupt()
 	job, err := r.job(c)
 	if err == nil {
@@ -255,6 +263,7 @@ func (r *runCommand) runJob(c *console, spec protocol.JobSpec, thresholds jobfil
 	if r.Gate == "" && len(spec.Datacenters) == 0 {
 		spec.Datacenters = localDatacenters(thresholds)
 	}
+	c.local = r.Gate == "" && slices.Equal(spec.Datacenters, []string{outcome.LocalDatacenter})
 	p, err := r.openPlace(c, &spec)
 	if err != nil {
 		return end, err
@@ -328,7 +337,7 @@ func (r *runCommand) submit(c *console, gate core.Address, submitter *client.Cli
 	ctx, cancel := context.WithTimeout(c.ctx, r.Connect)
 	defer cancel()
 	trying := time.AfterFunc(2*time.Second, func() {
-		c.printf("no gate at %s has accepted the job yet, trying for %v\n", gate, r.Connect)
+		c.sayf("no gate at %s has accepted the job yet, trying for %v\n", gate, r.Connect)
 	})
 	defer trying.Stop()
 	submitted, err := untilDecided(ctx, func() (protocol.Submitted, error) {
@@ -390,12 +399,12 @@ func cancelled(c *console, gate core.Address, submitter *client.Client, s *clien
 	if why == "" {
 		why, again = "interrupted", "; interrupt again to stop waiting"
 	}
-	c.printf("%s: cancelling job %s and waiting for its result%s\n", why, job, again)
+	c.sayf("%s: cancelling job %s and waiting for its result%s\n", why, job, again)
 	ctx, cancel := context.WithTimeout(c.stopNow, maxResultWait)
 	defer cancel()
 	_, err := submitter.Cancel(ctx, job, why)
 	if errors.Is(err, rpc.NotPermitted) {
-		c.printf("the job belongs to another client: waiting for its end\n")
+		c.sayf("the job belongs to another client: waiting for its end\n")
 		return s.Wait(c.ctx)
 	}
 	if err != nil {

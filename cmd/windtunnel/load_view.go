@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
@@ -60,6 +62,9 @@ type viewFlags struct {
 func (v *viewFlags) check() error {
 	if v.Settle < 0 || v.Settle > time.Hour {
 		return fmt.Errorf("--settle is %v, must be 0s to 1h", v.Settle)
+	}
+	if body := strings.TrimSpace(v.JSON); body != "" && strings.Contains("{[", body[:1]) && json.Valid([]byte(body)) {
+		return errors.New("--json names a file to write: send a body with -d, which recognizes JSON")
 	}
 	if v.Web != "" {
 		if err := checkAddress("--web", web.Address(v.Web)); err != nil {
@@ -188,6 +193,9 @@ func (v *viewFlags) watch(c *console, gate core.Address, w watchConfig) (end end
 		case <-c.stopNow.Done():
 		}
 	}
+	if c.local {
+		result.Message = outcome.WithoutLocal(result.Message)
+	}
 	end.Result, end.Status, end.Started = &result, s.Books().Status, view.accepted()
 	end.Course, end.Windtunnel, end.WarmUp, end.Plan = recorder, version(), w.thresholds.WarmUp, w.plan
 	end.Judge(w.thresholds)
@@ -268,7 +276,7 @@ func (v *viewFlags) finish(c *console, end ending) error {
 	document := end.Document()
 	end.unwritten = append(end.unwritten, v.write(c, document)...) // first, since showing the summary may block
 	c.closeScreen()
-	c.printf("\n%s", end.Summary(v.Verbose))
+	c.sayf("\n%s", end.Summary(v.Verbose))
 	switch {
 	case v.ShowFailures:
 		c.printf("%s", outcome.Failures(document, document.Failures))

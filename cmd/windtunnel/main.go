@@ -49,6 +49,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/live"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/web"
 	"github.com/windtunnel/windtunnel/internal/certificates"
 	"github.com/windtunnel/windtunnel/transport"
@@ -116,6 +117,8 @@ type console struct {
 	tls       *transport.TLS       // of connections to the gate; nil: they are plain
 	member    *certificates.Member // provides tls; nil without certificates
 	page      *web.Page            // shows the job in a browser; nil: nobody asked for it
+	folds     bool                 // errors are folded to the terminal's width, like what sayf prints
+	local     bool                 // the job runs on this machine, and names no datacenter
 
 	splitValue func(argument string) string // see splitValue
 }
@@ -124,8 +127,21 @@ func (c *console) printf(format string, args ...any) {
 	_, _ = io.WriteString(c.out, harmless(fmt.Sprintf(format, args...))) // the reader may be gone
 }
 
+// sayf prints sentences and tables about a job, so that they fit a terminal.
+func (c *console) sayf(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if c.local {
+		text = outcome.WithoutLocal(text)
+	}
+	c.printf("%s", live.Fold(text, live.Width(c.terminal)))
+}
+
 func (c *console) problem(err error) {
-	_, _ = io.WriteString(c.err, harmless(fmt.Sprintf("windtunnel: %v\n", err)))
+	text := harmless(fmt.Sprintf("windtunnel: %v\n", err))
+	if c.folds && c.terminal != nil {
+		text = live.Fold(text, live.Width(os.Stderr))
+	}
+	_, _ = io.WriteString(c.err, text)
 }
 
 // harmless replaces characters that could control a terminal: messages have names, reasons and errors of other users.

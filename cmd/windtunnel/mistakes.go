@@ -16,10 +16,15 @@ var otherNames = map[string]string{
 	"--vus": "--users 20", "--concurrency": "--users 20", "--connections": "--users 20", "-c": "--users 20",
 	"--body": "-d TEXT", "--request": "-X POST", "--targets": "a job file: `windtunnel init --vegeta FILE` writes it",
 	"--requests": manyRequests, "-n": manyRequests, "--output": "--out FILE", "-o": "--out FILE",
-	"--rps": "--rate 100/s", "--qps": "--rate 100/s",
+	"--rps": "--rate 100/s", "--qps": "--rate 100/s", "--stage": "--stages 0..100/s:30s,100/s:1m",
+	"-e": variables, "--env": variables, "--summary-export": "--out FILE", "--http-debug": "--once",
+	"--insecure-skip-tls-verify": "--insecure", "-i": "--iterations 100",
 }
 
-const manyRequests = "--rate and --for: 100/s for 10s are 1000 requests"
+const (
+	manyRequests = "--rate and --for, or --users and --iterations: 10 users with 100 each send 1000 requests"
+	variables    = "NAME=VALUE before the command, and ${env.NAME} in the job file"
+)
 
 // explainMistake returns what to write instead of a command line that cannot be parsed.
 func explainMistake(err error, args []string) error {

@@ -36,6 +36,9 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 		{[]string{"run", "127.0.0.1:8080/a", "--rate", "10/s"}, "write http://127.0.0.1:8080/a"},
 		{[]string{"run", url, "--duration", "1s"}, "unknown flag --duration: write --for 30s"},
 		{[]string{"run", url, "-c", "10"}, "unknown flag -c: write --users 20"},
+		{[]string{"run", url, "-e", "A=b"}, "unknown flag -e: write NAME=VALUE before the command"},
+		{[]string{"run", url, "--json", `{"user": "ann"}`}, "send a body with -d"},
+		{[]string{"run", url, "--rate", "1/s", "--iterations", "5"}, "--iterations: "},
 		{[]string{url}, "write windtunnel run " + url},
 	} {
 		var out bytes.Buffer

@@ -110,6 +110,9 @@ func parseFigure(name string) (Figure, float64, error) {
 		share, err := strconv.ParseFloat(parts[1]+"e-2", 64) // exactly 0.999 for p99.9
 		return Quantile, share, err
 	}
+	if ours, known := otherFigures[plain]; known {
+		return 0, 0, fmt.Errorf("%s: write %s", name, ours)
+	}
 	var known []string
 	for _, f := range figures {
 		if slices.Contains(f.names, plain) {
@@ -196,7 +199,8 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 		case kind == "datacenter":
 			return fmt.Errorf("{%s}: there is no datacenter %s, only %s", c.part, name, strings.Join(datacenters, ", "))
 		default:
-			return fmt.Errorf("{%s}: must be the name of a workflow, or {datacenter:NAME}", c.part)
+			return fmt.Errorf("{%s}: must be the name of a workflow, {step:NAME} or {datacenter:NAME}; a tag cannot "+
+				"have a threshold, so write one for each that has the tag", c.part)
 		}
 	}
 	return nil

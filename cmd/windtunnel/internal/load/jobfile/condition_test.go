@@ -40,7 +40,7 @@ func TestWrongConditionsSayWhatToWrite(t *testing.T) {
 		"p95":                          "must be a figure",
 		"p95 == 400ms":                 "must be a figure",
 		"p95 < 400":                    "400 has no unit: write 400s, 400m or 400ms",
-		"http_req_duration < 1s":       "must be p50, p95, p99.9",
+		"response_duration < 1s":       "must be p50, p95, p99.9",
 		"error_rate < 0.01":            "or 1%",
 		"error_rate < 0%":              "nothing is below 0%: write <= 0%",
 		"success_rate > 100%":          "nothing is above 100%: write >= 100%",

@@ -5,6 +5,7 @@
 //
 //	Read, Parse    read a file, or its content, as a Job that can run
 //	Template       returns a commented job file with every key
+//	Example        returns a short one
 //	Reference      returns the tables of docs/job-file.md
 //
 // Package yamlfile parses the YAML, this package interprets the values of the keys, and package jobspec validates

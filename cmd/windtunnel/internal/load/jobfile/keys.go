@@ -159,7 +159,7 @@ var loadKeys = []key[workflow]{
 	}, {
 		name: "duration", to: func(w *workflow) any { return &w.Plan.Duration }, usual: true,
 		example: "30s", without: "(required, or stages)", bounds: "1ns to " + jobspec.FormatDuration(load.MaxDuration),
-		text: "how long to send requests",
+		text: "how long to send requests; with iterations at most, 10m by default",
 	}, {
 		name: "stages", to: func(w *workflow) any { return (*stages)(&w.Plan) },
 		example: "[0..100/s:30s, 100/s:1m]", without: "the rate is constant", bounds: upTo(load.MaxStages, ""),

@@ -148,6 +148,9 @@ func suggestion[T any](prefix, name string, keys []key[T]) string {
 			return "write it under " + group
 		}
 	}
+	if ours, known := otherKeys[plain(name)]; known && (prefix == "" || plain(name) == "query") {
+		return ours
+	}
 	return "must be one of " + strings.Join(here, ", ")
 }
 

@@ -18,15 +18,16 @@ import (
 // Request is a job without a file: one request, sent at a rate for a duration. The fields are the values of the
 // flags --url, --rate, --for, -X, -H and -d, in the same formats as in a job file.
 type Request struct {
-	URL      string
-	Rate     string
-	For      string   // the duration
-	Stages   string   // instead of a rate and a duration: "0..100/s:30s,100/s:1m"
-	Arrivals string   // if empty, "even"
-	Users    string   // instead of a rate: "20", or "0..20:30s,20:1m" instead of a duration, too
-	Pause    string   // of the users
-	Method   string   // if empty, GET, or POST with a body
-	Headers  []string // "Name: value"
+	URL        string
+	Rate       string
+	For        string   // the duration
+	Stages     string   // instead of a rate and a duration: "0..100/s:30s,100/s:1m"
+	Arrivals   string   // if empty, "even"
+	Users      string   // instead of a rate: "20", or "0..20:30s,20:1m" instead of a duration, too
+	Pause      string   // of the users
+	Iterations string   // of each of the users, who then need no duration
+	Method     string   // if empty, GET, or POST with a body
+	Headers    []string // "Name: value"
 	// Body is sent unchanged; "@FILE" means the content of the file, and "@-" the standard input. If there is no
 	// Content-Type, it is set to JSON if the body is valid JSON, otherwise to a form.
 	Body string
@@ -38,7 +39,7 @@ type Request struct {
 var requestFlags = []struct{ field, flag string }{
 	{"workflows[0].rate", "--rate"}, {"workflows[0].duration", "--for"}, {"workflows[0].stages", "--stages"},
 	{"workflows[0].arrivals", "--arrivals"}, {"workflows[0].users", "--users"}, {"workflows[0].pause", "--pause"},
-	{"workflows[0].http.method", "-X"},
+	{"workflows[0].iterations", "--iterations"}, {"workflows[0].http.method", "-X"},
 	{"workflows[0].http.headers", "-H"}, {"workflows[0].http.body", "-d"}, {"workflows[0].http.url", "--url"},
 	{"workflows[0].http.timeout", "--timeout"}, {"workflows[0].http.ca", "--cacert"},
 	{"workflows[0].http.certificate", "--cert"}, {"workflows[0].http.key", "--cert-key"},
@@ -79,7 +80,7 @@ func (r Request) Job() (*Job, error) {
 	maps.Copy(settings, r.HTTP)
 	document, err := json.Marshal(map[string]any{"name": "request", "workflows": []any{map[string]any{
 		"name": "request", "rate": r.Rate, "duration": r.For, "stages": r.Stages, "arrivals": r.Arrivals,
-		"users": r.Users, "pause": r.Pause,
+		"users": r.Users, "pause": r.Pause, "iterations": r.Iterations,
 		"http": settings, "checks": r.Checks,
 	}}})
 	if err != nil {

@@ -225,6 +225,9 @@ func greatestDivisor(a, b uint64) uint64 {
 	return a
 }
 
+// iterationsTime is how long users have for their iterations, unless the workflow has a duration.
+const iterationsTime = 10 * time.Minute
+
 // checkPlan refuses a workflow without a load or a duration, or with two of them, and completes the load of a constant
 // number of users.
 func (r *reader) checkPlan(at string, n yamlfile.Node, w *workflow) error {
@@ -236,6 +239,8 @@ func (r *reader) checkPlan(at string, n yamlfile.Node, w *workflow) error {
 		}
 		path := join(at, "duration")
 		switch constant := len(w.Plan.Stages) == 1 && w.Plan.Stages[0].For == 0; {
+		case constant && !r.has(path) && w.Plan.Iterations > 0:
+			w.Plan.Duration, w.Plan.Stages[0].For = iterationsTime, iterationsTime
 		case constant && !r.has(path):
 			return n.Errorf(path, "missing: write duration: 30s")
 		case constant:

@@ -88,6 +88,17 @@ func Template() string {
 	return out.String() + "  - " + strings.TrimPrefix(workflow.String(), "    ")
 }
 
+// Example returns a job file with the keys that most jobs need.
+func Example() string {
+	var out strings.Builder
+	for line := range strings.Lines(Template()) {
+		if key, _, _ := strings.Cut(line, "#"); strings.TrimSpace(key) != "" {
+			out.WriteString(strings.TrimRight(key, " \n") + "\n")
+		}
+	}
+	return out.String()
+}
+
 // write writes one line per key, and one before each group of keys.
 func write(out *strings.Builder, indent string, keys []row) {
 	written := ""

@@ -46,15 +46,35 @@ func TestReferencePageListsEveryKey(t *testing.T) {
 	require.Equal(t, fresh, string(text), "stale: run go generate ./cmd/windtunnel/internal/load/jobfile")
 }
 
-func TestJobsOnTheReferencePageAreValid(t *testing.T) {
+// withoutExample are keys of a cluster's operation, and those that need files. A new key gets an example instead.
+var withoutExample = strings.Fields(`datacenters deadline extensions extension result_wait stuck lost_workers
+	accept_lost priority share_target windows.size windows.drift_tolerance windows.maximum_age thresholds.require
+	thresholds.failed thresholds.not_started thresholds.worker_lost thresholds.no_resources thresholds.unwindowed
+	thresholds.send_lag_p99 cores function http.body_file http.ca http.insecure http.certificate http.key data.repeat
+	data.columns data.separator data.encoding data.keep_commas`)
+
+// The tests of docs run these jobs.
+func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	t.Setenv("SHOP_TOKEN", "secret")
-	text, err := os.ReadFile(page)
-	require.NoError(t, err)
-	jobs := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(text), -1)
-	require.NotEmpty(t, jobs)
-	for _, job := range jobs {
-		_, err := Parse("page", []byte(job[1]))
-		require.NoError(t, err, job[1])
+	folder, all := t.TempDir(), ""
+	for _, name := range []string{page, filepath.Join(filepath.Dir(page), "writing-jobs.md")} {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		for _, block := range regexp.MustCompile("(?s)```(yaml|csv) ?(.*?)\n(.*?)```").FindAllSubmatch(text, -1) {
+			if string(block[1]) == "csv" {
+				require.NoError(t, os.WriteFile(filepath.Join(folder, string(block[2])), block[3], 0o600))
+				continue
+			}
+			_, err := Parse(filepath.Join(folder, "page"), block[3])
+			require.NoError(t, err, "%s", block[3])
+			all += string(block[3])
+		}
+	}
+	for _, k := range slices.Concat(describe(jobKeys), describe(workflowKeys), describe(stepKeys)) {
+		last := k.name[strings.LastIndexByte(k.name, '.')+1:]
+		if !slices.Contains(withoutExample, k.name) && !regexp.MustCompile(`\b`+last+`:`).MatchString(all) {
+			t.Errorf("no job of docs/writing-jobs.md has the key %s", k.name)
+		}
 	}
 }
 

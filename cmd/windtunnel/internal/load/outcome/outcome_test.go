@@ -172,9 +172,9 @@ func TestTheSummaryOfARun(t *testing.T) {
     2 x status 503
   not sent         4 (4%)
     4 x too many requests were in flight already
-  response time    p50 48ms     p90 88ms     p95 91ms     p99 96ms     max 96ms
-    without delay  p50 1.00ms   p90 1.00ms   p95 1.00ms   p99 1.00ms   max 1.00ms
-  generator delay  p50 0.01ms   p90 0.01ms   p95 0.01ms   p99 0.01ms   max 0.01ms
+  response time    p50 48ms    p90 88ms    p95 91ms    p99 96ms    max 96ms
+    without delay  p50 1.00ms  p90 1.00ms  p95 1.00ms  p99 1.00ms  max 1.00ms
+  generator delay  p50 0.01ms  p90 0.01ms  p95 0.01ms  p99 0.01ms  max 0.01ms
 `, e.Summary(false))
 	require.Contains(t, e.Summary(true), "revision 1")
 }

@@ -33,7 +33,7 @@ func phases(b *strings.Builder, requests *stats.Requests, verbose bool) {
 	for name, s := range times.All() {
 		ofConnecting := s != &times.FirstByte && s != &times.Transfer
 		if s.Count() > 0 && (verbose || connecting && ofConnecting) {
-			fmt.Fprintf(b, "  %-16s p50 %-8s p99 %-8s of %d requests\n", "  "+results.PhaseText(name),
+			fmt.Fprintf(b, "  %-16s p50 %-7s p99 %-7s of %d requests\n", "  "+results.PhaseText(name),
 				Duration(s.Quantile(0.5)), Duration(s.Quantile(0.99)), s.Count())
 		}
 	}

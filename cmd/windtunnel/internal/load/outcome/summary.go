@@ -81,7 +81,7 @@ func (e *Ending) requests(b *strings.Builder) {
 		fmt.Fprintf(b, "  %-16s %.4g/s answered\n", "throughput", throughput)
 	}
 	for _, plan := range e.Plan {
-		if plan.Closed {
+		if plan.Closed && !strings.Contains(plan.Load, " iterations each") { // then the target decides only how soon
 			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", plan.Workflow, plan.Load)
 		}
 	}
@@ -130,7 +130,7 @@ func (e *Ending) discrepancies(b *strings.Builder, sum *stats.Line) {
 		{sum.Missing, "%d " + more + " are missing in the results"},
 		{sum.Excess, "%d " + more + " than planned were sent"},
 		{sum.Applied.Followed, "%d more were sent to follow redirects"},
-		{sum.Applied.Resent, "%d were sent again, since the target had certainly not processed them"},
+		{sum.Applied.Resent, "%d were sent again: certainly unprocessed, or as http.retries asks"},
 	} {
 		if row.n > 0 {
 			fmt.Fprintf(b, "  "+row.text+"\n", row.n)
@@ -236,7 +236,7 @@ func (e *Ending) responseTimes(b *strings.Builder, verbose bool) {
 // timesLine shows the quantiles of a distribution, if anything was measured.
 func timesLine(b *strings.Builder, name string, s *stats.Sketch) {
 	if s.Count() > 0 {
-		fmt.Fprintf(b, "  %-16s p50 %-8s p90 %-8s p95 %-8s p99 %-8s max %s\n", name, Duration(s.Quantile(0.5)),
+		fmt.Fprintf(b, "  %-16s p50 %-7s p90 %-7s p95 %-7s p99 %-7s max %s\n", name, Duration(s.Quantile(0.5)),
 			Duration(s.Quantile(0.9)), Duration(s.Quantile(0.95)), Duration(s.Quantile(0.99)), Duration(s.Max()))
 	}
 }
@@ -293,7 +293,7 @@ func (e *Ending) workflows(b *strings.Builder, verbose bool) {
 			tableRow(table, "  "+s.Name, "", s.Counts, p50, p99, s.Causes, "")
 		}
 		for _, dc := range w.Datacenters {
-			if verbose || showDatacenters(w) {
+			if verbose && dc.Datacenter != LocalDatacenter || showDatacenters(w) {
 				counts, causes := w.RequestsIn(dc.Datacenter)
 				tableRow(table, "  in "+dc.Datacenter, dc.State.String(), counts, "", "", causes, dc.Error)
 			}

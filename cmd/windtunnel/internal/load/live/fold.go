@@ -1,0 +1,56 @@
+package live
+
+import (
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+)
+
+// Width returns the columns of a terminal; 0 if the file is nil, or no terminal with a size.
+func Width(file *os.File) int {
+	if file == nil {
+		return 0
+	}
+	width, _, _ := term.GetSize(int(file.Fd())) //nolint:gosec // a file descriptor is small
+	return max(width, 0)
+}
+
+// Fold breaks the lines of a text that are wider than a terminal, which would break them within words and numbers. The
+// rest of a line is indented. A word that is too long, such as a URL, stays whole. Nothing changes for a width of 0.
+func Fold(text string, width int) string {
+	if width < minWidth {
+		return text
+	}
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		margin := min(len(line)-len(strings.TrimLeft(line, " ")), 4)
+		for indent := strings.Repeat(" ", margin+4); columns(strings.TrimSuffix(line, "\n")) > width; {
+			at := breakAt(line, width, len(indent))
+			if at < 0 {
+				break
+			}
+			out.WriteString(strings.TrimRight(line[:at], " ") + "\n")
+			line = indent + strings.TrimLeft(line[at:], " ")
+		}
+		out.WriteString(line)
+	}
+	return out.String()
+}
+
+// breakAt returns the space at which a line is broken, or -1. The last cell of a table moves as a whole, unless that
+// leaves most of the line empty.
+func breakAt(line string, width, indent int) int {
+	begin := len(line) - len(strings.TrimLeft(line, " "))
+	fits := cut(line, width+1)
+	if gap := strings.LastIndex(fits, "  "); gap > begin && columns(fits[:gap]) > width/2 {
+		return gap
+	}
+	if space := strings.LastIndexByte(fits, ' '); space > max(begin, indent) {
+		return space
+	}
+	if next := strings.IndexByte(line[len(fits):], ' '); next >= 0 {
+		return len(fits) + next
+	}
+	return -1
+}
