@@ -59,12 +59,15 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	}
 	require.NotZero(t, played)
 	s.playGoWorkload(t)
-	for _, page := range []string{"job-file.md", "results.md", "commands.md"} {
+	for _, page := range []string{"job-file.md", "writing-jobs.md"} {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for i, b := range blocks(string(text)) {
-			if b.info == "yaml" && strings.Contains(b.text, "workflows:") {
-				name := fmt.Sprintf("%s-%d.yaml", page, i)
+			switch kind, name, _ := strings.Cut(b.info, " "); kind {
+			case "csv":
+				s.write(t, name, b.text)
+			case "yaml":
+				name = fmt.Sprintf("%s-%d.yaml", page, i)
 				s.write(t, name, b.text)
 				s.run(t, "windtunnel run "+name)
 			}
@@ -114,10 +117,8 @@ func openShop(t *testing.T) *shop {
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})
 	require.NoError(t, os.WriteFile(filepath.Join(s.folder, "ca.pem"), certificate, 0o600))
 
-	// The answer has what the job files of the pages expect.
 	s.addresses = strings.NewReplacer()
-	target := s.start(t, `windtunnel target --listen 127.0.0.1:0 --json `+
-		`'{"token": "t0", "user": {"token": "t0"}, "name": "Ann", "email": "ann@shop.example"}'`)
+	target := s.start(t, "windtunnel target --shop --listen 127.0.0.1:0")
 	s.target, s.secure = strings.TrimPrefix(target, "target listens on "), strings.TrimPrefix(secure.URL, "https://")
 	s.newCluster(t)
 	return s
@@ -128,6 +129,7 @@ func (s *shop) newCluster(t *testing.T) {
 	gate, manager := freeAddress(t), freeAddress(t)
 	s.addresses = strings.NewReplacer(
 		"127.0.0.1:8080", s.target, "127.0.0.1:8443", s.secure, "127.0.0.1:7400", gate,
+		"localhost:8080", strings.Replace(s.target, "127.0.0.1", "localhost", 1),
 		"--web 8090", "--web 127.0.0.1:0",
 		"windtunnel gate", "windtunnel gate --listen "+gate,
 		"windtunnel manager", "windtunnel manager --listen "+manager+" --gate "+gate,
@@ -147,12 +149,13 @@ func freeAddress(t *testing.T) string {
 }
 
 // times are those of load, which is a second long here.
-var times = regexp.MustCompile(`((?:--for|duration:|/s:|users:\d+:) ?)\d+[sm]\b`)
+var times = regexp.MustCompile(`((?:--for|duration:|/s:|\d:) ?)\d+[sm]\b`)
 
 // adapted returns a command or a file with the addresses of the shop, and with short times.
 func (s *shop) adapted(t *testing.T, text string) string {
 	text = times.ReplaceAllString(s.addresses.Replace(text), "${1}1s")
-	if strings.HasPrefix(text, "windtunnel run http") && !regexp.MustCompile(`--(for|stages) `).MatchString(text) {
+	hasEnd := regexp.MustCompile(`--(for|stages|iterations) `).MatchString(text)
+	if strings.HasPrefix(text, "windtunnel run http") && !hasEnd {
 		text = strings.Replace(text, "run ", "run --for 1s ", 1) // 10 s otherwise
 	}
 	if strings.Contains(text, "--find-rate") {
@@ -160,7 +163,7 @@ func (s *shop) adapted(t *testing.T, text string) string {
 	}
 	text = regexp.MustCompile(`((?:--warm-up|warm_up:) )\d+s`).ReplaceAllString(text, "${1}250ms")
 	for _, host := range regexp.MustCompile(`https?://([^/:\s'"}]+)`).FindAllStringSubmatch(text, -1) {
-		require.Equal(t, "127.0.0.1", host[1], "load is sent to this machine only")
+		require.Contains(t, []string{"127.0.0.1", "localhost"}, host[1], "load is sent to this machine only")
 	}
 	return text
 }
@@ -180,6 +183,8 @@ func (s *shop) run(t *testing.T, line string) {
 	}
 	if strings.Contains(line, "--find-rate") {
 		require.Regexp(t, ` holds`, string(out), "$ %s", line)
+	} else if strings.Contains(line, "--show-failures") {
+		require.Contains(t, string(out), "the database is busy", "$ %s", line)
 	} else if strings.HasPrefix(line, "windtunnel run") && !strings.Contains(line, "--once") {
 		require.Regexp(t, `ok +\d+ \(100%\)`, string(out), "$ %s", line)
 	}

@@ -24,7 +24,7 @@ func checkout(ctx context.Context, user *load.User) error {
 	if err != nil {
 		return err
 	}
-	return user.Step(ctx, "product", func(ctx context.Context) error { return get(ctx, user, "/product") })
+	return user.Step(ctx, "product", func(ctx context.Context) error { return get(ctx, user, "/products/7") })
 }
 
 func get(ctx context.Context, user *load.User, path string) error {
