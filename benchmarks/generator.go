@@ -52,8 +52,9 @@ func measureCommand(c *exec.Cmd) (u usage, err error) {
 
 // generators are the load generators that are compared, as the commands that users run.
 type generators struct {
-	windtunnel, vegeta, wrk string // paths; wrk is empty if it is not installed
-	target                  *target
+	windtunnel, vegeta string // paths
+	wrk, h2load        string // the same; empty if they are not installed
+	target             *target
 }
 
 // buildGenerators builds what has to be built, in a folder that the caller removes.
@@ -68,6 +69,7 @@ func buildGenerators(folder string) (g generators, err error) {
 		}
 	}
 	g.wrk, _ = exec.LookPath("wrk")
+	g.h2load, _ = exec.LookPath("h2load")
 	return g, nil
 }
 
@@ -101,37 +103,87 @@ func (g generators) run(arguments ...string) *exec.Cmd {
 	return exec.Command(g.windtunnel, append([]string{"run"}, arguments...)...)
 }
 
-// compare returns the processor time of a request, by contestant: with a rate, windtunnel and vegeta; as fast as
-// possible, windtunnel and wrk.
-func (g generators) compare(rounds int, slice time.Duration) (rated, vegeta, fastest, wrk result, err error) {
+// stepsJob has users who take a value from an answer, send it back, and check both answers.
+const stepsJob = `
+name: steps
+target: %s
+workflows:
+  - name: user
+    users: %d
+    duration: %v
+    steps:
+      - {name: login, http: {url: /login}, checks: {status: 200}, provide: {token: {json: /user/token}}}
+      - {name: page, http: {url: /, bearer: "${token}"}, checks: {status: 200, body: hello}}
+`
+
+// costs are processor times of a request, with one for each turn.
+type costs struct {
+	rated, vegeta result // at a rate
+	fastest, wrk  result // as fast as possible, as the rest
+	http2, h2load result
+	steps         result
+}
+
+// compare lets the generators take turns.
+func (g generators) compare(rounds int, slice time.Duration) (c costs, err error) {
+	users, seconds := strconv.Itoa(connections), strconv.Itoa(max(1, int(slice.Seconds())))
 	for range rounds {
+		steps := g.run("-")
+		steps.Stdin = strings.NewReader(fmt.Sprintf(stepsJob, g.target.url, connections, slice))
 		for _, turn := range []struct {
 			into    *result
 			command *exec.Cmd
 			pattern string
 		}{
-			{&rated, g.run("--url", g.target.url, "--rate", fmt.Sprintf("%d/s", commandRate), "--for", slice.String()),
+			{&c.rated, g.run(g.target.url, "--rate", fmt.Sprintf("%d/s", commandRate), "--for", slice.String()),
 				sentByWindtunnel},
-			{&vegeta, exec.Command("sh", "-c", fmt.Sprintf(
+			{&c.vegeta, exec.Command("sh", "-c", fmt.Sprintf(
 				"echo 'GET %s' | %[2]s attack -rate %d -duration %v | %[2]s report",
 				g.target.url, g.vegeta, commandRate, slice,
 			)), `\[total, rate, throughput\] +([0-9]+)`},
-			{&fastest, g.run("--url", g.target.url, "--users", strconv.Itoa(connections), "--for", slice.String()),
+			{&c.wrk, exec.Command(g.wrk, "-t", "1", "-c", users, "-d", seconds, g.target.url), `([0-9]+) requests in`},
+			{&c.fastest, g.run(g.target.url, "--users", users, "--for", slice.String()), sentByWindtunnel},
+			{&c.steps, steps, `ok +([0-9]+) \(100%\)`},
+			{&c.http2, g.run(g.target.http2, "--http", "2", "--users", users, "--for", slice.String()),
 				sentByWindtunnel},
-			{&wrk, exec.Command(g.wrk, "-t", "1", "-c", strconv.Itoa(connections),
-				"-d", strconv.Itoa(max(1, int(slice.Seconds()))), g.target.url), `([0-9]+) requests in`},
+			{&c.h2load, exec.Command(g.h2load, "-c", "1", "-m", users, "-D", seconds, g.target.http2),
+				`([0-9]+) succeeded`},
 		} {
 			if turn.command.Path == "" {
 				continue
 			}
 			took, err := perRequest(turn.command, turn.pattern)
 			if err != nil {
-				return rated, vegeta, fastest, wrk, err
+				return c, err
 			}
 			*turn.into = append(*turn.into, took)
 		}
 	}
-	return rated, vegeta, fastest, wrk, nil
+	return c, nil
+}
+
+// figures returns each cost, and its ratio to that of the alternative, if this is installed.
+func (c *costs) figures() (all []figure) {
+	for _, row := range []struct {
+		what, over  string
+		ours, other result
+		goal        float64
+	}{
+		{fmt.Sprintf("processor time of a request at %s/s, the whole command", number(commandRate)),
+			"over `vegeta attack` and `vegeta report`", c.rated, c.vegeta, 0.7},
+		{fmt.Sprintf("processor time of a request, %d users without a pause", connections),
+			fmt.Sprintf("over `wrk -c %d`", connections), c.fastest, c.wrk, 1.3},
+		{"the same in two steps, with checks and a provided value", "over a plain request", c.steps, c.fastest, 1.5},
+		{"the same with HTTP/2, on one connection",
+			fmt.Sprintf("over `h2load -c 1 -m %d`", connections), c.http2, c.h2load, 1.5},
+	} {
+		all = append(all, figure{what: row.what, value: microseconds(row.ours)})
+		if len(row.other) > 0 {
+			ratio := row.ours.over(row.other)
+			all = append(all, figure{what: row.over, value: number(ratio) + "×", goal: atMost(row.goal, "×"), got: ratio})
+		}
+	}
+	return all
 }
 
 // measureGenerator compares the load generator with others, and measures its delays and its memory.
@@ -150,27 +202,9 @@ func measureGenerator(s settings) ([]figure, error) {
 	}
 	defer g.target.stop()
 	slice := max(10*s.slice, time.Second/2) // commands need some time to start
-	rated, vegeta, fastest, wrk, err := g.compare(min(maxTurns, s.rounds), slice)
+	compared, err := g.compare(min(maxTurns, s.rounds), slice)
 	if err != nil {
 		return nil, err
-	}
-	ratio := rated.over(vegeta)
-	figures := []figure{
-		{what: fmt.Sprintf("processor time of a request at %s/s, the whole command", number(commandRate)),
-			value: microseconds(rated)},
-		{
-			what: "over `vegeta attack` and `vegeta report`", value: number(ratio) + "×",
-			goal: atMost(0.7, "×"), got: ratio,
-		},
-		{what: fmt.Sprintf("processor time of a request, %d users without a pause", connections),
-			value: microseconds(fastest)},
-	}
-	if len(wrk) > 0 {
-		ratio = fastest.over(wrk)
-		figures = append(figures, figure{
-			what: fmt.Sprintf("over `wrk -c %d`", connections), value: number(ratio) + "×",
-			goal: atMost(3, "×"), got: ratio,
-		})
 	}
 	own, err := g.engineFigures(slice)
 	if err != nil {
@@ -186,7 +220,7 @@ func measureGenerator(s settings) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(append(figures, own...), figure{
+	return append(append(compared.figures(), own...), figure{
 		what:  fmt.Sprintf("memory while the target stalls for %v at %s/s", stall, number(stalledRate)),
 		value: number(stalled.memory) + " MB", goal: atMost(100, " MB"), got: stalled.memory,
 	}), nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -15,17 +16,25 @@ import (
 
 const plainAnswer = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello"
 
+// loginAnswer is the answer to /login.
+const loginAnswer = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 43\r\n\r\n" +
+	`{"user": {"name": "Ann", "token": "t0ken"}}`
+
 // stall is how long the target answers nothing after the first request to /stall.
 const stall = 5 * time.Second
 
 // serveTarget is the target of all load generators, in a process of its own: it answers at once, with as little work
-// as possible. It prints its address, and ends with its standard input.
+// as possible. It prints its address and that for HTTP/2, and ends with its standard input.
 func serveTarget() error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	fmt.Println(l.Addr())
+	second, err := serveHTTP2()
+	if err != nil {
+		return err
+	}
+	fmt.Println(l.Addr(), second)
 	var stalled sync.Once
 	var until time.Time
 	go func() {
@@ -49,7 +58,11 @@ func serveTarget() error {
 						stalled.Do(func() { until = time.Now().Add(stall) })
 						time.Sleep(time.Until(until))
 					}
-					if _, err := io.WriteString(conn, plainAnswer); err != nil {
+					answer := plainAnswer
+					if bytes.HasPrefix(buffer[:n], []byte("GET /login")) {
+						answer = loginAnswer
+					}
+					if _, err := io.WriteString(conn, answer); err != nil {
 						return
 					}
 					n = 0
@@ -61,9 +74,25 @@ func serveTarget() error {
 	return err
 }
 
+// serveHTTP2 starts a server for HTTP/2 without TLS.
+func serveHTTP2() (net.Addr, error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	server := &http.Server{
+		Handler:   http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "hello") }),
+		Protocols: new(http.Protocols), ReadHeaderTimeout: time.Minute,
+	}
+	server.Protocols.SetUnencryptedHTTP2(true)
+	go func() { _ = server.Serve(l) }() // until the process ends
+	return l.Addr(), nil
+}
+
 // target is a running target.
 type target struct {
 	url     string
+	http2   string // its URL for HTTP/2
 	process *exec.Cmd
 	input   io.Closer
 }
@@ -87,7 +116,8 @@ func startTarget() (*target, error) {
 		t.stop()
 		return nil, fmt.Errorf("target: %w", err)
 	}
-	t.url = "http://" + strings.TrimSpace(address) + "/"
+	first, second, _ := strings.Cut(strings.TrimSpace(address), " ")
+	t.url, t.http2 = "http://"+first+"/", "http://"+second+"/"
 	return t, nil
 }
 
