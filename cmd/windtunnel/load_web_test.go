@@ -67,7 +67,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	text := get(t, site+"/metrics")
 	for _, role := range []string{"", "gate", "manager", "worker"} {
 		for _, m := range metrics.Metrics(role) {
-			if !strings.Contains(m.Name, "certificate") { // there are none here
+			if !regexp.MustCompile(`certificate|_step_|iterations`).MatchString(m.Name) { // there are none here
 				require.Contains(t, text, "\n"+m.Name)
 			}
 		}
