@@ -11,7 +11,8 @@
 //	PREFIX/redo/N       a part of a commit that is too large for one transaction
 //
 // Every transaction compares the version and replaces it. So an owner that was replaced cannot write, and neither can
-// a transaction that arrives late, after the owner has given it up and repeated it.
+// a transaction that arrives late, after the owner has given it up and repeated it. If the cluster was restored from
+// a backup, it has lost commits of the owner, who must claim and read the ledger again.
 //
 // # Large commits
 //
@@ -58,8 +59,11 @@ const (
 	maxOperations = 100
 	maxBytes      = 1 << 20
 	// maxPart is the size of the parts of a large record or commit.
-	maxPart  = 512 << 10
-	pageSize = 64 // records
+	maxPart = 512 << 10
+	// A ledger is read in pages. The first has this many records, and later ones about pageBytes.
+	firstPage = 64
+	maxPage   = 4096
+	pageBytes = 2 << 20
 	// The history is compacted at these intervals, or when this much was written.
 	compactInterval = 5 * time.Minute
 	compactBytes    = 64 << 20
@@ -166,17 +170,19 @@ func (l *Ledger) Claim(ctx context.Context) (uint64, error) {
 func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	large, prefix, limit := map[string]bool{}, l.prefix+"records/", int64(pageSize)
+	large, prefix, limit := map[string]bool{}, l.prefix+"records/", int64(firstPage)
 	options := []clientv3.OpOption{clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix))}
 	for from := prefix; ; {
+		asked := time.Now()
 		page, err := l.get(ctx, from, append(options, clientv3.WithLimit(limit))...)
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && limit > 1 {
-			limit /= 4 // the records are large, and the connection slow
+			limit = max(limit/4, 1) // the records are large, and the connection slow
 			continue
 		}
 		if err != nil {
 			return err
 		}
+		limit = nextPage(page, time.Since(asked))
 		if from == prefix { // all pages are as of the first
 			options = append(options, clientv3.WithRev(page.Header.Revision))
 		}
@@ -200,6 +206,20 @@ func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) erro
 			return nil
 		}
 	}
+}
+
+// nextPage returns how many records to read after a page that took some time. For each page etcd visits all keys that
+// follow it, so small pages make the time quadratic, and no gate leads meanwhile.
+func nextPage(page *clientv3.GetResponse, took time.Duration) int64 {
+	records, bytes := len(page.Kvs), 1
+	for _, record := range page.Kvs {
+		bytes += len(record.Key) + len(record.Value)
+	}
+	growth := 4
+	if took > callTimeout/8 {
+		growth = 1
+	}
+	return max(min(int64(growth*records), int64(records)*pageBytes/int64(bytes), maxPage), 1)
 }
 
 // readParts reads a record that is too large for one value.
@@ -232,7 +252,7 @@ func (l *Ledger) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 		if err != nil {
 			return err
 		}
-		if current.token != token {
+		if !current.continues(l.version) {
 			return ledger.ErrFenced
 		}
 		l.version = current
@@ -263,7 +283,7 @@ func (l *Ledger) write(ctx context.Context, next version, operations []clientv3.
 		if err != nil {
 			return err
 		}
-		if current.token != l.version.token {
+		if !current.continues(l.version) {
 			return ledger.ErrFenced
 		}
 		expected := l.version.redo

@@ -52,8 +52,20 @@ func TestEtcdIsALedgerForSeveralProcesses(t *testing.T) {
 	t.Parallel()
 	c := start(t)
 	claim(t, c.open(t, "other"))
+	checkRestored(t, c.open(t, "restored"))
 	require.NoError(t, envtest.CheckLedger(func() (ledger.Ledger, error) { return c.open(t, "a/b"), nil }))
 	require.NoError(t, envtest.CheckShared(func() (ledger.Shared, error) { return c.open(t, "a/b"), nil }, time.Sleep))
+}
+
+// checkRestored checks that an owner does not write on top of a state from which some of its commits are missing.
+func checkRestored(t *testing.T, l *Ledger) {
+	token := claim(t, l)
+	backup := l.version
+	commit := func() error { return l.Commit(t.Context(), token, []ledger.Change{{Key: "lost"}}) }
+	require.Eventually(t, func() bool { return commit() == nil }, time.Minute, 10*time.Millisecond)
+	_, err := l.client.Put(t.Context(), l.prefix+"version", backup.String())
+	require.NoError(t, err)
+	require.ErrorIs(t, commit(), ledger.ErrFenced)
 }
 
 // Whatever a commit reported when the member was lost, repeating it is right, and nothing that was reported is lost.

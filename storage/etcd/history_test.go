@@ -2,7 +2,9 @@ package etcd
 
 import (
 	"context"
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,6 +19,7 @@ type simulated struct {
 	clientv3.KV
 	records  []string // of Get, in order
 	maxPage  int64    // a greater one takes too long
+	pages    int
 	revision int64
 	history  map[int64]int // bytes by revision
 }
@@ -32,6 +35,7 @@ func (s *simulated) Get(_ context.Context, key string, options ...clientv3.OpOpt
 	if limit > s.maxPage {
 		return nil, context.DeadlineExceeded
 	}
+	s.pages++
 	page := &clientv3.GetResponse{Header: &pb.ResponseHeader{Revision: 1}}
 	for _, record := range s.records {
 		if page.More = int64(len(page.Kvs)) == limit; page.More {
@@ -107,4 +111,32 @@ func TestLargeRecordsAreReadOverASlowConnection(t *testing.T) {
 	require.Equal(t, "abcdefg", read)
 	s.maxPage = 0
 	require.ErrorIs(t, s.open().Read(t.Context(), nil), context.DeadlineExceeded)
+}
+
+func TestManyRecordsAreReadInFewPages(t *testing.T) {
+	s := &simulated{maxPage: maxPage}
+	for n := range 20_000 {
+		s.records = append(s.records, fmt.Sprintf("p/records/%05d", n))
+	}
+	read := 0
+	require.NoError(t, s.open().Read(t.Context(), func(string, []byte) error {
+		read++
+		return nil
+	}))
+	require.Equal(t, len(s.records), read)
+	require.Less(t, s.pages, 20)
+}
+
+func TestAPageIsBoundedInBytesAndTime(t *testing.T) {
+	page := func(records, bytes int) *clientv3.GetResponse {
+		p := &clientv3.GetResponse{}
+		for range records {
+			p.Kvs = append(p.Kvs, &mvccpb.KeyValue{Value: make([]byte, bytes)})
+		}
+		return p
+	}
+	require.EqualValues(t, 256, nextPage(page(64, 100), 0))
+	require.EqualValues(t, 64, nextPage(page(64, 100), time.Second))
+	require.EqualValues(t, 20, nextPage(page(64, 100<<10), 0))
+	require.EqualValues(t, 1, nextPage(page(1, 3<<20), 0))
 }

@@ -22,6 +22,11 @@ func (v version) String() string { return fmt.Sprintf("%x/%x/%x", v.token, v.com
 // next is the version after a commit that fits in one transaction.
 func (v version) next() version { return version{token: v.token, commit: v.commit + 1} }
 
+// continues reports whether v has the same owner as an earlier version, and all of its commits.
+func (v version) continues(earlier version) bool {
+	return v.token == earlier.token && v.commit >= earlier.commit
+}
+
 func parseVersion(text string) (v version, err error) {
 	if _, err := fmt.Sscanf(text, "%x/%x/%x", &v.token, &v.commit, &v.redo); err != nil {
 		return v, fmt.Errorf("ledger: etcd: the version is %q: is the prefix used by another program?", text)
