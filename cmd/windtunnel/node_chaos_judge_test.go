@@ -43,8 +43,9 @@ func (c *chaos) storedJobs() []gate.StoredJob {
 	return stored
 }
 
-// judge compares the three accounts of every job.
-func (c *chaos) judge(jobs []*chaosResult) {
+// judgeCounts compares the three accounts of every job.
+func (c *chaos) judgeCounts() {
+	jobs := c.allJobs()
 	stored := c.storedJobs()
 	byName := map[string]gate.StoredJob{}
 	for _, job := range stored {
@@ -52,11 +53,14 @@ func (c *chaos) judge(jobs []*chaosResult) {
 		require.False(c.t, twice, "%s is in the ledger twice", job.Name)
 		byName[job.Name] = job
 	}
-	states := map[string]int{}
+	states, exact, received := map[string]int{}, 0, uint64(0)
 	for _, job := range jobs {
 		kept, known := byName[job.name]
 		if job.id == "" {
 			states["not submitted"]++
+			if job.received > 0 {
+				c.t.Errorf("%s has sent load, and its client found no such job: %s", job.name, job.output)
+			}
 			continue
 		}
 		if !known || kept.ID != job.id {
@@ -68,17 +72,21 @@ func (c *chaos) judge(jobs []*chaosResult) {
 			continue
 		}
 		states[job.result.State]++
-		c.compare(job, kept)
+		c.compare(&job, kept)
+		if received += job.received; job.received == job.result.Requests {
+			exact++
+		}
 	}
 	text := ""
 	for _, state := range slices.Sorted(maps.Keys(states)) {
 		text += " " + state + " " + strconv.Itoa(states[state])
 	}
 	c.log("%d jobs:%s", len(jobs), text)
+	c.log("the target counted %d requests; its count is that of the result in %d jobs", received, exact)
 	require.NotZero(c.t, states["COMPLETED"])
 }
 
-func (c *chaos) compare(job *chaosResult, kept gate.StoredJob) {
+func (c *chaos) compare(job *chaosJob, kept gate.StoredJob) {
 	r := job.result
 	if r.State != kept.State.String() || r.Requests > kept.Totals.Sent() {
 		c.t.Errorf("%s: the client was told %s with %d requests, and the ledger has %v with %d",
@@ -88,9 +96,7 @@ func (c *chaos) compare(job *chaosResult, kept gate.StoredJob) {
 	if n := len(r.Reconciliation); n > 0 {
 		sum = r.Reconciliation[n-1]
 	}
-	c.mu.Lock()
-	received := c.received[job.name]
-	c.mu.Unlock()
+	received := job.received
 	maxSent := r.Requests + sum.UnknownAtMost + sum.RefusedSent + sum.Missing
 	if received+r.Unknown < r.Requests || received > maxSent {
 		c.t.Errorf("%s (%s): the target counted %d requests, and the result has %d, of which %d without an answer: %+v",

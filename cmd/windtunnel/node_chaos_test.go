@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,8 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
-	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/certificates"
 	"github.com/windtunnel/windtunnel/internal/etcdcluster"
 	"github.com/windtunnel/windtunnel/internal/link"
 )
@@ -34,10 +32,12 @@ var (
 )
 
 // chaos is a cluster of real processes, in which any process may be killed or paused, and any connection cut, held or
-// slowed, while clients run one job after another. With several gates, this includes the members of their etcd.
+// slowed, while the clients of several teams run one job after another. With several gates, this includes the members
+// of their etcd. All nodes and clients have certificates.
 type chaos struct {
 	t     *testing.T
 	began time.Time
+	end   time.Time            // of the faults; jobs that wait are cancelled then
 	data  string               // directory, or address in etcd
 	etcd  *etcdcluster.Cluster // nil with one gate
 	// etcdBusy is held while members of etcd are disturbed.
@@ -45,11 +45,17 @@ type chaos struct {
 	target   *httptest.Server
 	members  []*member // the gates are the first ones
 	gates    string    // their addresses
+	// authority is the directory that all gates use.
+	authority string
+	teams     []*team
 
-	processes atomic.Uint64 // that have ended
+	processes atomic.Uint64  // that have ended
+	strangers sync.WaitGroup // clients that try to see a job of another team
+	attempts  atomic.Uint64  // of those
 
-	mu       sync.Mutex
-	received map[string]uint64 // by path, which is the job's name
+	mu     sync.Mutex
+	jobs   map[string]*chaosJob // by name, which is the path of its requests
+	hidden map[string]int       // how often a gate has hidden a job from another team, by command
 }
 
 // member is one node of the cluster. It is reached through its link only.
@@ -61,11 +67,8 @@ type member struct {
 	now  *process
 }
 
-// chaosJobs is how many jobs run at the same time, each with 40 requests a second.
-const chaosJobs = 3
-
 // TestChaos compares at the end, for every job, what its client was told, what the ledger says and what the target
-// counted.
+// counted. No team may have seen a job of another one, and all must have had the same share of the cluster.
 func TestChaos(t *testing.T) {
 	if *chaosTime == 0 {
 		t.Skip("takes as long as -chaos says; make chaos plays it")
@@ -73,49 +76,58 @@ func TestChaos(t *testing.T) {
 	c := startChaos(t)
 	t.Logf("seed %d, began at %s", *chaosSeed, c.began.Format(time.DateTime))
 	random := rand.New(rand.NewPCG(*chaosSeed, 0))
-	end := c.began.Add(*chaosTime)
 	var clients sync.WaitGroup
-	outcomes := make([][]*chaosResult, chaosJobs)
-	for i := range chaosJobs {
-		clients.Go(func() {
-			for n := 0; time.Now().Before(end); n++ {
-				outcomes[i] = append(outcomes[i], c.runJob(fmt.Sprintf("job-%d-%d", i, n), (i+n)%4))
-			}
-		})
+	for _, team := range c.teams {
+		for i := range team.clients {
+			clients.Go(func() { c.runJobs(team, i) })
+		}
 	}
 	var faults sync.WaitGroup
-	for time.Now().Before(end) {
+	for time.Now().Before(c.end) {
 		time.Sleep(time.Duration(500+random.IntN(4000)) * time.Millisecond)
 		disturb := c.drawFault(random)
 		faults.Go(disturb)
 	}
 	faults.Wait()
 	clients.Wait()
-	c.judge(slices.Concat(outcomes...))
+	c.strangers.Wait()
+	c.judgePrivacy()
+	c.judgeShares()
+	c.judgeCounts()
 }
 
 func startChaos(t *testing.T) *chaos {
-	c := &chaos{t: t, began: time.Now(), data: t.TempDir(), received: map[string]uint64{}}
-	c.target = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.received[strings.TrimPrefix(r.URL.Path, "/")]++
-	}))
+	c := &chaos{
+		t: t, data: t.TempDir(), authority: filepath.Join(t.TempDir(), "authority"),
+		jobs: map[string]*chaosJob{}, hidden: map[string]int{},
+	}
+	c.target = httptest.NewServer(http.HandlerFunc(c.receive))
 	t.Cleanup(c.target.Close)
+	authority, err := certificates.CreateAuthority(c.authority, time.Now)
+	require.NoError(t, err)
+	token := func(role, name string) string {
+		text, err := authority.NewToken(role, name, *chaosTime+time.Hour)
+		require.NoError(t, err)
+		return text
+	}
+	c.teams = newTeams(func(name string) string { return token("client", name) })
 	c.startGates()
 	for _, dc := range []string{"dc-a", "dc-b"} {
 		var managers []string
 		for n := range 2 {
 			name := fmt.Sprintf("%s-m%d", dc, n+1)
 			m := c.add(name, silences("manager", "--name", name, "--datacenter", dc, "--listen", "127.0.0.1:0",
-				"--gate", c.gates)...)
+				"--gate", c.gates, "--join", token("manager", ""))...)
 			managers = append(managers, m.link.Address())
 		}
 		for n := range 4 {
 			name := fmt.Sprintf("%s-w%d", dc, n+1)
-			c.add(name, silences("worker", "--name", name, "--manager", strings.Join(managers, ","))...)
+			c.add(name, silences("worker", "--name", name, "--manager", strings.Join(managers, ","),
+				"--join", token("worker", ""))...)
 		}
 	}
+	c.began = time.Now()
+	c.end = c.began.Add(*chaosTime)
 	return c
 }
 
@@ -126,10 +138,13 @@ func (c *chaos) startGates() {
 		c.data = "etcd://" + strings.Join(c.etcd.Endpoints(), ",") + "/chaos"
 		keep = []string{"--ledger", c.data, "--lease", "3s"}
 	}
+	policy := filepath.Join(c.t.TempDir(), "policy.yaml")
+	require.NoError(c.t, os.WriteFile(policy, []byte(policyOf(c.teams)), 0o600))
 	var gates []string
 	for n := range *chaosGates {
 		name := fmt.Sprintf("gate-%d", n+1)
 		m := c.add(name, append([]string{"gate", "--name", name, "--listen", "127.0.0.1:0",
+			"--authority", c.authority, "--policy", policy, "--results", c.t.TempDir(),
 			"--retention", (*chaosTime + time.Hour).String()}, keep...)...)
 		gates = append(gates, m.link.Address())
 	}
@@ -191,68 +206,4 @@ func (c *chaos) start(m *member) {
 
 func (c *chaos) log(format string, args ...any) {
 	c.t.Logf("+%v %s", time.Since(c.began).Round(time.Millisecond), fmt.Sprintf(format, args...))
-}
-
-// chaosResult is what a client knows about its job at the end.
-type chaosResult struct {
-	name   string
-	id     string // empty if the submission was not answered
-	result *results.Document
-	output string
-}
-
-const chaosJob = `
-name: %s
-target: %s
-datacenters: [dc-a, dc-b]
-deadline: 1m
-workflows:
-  - {name: steady, rate: 40/s, duration: %ds, http: {url: /%s, timeout: 2s}}
-`
-
-// runJob runs a job to its end. Of four jobs, one is cancelled, and one is followed by another client than the one that
-// submitted it.
-func (c *chaos) runJob(name string, kind int) *chaosResult {
-	file := jobFile(c.t, strings.TrimSpace(fmt.Sprintf(chaosJob, name, c.target.URL, 2+kind*2, name)))
-	at := []string{"--gate", c.gates}
-	submit := c.run(append([]string{"run", file, "--detach"}, at...)...)
-	<-submit.ended
-	answer := &chaosResult{name: name, output: submit.output.String()}
-	if submit.ProcessState.ExitCode() != 0 {
-		c.log("%s: not submitted: %s", name, answer.output)
-		time.Sleep(time.Second)
-		return answer
-	}
-	if id := jobID.FindStringSubmatch(answer.output); id != nil {
-		answer.id = id[1]
-	}
-	if kind == 3 {
-		time.Sleep(2 * time.Second)
-		cancelled := c.run(append([]string{"cancel", answer.id}, at...)...)
-		<-cancelled.ended
-		answer.output += cancelled.output.String()
-	}
-	for range 20 { // a client may give up while the gate is away; the next one continues
-		follow := c.run(append([]string{"follow", answer.id, "--out", "results.json"}, at...)...)
-		<-follow.ended
-		answer.output += follow.output.String()
-		result, err := results.Read(filepath.Join(follow.Dir, "results.json"))
-		if err == nil && slices.Contains(terminalStates(), result.State) {
-			answer.result = result
-			break
-		}
-		time.Sleep(time.Second)
-	}
-	return answer
-}
-
-var jobID = regexp.MustCompile(`(?m)^(?:job )?(j[0-9a-z]+)(?: |$)`)
-
-func terminalStates() (names []string) {
-	for state := range protocol.JobCompleted + 10 {
-		if state.Terminal() {
-			names = append(names, state.String())
-		}
-	}
-	return names
 }
