@@ -63,7 +63,7 @@ scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on l
 matrix: ## every process of a cluster killed, paused, stopped and restarted in the middle of a job
 	.ci/run matrix
 
-chaos: ## real processes are killed and paused, and their connections disturbed, for MINUTES (30), as the seed CHAOS (1) says; GATES (3) need etcd, 1 does not
+chaos: ## five teams share real processes that are killed and paused, and whose connections are disturbed, for MINUTES (30), as the seed CHAOS (1) says; GATES (3) need etcd, 1 does not
 	go test -count=1 -v -timeout=0 -run '^TestChaos$$' ./cmd/windtunnel -chaos $(MINUTES)m -chaos.seed $(CHAOS) -chaos.gates $(GATES)
 
 takeovers: ## how long results stand still when a gate, manager or worker dies, what the ledger and a flood of jobs cost: ROUNDS (3) times

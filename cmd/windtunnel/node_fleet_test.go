@@ -274,21 +274,29 @@ func (c *countingTarget) more(t *testing.T, n uint64, client ...*process) {
 }
 
 // showsProgress waits until a run has shown requests, or has ended.
-func (p *process) showsProgress() {
-	progress := regexp.MustCompile(`(?m)^ *[0-9.]+s +[1-9]\d* of \d+`)
+func (p *process) showsProgress() { p.writes(regexp.MustCompile(`(?m)^ *[0-9.]+s +[1-9]\d* of \d+`)) }
+
+// writes waits until the output of a process matches. It returns false if the process has ended without that.
+func (p *process) writes(text *regexp.Regexp) bool {
 	for {
 		p.output.mu.Lock()
-		shown, more := progress.Match(p.output.text.Bytes()), p.output.more
+		written, more := text.Match(p.output.text.Bytes()), p.output.more
 		p.output.mu.Unlock()
-		if shown {
-			return
+		if written {
+			return true
 		}
 		select {
 		case <-more:
 		case <-p.ended:
-			return
+			return text.MatchString(p.output.String())
 		}
 	}
+}
+
+// await is like writes, but fails the test.
+func (p *process) await(t *testing.T, text *regexp.Regexp) {
+	t.Helper()
+	require.True(t, p.writes(text), "%v has ended without %q", p.Args[1:], text)
 }
 
 // resultsOf reads the results.json that a run wrote into its folder.

@@ -18,9 +18,9 @@ import (
 )
 
 // startEtcd starts an etcd cluster, which ends with the test. Without etcd the test is left out.
-func startEtcd(t *testing.T, members int) *etcdcluster.Cluster {
+func startEtcd(t *testing.T, members int, flags ...string) *etcdcluster.Cluster {
 	t.Helper()
-	c, err := etcdcluster.Start(t.Context(), members)
+	c, err := etcdcluster.Start(t.Context(), members, flags...)
 	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("there is no etcd in PATH: install etcd-server to test several gates")
 	}

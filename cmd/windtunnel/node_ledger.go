@@ -14,11 +14,12 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/storage"
+	"github.com/windtunnel/windtunnel/storage/etcd"
 )
 
 // ledgerCommand works on what a gate has stored.
 type ledgerCommand struct {
-	Words []string `arg:"" name:"action" help:"inspect, verify or compact, and DIR; or backup DIR FILE."`
+	Words []string `arg:"" name:"action" help:"inspect, verify, compact or drop-unfinished DIR; backup DIR FILE."`
 }
 
 // Help returns what --help prints besides the flags.
@@ -29,6 +30,10 @@ func (ledgerCommand) Help() string {
     windtunnel ledger verify DIR        check the whole file, and that a gate can read every job
     windtunnel ledger compact DIR       free the space of forgotten jobs
     windtunnel ledger backup DIR FILE   write a copy; to use it, name it ledger.db in a directory of its own
+    windtunnel ledger drop-unfinished DIR
+                                        after a restore: remove the jobs that had not ended, and list them
+
+drop-unfinished also takes the --ledger of several gates instead of DIR. See docs/recovery.md.
 
 Exit codes: 0 everything can be read, 2 there is no such file, 3 it is in use, or something cannot be read or written.`
 }
@@ -40,7 +45,7 @@ func (l *ledgerCommand) Run(c *console) error {
 		run       func(c *console, arguments []string) error
 	}{
 		"inspect": {1, inspectLedger}, "verify": {1, verifyLedger},
-		"compact": {1, compactLedger}, "backup": {2, backupLedger},
+		"compact": {1, compactLedger}, "backup": {2, backupLedger}, "drop-unfinished": {1, dropUnfinished},
 	}
 	words := l.Words
 	action, known := actions[words[0]]
@@ -49,15 +54,10 @@ func (l *ledgerCommand) Run(c *console) error {
 	}
 	if action.run == nil || len(words) != 1+action.arguments {
 		return &exit{exitcode.Usage,
-			errors.New("ledger: want inspect DIR, verify DIR, compact DIR, or backup DIR FILE")}
+			errors.New("ledger: want inspect DIR, verify DIR, compact DIR, drop-unfinished DIR, or backup DIR FILE")}
 	}
-	dir := words[1]
-	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		return &exit{exitcode.Usage, fmt.Errorf("%s is a file: put a copy into a directory of its own, as %s, "+
-			"and name that", dir, storage.FileName)}
-	}
-	if _, err := os.Stat(filepath.Join(dir, storage.FileName)); errors.Is(err, fs.ErrNotExist) {
-		return &exit{exitcode.Usage, fmt.Errorf("%s has no %s: is it the --data of a gate?", dir, storage.FileName)}
+	if err := checkLedger(words[0], words[1]); err != nil {
+		return &exit{exitcode.Usage, err}
 	}
 	err := action.run(c, words[1:])
 	if errors.Is(err, storage.ErrInUse) {
@@ -65,6 +65,25 @@ func (l *ledgerCommand) Run(c *console) error {
 	}
 	if err != nil {
 		return &exit{exitcode.NotStarted, err}
+	}
+	return nil
+}
+
+// checkLedger returns an error if a place has no ledger for an action.
+func checkLedger(action, place string) error {
+	if isEtcd(place) {
+		if action != "drop-unfinished" {
+			return fmt.Errorf("ledger %s is for the --data of a gate: for etcd, use etcdctl (docs/recovery.md)", action)
+		}
+		_, err := etcd.Parse(place)
+		return err
+	}
+	if info, err := os.Stat(place); err == nil && !info.IsDir() {
+		return fmt.Errorf("%s is a file: put a copy into a directory of its own, as %s, and name that", place,
+			storage.FileName)
+	}
+	if _, err := os.Stat(filepath.Join(place, storage.FileName)); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s has no %s: is it the --data of a gate?", place, storage.FileName)
 	}
 	return nil
 }
@@ -81,16 +100,20 @@ func readLedger(dir string, read func(*storage.File) error) error {
 func inspectLedger(c *console, arguments []string) error {
 	return readLedger(arguments[0], func(file *storage.File) error {
 		jobs, err := gate.Inspect(file)
-		table := tabwriter.NewWriter(printer{c}, 0, 0, 2, ' ', 0)
-		_, _ = fmt.Fprintln(table, "job\tstate\tstored at (UTC)\tsent\tbytes\tname")
-		for i := range jobs {
-			j := &jobs[i]
-			_, _ = fmt.Fprintf(table, "%s\t%v\t%s\t%d\t%d\t%s\n", j.ID, j.State, j.Stored.Format(time.DateTime),
-				j.Totals.Sent(), j.Bytes, oneLine(j.Name))
-		}
-		_ = table.Flush()
+		printStoredJobs(c, jobs)
 		return err
 	})
+}
+
+func printStoredJobs(c *console, jobs []gate.StoredJob) {
+	table := tabwriter.NewWriter(printer{c}, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "job\tstate\tstored at (UTC)\tsent\tbytes\tname")
+	for i := range jobs {
+		j := &jobs[i]
+		_, _ = fmt.Fprintf(table, "%s\t%v\t%s\t%d\t%d\t%s\n", j.ID, j.State, j.Stored.Format(time.DateTime),
+			j.Totals.Sent(), j.Bytes, oneLine(j.Name))
+	}
+	_ = table.Flush()
 }
 
 func verifyLedger(c *console, arguments []string) error {

@@ -123,6 +123,8 @@ func TestTheJobsOfAStoppedGateAreListed(t *testing.T) {
 		{[]string{"verify", data}, `4 jobs in \d+ bytes: everything can be read`},
 		{[]string{"backup", data, copied}, "copied to"}, {[]string{"compact", data}, `has \d+ bytes, and had \d+`},
 		{[]string{"inspect", data}, "j5sbghsx"}, {[]string{"verify", filepath.Dir(copied)}, "4 jobs"},
+		{[]string{"drop-unfinished", data}, `\nj4cyjdkq +RUNNING .*\nj4d665xq +QUEUED .*\n2 unfinished jobs`},
+		{[]string{"verify", data}, "2 jobs"}, {[]string{"inspect", data}, `j5sbghsx +COMPLETED .* 1560 `},
 	} {
 		code, output, problems = windtunnel(t, append([]string{"ledger"}, action.words...)...)
 		require.Zero(t, code, problems)
@@ -138,6 +140,9 @@ func TestTheJobsOfAStoppedGateAreListed(t *testing.T) {
 	code, _, problems = windtunnel(t, "ledger", t.TempDir())
 	require.Equal(t, exitcode.Usage, code)
 	require.Contains(t, problems, "has no ledger.db")
+	code, _, problems = windtunnel(t, "ledger", "inspect", "etcd://127.0.0.1:1/a")
+	require.Equal(t, exitcode.Usage, code)
+	require.Contains(t, problems, "for etcd, use etcdctl")
 	require.NoError(t, os.WriteFile(filepath.Join(data, "ledger.db"), make([]byte, 1<<16), 0o600))
 	code, _, problems = windtunnel(t, "ledger", data)
 	require.Equal(t, exitcode.NotStarted, code)

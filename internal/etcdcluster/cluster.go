@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,9 +43,9 @@ type Member struct {
 	ended   chan struct{}
 }
 
-// Start starts a cluster of n members, and returns when each of them answers. The error matches exec.ErrNotFound if
-// there is no etcd.
-func Start(ctx context.Context, n int) (*Cluster, error) {
+// Start starts a cluster of n members, and returns when each of them answers. Each gets the further flags. The error
+// matches exec.ErrNotFound if there is no etcd.
+func Start(ctx context.Context, n int, flags ...string) (*Cluster, error) {
 	if _, err := exec.LookPath("etcd"); err != nil {
 		return nil, fmt.Errorf("etcd cluster: install etcd-server: %w", err)
 	}
@@ -53,14 +54,14 @@ func Start(ctx context.Context, n int) (*Cluster, error) {
 		return nil, fmt.Errorf("etcd cluster: %w", err)
 	}
 	c := &Cluster{folder: folder}
-	if err := c.start(ctx, n); err != nil {
+	if err := c.start(ctx, n, flags); err != nil {
 		c.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
-func (c *Cluster) start(ctx context.Context, n int) error {
+func (c *Cluster) start(ctx context.Context, n int, flags []string) error {
 	var peers []string
 	for i := range n {
 		m := &Member{Name: "etcd-" + strconv.Itoa(i+1)}
@@ -77,12 +78,12 @@ func (c *Cluster) start(ctx context.Context, n int) error {
 	}
 	for _, m := range c.Members {
 		clients, members := "http://"+m.Clients.Address(), "http://"+m.Peers.Address()
-		m.args = []string{
+		m.args = append([]string{
 			"--name", m.Name, "--data-dir", "data", "--initial-cluster", strings.Join(peers, ","),
 			"--listen-client-urls", "unix://" + clientSocket, "--advertise-client-urls", clients,
 			"--listen-peer-urls", "unix://" + peerSocket, "--initial-advertise-peer-urls", members,
 			"--logger", "zap", "--log-level", "error",
-		}
+		}, flags...)
 		if err := m.Start(); err != nil {
 			return err
 		}
@@ -149,6 +150,19 @@ func (m *Member) Start() error {
 	m.Peers.Lead(filepath.Join(m.folder, peerSocket))
 	return nil
 }
+
+// Variables returns the member's configuration as the environment variables that etcd has for its flags, such as
+// ETCD_NAME=etcd-1: those that are needed to restore it from a snapshot.
+func (m *Member) Variables() []string {
+	value := func(flag string) string { return m.args[slices.Index(m.args, flag)+1] }
+	return []string{
+		"ETCD_NAME=" + m.Name, "ETCD_DATA_DIR=" + m.DataDir(), "ETCD_INITIAL_CLUSTER=" + value("--initial-cluster"),
+		"ETCD_INITIAL_ADVERTISE_PEER_URLS=" + value("--initial-advertise-peer-urls"),
+	}
+}
+
+// DataDir returns the directory with the member's data.
+func (m *Member) DataDir() string { return filepath.Join(m.folder, "data") }
 
 // Kill ends a member as a crash would.
 func (m *Member) Kill() {

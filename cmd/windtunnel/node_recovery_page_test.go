@@ -1,0 +1,175 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"flag"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+var recovery = flag.Bool("recovery", false, "try the rows of docs/recovery.md; some need etcd and etcdctl")
+
+// recoveries has the test of each row of docs/recovery.md, by its first cell.
+var recoveries = map[string]func(*trial){
+	"the disk of the gate is full":            recoverFromAFullDisk,
+	"the ledger file is damaged":              recoverFromADamagedFile,
+	"the ledger file is lost":                 recoverFromALostFile,
+	"one stored job cannot be read":           recoverFromAnUnreadableJob,
+	"etcd is full (alarm NOSPACE)":            recoverFromAFullEtcd,
+	"etcd has no majority":                    recoverFromNoMajority,
+	"most members of etcd are lost for good":  recoverFromALostMajority,
+	"all members of etcd are lost":            recoverFromALostEtcd,
+	"a token has expired":                     recoverFromAnExpiredToken,
+	"a gate has made an authority of its own": recoverFromAnotherAuthority,
+}
+
+func TestEachRowOfTheRecoveryPageHelps(t *testing.T) {
+	t.Parallel()
+	rows := readRecoveryPage(t)
+	require.ElementsMatch(t, slices.Collect(maps.Keys(recoveries)), slices.Collect(maps.Keys(rows)),
+		"each row has a test")
+	if !*recovery {
+		return
+	}
+	for name, row := range rows {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newTrial(t, row)
+			recoveries[name](r)
+			require.Empty(t, r.messages, "the page has messages that the test has not seen")
+			require.Empty(t, r.commands, "the page has commands that the test has not run")
+		})
+	}
+}
+
+// recoveryRow is what a row of the page tells its reader to look for and to run, each in the order of the page.
+type recoveryRow struct {
+	messages []string // a "…" in one stands for any text
+	commands []string // for a shell
+}
+
+var (
+	codeSpan    = regexp.MustCompile("`([^`]+)`")
+	sectionLink = regexp.MustCompile(`\]\(#([a-z-]+)\)`)
+	// A text in code font is a command if it has a variable or runs etcdctl, and a message unless it names a command.
+	isCommand = regexp.MustCompile(`"\$|^etcdctl `)
+	isName    = regexp.MustCompile(`^(run|follow)$`)
+)
+
+// readRecoveryPage returns the rows by their first cell. Their commands include those of the section that helps.
+func readRecoveryPage(t *testing.T) map[string]recoveryRow {
+	text, err := os.ReadFile("../../docs/recovery.md")
+	require.NoError(t, err)
+	sections := regexp.MustCompile(`(?m)^##+ `).Split(string(text), -1)
+	blocks := map[string][]string{} // by anchor
+	for _, section := range sections[1:] {
+		heading, _, _ := strings.Cut(section, "\n")
+		anchor := strings.ReplaceAll(strings.ToLower(heading), " ", "-")
+		for _, block := range codeBlock.FindAllStringSubmatch(section, -1) {
+			blocks[anchor] = append(blocks[anchor], block[1])
+		}
+	}
+	rows := map[string]recoveryRow{}
+	_, table, _ := strings.Cut(sections[0], "|---|\n")
+	for line := range strings.Lines(table) {
+		cells := strings.Split(strings.TrimPrefix(line, "| "), " | ")
+		if len(cells) != 4 {
+			break
+		}
+		var r recoveryRow
+		for _, span := range codeSpan.FindAllStringSubmatch(cells[1]+cells[2], -1) {
+			if isCommand.MatchString(span[1]) {
+				r.commands = append(r.commands, span[1])
+			} else if !isName.MatchString(span[1]) {
+				r.messages = append(r.messages, span[1])
+			}
+		}
+		for _, link := range sectionLink.FindAllStringSubmatch(cells[2], -1) {
+			r.commands = append(r.commands, blocks[link[1]]...)
+		}
+		require.NotEmpty(t, r.messages, cells[0])
+		require.NotEmpty(t, r.commands, cells[0])
+		rows[cells[0]] = r
+	}
+	return rows
+}
+
+// trial is a cluster on which one row is tried. The row has what was not yet seen or run.
+type trial struct {
+	*fleet
+	recoveryRow
+	variables []string // of the commands
+}
+
+func newTrial(t *testing.T, r recoveryRow) *trial {
+	self, err := os.Executable()
+	require.NoError(t, err)
+	programs := t.TempDir()
+	require.NoError(t, os.Symlink(self, filepath.Join(programs, "windtunnel")))
+	return &trial{
+		fleet: &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}, recoveryRow: r,
+		variables: []string{
+			asCommand + "=1", "PATH=" + programs + ":" + os.Getenv("PATH"),
+			"ETCDCTL_API=3", "ETCDCTL_DIAL_TIMEOUT=1m", // for an old etcdctl, and a busy machine
+		},
+	}
+}
+
+// set sets a variable of the page, and returns its value.
+func (r *trial) set(name, value string) string {
+	r.variables = append(r.variables, name+"="+value)
+	return value
+}
+
+// message takes the next message of the row.
+func (r *trial) message() *regexp.Regexp {
+	r.t.Helper()
+	require.NotEmpty(r.t, r.messages, "the page has no further message")
+	text := r.messages[0]
+	r.messages = r.messages[1:]
+	return regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(text), "…", ".*"))
+}
+
+// sees waits until a process has written the next message of the row.
+func (r *trial) sees(p *process) {
+	r.t.Helper()
+	p.await(r.t, r.message())
+}
+
+// command takes the next command of the row.
+func (r *trial) command() string {
+	r.t.Helper()
+	require.NotEmpty(r.t, r.commands, "the page has no further command")
+	script := r.commands[0]
+	r.commands = r.commands[1:]
+	return script
+}
+
+// try runs a script with the variables of the page and further ones, and with no others.
+func (r *trial) try(script string, variables ...string) (output string, err error) {
+	ctx, cancel := context.WithTimeout(r.t.Context(), bound)
+	defer cancel()
+	shell := exec.CommandContext(ctx, "sh", "-euc", script)
+	shell.Dir, shell.Env, shell.WaitDelay = r.t.TempDir(), slices.Concat(r.variables, variables), time.Second
+	text, err := shell.CombinedOutput()
+	return string(text), err
+}
+
+// do runs a script that must succeed, and returns its output.
+func (r *trial) do(script string, variables ...string) string {
+	r.t.Helper()
+	output, err := r.try(script, variables...)
+	require.NoError(r.t, err, "%s: %s", script, output)
+	return output
+}
