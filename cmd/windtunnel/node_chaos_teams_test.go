@@ -121,7 +121,7 @@ func (c *chaos) judgePrivacy() {
 // repeat tries until a gate answers: on a busy machine, another one may take over at any time.
 func (c *chaos) repeat(what string, answered func() bool) {
 	for range maxTries {
-		if answered() {
+		if answered() || c.t.Failed() {
 			return
 		}
 		time.Sleep(time.Second)
