@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,6 +57,9 @@ func TestNodesOfTheReleasedVersionWorkWithOurs(t *testing.T) {
 }
 
 func worksWithOurs(t *testing.T, program string) {
+	if exec.Command(program, "token", "--help").Run() == nil { // the first release has no certificates
+		t.Run("new gate with certificates", func(t *testing.T) { t.Parallel(); keepsItsRights(t, program) })
+	}
 	roles := []string{"gate", "manager", "worker", "run"}
 	for _, role := range roles {
 		alone, others := map[string]string{role: program}, map[string]string{}
@@ -116,4 +120,70 @@ func survivesFailures(t *testing.T, programs map[string]string) {
 	received = f.target.total() - received
 	require.GreaterOrEqual(t, received, r.Requests-r.Unknown, "a cancelled job is counted exactly")
 	require.LessOrEqual(t, received, r.Requests)
+}
+
+const urgentJob = `
+name: urgent
+target: %s
+priority: 9
+share_target: true
+workflows: [{name: steady, rate: 20/s, duration: %s, http: {url: /, timeout: 50s}}]
+`
+
+// keepsItsRights upgrades only the gate of a cluster with certificates. Without a policy its clients may do what they
+// could before: use any priority and datacenter, and their own jobs, but not those of others.
+func keepsItsRights(t *testing.T, program string) {
+	f := &fleet{t: t, programs: map[string]string{}, target: newCountingTarget(t), nodes: map[string]*process{}}
+	for _, command := range strings.Fields("gate manager worker token run list status follow cancel") {
+		f.programs[command] = program
+	}
+	authority := filepath.Join(t.TempDir(), "authority")
+	f.start("gate", "gate", "--listen", "127.0.0.1:0", "--authority", authority, "--data", t.TempDir())
+	gate := f.nodes["gate"].address
+	token := func(words ...string) string {
+		p := f.run(slices.Concat([]string{"token", "--authority", authority, "--out", "token"}, words)...)
+		require.Zero(t, p.end(), p.output)
+		return "@" + filepath.Join(p.Dir, "token")
+	}
+	ann, ben := token("client", "ann"), token("client", "ben")
+	as := func(client string, args ...string) *process {
+		return f.run(append(args, "--gate", gate, "--join", client)...)
+	}
+	says := func(p *process, code int, text string) {
+		t.Helper()
+		require.Equal(t, code, p.end(), p.output)
+		require.Contains(t, p.output.String(), text)
+	}
+	job := func(duration string) string { return jobFile(t, fmt.Sprintf(urgentJob, f.target.URL, duration)) }
+	f.start("dc-a", "manager", "--datacenter", "dc-a", "--listen", "127.0.0.1:0", "--gate", gate,
+		"--join", token("manager"))
+	worker := func(name string) {
+		f.start(name, "worker", "--name", name, "--manager", f.nodes["dc-a"].address, "--join", token("worker"))
+	}
+	worker("w1")
+	submitted := as(ann, "run", job("20m"), "--detach")
+	require.Zero(t, submitted.end(), submitted.output)
+	id := jobID.FindStringSubmatch(submitted.output.String())[1]
+	f.target.more(t, 10)
+
+	f.kill("gate")
+	delete(f.programs, "gate")
+	f.restart("gate")
+	worker("w2") // gets its certificate from the new gate
+	other := as(ben, "run", job("500ms"), "--out", "results.json")
+	other.end()
+	done := other.resultsOf(t)
+	require.Equal(t, "COMPLETED", done.State, other.output)
+	for _, command := range []string{"status", "follow", "cancel"} {
+		says(as(ben, command, id), exitcode.NotStarted, "the job belongs to ann")
+	}
+	list := as(ben, "list")
+	says(list, 0, done.Job)
+	require.NotContains(t, list.output.String(), id)
+	says(as(ann, "list"), 0, id)
+	says(as(ann, "status", id), 0, "RUNNING")
+	says(as(ann, "cancel", id), 0, "is cancelled")
+	follow := as(ann, "follow", id, "--out", "results.json")
+	says(follow, exitcode.Cancelled, "CANCELLED")
+	require.Equal(t, f.target.total(), done.Requests+follow.resultsOf(t).Requests)
 }
