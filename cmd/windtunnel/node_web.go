@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -160,7 +161,7 @@ func (p *jobPages) stop() {
 	p.stopClient()
 }
 
-// list returns the newest jobs, the last one first.
+// list returns the newest jobs, the last one first, and the datacenters.
 func (p *jobPages) list() report.List {
 	jobs := p.gate.Jobs(maxListed)
 	slices.Reverse(jobs)
@@ -170,13 +171,20 @@ func (p *jobPages) list() report.List {
 		requests, _, planned := s.InRequests()
 		out[i] = report.Job{
 			ID: s.Job, Name: jobs[i].Name, State: s.State.String(), Place: s.Place, Elapsed: s.Elapsed,
-			Planned: planned, Requests: requests.Sent(), Errors: requests.Errors(),
+			Planned: planned, Requests: requests.Sent(), Errors: requests.Errors(), Message: s.Message,
 		}
 		if l := &jobs[i].Measures.Latency; l.Count() > 0 {
 			out[i].P50, out[i].P99 = milliseconds(l, 0.5), milliseconds(l, 0.99)
 		}
 	}
-	return report.List{Jobs: out, StandsBy: p.gate.StandsBy(), Keeps: p.gate.Results() != nil}
+	list := report.List{Jobs: out, StandsBy: p.gate.StandsBy(), Keeps: p.gate.Results() != nil}
+	for _, d := range p.gate.Datacenters() {
+		manager, _, _ := strings.Cut(string(d.Manager), "#") // a name, and a number for its process
+		list.Datacenters = append(list.Datacenters, report.Datacenter{
+			Name: d.Name, Manager: manager, Cores: d.Cores, Free: d.Free, Leaving: d.Leaving,
+		})
+	}
+	return list
 }
 
 func milliseconds(s *stats.Sketch, quantile float64) *float64 {

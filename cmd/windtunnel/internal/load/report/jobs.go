@@ -12,6 +12,7 @@ import (
 type Job struct {
 	ID, Name, State string
 	Place           uint32 // in the queue; 0 if it does not wait
+	Message         string // why it waits, or has ended as it has
 	Elapsed         time.Duration
 	Planned         uint64
 	Requests        uint64
@@ -22,9 +23,31 @@ type Job struct {
 // Running reports whether the job can still change.
 func (j Job) Running() bool { return running(j.State) }
 
+// Datacenter is a row in a list of datacenters.
+type Datacenter struct {
+	Name, Manager string // of the manager that leads, or led last
+	Cores, Free   uint32
+	Leaving       bool
+}
+
+// Problem says why no job can start in the datacenter; "" if one can, now or when cores are free.
+func (d Datacenter) Problem() string {
+	switch {
+	case d.Leaving:
+		return "its manager is shut down"
+	case d.Cores == 0:
+		return "no workers, or its manager is silent"
+	}
+	return ""
+}
+
+// InUse returns how many cores jobs have.
+func (d Datacenter) InUse() uint32 { return d.Cores - min(d.Free, d.Cores) }
+
 // List is what a gate shows of its jobs.
 type List struct {
-	Jobs []Job
+	Jobs        []Job
+	Datacenters []Datacenter
 	// StandsBy says who leads in place of this gate, such as "the gate at 10.0.0.7:7400 leads". Then it has no jobs.
 	StandsBy string
 	Keeps    bool // it has a page of earlier results, at results
@@ -41,7 +64,7 @@ func WriteJobs(w io.Writer, l List) error { return pages.ExecuteTemplate(w, "job
 
 func listOf(l List) *page {
 	p := &page{Document: &results.Document{Name: "Jobs"}, IsList: true, Jobs: l.Jobs, StandsBy: l.StandsBy,
-		Keeps: l.Keeps}
+		Keeps: l.Keeps, Datacenters: l.Datacenters}
 	if l.StandsBy != "" {
 		p.Verdict = verdict{"run", "stands by"}
 		return p

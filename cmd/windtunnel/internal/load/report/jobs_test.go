@@ -24,3 +24,23 @@ func TestTheListOfAGateThatStandsBySaysWhoLeads(t *testing.T) {
 	require.Contains(t, page.String(), "This gate stands by, and has no jobs: the gate at g1:7400 leads.")
 	require.NotContains(t, page.String(), "No job yet")
 }
+
+func TestAListSaysWhatDatacentersHaveAndWhyJobsWait(t *testing.T) {
+	var page strings.Builder
+	require.NoError(t, WriteJobs(&page, List{
+		Jobs: []Job{{ID: "j1", State: "QUEUED", Place: 1, Message: "waiting for <dc-b>"}},
+		Datacenters: []Datacenter{
+			{Name: "dc-a", Manager: "m1:7410", Cores: 8, Free: 5},
+			{Name: "dc-b"}, {Name: "dc-c", Cores: 1, Leaving: true},
+		},
+	}))
+	for _, want := range []string{
+		"waiting for &lt;dc-b&gt;", `dc-a.*m1:7410.*3 of 8 in use`, "dc-b.*no workers", "dc-c.*is shut down",
+	} {
+		require.Regexp(t, want, page.String())
+	}
+	require.NotContains(t, page.String(), "No manager")
+	page.Reset()
+	require.NoError(t, WriteJobs(&page, List{}))
+	require.Contains(t, page.String(), "No manager has registered yet")
+}

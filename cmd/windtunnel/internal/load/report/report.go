@@ -64,10 +64,11 @@ type page struct {
 
 	Highest *highest // what a search has found; nil without one
 
-	IsList   bool // it shows jobs, not one of them
-	Jobs     []Job
-	StandsBy string // see List
-	Keeps    bool   // see List
+	IsList      bool // it shows jobs, not one of them
+	Jobs        []Job
+	Datacenters []Datacenter
+	StandsBy    string // see List
+	Keeps       bool   // see List
 
 	Runs *runs // results of earlier jobs, instead of one
 }
