@@ -8,6 +8,10 @@ import (
 
 const maxNumber = int(protowire.MaxValidNumber)
 
+// usedKinds has a bit for each wire type that may occur: all but groups.
+const usedKinds uint8 = 1<<protowire.VarintType | 1<<protowire.Fixed64Type | 1<<protowire.BytesType |
+	1<<protowire.Fixed32Type
+
 // Coder encodes or decodes a message's fields one by one. A Message receives it in Fields and must not keep it.
 type Coder struct {
 	buf      []byte // encoding: everything written; decoding: what follows the next field's tag
@@ -20,6 +24,7 @@ type Coder struct {
 	depth    int
 	elements int // decoded so far, in all lists
 	err      error
+	recent   *recentStrings // nil without a Scratch
 }
 
 // Decoding reports whether the message is being decoded, for the rare field whose form in memory differs from its
@@ -37,24 +42,37 @@ func (c *Coder) Fail(reason string) {
 // visit records that the message visits field n.
 func (c *Coder) visit(n int) {
 	if n <= c.visited || n > maxNumber {
-		panic(fmt.Sprintf("wire: field %d visited after field %d", n, c.visited))
+		panic(orderError{n, c.visited}) // cheap enough for visit to be inlined
 	}
 	c.visited = n
+}
+
+// orderError is the panic of a message that visits its fields out of order.
+type orderError struct{ field, after int }
+
+func (e orderError) Error() string {
+	return fmt.Sprintf("wire: field %d visited after field %d", e.field, e.after)
 }
 
 // open starts decoding a message whose encoding is b.
 func (c *Coder) open(b []byte) {
 	c.buf, c.visited, c.next = b, 0, 0
-	c.advance(1)
+	if len(b) > 0 {
+		c.advance(1)
+	}
 }
 
-// seek goes to field n, and reports whether it is present with the expected wire type.
+// mayHave reports whether field n may still come in the input. Most fields of most messages are zero, and so absent.
+func (c *Coder) mayHave(n int) bool { return uint(c.next-1) < uint(n) }
+
+// seek goes to field n, which is being visited, and reports whether it is present with the expected wire type.
 func (c *Coder) seek(n int, kind protowire.Type) bool {
-	c.visit(n)
-	if c.next < n {
-		c.skipTo(n)
-	}
-	if c.next != n {
+	return c.next == n && c.kind == kind || c.seekPast(n, kind)
+}
+
+// seekPast is seek for input that has an unknown field first, or the wrong wire type.
+func (c *Coder) seekPast(n int, kind protowire.Type) bool {
+	if c.skipTo(n); c.next != n {
 		return false
 	}
 	if c.kind != kind {
@@ -84,6 +102,11 @@ func (c *Coder) advance(minimum int) {
 		c.next = 0
 		return
 	}
+	// The tags of the first 15 fields take one byte.
+	if tag := c.buf[0]; tag < 0x80 && int(tag>>3) >= minimum && usedKinds>>(tag&7)&1 != 0 {
+		c.buf, c.next, c.kind = c.buf[1:], int(tag>>3), protowire.Type(tag&7)
+		return
+	}
 	tag, ok := c.consume(minimum)
 	if !ok {
 		return
@@ -94,7 +117,7 @@ func (c *Coder) advance(minimum int) {
 		c.fail(minimum, "the next field's number is out of range")
 	case int(number) < minimum:
 		c.fail(int(number), fmt.Sprintf("stands at or after field %d: repeated, or out of order", minimum-1))
-	case kind == protowire.StartGroupType || kind == protowire.EndGroupType || kind > protowire.Fixed32Type:
+	case usedKinds>>kind&1 == 0:
 		c.fail(int(number), fmt.Sprintf("wire type %d is not used", kind))
 	default:
 		c.next, c.kind = int(number), kind
@@ -142,5 +165,13 @@ func (c *Coder) fail(n int, reason string) {
 
 // tag writes the tag of field n.
 func (c *Coder) tag(n int, kind protowire.Type) {
-	c.buf = protowire.AppendTag(c.buf, protowire.Number(n), kind)
+	c.put(uint64(n)<<3 | uint64(kind))
+}
+
+// put writes a varint. Unlike protowire's function, it is inlined.
+func (c *Coder) put(v uint64) {
+	for ; v >= 0x80; v >>= 7 {
+		c.buf = append(c.buf, byte(v)|0x80)
+	}
+	c.buf = append(c.buf, byte(v))
 }

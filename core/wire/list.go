@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -22,15 +23,14 @@ func List[T any, P pointer[T]](c *Coder, n int, list *[]T) {
 		if *list == nil {
 			*list = make([]T, 0, c.capacity(n))
 		}
-		var zero T
-		*list = append(*list, zero)
+		*list = slices.Grow(*list, 1)[:len(*list)+1] // the element is zero, and may be too large to copy
 		c.decode(n, P(&(*list)[len(*list)-1]), body)
 	}
 }
 
 // first reads the first element of list n, if there is one.
 func (c *Coder) first(n int) (b []byte, ok bool) {
-	if !c.seek(n, protowire.BytesType) {
+	if c.visit(n); !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return nil, false
 	}
 	return c.element(n)

@@ -14,8 +14,7 @@ type pointer[T any] interface {
 
 // Nested visits a message inside a message. It is omitted if all its fields are zero.
 func Nested(c *Coder, n int, m Message) {
-	if !c.decoding {
-		c.visit(n)
+	if c.visit(n); !c.decoding {
 		before := len(c.buf)
 		start := c.begin(n)
 		c.encode(m)
@@ -27,7 +26,7 @@ func Nested(c *Coder, n int, m Message) {
 		return
 	}
 	var body []byte
-	if c.seek(n, protowire.BytesType) {
+	if c.mayHave(n) && c.seek(n, protowire.BytesType) {
 		b, ok := c.take(n)
 		if !ok {
 			return
@@ -47,8 +46,7 @@ func Nested(c *Coder, n int, m Message) {
 
 // Optional visits a message that may be absent. A present message is kept even if all its fields are zero.
 func Optional[T any, P pointer[T]](c *Coder, n int, p **T) {
-	if !c.decoding {
-		c.visit(n)
+	if c.visit(n); !c.decoding {
 		if *p != nil {
 			start := c.begin(n)
 			c.encode(P(*p))
@@ -57,7 +55,7 @@ func Optional[T any, P pointer[T]](c *Coder, n int, p **T) {
 		return
 	}
 	*p = nil
-	if !c.seek(n, protowire.BytesType) {
+	if !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return
 	}
 	if body, ok := c.take(n); ok {

@@ -9,20 +9,20 @@ import (
 
 // Uint64 visits a number that is usually small.
 func (c *Coder) Uint64(n int, v *uint64) {
-	if c.decoding {
+	if c.visit(n); c.decoding {
 		*v = c.getVarint(n)
-		return
+	} else if *v != 0 {
+		c.putVarint(n, *v)
 	}
-	c.putVarint(n, *v)
 }
 
 // Int64 visits a signed number (zigzag: small numbers of either sign are short).
 func (c *Coder) Int64(n int, v *int64) {
-	if c.decoding {
+	if c.visit(n); c.decoding {
 		*v = protowire.DecodeZigZag(c.getVarint(n))
-		return
+	} else if *v != 0 {
+		c.putVarint(n, protowire.EncodeZigZag(*v))
 	}
-	c.putVarint(n, protowire.EncodeZigZag(*v))
 }
 
 // Duration visits a duration, in nanoseconds.
@@ -30,12 +30,10 @@ func (c *Coder) Duration(n int, v *time.Duration) { c.Int64(n, (*int64)(v)) }
 
 // Bool visits a bool.
 func (c *Coder) Bool(n int, v *bool) {
-	if !c.decoding {
+	if c.visit(n); !c.decoding {
 		if *v {
 			c.putVarint(n, 1)
-			return
 		}
-		c.visit(n)
 		return
 	}
 	got := c.getVarint(n)
@@ -66,8 +64,10 @@ func (c *Coder) Float64(n int, v *float64) {
 // Enum visits a value of any unsigned type. A number too large for the type is refused; the message's owner checks
 // whether it is a known value.
 func Enum[E ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~uint](c *Coder, n int, v *E) {
-	if !c.decoding {
-		c.putVarint(n, uint64(*v))
+	if c.visit(n); !c.decoding {
+		if *v != 0 {
+			c.putVarint(n, uint64(*v))
+		}
 		return
 	}
 	got := c.getVarint(n)
@@ -79,8 +79,10 @@ func Enum[E ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~uint](c *Coder, n int, v *E)
 
 // Int visits a value of any signed type (zigzag). A number too large for the type is refused.
 func Int[I ~int8 | ~int16 | ~int32 | ~int64 | ~int](c *Coder, n int, v *I) {
-	if !c.decoding {
-		c.putVarint(n, protowire.EncodeZigZag(int64(*v)))
+	if c.visit(n); !c.decoding {
+		if *v != 0 {
+			c.putVarint(n, protowire.EncodeZigZag(int64(*v)))
+		}
 		return
 	}
 	got := protowire.DecodeZigZag(c.getVarint(n))
@@ -90,17 +92,31 @@ func Int[I ~int8 | ~int16 | ~int32 | ~int64 | ~int](c *Coder, n int, v *I) {
 	}
 }
 
+// putVarint writes field n, which is being visited and is not zero.
 func (c *Coder) putVarint(n int, v uint64) {
-	c.visit(n)
-	if v != 0 {
-		c.tag(n, protowire.VarintType)
-		c.buf = protowire.AppendVarint(c.buf, v)
-	}
+	c.tag(n, protowire.VarintType)
+	c.put(v)
 }
 
+// getVarint reads field n, which is being visited. It is inlined, so that an absent field costs no call.
 func (c *Coder) getVarint(n int) uint64 {
+	if c.mayHave(n) {
+		return c.readVarint(n)
+	}
+	return 0
+}
+
+func (c *Coder) readVarint(n int) uint64 {
 	if !c.seek(n, protowire.VarintType) {
 		return 0
+	}
+	if len(c.buf) > 0 && c.buf[0]-1 < 0x7f { // one byte, and not zero
+		v := c.buf[0]
+		c.buf = c.buf[1:]
+		if c.advance(n + 1); c.err != nil {
+			return 0
+		}
+		return uint64(v)
 	}
 	v, ok := c.consume(n)
 	if !ok || !c.present(n, v != 0) {
@@ -118,7 +134,7 @@ func (c *Coder) putFixed(n int, v uint64) {
 }
 
 func (c *Coder) getFixed(n int) uint64 {
-	if !c.seek(n, protowire.Fixed64Type) {
+	if c.visit(n); !c.seek(n, protowire.Fixed64Type) {
 		return 0
 	}
 	v, size := protowire.ConsumeFixed64(c.buf)

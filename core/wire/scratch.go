@@ -1,10 +1,11 @@
 package wire
 
 // Scratch is reusable memory for encoding and decoding many messages, one at a time: each message then allocates
-// only its result. The zero value is ready for use. Only one task may use it at a time, and a Message's Fields must
-// not use it.
+// only its result, without the short strings that recent messages had, too. The zero value is ready for use. Only one
+// task may use it at a time, and a Message's Fields must not use it.
 type Scratch struct {
 	coder   Coder
+	recent  recentStrings
 	written []byte // empty, with the capacity of the last encoding
 }
 
@@ -25,7 +26,31 @@ func (s *Scratch) Marshal(m Message) []byte {
 
 // Unmarshal is like the function Unmarshal, but allocates only what m needs.
 func (s *Scratch) Unmarshal(b []byte, m Message) error {
+	s.coder.recent = &s.recent
 	err := s.coder.unmarshal(b, m)
 	s.coder = Coder{} // releases b, which belongs to the caller
 	return err
+}
+
+// recentStrings holds short strings that were decoded recently, by a hash of their bytes. Messages repeat the same
+// few names, which then take no new memory.
+type recentStrings [64]string
+
+// maxRecent bounds the length of a string that is kept.
+const maxRecent = 48
+
+// stringOf returns b as a string. r may be nil.
+func (r *recentStrings) stringOf(b []byte) string {
+	if r == nil || len(b) < 2 || len(b) > maxRecent {
+		return string(b)
+	}
+	hash := uint(0)
+	for _, c := range b {
+		hash = hash*31 + uint(c)
+	}
+	s := &r[hash%uint(len(r))]
+	if *s != string(b) {
+		*s = string(b)
+	}
+	return *s
 }

@@ -2,6 +2,7 @@ package wire_test
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -51,4 +52,24 @@ func TestScratchAllocatesOnlyWhatItReturns(t *testing.T) {
 	m := &note{Number: 7, Text: "seven"}
 	s.Marshal(m)
 	require.LessOrEqual(t, testing.AllocsPerRun(100, func() { s.Marshal(m) }), 1.0)
+}
+
+func TestScratchDecodesANameThatItHasSeenWithoutAllocating(t *testing.T) {
+	var s wire.Scratch
+	b, back := wire.Marshal(&note{Text: "dc-a"}), &note{}
+	require.Zero(t, testing.AllocsPerRun(100, func() { _ = s.Unmarshal(b, back) }))
+	require.Equal(t, "dc-a", back.Text)
+}
+
+func TestScratchKeepsDecodedStringsApart(t *testing.T) {
+	var s wire.Scratch
+	decoded := make([]note, 1000) // more than it remembers
+	for i := range decoded {
+		b := wire.Marshal(&note{Text: strconv.Itoa(i % 300)})
+		require.NoError(t, s.Unmarshal(b, &decoded[i]))
+		clear(b)
+	}
+	for i := range decoded {
+		require.Equal(t, strconv.Itoa(i%300), decoded[i].Text)
+	}
 }

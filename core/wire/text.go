@@ -11,7 +11,8 @@ func (c *Coder) Bytes(n int, v *[]byte) {
 	c.visit(n)
 	if len(*v) != 0 {
 		c.tag(n, protowire.BytesType)
-		c.buf = protowire.AppendBytes(c.buf, *v)
+		c.put(uint64(len(*v)))
+		c.buf = append(c.buf, *v...)
 	}
 }
 
@@ -21,18 +22,19 @@ func (c *Coder) String(n int, v *string) { Text(c, n, v) }
 // Text visits a value of any string type. When decoded, it is a copy.
 func Text[S ~string](c *Coder, n int, v *S) {
 	if c.decoding {
-		*v = S(c.getBytes(n))
+		*v = S(c.recent.stringOf(c.getBytes(n)))
 		return
 	}
 	c.visit(n)
 	if len(*v) != 0 {
 		c.tag(n, protowire.BytesType)
-		c.buf = protowire.AppendString(c.buf, string(*v))
+		c.put(uint64(len(*v)))
+		c.buf = append(c.buf, *v...)
 	}
 }
 
 func (c *Coder) getBytes(n int) []byte {
-	if !c.seek(n, protowire.BytesType) {
+	if c.visit(n); !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return nil
 	}
 	b, ok := c.take(n)
@@ -77,7 +79,7 @@ func (c *Coder) Uint64s(n int, list *[]uint64) {
 	}
 	start := c.begin(n)
 	for _, v := range *list {
-		c.buf = protowire.AppendVarint(c.buf, v)
+		c.put(v)
 	}
 	c.end(start)
 }
