@@ -59,14 +59,21 @@ func (j *Judge) Add(invariants ...Invariant) {
 // Observe passes a fact to every invariant. It returns the first violation, also in all later calls. After a
 // violation, no invariant is called again.
 func (j *Judge) Observe(o Observation) *Broken {
-	return j.each(func(i Invariant) error { return i.Observe(o) }, o)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for i := 0; i < len(j.invariants) && j.broken == nil; i++ { // not by each, which would copy o twice for every call
+		if err := j.invariants[i].Observe(o); err != nil {
+			j.broken = &Broken{Invariant: j.invariants[i].Name(), Cause: err, Last: o}
+		}
+	}
+	return j.broken
 }
 
 // Scan calls Scan on the invariants that are Scanners.
-func (j *Judge) Scan() *Broken { return j.each(scan, Observation{}) }
+func (j *Judge) Scan() *Broken { return j.each(scan) }
 
 // step calls the invariants that examine state after every step.
-func (j *Judge) step() *Broken { return j.each(step, Observation{}) }
+func (j *Judge) step() *Broken { return j.each(step) }
 
 // eventually returns the results of the Eventually invariants, in the order in which they were added.
 func (j *Judge) eventually() []explore.Eventual {
@@ -91,7 +98,7 @@ func (j *Judge) End() *Broken {
 	if again {
 		return j.Broken()
 	}
-	return j.each(Invariant.End, Observation{})
+	return j.each(Invariant.End)
 }
 
 // Broken returns the first violation, or nil.
@@ -101,7 +108,7 @@ func (j *Judge) Broken() *Broken {
 	return j.broken
 }
 
-func (j *Judge) each(query func(Invariant) error, last Observation) *Broken {
+func (j *Judge) each(query func(Invariant) error) *Broken {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.broken != nil {
@@ -109,7 +116,7 @@ func (j *Judge) each(query func(Invariant) error, last Observation) *Broken {
 	}
 	for _, invariant := range j.invariants {
 		if err := query(invariant); err != nil {
-			j.broken = &Broken{Invariant: invariant.Name(), Cause: err, Last: last}
+			j.broken = &Broken{Invariant: invariant.Name(), Cause: err}
 			break
 		}
 	}
