@@ -18,16 +18,32 @@ func demandsOf(sometimes []string, faults []sim.FaultKind) explore.Demands {
 	return d
 }
 
-// furtherPerRound is the number of additional schedules that a scenario gets before its demands are checked
-// again.
-const furtherPerRound = 16
+// A scenario's demands are checked again after each round of additional schedules. Most are met after a few, so the
+// first rounds are short; the later ones keep more cores busy.
+const (
+	shortRound  = 4
+	shortRounds = 16
+	longRound   = 16
+)
+
+// furtherRound returns the number of schedules of a round, and its TwinEvery, given that of the options. A campaign
+// runs its first seeds twice by default, which would be half of a short round: only the first of these does.
+func furtherRound(round, twinEvery int) (seeds, twins int) {
+	switch {
+	case round >= shortRounds:
+		return longRound, twinEvery
+	case round > 0 && twinEvery == 0:
+		return shortRound, -1
+	}
+	return shortRound, twinEvery
+}
 
 // requireDemands runs additional schedules of scenarios with unmet demands, and fails those whose demands are still
 // unmet. A slow or busy machine runs fewer schedules in the same time, and the verdict must not depend on the
 // machine. Scenarios that failed are excluded: they ended before they could reach everything.
 func (s suite) requireDemands(t *testing.T, strategy explore.Strategy, findings []finding) {
 	t.Helper()
-	for round, left := 0, s.options.Further; left > 0; round, left = round+1, left-furtherPerRound {
+	for round, left := 0, s.options.Further; left > 0; round++ {
 		var again []int
 		for i := range s.scenarios {
 			if len(s.unmet(findings, i)) > 0 {
@@ -37,10 +53,12 @@ func (s suite) requireDemands(t *testing.T, strategy explore.Strategy, findings 
 		if len(again) == 0 {
 			break
 		}
+		seeds, twins := furtherRound(round, s.options.TwinEvery)
 		s.runFurther(t, again, explore.Campaign{
-			Strategy: strategy, Base: furtherBase(s.options.Base, round), Seeds: min(left, furtherPerRound),
-			Parallel: s.options.Parallel, TwinEvery: s.options.TwinEvery,
+			Strategy: strategy, Base: furtherBase(s.options.Base, round), Seeds: min(left, seeds),
+			Parallel: s.options.Parallel, TwinEvery: twins,
 		}, findings)
+		left -= seeds
 	}
 	for i := range s.scenarios {
 		for _, what := range s.unmet(findings, i) {
