@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"slices"
+
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -15,8 +17,9 @@ type savedFacts struct {
 
 // unsavedFacts are the facts about a job that its ledger may lack, by the checkpoint that has them.
 type unsavedFacts struct {
-	facts   []check.Observation
-	through map[uint64]int // number of facts that a checkpoint has
+	facts    []check.Observation
+	released int            // number of facts that were passed on, and are no longer in facts
+	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
 }
 
 // Observe implements check.Invariant.
@@ -30,7 +33,7 @@ func (c *savedFacts) Observe(o check.Observation) error {
 		if u.through == nil {
 			u.through = map[uint64]int{}
 		}
-		u.through[f.Number] = len(u.facts)
+		u.through[f.Number] = u.released + len(u.facts)
 		return nil
 	case fact.Saved:
 		return c.release(f.Job, f.Number)
@@ -51,17 +54,14 @@ func (c *savedFacts) Observe(o check.Observation) error {
 // release passes on what a checkpoint has.
 func (c *savedFacts) release(job string, number uint64) error {
 	u := c.jobs.get(job)
-	n := u.through[number]
-	saved := u.facts[:n]
-	u.facts = u.facts[n:]
-	for later := range u.through {
-		u.through[later] -= min(n, u.through[later])
-	}
-	for _, o := range saved {
+	n := max(u.through[number]-u.released, 0)
+	delete(u.through, number)
+	for _, o := range u.facts[:n] {
 		if err := c.Invariant.Observe(o); err != nil {
 			return err
 		}
 	}
+	u.facts, u.released = slices.Delete(u.facts, 0, n), u.released+n
 	return nil
 }
 

@@ -25,11 +25,12 @@ func (s *Stage) timing() timing {
 	if s.World == nil {
 		return timing{}
 	}
+	gates := s.gateNames()
 	return timing{
 		delayed: func(name string) (total time.Duration) {
 			names := []string{name}
 			if name == gateName {
-				names = s.gateNames() // leadingGate shows them as one
+				names = gates // leadingGate shows them as one
 			}
 			for _, name := range names {
 				if node := s.World.Node(name); node != nil {

@@ -13,7 +13,7 @@ import (
 func TestEveryNonDefaultChoiceIsDescribedUnderItsKey(t *testing.T) {
 	for seed := range uint64(4) {
 		recorder := choice.NewRecorder(choice.NewSeeded(seed))
-		w := chatter(recorder, everyFault())
+		w := tracedChatter(recorder, everyFault())
 		mustRun(t, w)
 		described := map[string]int{}
 		for _, c := range w.Choices() {
@@ -28,7 +28,7 @@ func TestEveryNonDefaultChoiceIsDescribedUnderItsKey(t *testing.T) {
 // textOf returns the descriptions of the choices in a run with these non-default choices alone.
 func textOf(t *testing.T, answers map[string]int, faults Faults) map[string]string {
 	t.Helper()
-	w := chatter(choice.NewReplayer(answers, nil), faults)
+	w := tracedChatter(choice.NewReplayer(answers, nil), faults)
 	mustRun(t, w)
 	texts := map[string]string{}
 	for _, c := range w.Choices() {

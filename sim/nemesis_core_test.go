@@ -18,7 +18,7 @@ func coreFaults(seed uint64) (*World, Faults) {
 		Nodes: map[FaultKind][]string{FaultCrash: coreMembers, FaultCore: coreMembers},
 		Core:  2, Until: 10 * time.Second,
 	}
-	return chatterFor(faults.Until+time.Second, choice.NewSeeded(seed), faults), faults
+	return chatterFor(faults.Until+time.Second, Config{Chooser: choice.NewSeeded(seed)}, faults), faults
 }
 
 // afterwards runs a World, and calls look when its faults have ended.

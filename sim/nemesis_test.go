@@ -16,11 +16,16 @@ import (
 // chatter is a cluster in which all nodes send to each other, over both kinds of network, and write to their disks, for
 // a minute.
 func chatter(chooser choice.Chooser, faults Faults) *World {
-	return chatterFor(time.Minute, chooser, faults)
+	return chatterFor(time.Minute, Config{Chooser: chooser}, faults)
 }
 
-func chatterFor(length time.Duration, chooser choice.Chooser, faults Faults) *World {
-	w := NewWorld(Config{Chooser: chooser, Keep: trace.All})
+// tracedChatter is chatter with all events and choices kept, which takes several times as long.
+func tracedChatter(chooser choice.Chooser, faults Faults) *World {
+	return chatterFor(time.Minute, Config{Chooser: chooser, Keep: trace.All}, faults)
+}
+
+func chatterFor(length time.Duration, config Config, faults Faults) *World {
+	w := NewWorld(config)
 	names := []string{"n1", "n2", "n3", "n4"}
 	for _, name := range names {
 		w.AddNode(name, func(env core.Env) {
@@ -127,7 +132,7 @@ func TestRecordedRunReplaysWithAllItsFaults(t *testing.T) {
 	first := chatter(recorder, everyFault())
 	mustRun(t, first)
 	replayer := choice.NewReplayer(recorder.Answers(), nil)
-	again := chatter(replayer, everyFault())
+	again := tracedChatter(replayer, everyFault())
 	mustRun(t, again)
 	require.Equal(t, first.Hash(), again.Hash())
 	require.Empty(t, replayer.NeverAsked())

@@ -67,7 +67,8 @@ func (s *Snapshot) merge(slots []Slot, causes Causes, requests *Requests) *Snaps
 func (s *Snapshot) join(slot Slot) {
 	i, found := s.search(slot.Stream)
 	if !found {
-		s.slots = slices.Insert(s.slots, i, &slot)
+		added := slot // or every call would allocate its argument
+		s.slots = slices.Insert(s.slots, i, &added)
 		s.total, _ = s.total.Add(slot.Counts)
 		return
 	}

@@ -18,7 +18,7 @@ type Slot struct {
 // N violate the protocol; then the one with the greater counts, compared field by field in order, is returned, so
 // that every gate chooses the same. Join is commutative, associative and idempotent.
 func (s Slot) Join(t Slot) Slot {
-	if cmp.Or(cmp.Compare(s.N, t.N), s.Counts.compare(t.Counts)) < 0 {
+	if s.N < t.N || s.N == t.N && s.Counts.compare(t.Counts) < 0 {
 		return t
 	}
 	return s

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -25,13 +26,15 @@ type Stream struct {
 
 // Compare orders streams by job, datacenter, workflow, shard and attempt.
 func (s Stream) Compare(t Stream) int {
-	return cmp.Or(
-		cmp.Compare(s.Job, t.Job),
-		cmp.Compare(s.Datacenter, t.Datacenter),
-		cmp.Compare(s.Workflow, t.Workflow),
-		cmp.Compare(s.Shard, t.Shard),
-		cmp.Compare(s.Attempt, t.Attempt),
-	)
+	switch {
+	case s.Job != t.Job:
+		return strings.Compare(s.Job, t.Job)
+	case s.Datacenter != t.Datacenter:
+		return strings.Compare(s.Datacenter, t.Datacenter)
+	case s.Workflow != t.Workflow:
+		return strings.Compare(s.Workflow, t.Workflow)
+	}
+	return cmp.Or(cmp.Compare(s.Shard, t.Shard), cmp.Compare(s.Attempt, t.Attempt))
 }
 
 // String returns job/datacenter/workflow/shard#attempt, for messages.

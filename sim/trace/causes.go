@@ -2,50 +2,58 @@ package trace
 
 import "math/bits"
 
-// cause is what is kept of an event to follow causes during the run.
-type cause struct {
-	id   uint64 // of the event that caused it
-	lane *Lane
+// blockEvents is the number of consecutive events in a causeBlock.
+const blockEvents = 1 << 10
+
+// causeBlock is what is kept of events to follow causes during the run. It has no pointer for each event, which the
+// garbage collector would scan, and which would keep ended tasks in memory.
+type causeBlock struct {
+	names  []string // of the lanes that occur in it
+	causes [blockEvents]uint64
+	lanes  [blockEvents]uint16 // indexes of names
 }
 
 // RememberCauses makes the recorder keep the causes of the newest events, for queries during the run. It
-// keeps at least the given number of them (1 to 1<<24). The cost is 16 bytes per event and hardly any time.
+// keeps at least the given number of them (1 to 1<<24). The cost is about 12 bytes per event and hardly any time.
 // Causes kept before are discarded.
 func (r *Recorder) RememberCauses(limit int) {
 	limit = min(max(limit, 1), 1<<24)
-	r.maxCauses = 1 << bits.Len(uint(limit-1))
-	r.causes = make([]cause, min(r.maxCauses, 1<<10))
+	r.maxCauses, r.causesAfter = 1<<bits.Len(uint(limit-1)), r.count
+	r.causes, r.block = make([]*causeBlock, r.maxCauses/blockEvents+2), nil // the oldest and the newest are partial
 }
 
-func (r *Recorder) remember(id uint64, lane *Lane) {
-	if r.count >= uint64(len(r.causes)) && len(r.causes) < r.maxCauses {
-		r.growCauses()
+func (r *Recorder) remember(cause uint64, lane *Lane) {
+	i := r.count % blockEvents
+	if i == 0 || r.block == nil {
+		r.beginBlock()
 	}
-	r.causes[r.count&uint64(len(r.causes)-1)] = cause{id, lane}
+	b := r.block
+	if int(lane.index) >= len(b.names) || b.names[lane.index] != lane.name {
+		lane.index = uint16(len(b.names))
+		b.names = append(b.names, lane.name)
+	}
+	b.causes[i], b.lanes[i] = cause, lane.index
 }
 
-// growCauses makes room for the current event. Most runs have far fewer events than the limit, and clearing
-// memory for all of them would take a noticeable part of a run. Until causes has its final length, the
-// index of an event is its ID.
-func (r *Recorder) growCauses() {
-	size := len(r.causes)
-	for uint64(size) <= r.count && size < r.maxCauses {
-		size *= 2
+// beginBlock makes room for the current event and the following ones. Blocks are allocated only now, because most runs
+// have far fewer events than the limit.
+func (r *Recorder) beginBlock() {
+	at := r.blockOf(r.count)
+	if r.causes[at] == nil {
+		r.causes[at] = new(causeBlock)
 	}
-	grown := make([]cause, size)
-	copy(grown, r.causes)
-	r.causes = grown
+	r.block = r.causes[at]
+	r.block.names = r.block.names[:0]
 }
+
+func (r *Recorder) blockOf(id uint64) uint64 { return id / blockEvents % uint64(len(r.causes)) }
 
 // Cause returns the ID of the event that caused the event with this ID, and the lane of the event itself. It
 // returns 0 and "" if the event is not remembered.
 func (r *Recorder) Cause(id uint64) (cause uint64, lane string) {
-	if id == 0 || id > r.count || r.count-id >= uint64(len(r.causes)) {
+	if id <= r.causesAfter || id > r.count || r.count-id >= r.maxCauses {
 		return 0, ""
 	}
-	c := r.causes[id&uint64(len(r.causes)-1)]
-	if c.lane == nil {
-		return 0, ""
-	}
-	return c.id, c.lane.name
+	b := r.causes[r.blockOf(id)]
+	return b.causes[id%blockEvents], b.names[b.lanes[id%blockEvents]]
 }

@@ -6,10 +6,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Lane is the node or task that an event happens to. Its name is hashed once.
+// Lane is the node or task that an event happens to. Its name is hashed once. Recorders that run at the same time must
+// not share one.
 type Lane struct {
-	name string
-	id   uint64
+	name  string
+	id    uint64
+	index uint16 // of its name in the block of causes that it was last added to
 }
 
 // NewLane returns the lane with this name.
@@ -28,10 +30,12 @@ type Recorder struct {
 	keep   int // All, or the number of last events to keep
 	events []Event
 	oldest int     // index of the oldest event, once the ring buffer is full
-	causes []cause // of the newest events, by ID modulo its length; empty unless requested
 	orders *Orders // nil unless requested
 
-	maxCauses int // the length to which causes grows
+	causes      []*causeBlock // a ring of the newest events; nil unless requested
+	block       *causeBlock   // of the last event
+	maxCauses   uint64        // the number of events that are remembered
+	causesAfter uint64        // the last event before they were requested
 
 	choices []Choice
 	chosen  map[string]int // key to place in choices
