@@ -5,7 +5,10 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -31,11 +34,18 @@ func datacenterCutOff() *Scenario {
 
 // ownAuthority isolates a whole datacenter until after its load has ended.
 func ownAuthority() *Scenario {
+	const kept = 7 * time.Second
 	return &Scenario{
 		ID: "own-authority", Family: "datacenter isolation",
 		Line: "a datacenter that is cut off finishes its load by itself: " +
 			"its result counts, whether it arrives before or after the job's deadline",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
+		// With the usual retention, the job or its measurements are nearly always forgotten before the partition heals.
+		Shape: Shape{
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2,
+			Gate:    func(c *gate.Config) { c.Retention = kept },
+			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = kept },
+			Worker:  func(_ *Stage, c *worker.Config) { c.Retention = kept },
+		},
 		Faults:     []sim.FaultKind{sim.FaultPartitionPartial, sim.FaultPartition},
 		FaultsFrom: time.Second, FaultsUntil: 13 * time.Second,
 		Aim: func(f *sim.Faults) {

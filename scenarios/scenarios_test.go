@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// TestScenarios spends 10 s on all scenarios, or longer if 8 runs of each need it. A whole suite must also reach
+// TestScenarios spends 10 s on all scenarios, or longer if 4 runs of each need it. A whole suite must also reach
 // every coverage state that its scenarios name, be affected by every kind of fault, and take every rare branch. If
 // it does not, the absence of failures means little.
 func TestScenarios(t *testing.T) {
@@ -21,7 +21,8 @@ func TestScenarios(t *testing.T) {
 			Name: s.ID, Body: s.Play, Sometimes: s.Sometimes, Faults: s.Faults,
 		})
 	}
-	o := simtest.Options{For: 10 * time.Second, AtLeast: 4, Rare: scenarios.RareBranches()}
+	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
+	o := simtest.Options{For: 10 * time.Second, AtLeast: 4, Further: 1024, Rare: scenarios.RareBranches()}
 	simtest.Budget(t, o, suite)
 }
 
