@@ -47,8 +47,8 @@ type Assignment struct {
 	// Drain is how long a stopped attempt waits for answers, at most MaxDrain. 0: it does not wait.
 	Drain time.Duration
 	// Gate is called before each burst, in the same step that releases it; an error stops the attempt. It is called
-	// by one task and must not wait. An engine that sleeps until its next arrival does not call it: to make an
-	// attempt end in time, rather than only send nothing, end its context. nil never refuses.
+	// by one task at a time and must not wait. An engine that sleeps until its next arrival does not call it: to make
+	// an attempt end in time, rather than only send nothing, end its context. nil never refuses.
 	Gate func() error
 	// From is the elapsed time of the plan at Start. Arrivals that were due before it do not belong to this
 	// attempt. 0 in a first attempt.

@@ -223,6 +223,11 @@ func (t Target) ValidateFilled() error {
 	if _, err := ParseURL(t.URL); err != nil {
 		return err
 	}
+	return t.ValidateContent()
+}
+
+// ValidateContent checks only the headers and the body.
+func (t *Target) ValidateContent() error {
 	if len(t.Headers) > MaxHeaders {
 		return invalid("headers", len(t.Headers), "at most 64")
 	}
@@ -263,19 +268,19 @@ func (t Target) validateCA() error {
 
 // validate refuses headers that would be sent differently than written, or twice.
 func (h Header) validate() error {
-	field := "header " + quote(h.Name)
+	field := func() string { return "header " + quote(h.Name) } // each request with placeholders is validated
 	if !isToken(h.Name) {
-		return invalid(field, quote(h.Name), "a header name")
+		return invalid(field(), quote(h.Name), "a header name")
 	}
 	if len(h.Name)+len(h.Value) > MaxHeader {
-		return invalid(field, len(h.Name)+len(h.Value), "at most 8192 bytes")
+		return invalid(field(), len(h.Name)+len(h.Value), "at most 8192 bytes")
 	}
 	if strings.ContainsFunc(h.Value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }) {
-		return invalid(field, quote(h.Value), "a value without control characters")
+		return invalid(field(), quote(h.Value), "a value without control characters")
 	}
 	for _, own := range []string{"Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade"} {
 		if strings.EqualFold(h.Name, own) {
-			return invalid(field, quote(h.Value), "no header that the connection itself decides")
+			return invalid(field(), quote(h.Value), "no header that the connection itself decides")
 		}
 	}
 	return nil

@@ -105,7 +105,7 @@ func (p Plan) userFrom(user uint64, elapsed time.Duration) (from time.Duration, 
 }
 
 // Crowd decides when the users of a closed plan start their iterations: each starts the next one a pause after the
-// last has ended. One task owns it.
+// last has ended. Only one task may use it at a time.
 type Crowd struct {
 	plan    Plan
 	start   core.Instant // of the plan
@@ -146,7 +146,8 @@ func (c *Crowd) schedule(user uint32, from core.Instant) {
 		return
 	}
 	if at, ok := c.plan.userFrom(c.plan.position(uint64(user)), from.Sub(c.start)); ok {
-		heap.Push(&c.waiting, Turn{user, c.start.Add(at), c.number(user)})
+		c.waiting = append(c.waiting, Turn{user, c.start.Add(at), c.number(user)})
+		heap.Fix(&c.waiting, len(c.waiting)-1) // unlike Push and Pop, it does not allocate
 	}
 }
 
@@ -165,7 +166,14 @@ func (c *Crowd) Next() (next Turn, ok bool) {
 }
 
 // Take starts the next iteration. There must be one.
-func (c *Crowd) Take() Turn { return heap.Pop(&c.waiting).(Turn) }
+func (c *Crowd) Take() Turn {
+	next, last := c.waiting[0], len(c.waiting)-1
+	c.waiting[0], c.waiting = c.waiting[last], c.waiting[:last]
+	if last > 0 {
+		heap.Fix(&c.waiting, 0)
+	}
+	return next
+}
 
 // Ended plans the user's next iteration, after one that ended at an instant.
 func (c *Crowd) Ended(user uint32, at core.Instant) {

@@ -9,91 +9,129 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// users releases the iterations of a closed plan. Each user has a goroutine, from its first iteration on. One that is
+// due again at once releases its next iteration itself, which saves two switches of goroutines; pace releases all
+// others.
+type users struct {
+	ctx context.Context
+	env core.Env
+	a   *load.Assignment
+	to  load.Recorder
+	do  func(Arrival)
+
+	all     sync.WaitGroup
+	work    []chan load.Turn // by user; only pace changes it
+	changed chan struct{}    // a user waits for pace, or has ended
+
+	mu       sync.Mutex // guards the rest, and the calls of the assignment's gate
+	crowd    *load.Crowd
+	inFlight int
+	stopped  bool // nothing more is released
+}
+
 // runUsers releases the iterations of a closed plan until all users have ended, or returns the reason why it had to
-// stop. Each user has a goroutine, from its first iteration on. recorded is closed once everything is recorded.
+// stop. recorded is closed once everything is recorded.
 func runUsers(
 	ctx context.Context, env core.Env, a load.Assignment, to load.Recorder, do func(Arrival),
 ) (recorded <-chan struct{}, stopped error) {
-	crowd := a.Crowd()
-	users := make([]chan Arrival, a.Plan.Users())
-	ended := make(chan userEnd, len(users)) // has room for all, so that no user waits for this task
-	var all sync.WaitGroup
-	start := func(next load.Turn) {
-		if users[next.User] == nil {
-			work := make(chan Arrival, 1)
-			users[next.User] = work
-			all.Go(func() {
-				for arrival := range work {
-					var pause time.Duration
-					arrival.pause = &pause
-					do(arrival)
-					ended <- userEnd{next.User, pause}
-				}
-			})
-		}
-		users[next.User] <- Arrival{Planned: next.Planned, Number: next.Number, User: next.User}
+	u := &users{
+		ctx: ctx, env: env, a: &a, to: to, do: do, crowd: a.Crowd(),
+		work: make([]chan load.Turn, a.Plan.Users()), changed: make(chan struct{}, 1),
 	}
-	stopped = paceUsers(ctx, env, a, to, crowd, start, ended)
-	for _, work := range users {
+	stopped = u.pace()
+	for _, work := range u.work {
 		if work != nil {
 			close(work)
 		}
 	}
 	done := make(chan struct{})
 	go func() {
-		all.Wait()
+		u.all.Wait()
 		close(done)
 	}()
 	return done, stopped
 }
 
-// userEnd is the end of a user's iteration.
-type userEnd struct {
-	user  uint32
-	pause time.Duration // see Arrival.PauseAfter
-}
-
-func paceUsers(
-	ctx context.Context, env core.Env, a load.Assignment, to load.Recorder, crowd *load.Crowd,
-	start func(load.Turn), ended <-chan userEnd,
-) error {
+// pace releases iterations when they are due.
+func (u *users) pace() error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for inFlight := 0; ; {
-		now := env.Now()
-		for started := 0; started < MaxBurst; started++ {
-			next, waiting := crowd.Next()
-			if !waiting || next.Planned > now {
-				break
-			}
-			if started == 0 {
-				if err := a.MayRelease(ctx); err != nil {
-					return err
-				}
-			}
-			to.Released(1)
-			start(crowd.Take())
-			inFlight++
-		}
-		next, waiting := crowd.Next()
-		if !waiting && inFlight == 0 {
-			return nil
-		}
-		wait := time.Hour
-		if waiting {
-			wait = max(next.Planned.Sub(env.Now()), 0)
+	for {
+		wait, ended, err := u.releaseDue()
+		if ended {
+			return err
 		}
 		timer.Reset(wait)
 		select {
-		case end := <-ended:
-			inFlight--
-			crowd.Ended(end.user, env.Now().Add(end.pause))
+		case <-u.changed:
 		case <-timer.C:
-		case <-ctx.Done():
-			if !waiting && inFlight == 0 {
-				return nil
-			}
-			return context.Cause(ctx)
+		case <-u.ctx.Done():
 		}
 	}
+}
+
+// releaseDue releases a burst of the iterations that are due. It returns the time until the next one, or that there
+// will be none, with the reason unless all users have ended.
+func (u *users) releaseDue() (wait time.Duration, ended bool, err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	next, waiting := u.crowd.Next()
+	if !waiting && u.inFlight == 0 {
+		return 0, true, nil
+	}
+	now := u.env.Now()
+	if u.ctx.Err() != nil || waiting && next.Planned <= now {
+		if err := u.a.MayRelease(u.ctx); err != nil {
+			u.stopped = true
+			return 0, true, err
+		}
+	}
+	for started := 0; started < MaxBurst && waiting && next.Planned <= now; started++ {
+		u.to.Released(1)
+		u.inFlight++
+		u.start(u.crowd.Take())
+		next, waiting = u.crowd.Next()
+	}
+	if !waiting {
+		return time.Hour, false, nil
+	}
+	return max(next.Planned.Sub(u.env.Now()), 0), false, nil
+}
+
+// start passes an iteration to the goroutine of its user.
+func (u *users) start(turn load.Turn) {
+	if u.work[turn.User] == nil {
+		work := make(chan load.Turn, 1)
+		u.work[turn.User] = work
+		u.all.Go(func() {
+			var pause time.Duration
+			for turn := range work {
+				for again := true; again; {
+					pause = 0
+					u.do(Arrival{Planned: turn.Planned, Number: turn.Number, User: turn.User, pause: &pause})
+					turn, again = u.ended(turn.User, pause)
+				}
+			}
+		})
+	}
+	u.work[turn.User] <- turn
+}
+
+// ended plans the next iteration of a user, and releases it if it is due before all others.
+func (u *users) ended(user uint32, pause time.Duration) (next load.Turn, released bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	now := u.env.Now()
+	u.crowd.Ended(user, now.Add(pause))
+	next, waiting := u.crowd.Next()
+	if waiting && next.User == user && next.Planned <= now && !u.stopped && u.a.MayRelease(u.ctx) == nil {
+		u.to.Released(1)
+		return u.crowd.Take(), true
+	}
+	u.inFlight--
+	select {
+	case u.changed <- struct{}{}:
+	default:
+	}
+	return next, false
 }

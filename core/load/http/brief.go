@@ -4,28 +4,55 @@ import (
 	"bufio"
 	"bytes"
 	"net/http"
+	"net/textproto"
 	"strconv"
 
 	"golang.org/x/net/http/httpguts"
 )
 
-// takeBrief takes an answer that the reader has already buffered as a whole, and returns its status. It takes only
+// brief is a plain answer of HTTP/1.1, as it has arrived.
+type brief struct {
+	status    int
+	text      []byte // valid until the next read of the connection
+	head      int    // the length of what comes before the body
+	isEncoded bool   // it has a Content-Encoding
+}
+
+// keepIn sets the body of an answer. The header is parsed only if it is needed after all: see Answer.parseHeader.
+func (b *brief) keepIn(got *Answer) {
+	text := bytes.Clone(b.text)
+	got.head, got.Body, got.Whole = text[:b.head], text[b.head:], true
+	if b.isEncoded {
+		got.parseHeader()
+	}
+}
+
+// parseHeader sets the header of an answer that was kept as a brief one.
+func (a *Answer) parseHeader() {
+	if a.head != nil {
+		_, lines, _ := bytes.Cut(a.head, []byte("\n"))
+		header, _ := textproto.NewReader(bufio.NewReader(bytes.NewReader(lines))).ReadMIMEHeader() // it is plain
+		a.Header, a.head = http.Header(header), nil
+	}
+}
+
+// takeBrief takes an answer that the reader has already buffered as a whole. It takes only
 // plain answers, of which each part is certain: a final status that is no redirect, no cookies, and a body of less than
 // limit bytes with a stated length, on a connection that stays open. From others it takes nothing and returns false:
-// net/http reads them, and those of which more than the status is wanted.
+// net/http reads them, and those whose status is wanted for an exchange.
 //
 // For load this is the usual case, and it needs neither memory nor a map of headers.
-func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) (status int, ok bool) {
+func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b brief, ok bool) {
 	buffered, _ := from.Peek(from.Buffered())
 	status, head := briefStatus(buffered)
 	if status == 0 || isWanted(status) {
-		return 0, false
+		return b, false
 	}
 	length := int64(-1)
 	for rest := buffered[head:]; ; {
 		end := bytes.IndexByte(rest, '\n')
 		if end < 1 || rest[end-1] != '\r' {
-			return 0, false
+			return b, false
 		}
 		line := rest[:end-1]
 		rest, head = rest[end+1:], head+end+1
@@ -34,26 +61,29 @@ func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) 
 		}
 		var name, value []byte
 		if name, value, ok = briefHeader(line); !ok {
-			return 0, false
+			return b, false
 		}
 		switch {
 		case is(name, "Content-Length"):
 			if length >= 0 {
-				return 0, false
+				return b, false
 			}
 			if length = briefLength(value); length < 0 || length >= limit {
-				return 0, false
+				return b, false
 			}
+		case is(name, "Content-Encoding"):
+			b.isEncoded = true
 		case is(name, "Connection") && is(value, "keep-alive"):
 		case is(name, "Connection"), is(name, "Transfer-Encoding"), is(name, "Trailer"), is(name, "Set-Cookie"):
-			return 0, false
+			return b, false
 		}
 	}
 	if length < 0 || int64(len(buffered)-head) < length {
-		return 0, false
+		return b, false
 	}
 	_, _ = from.Discard(head + int(length)) // it is buffered
-	return status, true
+	b.status, b.text, b.head = status, buffered[:head+int(length)], head
+	return b, true
 }
 
 // is compares text with a name without regard to letter case.

@@ -15,7 +15,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	brief := bufio.NewReader(strings.NewReader(answer))
 	_, _ = brief.Peek(1)
 	before := brief.Buffered()
-	status, taken := takeBrief(brief, 1000, func(int) bool { return false })
+	got, taken := takeBrief(brief, 1000, func(int) bool { return false })
 	if !taken {
 		require.Equal(t, before, brief.Buffered(), "something was taken")
 		return false
@@ -23,10 +23,19 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	full := bufio.NewReader(strings.NewReader(answer))
 	want, err := http.ReadResponse(full, &http.Request{Method: http.MethodGet})
 	require.NoError(t, err)
-	_, err = io.Copy(io.Discard, want.Body)
+	body, err := io.ReadAll(want.Body)
 	require.NoError(t, err)
 	require.NoError(t, want.Body.Close())
-	require.Equal(t, want.StatusCode, status)
+	require.Equal(t, want.StatusCode, got.status)
+	var kept Answer
+	got.keepIn(&kept)
+	require.Equal(t, want.Header["Content-Encoding"], kept.Header["Content-Encoding"])
+	require.Equal(t, string(body), string(kept.Body))
+	kept.parseHeader()
+	for name, values := range kept.Header { // net/http adds Cache-Control for Pragma
+		require.Equal(t, want.Header[name], values)
+	}
+	require.NotEmpty(t, kept.Header)
 	require.False(t, want.Close)
 	require.Empty(t, want.Cookies())
 	require.Equal(t, full.Buffered(), brief.Buffered())
@@ -35,6 +44,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 
 var briefAnswers = map[string]bool{
 	okAnswer: true,
+	"HTTP/1.1 200 OK\r\ncontent-encoding: br\r\nContent-Length: 1\r\n\r\na":                                   true,
 	"HTTP/1.1 404 Not Found\r\nServer: x\r\nConnection: Keep-Alive\r\ncontent-length:  3 \r\n\r\nabcHTTP/1.1": true,
 	"HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n":                                                               true,
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
 	"sync"
 	"time"
 
@@ -52,7 +51,7 @@ type Call struct {
 	Step   string
 	// Exchanges decides for which answers Sample.Exchange is set. It may be nil.
 	Exchanges load.ExchangeRecorder
-	// StatusOnly is set if the caller needs neither the header nor the body, which makes most answers cheaper to read.
+	// StatusOnly is set if the caller needs no header, and no body without Keep. Most answers are then cheaper to read.
 	StatusOnly bool
 }
 
@@ -66,15 +65,17 @@ type Answer struct {
 	Body   []byte      // the first bytes of the body, as received: see Call.Keep and Decoded
 	Whole  bool        // Body is the whole body
 	// redirects are the cookies that the answers before this one have set.
-	redirects  []*http.Cookie
-	counts     load.RequestRecorder // of the Call, as the next two
-	exchanges  load.ExchangeRecorder
-	step       string
-	checks     *checks
-	statusOnly bool           // neither header nor body are needed
-	sent       *Request       // the latest of the request and its redirects
-	before     *load.Exchange // with the latest redirect, if it is wanted
-	begun      core.Instant   // when the first byte of the answer arrived
+	redirects []*http.Cookie
+	counts    load.RequestRecorder // of the Call, as the next two
+	exchanges load.ExchangeRecorder
+	step      string
+	checks    *checks
+	keep      int            // bytes of the body: see Call.Keep
+	noHeader  bool           // the header is not needed
+	head      []byte         // the header as it has arrived, if it is not parsed
+	sent      *Request       // the latest of the request and its redirects
+	before    *load.Exchange // with the latest redirect, if it is wanted
+	begun     core.Instant   // when the first byte of the answer arrived
 }
 
 // NewClient returns a client, or a *load.FieldError for an invalid config. When ctx ends, requests in flight are
@@ -100,32 +101,44 @@ func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *C
 // Do sends a request and follows its redirects. It returns when the answer was read, or the request has failed. How
 // it ended is in the answer's Outcome, Status and Cause: a failure is a result and no error.
 func (c *Client) Do(call Call) Answer {
-	checks := call.Request.checks()
-	got := Answer{
-		Sample: load.Sample{Planned: call.Planned, Sent: c.env.Now()},
-		counts: call.Counts, exchanges: call.Exchanges, step: call.Step, checks: checks,
-	}
+	got := answers.Get().(*Answer)
+	c.do(&call, got)
+	answer := *got
+	*got = Answer{}
+	answers.Put(got)
+	return answer
+}
+
+// answers are those that are in progress. Carriers get their address, so they cannot be on the stack.
+var answers = sync.Pool{New: func() any { return new(Answer) }}
+
+// do is Do into an answer that is zero.
+func (c *Client) do(call *Call, got *Answer) {
+	checks := call.Request.checks
+	got.Planned, got.Sent = call.Planned, c.env.Now()
+	got.counts, got.exchanges, got.step, got.checks = call.Counts, call.Exchanges, call.Step, checks
+	got.keep, got.noHeader = call.Keep, call.StatusOnly && !checks.needHeader
 	if checks.needBody {
-		call.Keep = load.MaxChecked
+		got.keep = load.MaxChecked
 	}
-	got.statusOnly = call.StatusOnly && call.Keep == 0 && !checks.needHeader
-	if c.exchange(call, &got) {
-		checks.judge(&got)
+	if c.exchange(call, got) {
+		checks.judge(got)
 	}
-	c.retry(call, &got)
+	if call.Request.target.Retries > 0 {
+		c.retry(call, got)
+	}
 	got.finishPhases()
 	got.Explain()
-	return got
 }
 
 // exchange sends the request and follows its redirects. It reports whether the last request was answered, and records
 // why not.
-func (c *Client) exchange(call Call, got *Answer) (answered bool) {
+func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 	deadline := time.Now().Add(call.Request.target.Timeout)
 	next, jar := call.Request, call.Jar
 	for hop := uint32(0); ; hop++ {
 		got.sent = next.withJar(jar)
-		f := c.deliver(got.sent, &deadline, call.Keep, got)
+		f := c.deliver(got.sent, &deadline, got)
 		if hop > 0 && (f == nil || f.written && f.resends == 0) {
 			got.Followed++
 		}
@@ -133,7 +146,7 @@ func (c *Client) exchange(call Call, got *Answer) (answered bool) {
 		if got.Header["Set-Cookie"] != nil && (jar != nil || isFollowed) {
 			set := (&http.Response{Header: got.Header}).Cookies()
 			if jar == nil {
-				jar, _ = cookiejar.New(nil) // cannot fail without options
+				jar = &Jar{}
 			}
 			if jar.SetCookies(next.jarURL(), set); isFollowed {
 				got.redirects = append(got.redirects, set...)
@@ -164,10 +177,10 @@ func (c *Client) exchange(call Call, got *Answer) (answered bool) {
 
 // deliver sends a request, and sends it again if the target certainly has not processed it. A connection that ended
 // before the request was written does not count: others may end in the same way, each after at least one request.
-func (c *Client) deliver(r *Request, deadline *time.Time, keep int, got *Answer) *failure {
+func (c *Client) deliver(r *Request, deadline *time.Time, got *Answer) *failure {
 	o := c.originOf(r)
 	defer o.users.Add(-1)
-	f := c.tryUntilWritten(r, o, deadline, false, keep, got)
+	f := c.tryUntilWritten(r, o, deadline, false, got)
 	wasWritten := false
 	for n := 0; f != nil && n < f.resends; n++ {
 		at := time.Now().Add(c.pause(n))
@@ -175,7 +188,7 @@ func (c *Client) deliver(r *Request, deadline *time.Time, keep int, got *Answer)
 			return c.unlessStopped(f)
 		}
 		wasWritten = wasWritten || f.written
-		f = c.tryUntilWritten(r, o, deadline, true, keep, got)
+		f = c.tryUntilWritten(r, o, deadline, true, got)
 		if wasWritten && (f == nil || f.written) {
 			got.Resent++
 		}
@@ -194,19 +207,17 @@ func pauseBeforeResend(n int) time.Duration {
 	return time.Second << (n - 1)
 }
 
-func (c *Client) tryUntilWritten(
-	r *Request, o *origin, deadline *time.Time, fresh bool, keep int, got *Answer,
-) *failure {
+func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	for {
-		if f := c.try(r, o, deadline, fresh, keep, got); f == nil || !f.tooLate || !time.Now().Before(*deadline) {
+		if f := c.try(r, o, deadline, fresh, got); f == nil || !f.tooLate || !time.Now().Before(*deadline) {
 			return f
 		}
 	}
 }
 
 // try sends a request over one connection and reads the answer.
-func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, keep int, got *Answer) *failure {
-	got.Status, got.Header, got.Body, got.Whole, got.begun = 0, nil, nil, false, 0
+func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
+	got.Status, got.Header, got.Body, got.Whole, got.begun, got.head = 0, nil, nil, false, 0, nil
 	connected := got.Connected
 	carrier, f := o.acquire(deadline, fresh, &got.Sample)
 	if f != nil {
@@ -217,8 +228,7 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, kee
 		got.Counted = true
 		got.counts.Sending(got.step)
 	}
-	//nolint:bodyclose // read takes it to its end; the connection is ours
-	response, f := carrier.send(r, *deadline, got)
+	body, f := carrier.send(r, *deadline, got)
 	if got.Connected == connected && (f == nil || f.written) {
 		got.Reused++
 	}
@@ -227,15 +237,18 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, kee
 		carrier.release(false, &got.Sample)
 		return c.unlessStopped(f)
 	}
-	got.Status, got.Header = response.StatusCode, response.Header
-	if keep < load.MaxExchangeBody && got.isWanted(got.Status) {
-		keep = load.MaxExchangeBody
+	whole, err := true, error(nil)
+	if body != nil {
+		keep := got.keep
+		if keep < load.MaxExchangeBody && got.isWanted(got.Status) {
+			keep = load.MaxExchangeBody
+		}
+		whole, err = c.read(body, r.maxAnswer(c.config.MaxAnswer), keep, got)
 	}
-	whole, err := c.read(response.Body, r.maxAnswer(c.config.MaxAnswer), keep, got)
 	got.End = c.env.Now() // before the release, which may have to close connections
 	got.Phases.Transfer += got.End.Sub(got.begun)
 	carrier.release(whole, &got.Sample)
-	if err != nil && (got.Status < 400 || r.checks().acceptsStatus(got.Status)) { // otherwise the status is the cause
+	if err != nil && (got.Status < 400 || r.checks.acceptsStatus(got.Status)) { // otherwise the status is the cause
 		return c.unlessStopped(unanswered(err, true))
 	}
 	return nil

@@ -19,6 +19,9 @@ import (
 // decompressed decodes an answer's Content-Encoding. It returns nil for an unknown encoding, and only the first part of
 // a result that is longer than MaxKept.
 func decompressed(header http.Header, body []byte) (part []byte, whole bool) {
+	if header["Content-Encoding"] == nil {
+		return body, true
+	}
 	whole = true
 	encodings := strings.Split(strings.Join(header.Values("Content-Encoding"), ","), ",")
 	for _, encoding := range slices.Backward(encodings) { // the last one was applied last

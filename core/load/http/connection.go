@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"crypto/tls"
 	"errors"
+	"io"
 	"math"
 	"net"
 	"net/http"
@@ -39,7 +40,6 @@ type connection struct {
 	last          bool          // the connection cannot carry another request
 	idleSince     time.Time     // when it became idle
 	idleFor       time.Duration // how long it was idle before the present request; 0 for a new one
-	brief         http.Response // an answer of which only the status is needed
 }
 
 // counting counts the bytes of a TCP connection, below TLS.
@@ -110,7 +110,7 @@ func (c answerReader) Read(b []byte) (int, error) {
 }
 
 // send implements carrier.
-func (c *connection) send(r *Request, deadline time.Time, got *Answer) (*http.Response, *failure) {
+func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure) {
 	_ = c.SetDeadline(deadline) // an error will show when writing
 	if c.origin.client.ctx.Err() != nil {
 		return nil, stopped(false) // interrupt may have set an earlier deadline just before
@@ -127,16 +127,17 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (*http.Re
 		return nil, c.unanswered(err)
 	}
 	got.begun = c.origin.client.env.Now()
-	if got.statusOnly && r.target.Method != http.MethodHead {
-		status, ok := takeBrief(c.reader, r.maxAnswer(c.origin.client.config.MaxAnswer), got.isWanted)
-		if ok {
-			c.last = r.mayBeUnread(status)
-			c.brief = http.Response{StatusCode: status, Body: http.NoBody}
-			return &c.brief, nil
-		}
+	if got.noHeader && r.target.Method != http.MethodHead && c.takeBrief(r, got) {
+		return nil, nil
 	}
+	return c.readHeader(r, got)
+}
+
+// readHeader reads the header of the final answer, and returns its body.
+func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *failure) {
 	for {
-		answer, err := http.ReadResponse(c.reader, r.answer)
+		//nolint:bodyclose // the caller reads it to its end; the connection is ours
+		answer, err := http.ReadResponse(c.reader, &http.Request{Method: r.target.Method})
 		if err != nil {
 			return nil, unanswered(err, true)
 		}
@@ -144,9 +145,26 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (*http.Re
 			c.allowed = unlimited
 			c.last = answer.Close || r.mayBeUnread(answer.StatusCode) ||
 				answer.StatusCode == http.StatusSwitchingProtocols
-			return answer, nil
+			got.Status, got.Header = answer.StatusCode, answer.Header
+			return answer.Body, nil
 		}
 	}
+}
+
+// takeBrief sets the status of a plain answer that has arrived as a whole, and its body if that is kept.
+func (c *connection) takeBrief(r *Request, got *Answer) bool {
+	limit := r.maxAnswer(c.origin.client.config.MaxAnswer)
+	if got.keep > 0 {
+		limit = min(limit, int64(got.keep))
+	}
+	b, ok := takeBrief(c.reader, limit, got.isWanted)
+	if ok {
+		got.Status, c.last = b.status, r.mayBeUnread(b.status)
+		if got.keep > 0 {
+			b.keepIn(got)
+		}
+	}
+	return ok
 }
 
 // mayBeUnread reports whether a target that gave this answer may have stopped reading the request, although the system

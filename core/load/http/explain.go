@@ -61,6 +61,7 @@ func (a *Answer) describe() stats.Exchange {
 	}
 	out.Request.Body, out.Request.Cut = textOf(r.target.Body)
 	if a.Status != 0 {
+		a.parseHeader()
 		out.Answer = contentOf(a.Header, a.Body, a.Whole)
 	}
 	return out

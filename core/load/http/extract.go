@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -23,7 +24,7 @@ type extraction struct {
 	pattern *regexp.Regexp
 }
 
-// NewExtractor returns an extractor of valid selections. A JSON body is decoded once for all of them.
+// NewExtractor returns an extractor of valid selections. A JSON body is validated once for all of them.
 func NewExtractor(wanted []load.Provide) (*Extractor, error) {
 	e := &Extractor{wanted: make([]extraction, len(wanted))}
 	for i, w := range wanted {
@@ -40,6 +41,11 @@ func NewExtractor(wanted []load.Provide) (*Extractor, error) {
 		}
 	}
 	return e, nil
+}
+
+// NeedsHeader reports whether a value is taken from the header of an answer: see Call.StatusOnly.
+func (e *Extractor) NeedsHeader() bool {
+	return slices.ContainsFunc(e.wanted, func(w extraction) bool { return w.Header+w.Cookie != "" })
 }
 
 // From returns the values that an answer has. Its body must have been kept: see Call.Keep.

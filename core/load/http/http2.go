@@ -3,6 +3,7 @@ package http
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -143,7 +144,7 @@ type stream struct {
 	cancel context.CancelFunc
 }
 
-func (s *stream) send(r *Request, deadline time.Time, got *Answer) (*http.Response, *failure) {
+func (s *stream) send(r *Request, deadline time.Time, got *Answer) (io.Reader, *failure) {
 	ctx, cancel := context.WithDeadline(s.origin.client.ctx, deadline)
 	s.ctx, s.cancel, s.sent = ctx, cancel, s.origin.client.env.Now()
 	var written atomic.Bool
@@ -158,7 +159,8 @@ func (s *stream) send(r *Request, deadline time.Time, got *Answer) (*http.Respon
 	got.begun = s.origin.client.env.Now() // of the whole header, which is nearly the same
 	if err == nil {
 		s.answer = answer
-		return answer, nil
+		got.Status, got.Header = answer.StatusCode, answer.Header
+		return answer.Body, nil
 	}
 	if ctx.Err() != nil { // the headers may still be written after that
 		return nil, unanswered(ctx.Err(), false)

@@ -3,8 +3,8 @@ package http
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,9 +15,10 @@ import (
 
 // carrier is a connection, or a share in one, for one request.
 type carrier interface {
-	// send sends a request, and returns the answer with its body unread. It sets got.begun. With got.statusOnly, the
-	// answer may have neither header nor body.
-	send(r *Request, deadline time.Time, got *Answer) (*http.Response, *failure)
+	// send sends a request, and sets the status and header of its answer, and got.begun. It returns the unread body,
+	// or nil if it has read the answer to its end, and has kept what got.keep asks for. With got.noHeader, the answer
+	// may have no header.
+	send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure)
 	// release returns the connection, and adds to a sample what was transferred. whole reports that the answer was
 	// read to its end.
 	release(whole bool, to *load.Sample)
@@ -101,11 +102,11 @@ func (o *origin) closed() {
 func (o *origin) acquire(deadline *time.Time, fresh bool, to *load.Sample) (carrier, *failure) {
 	latest := *deadline // does not move while the request waits for its turn
 	for turn := (<-chan struct{})(nil); ; {
-		begun := time.Now()
 		way := o.take(fresh, turn != nil)
-		switch {
-		case way.carrier != nil:
+		if way.carrier != nil {
 			return way.carrier, nil
+		}
+		switch begun := time.Now(); {
 		case way.making != nil:
 			f := o.await(way.making.done, *deadline, unconnected(context.DeadlineExceeded))
 			to.Phases.Connect += time.Since(begun)

@@ -3,9 +3,7 @@ package http
 import (
 	"bytes"
 	"encoding/json"
-	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,12 +35,12 @@ func (p *provider) isSearching() bool { return p != nil && p.missing.Load() != n
 
 // take searches an OK answer for the values that are still missing. Answers are searched in parallel, because
 // decoding one can take long.
-func (p *provider) take(got Answer) {
+func (p *provider) take(got *Answer) {
 	missing := p.missing.Load()
 	if missing == nil {
 		return
 	}
-	if found := search(got, *missing); len(found) > 0 {
+	if found := search(*got, *missing); len(found) > 0 {
 		for _, v := range p.first(found) {
 			p.pass(v)
 		}
@@ -81,13 +79,12 @@ func search(got Answer, wanted []load.Provide) []load.Value {
 	return extractor.From(got)
 }
 
-// document is a body, which is decompressed and decoded as JSON on first use.
+// document is a body, which is decompressed and validated as JSON on first use.
 type document struct {
 	answer       *Answer
 	decompressed bool
 	body         []byte // see text
-	decoded      bool
-	root         any
+	json         []byte // the body if it is valid JSON, otherwise null; nil until it is needed
 }
 
 // text returns the body without its compression, up to MaxKept bytes. Of a body that was not kept whole, it returns the
@@ -106,21 +103,12 @@ func (d *document) text() []byte {
 
 // at returns the value at a JSON pointer (RFC 6901), without a name.
 func (d *document) at(pointer string) (value load.Value, ok bool) {
-	if !d.decoded && d.answer.Whole {
-		d.decoded = true
-		decoder := json.NewDecoder(bytes.NewReader(d.text()))
-		decoder.UseNumber()
-		if decoder.Decode(&d.root) != nil || decoder.Decode(new(any)) != io.EOF {
-			d.root = nil // not JSON, or more than one value
+	if d.json == nil {
+		if d.json = d.text(); !d.answer.Whole || !json.Valid(d.json) {
+			d.json = []byte("null")
 		}
 	}
-	node := d.root
-	for _, token := range strings.Split(pointer, "/")[1:] {
-		if node, ok = step(node, unescape.Replace(token)); !ok {
-			return value, false
-		}
-	}
-	return valueOf(node), true
+	return valueAt(d.json, pointer)
 }
 
 // valueOf returns a text as it is, and everything else in JSON. Numbers are as written.
@@ -133,20 +121,4 @@ func valueOf(node any) load.Value {
 	encoder.SetEscapeHTML(false)
 	_ = encoder.Encode(node) // it was decoded from JSON
 	return load.Value{Value: strings.TrimSuffix(out.String(), "\n"), JSON: true}
-}
-
-var unescape = strings.NewReplacer("~1", "/", "~0", "~")
-
-// step returns an element of an object or array. An index has no leading zeros.
-func step(node any, token string) (element any, ok bool) {
-	switch inside := node.(type) {
-	case map[string]any:
-		element, ok = inside[token]
-	case []any:
-		i, err := strconv.ParseUint(token, 10, 31)
-		if ok = err == nil && i < uint64(len(inside)) && strconv.FormatUint(i, 10) == token; ok {
-			element = inside[i]
-		}
-	}
-	return element, ok
 }

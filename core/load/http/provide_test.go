@@ -200,5 +200,5 @@ func TestAnswersAreSearchedWithoutTheLock(t *testing.T) {
 	p := newProvider(a)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.take(Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
+	p.take(&Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
 }

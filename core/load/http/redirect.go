@@ -54,7 +54,7 @@ func (r *Request) redirected(header http.Header, status int, hop uint32) (*Reque
 		})
 	}
 	next.Headers = withCookies(next.Headers, deleted((&http.Response{Header: header}).Cookies()))
-	made, err := requestTo(u, next)
+	made, err := requestTo(u, next, r.checks)
 	if err != nil {
 		return nil, &failure{outcome: stats.Failed, cause: causeNoLocation}
 	}

@@ -26,9 +26,8 @@ type Request struct {
 	address string               // host and port, to connect to
 	host    string               // the Host header: the target's, or that of the URL
 	text    []byte               // the whole request, for HTTP/1.1
-	answer  *http.Request        // its method decides how an answer is read
 	http2   func() *http.Request // without context and body; its header is only read
-	checks  func() *checks
+	checks  *checks
 }
 
 // NewRequest returns the request to a target, whose placeholders must have been filled. The target must be valid: see
@@ -38,11 +37,44 @@ func NewRequest(t load.Target) (*Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return requestTo(u, t)
+	return requestTo(u, t, newChecks(t.Checks))
+}
+
+// Refill returns the request to a target that differs from that of r only by the values of its placeholders. It is
+// cheaper than NewRequest. The error is a *load.FieldError, also for values that make the target invalid.
+func (r *Request) Refill(t *load.Target) (*Request, error) {
+	if err := t.ValidateContent(); err != nil {
+		return nil, err
+	}
+	u := r.url
+	if t.URL != r.target.URL {
+		var err error
+		if u, err = load.ParseURL(t.URL); err != nil {
+			return nil, err
+		}
+	}
+	if u.Scheme != r.url.Scheme || u.Host != r.url.Host {
+		return requestTo(u, *t, r.checks)
+	}
+	refilled := &Request{
+		target: *t, url: u, origin: r.origin, address: r.address, host: hostOf(t.Headers, r.host), checks: r.checks,
+	}
+	refilled.build()
+	return refilled, nil
+}
+
+// hostOf returns the Host header, or the other host if there is none.
+func hostOf(headers []load.Header, host string) string {
+	for _, h := range headers {
+		if strings.EqualFold(h.Name, "Host") {
+			host = h.Value
+		}
+	}
+	return host
 }
 
 // requestTo returns the request for target t, but sent to u instead of the target's URL.
-func requestTo(u *url.URL, t load.Target) (*Request, error) {
+func requestTo(u *url.URL, t load.Target, checks *checks) (*Request, error) {
 	host, err := asciiHost(u)
 	if err != nil {
 		return nil, err
@@ -51,11 +83,9 @@ func requestTo(u *url.URL, t load.Target) (*Request, error) {
 	if port == "" {
 		port = map[string]string{"http": "80", "https": "443"}[u.Scheme]
 	}
-	r := &Request{target: t, url: u, address: net.JoinHostPort(host, port), host: hostHeader(u, host)}
-	for _, h := range t.Headers {
-		if strings.EqualFold(h.Name, "Host") {
-			r.host = h.Value
-		}
+	r := &Request{
+		target: t, url: u, address: net.JoinHostPort(host, port), host: hostOf(t.Headers, hostHeader(u, host)),
+		checks: checks,
 	}
 	r.origin = originKey{
 		scheme: u.Scheme, address: r.address, connectTo: t.ConnectTo(r.address), insecure: t.Insecure,
@@ -65,7 +95,6 @@ func requestTo(u *url.URL, t load.Target) (*Request, error) {
 	if r.origin.proxy = proxyOf(t); r.origin.proxy.address != "" {
 		r.origin.connectTo = r.origin.proxy.address
 	}
-	r.checks = sync.OnceValue(func() *checks { return newChecks(t.Checks) })
 	r.build()
 	return r, nil
 }
@@ -93,15 +122,18 @@ func (r *Request) maxAnswer(atMost int64) int64 {
 // build sets the fields that follow from the target.
 func (r *Request) build() {
 	r.text = r.write()
-	r.answer = &http.Request{Method: r.target.Method}
 	r.http2 = sync.OnceValue(r.forHTTP2)
 }
 
 // withJar returns the request with the cookies that a jar has for it.
 func (r *Request) withJar(jar http.CookieJar) *Request {
-	if jar == nil {
+	if isEmpty(jar) {
 		return r
 	}
+	return r.withCookiesOf(jar)
+}
+
+func (r *Request) withCookiesOf(jar http.CookieJar) *Request {
 	cookies := jar.Cookies(r.jarURL())
 	if len(cookies) == 0 {
 		return r
@@ -152,36 +184,38 @@ func hostHeader(u *url.URL, ascii string) string {
 // write returns the request in HTTP/1.1: the target's headers as written and in their order, and only the
 // additional ones that servers require.
 func (r *Request) write() []byte {
-	var b bytes.Buffer
-	b.WriteString(r.target.Method + " ")
-	if r.origin.namesURL() {
-		b.WriteString("http://" + r.address)
-	}
-	b.WriteString(r.url.RequestURI() + " HTTP/1.1\r\n")
-	name := "Host"
+	size, name := 128+len(r.target.URL)+len(r.target.Body), "Host"
 	for _, h := range r.target.Headers {
-		if strings.EqualFold(h.Name, "Host") {
+		if size += len(h.Name) + len(h.Value) + len(": \r\n"); strings.EqualFold(h.Name, "Host") {
 			name = h.Name
 		}
 	}
-	b.WriteString(name + ": " + r.host + "\r\n")
+	text := make([]byte, 0, size)
+	add := func(parts ...string) {
+		for _, part := range parts {
+			text = append(text, part...)
+		}
+	}
+	if add(r.target.Method, " "); r.origin.namesURL() {
+		add("http://", r.address)
+	}
+	add(r.url.RequestURI(), " HTTP/1.1\r\n", name, ": ", r.host, "\r\n")
 	if r.origin.namesURL() && r.origin.proxy.authorization != "" {
-		b.WriteString("Proxy-Authorization: " + r.origin.proxy.authorization + "\r\n")
+		add("Proxy-Authorization: ", r.origin.proxy.authorization, "\r\n")
 	}
 	if r.target.NoKeepAlive {
-		b.WriteString("Connection: close\r\n")
+		add("Connection: close\r\n")
 	}
 	if r.hasLength() {
-		b.WriteString("Content-Length: " + strconv.Itoa(len(r.target.Body)) + "\r\n")
+		add("Content-Length: ", strconv.Itoa(len(r.target.Body)), "\r\n")
 	}
 	for _, h := range r.target.Headers {
 		if !strings.EqualFold(h.Name, "Host") {
-			b.WriteString(h.Name + ": " + h.Value + "\r\n")
+			add(h.Name, ": ", h.Value, "\r\n")
 		}
 	}
-	b.WriteString("\r\n")
-	b.Write(r.target.Body)
-	return b.Bytes()
+	add("\r\n")
+	return append(text, r.target.Body...)
 }
 
 // hasLength reports whether the request has a Content-Length: servers expect one for methods that usually have a

@@ -10,7 +10,7 @@ import (
 
 // retry sends a request again as often as its target says, like a client that does not give up at once. The answer is
 // then that of the last try, with the time and the traffic of all.
-func (c *Client) retry(call Call, got *Answer) {
+func (c *Client) retry(call *Call, got *Answer) {
 	for n := range call.Request.target.Retries {
 		if !got.mayRetry() || !c.sleep(c.firstRetry<<n) {
 			return
@@ -24,6 +24,7 @@ func (c *Client) retry(call Call, got *Answer) {
 		if got.Outcome == stats.NotSent { // it was sent before
 			got.Outcome, got.Reason, got.Cause, got.Err = failed.Outcome, failed.Reason, failed.Cause, failed.Err
 			got.Status, got.Header, got.Body = failed.Status, failed.Header, failed.Body
+			got.head = failed.head
 			return
 		}
 		got.Resent++

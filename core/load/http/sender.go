@@ -25,9 +25,19 @@ func (s *sender) send(arrival arrivals.Arrival) {
 	if searching {
 		call.Keep = maxSearched
 	}
-	answer := s.client.Do(call)
-	if searching && answer.Outcome == stats.OK {
-		s.provider.take(answer)
+	got := answers.Get().(*Answer)
+	s.client.do(&call, got)
+	s.record(got, searching)
+	*got = Answer{}
+	answers.Put(got)
+}
+
+// record is apart from send, so that its copies of the answer are not on the stack while thousands of requests wait.
+//
+//go:noinline
+func (s *sender) record(got *Answer, searching bool) {
+	if searching && got.Outcome == stats.OK {
+		s.provider.take(got)
 	}
-	s.to.Done(answer.Sample)
+	s.to.Done(got.Sample)
 }

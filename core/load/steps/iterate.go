@@ -3,8 +3,6 @@ package steps
 import (
 	"context"
 	"fmt"
-	nethttp "net/http"
-	"net/http/cookiejar"
 	"slices"
 	"time"
 
@@ -48,10 +46,11 @@ type run struct {
 
 // user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new one.
 type user struct {
-	number uint64            // of the user, over all workers
-	jar    nethttp.CookieJar // made for the first iteration
-	taken  []bool            // steps that it takes only once, and has taken
-	seen   []provision       // what these have provided
+	number uint64 // of the user, over all workers
+	jar    http.Jar
+	now    iteration   // the present one; its memory is used again
+	taken  []bool      // steps that it takes only once, and has taken
+	seen   []provision // what these have provided
 }
 
 // iteration is one user's way through the steps.
@@ -76,7 +75,9 @@ const invalidPause = time.Second
 
 // iterate runs the iteration of one arrival and records it.
 func (r *run) iterate(arrival arrivals.Arrival) {
-	it := &iteration{run: r, user: r.userOf(arrival), made: r.source.Iteration(arrival.Number)}
+	u := r.userOf(arrival)
+	it := &u.now
+	*it = iteration{run: r, user: u, seen: append(it.seen[:0], u.seen...), made: r.source.Iteration(arrival.Number)}
 	whole := load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
 	if cause := it.takeRow(arrival.Number); cause != "" {
 		whole.End, whole.Outcome, whole.Cause = whole.Sent, stats.Failed, cause
@@ -85,7 +86,6 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 		arrival.PauseAfter(invalidPause)
 		return
 	}
-	it.seen = slices.Clone(it.user.seen)
 	it.define()
 	planned, first, pause, paused := arrival.Planned, true, time.Duration(0), time.Duration(0)
 	for i := range r.plan {
@@ -172,7 +172,9 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 
 // define adds the values that the iteration has from its start on. A name without a value stays a placeholder.
 func (it *iteration) define() {
-	it.at = time.Now()
+	if len(it.run.defined) > 0 {
+		it.at = time.Now()
+	}
 	for _, v := range it.run.defined {
 		value, _ := v.Define(it.value)
 		it.seen = append(it.seen, provision{Value: value})
@@ -181,15 +183,12 @@ func (it *iteration) define() {
 
 // userOf returns the user of an arrival.
 func (r *run) userOf(arrival arrivals.Arrival) *user {
-	u := &user{}
-	if r.users != nil {
-		u = &r.users[arrival.User]
+	if r.users == nil {
+		return &user{taken: make([]bool, len(r.plan))}
 	}
+	u := &r.users[arrival.User]
 	if u.taken == nil {
 		u.taken = make([]bool, len(r.plan))
-		if r.users != nil || len(r.plan) > 1 {
-			u.jar, _ = cookiejar.New(nil) // cannot fail without options
-		}
 	}
 	return u
 }
@@ -230,8 +229,11 @@ func (it *iteration) send(step *prepared, planned core.Instant) load.Sample {
 		}
 	}
 	call := http.Call{
-		Request: request, Planned: planned, Jar: it.user.jar, StatusOnly: step.extractor == nil,
+		Request: request, Planned: planned, StatusOnly: step.extractor == nil || !step.extractor.NeedsHeader(),
 		Counts: it.run.requests, Step: step.name, Exchanges: it.run.explains,
+	}
+	if it.run.users != nil || len(it.run.plan) > 1 { // otherwise no request would send the cookies back
+		call.Jar = &it.user.jar
 	}
 	if step.extractor != nil {
 		call.Keep = maxSearched

@@ -3,6 +3,7 @@ package steps
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
@@ -14,7 +15,8 @@ import (
 type prepared struct {
 	name      string // empty for a target without steps
 	target    load.Target
-	request   *http.Request // nil if it has placeholders: then fill builds one for each iteration
+	request   *http.Request                // nil if it has placeholders: then fill builds one for each iteration
+	first     atomic.Pointer[http.Request] // that fill has built; the others are like it
 	extractor *http.Extractor
 	needed    []string // values that later steps need
 	pause     time.Duration
@@ -27,8 +29,8 @@ func prepare(t load.Target) ([]prepared, error) {
 	iteration := t.Iteration
 	t.Iteration = nil
 	if iteration == nil || len(iteration.Steps) == 0 {
-		only := prepared{target: t}
-		return []prepared{only}, (&only).build()
+		only := []prepared{{target: t}}
+		return only, only[0].build()
 	}
 	plan := make([]prepared, len(iteration.Steps))
 	for i, s := range iteration.Steps {
@@ -75,10 +77,15 @@ func (p *prepared) fill(lookup func(name string) (load.Value, bool)) (*http.Requ
 	if missing != "" {
 		return nil, &load.FieldError{Field: "${" + missing + "}", Value: "no value", Want: "a value"}
 	}
+	if first := p.first.Load(); first != nil {
+		return first.Refill(&filled)
+	}
 	if err := filled.ValidateFilled(); err != nil {
 		return nil, err
 	}
-	return http.NewRequest(filled)
+	request, err := http.NewRequest(filled)
+	p.first.Store(request)
+	return request, err
 }
 
 // provided passes on the first value of each name, for later workflows.

@@ -1,0 +1,95 @@
+package http
+
+import (
+	"bytes"
+	"encoding/json"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// valueAt returns the value at a JSON pointer (RFC 6901) in valid JSON. It decodes only that value: decoding a whole
+// answer costs more than sending its request.
+func valueAt(text []byte, pointer string) (value load.Value, ok bool) {
+	text = bytes.Trim(text, jsonSpace)
+	if _, tokens, nested := strings.Cut(pointer, "/"); nested {
+		for token := range strings.SplitSeq(tokens, "/") {
+			if strings.Contains(token, "~") {
+				token = unescape.Replace(token)
+			}
+			if text = element(text, token); text == nil {
+				return value, false
+			}
+		}
+	}
+	switch text[0] {
+	case '"':
+		return load.Value{Value: string(unquoted(text))}, true
+	case '{', '[':
+		var node any
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		decoder.UseNumber()
+		_ = decoder.Decode(&node) // it is valid
+		return valueOf(node), true
+	}
+	return load.Value{Value: string(text), JSON: true}, true
+}
+
+const jsonSpace = " \t\r\n"
+
+var unescape = strings.NewReplacer("~1", "/", "~0", "~")
+
+// element returns an element of an object or array, or nil. An index has no leading zeros. Of two members with one
+// name the last counts, as in package json.
+func element(text []byte, token string) (found []byte) {
+	isObject := text[0] == '{'
+	if !isObject && text[0] != '[' {
+		return nil
+	}
+	rest := bytes.TrimLeft(text[1:], jsonSpace)
+	for i := 0; rest[0] != '}' && rest[0] != ']'; i++ {
+		var name, value []byte
+		if isObject {
+			name, rest = cutValue(rest)
+		}
+		value, rest = cutValue(rest)
+		if isObject && string(unquoted(name)) == token {
+			found = value
+		} else if !isObject && strconv.Itoa(i) == token {
+			return value
+		}
+	}
+	return found
+}
+
+// cutValue returns the value with which a text within an object or array begins, and what follows its separator.
+func cutValue(text []byte) (value, rest []byte) {
+	end, depth := 0, 0
+	for ; depth > 0 || strings.IndexByte(",:]}"+jsonSpace, text[end]) < 0; end++ {
+		switch text[end] {
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		case '"':
+			for end++; text[end] != '"'; end++ {
+				if text[end] == '\\' {
+					end++
+				}
+			}
+		}
+	}
+	return text[:end], bytes.TrimLeft(text[end:], ",:"+jsonSpace)
+}
+
+// unquoted returns the content of a JSON string.
+func unquoted(text []byte) []byte {
+	if bytes.IndexByte(text, '\\') < 0 && utf8.Valid(text) {
+		return text[1 : len(text)-1]
+	}
+	var content string
+	_ = json.Unmarshal(text, &content) // it is valid
+	return []byte(content)
+}
