@@ -58,6 +58,7 @@ const (
 	causeGoAway      = "connection ended by the target (GOAWAY)"
 
 	causeRefusedStream = "stream refused by the target"
+	causeLongHeader    = "header is longer than the target accepts"
 	causeResetStream   = "stream reset by the target"
 
 	causeTooManyHops = "too many redirects"
@@ -168,8 +169,6 @@ func unanswered(err error, begun bool) *failure {
 		f.outcome, f.cause, f.err = stats.Failed, causeTLS, err
 	case errors.As(err, &other):
 		f.cause, f.err = causeBroken, err
-	case begun && isStreamEnd(err):
-		f.cause = causeCutOff // without err, whose text may quote the target
 	default:
 		// The error's text may quote the answer, which must not be shown.
 		f.outcome, f.cause = stats.Failed, causeMalformed

@@ -38,7 +38,7 @@ func (c Config) complete() (Config, error) {
 	return c, nil
 }
 
-// Engine sends requests with net/http. Each run has its own connections.
+// Engine sends real requests. Each run has its own connections.
 type Engine struct {
 	config Config
 	dial   dialer

@@ -1,15 +1,20 @@
 package http
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"io"
-	"net"
-	"net/http"
-	"net/http/httptrace"
-	"strings"
+	"math"
+	"os"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -18,94 +23,123 @@ import (
 
 var errNoStreams = errors.New("the target allows no stream on a new HTTP/2 connection")
 
-// shared is an HTTP/2 connection. It uses net/http for the protocol, but not its connection pool, which resends
-// some requests by itself.
+// Sizes of HTTP/2, in bytes unless they say otherwise.
+const (
+	frameSize      = 16 << 10 // the maximum, in both directions: what every peer accepts (RFC 9113, 4.2)
+	firstWindow    = 65535    // until settings or updates say more (6.9.2)
+	headerTable    = 4096
+	defaultStreams = 1000 // on a connection whose target names no limit
+	// ownWindow is what a target may send without waiting. Bodies are discarded as they arrive, so it costs no memory.
+	ownWindow = math.MaxInt32
+	// lastStream is the id after which a connection takes no more requests, long before there are no ids left.
+	lastStream = 1 << 30
+)
+
+// shared is an HTTP/2 connection. A request queues its stream and waits for its end. One goroutine writes all that is
+// queued at once (http2_write.go); another reads the answers into those who wait (http2_read.go).
+//
+// Only frames and header compression come from a library. The client of net/http makes a call of the system and a
+// goroutine for each request, and does not tell whether a request was written.
 type shared struct {
 	*connection
-	streams *http.ClientConn
-	reader  *settingsReader
-	used    atomic.Bool // a request was written on it
+	limit    atomic.Int64 // of the requests in flight; 0 once it takes no more
+	closed   atomic.Bool  // it takes no more
+	lastRead atomic.Int64 // a core.Instant
+
 	// Guarded by the origin's lock.
 	active int       // requests in flight on it
 	empty  time.Time // since when there are none
 	silent silence
+
+	mu      sync.Mutex // guards the rest, and the streams; the origin's lock is not taken under it
+	work    sync.Cond  // the writer waits for it
+	framer  *http2.Framer
+	streams map[uint32]*stream // that were written and have not ended
+	outgoing
+	incoming
 }
 
 // newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the requests that may share
-// it, and the target refuses those beyond.
+// it, and the target refuses those beyond. Its goroutines end when the connection is closed.
 func newShared(ctx context.Context, c *connection) (*shared, error) {
-	plain := new(http.Protocols)
-	plain.SetUnencryptedHTTP2(true) // net/http sees no TLS, since c decrypts
-	reporting := &settingsReader{Conn: c.Conn, result: make(chan error, 1), now: c.origin.client.env.Now}
-	protocol := &http.Transport{
-		DialContext:            func(context.Context, string, string) (net.Conn, error) { return reporting, nil },
-		Protocols:              plain,
-		DisableCompression:     true,
-		MaxResponseHeaderBytes: maxHeader,
-	}
-	streams, err := protocol.NewClientConn(ctx, "http", c.origin.address)
-	if err != nil {
-		return nil, err
-	}
+	s := &shared{connection: c, streams: map[uint32]*stream{}, empty: time.Now()}
+	s.work.L, s.nextID, s.window, s.streamWindow = &s.mu, 1, firstWindow, firstWindow
+	s.maxHeaderList, s.settled = math.MaxUint32, make(chan error, 1)
+	s.limit.Store(defaultStreams)
+	s.encoder, s.decoder = hpack.NewEncoder(&s.block), hpack.NewDecoder(headerTable, s.addField)
+	s.decoder.SetMaxStringLength(maxHeader)
+	s.framer = http2.NewFramer(&s.unwritten, bufio.NewReaderSize(timedReader{s}, frameSize))
+	s.framer.SetMaxReadFrameSize(frameSize)
+	s.framer.SetReuseFrames()
+	// Frames are written to memory, which cannot fail.
+	s.unwritten.WriteString(http2.ClientPreface)
+	_ = s.framer.WriteSettings(
+		http2.Setting{ID: http2.SettingEnablePush}, http2.Setting{ID: http2.SettingInitialWindowSize, Val: ownWindow},
+		http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: maxHeader},
+	)
+	_ = s.framer.WriteWindowUpdate(0, ownWindow-firstWindow)
+	go s.writeFrames()
+	go s.readFrames()
 	select {
-	case err = <-reporting.result:
-		return &shared{connection: c, streams: streams, reader: reporting, empty: time.Now()}, err
+	case err := <-s.settled:
+		return s, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// settingsReader is a connection that reports when the first frame that was read from it, the target's settings, has
-// been processed, or that this will not happen. It also knows when something was last read.
-type settingsReader struct {
-	net.Conn
-	header  []byte // of the first frame, as far as it was read
-	missing int    // bytes of its content that were not read yet
-	result  chan error
-	now     func() core.Instant
-	last    atomic.Int64 // the core.Instant of the last read
-}
-
-const frameHeader = 9 // bytes; the first three are the length of the content (RFC 9113, 4.1)
-
-func (s *settingsReader) Read(b []byte) (int, error) {
-	defer func() { s.last.Store(int64(s.now())) }()
-	if len(s.header) == frameHeader && s.missing <= 0 { // a reader reads on once it has processed everything
-		s.report(nil)
-		return s.Conn.Read(b)
-	}
-	n, err := s.Conn.Read(b)
-	if err != nil {
-		s.report(errNoHTTP2)
-	}
-	part := b[:min(n, frameHeader-len(s.header))]
-	if s.header = append(s.header, part...); len(part) > 0 && len(s.header) == frameHeader {
-		s.missing = int(s.header[0])<<16 | int(s.header[1])<<8 | int(s.header[2])
-	}
-	s.missing -= n - len(part)
-	return n, err
-}
-
-// Close is called by net/http if the first frame is none.
-func (s *settingsReader) Close() error {
-	s.report(errNoHTTP2)
-	return s.Conn.Close()
-}
-
-// report reports the first result, and ignores all others.
-func (s *settingsReader) report(err error) {
-	select {
-	case s.result <- err:
-	default:
+// refuseMore lets no more requests join, and ends those that were not written: another connection can carry them.
+// Called under the lock.
+func (s *shared) refuseMore() {
+	s.closed.Store(true)
+	s.limit.Store(0)
+	for len(s.queued) > 0 {
+		s.end(s.queued[len(s.queued)-1], s.tooLate())
 	}
 }
 
-// silence detects a target that no longer reads a connection. After a request on it has timed out, net/http sends a
-// PING; a living target answers it.
+// tooLate returns the failure of a request that a connection did not take. Called under the lock.
+func (s *shared) tooLate() *failure {
+	return &failure{outcome: stats.Failed, cause: causeClosed, resends: resendsOfHTTP2, tooLate: s.nextID > 1}
+}
+
+// end ends a stream, with a failure or with its answer, and wakes its request. Called under the lock.
+func (s *shared) end(st *stream, f *failure) {
+	isThis := func(other *stream) bool { return other == st }
+	if st.id == 0 {
+		s.queued = slices.DeleteFunc(s.queued, isThis)
+	} else if len(st.unsent) > 0 {
+		s.uploading = slices.DeleteFunc(s.uploading, isThis)
+	}
+	delete(s.streams, st.id)
+	st.failure, st.ended = f, true
+	st.done.Done()
+}
+
+// breakOff ends a stream that was written, and has no complete answer. Called under the lock.
+func (s *shared) breakOff(st *stream, err error) {
+	if st.got.Status == 0 {
+		s.end(st, unanswered(err, false))
+		return
+	}
+	if st.bodyErr = err; errors.Is(err, io.EOF) {
+		st.bodyErr = io.ErrUnexpectedEOF
+	}
+	s.end(st, nil)
+}
+
+// reset tells the target that a stream is of no more use. Called under the lock.
+func (s *shared) reset(st *stream) {
+	_ = s.framer.WriteRSTStream(st.id, http2.ErrCodeCancel)
+	s.work.Signal()
+}
+
+// silence detects a target that no longer reads a connection. After a request on it has timed out, a PING is sent; a
+// living target answers it.
 type silence struct {
 	since    time.Time // when a request timed out; zero if something was received afterwards
 	received uint64    // the bytes until then
-	before   bool      // little was received while that request waited, either: see stream.release
+	before   bool      // little was received while that request waited, either: see stream.noteTimeout
 }
 
 // maxSilence is how long an answer to a PING may take.
@@ -122,76 +156,103 @@ func (s *shared) isSilent() bool {
 // join reserves a stream for one request, or returns nil if none is free. Requests do not join a connection on which
 // one has waited in vain until something is received on it.
 func (s *shared) join() carrier {
-	if s.isSilent() || s.silent.before || s.streams.Reserve() != nil {
+	if s.isSilent() || s.silent.before || int64(s.active) >= s.limit.Load() {
 		return nil
 	}
 	s.active++
-	return &stream{shared: s}
+	return &stream{on: s}
 }
 
 // isOver reports whether a connection without a free stream will never have one, because it was closed or the
-// target no longer answers on it. Right after its last request has ended, a connection may need a moment.
+// target no longer answers on it.
 func (s *shared) isOver() bool {
-	return s.active == 0 && (s.streams.Err() != nil || s.isSilent() || time.Since(s.empty) > time.Second)
+	return s.active == 0 && (s.closed.Load() || s.isSilent() || time.Since(s.empty) > time.Second)
 }
 
-// stream is the share of one request in an HTTP/2 connection.
+// stream is the share of one request in an HTTP/2 connection. Until it has ended, the connection's lock guards it and
+// its answer.
 type stream struct {
-	*shared
-	sent   core.Instant
-	answer *http.Response
-	ctx    context.Context
-	cancel context.CancelFunc
+	on      *shared
+	request *Request
+	got     *Answer
+	sent    core.Instant
+	done    sync.WaitGroup
+
+	id     uint32 // 0 until the request is written
+	unsent []byte // of the request's body
+	window int64  // how much of it may be sent
+
+	keep     int   // bytes of the answer's body
+	received int64 // of them
+	length   int64 // that the header has stated; -1 if it has not
+
+	ended    bool
+	failure  *failure
+	bodyErr  error // why the body is not complete
+	timedOut bool
+	heard    uint64 // the bytes that the connection had received by then
 }
 
-func (s *stream) send(r *Request, deadline time.Time, got *Answer) (io.Reader, *failure) {
-	ctx, cancel := context.WithDeadline(s.origin.client.ctx, deadline)
-	s.ctx, s.cancel, s.sent = ctx, cancel, s.origin.client.env.Now()
-	var written atomic.Bool
-	req := r.http2().WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		WroteHeaders: func() {
-			written.Store(true)
-			s.used.Store(true)
-		},
-	}))
-	req.Body, req.ContentLength = r.body()
-	answer, err := s.streams.RoundTrip(req)
-	got.begun = s.origin.client.env.Now() // of the whole header, which is nearly the same
-	if err == nil {
-		s.answer = answer
-		got.Status, got.Header = answer.StatusCode, answer.Header
-		return answer.Body, nil
+// send implements carrier.
+func (st *stream) send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure) {
+	s, client := st.on, st.on.origin.client
+	if client.ctx.Err() != nil {
+		return nil, stopped(false) // the connection may be newer than the interrupt
 	}
-	if ctx.Err() != nil { // the headers may still be written after that
-		return nil, unanswered(ctx.Err(), false)
+	st.request, st.got, st.sent = r, got, client.env.Now()
+	st.done.Add(1)
+	s.mu.Lock()
+	if s.closed.Load() {
+		s.end(st, s.tooLate())
+	} else {
+		s.queued = append(s.queued, st)
+		s.work.Signal()
 	}
-	f := streamFailure(err)
-	if !written.Load() {
-		f.outcome, f.written, f.resends = stats.Failed, false, max(f.resends, 1)
-		if strings.HasPrefix(err.Error(), connectionEnded) {
-			f.resends, f.tooLate = resendsOfHTTP2, s.used.Load()
-		}
+	s.mu.Unlock()
+	timeout := time.AfterFunc(time.Until(deadline), st.expire)
+	st.done.Wait()
+	timeout.Stop()
+	if st.bodyErr != nil {
+		return io.MultiReader(bytes.NewReader(got.Body), failingReader{st.bodyErr}), nil
 	}
-	return nil, f
+	return nil, st.failure
 }
 
-func (s *stream) release(_ bool, to *load.Sample) {
-	timedOut := false
-	if s.cancel != nil {
-		timedOut = errors.Is(s.ctx.Err(), context.DeadlineExceeded)
+// failingReader is the end of a body that has broken off.
+type failingReader struct{ err error }
+
+func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
+
+// expire ends a stream whose time is over.
+func (st *stream) expire() {
+	s := st.on
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if st.ended {
+		return
 	}
-	if s.answer != nil {
-		s.answer.Body.Close()
+	st.timedOut, st.heard = true, s.tcp.received.Load()
+	if !s.pinged {
+		s.pinged = true
+		_ = s.framer.WritePing(false, [8]byte{})
+		s.work.Signal()
 	}
-	if s.cancel != nil {
-		s.cancel()
+	if st.id == 0 {
+		s.end(st, unconnected(os.ErrDeadlineExceeded))
+		return
 	}
-	o := s.origin
+	s.reset(st)
+	s.breakOff(st, os.ErrDeadlineExceeded)
+}
+
+// release implements carrier.
+func (st *stream) release(_ bool, to *load.Sample) {
+	s, o := st.on, st.on.origin
 	o.mu.Lock()
 	defer o.unlock()
 	s.tcp.report(to)
-	if timedOut {
-		s.timedOut()
+	if st.timedOut {
+		st.noteTimeout()
 	}
 	if s.active--; s.active == 0 {
 		s.empty = time.Now()
@@ -203,53 +264,13 @@ func (s *stream) release(_ bool, to *load.Sample) {
 	o.waiting.next()
 }
 
-// timedOut records that the request has timed out. If nothing was received in the second half of its wait, the target
-// has probably lost the connection. Called under the origin's lock.
-func (s *stream) timedOut() {
+// noteTimeout records that the request has timed out. If nothing was received in the second half of its wait, the
+// target has probably lost the connection. Called under the origin's lock.
+func (st *stream) noteTimeout() {
+	s := st.on
 	if !s.isSilent() && s.silent.since.IsZero() {
-		s.silent = silence{since: time.Now(), received: s.tcp.received.Load()}
+		s.silent = silence{since: time.Now(), received: st.heard}
 	}
-	now, last := s.origin.client.env.Now(), core.Instant(s.reader.last.Load())
-	s.silent.before = s.silent.before || now.Sub(last) >= now.Sub(s.sent)/2
-}
-
-// streamError has the shape of net/http's stream errors, so that errors.As can match them.
-type streamError struct {
-	StreamID uint32
-	Code     uint32
-	Cause    error
-}
-
-func (e streamError) Error() string { return "stream error" }
-
-// refusedStream is the code for a request that the server has not processed (RFC 9113, 8.7).
-const refusedStream = 7
-
-// endedBefore is the prefix of net/http's unexported errors about streams that a GOAWAY frame has named as not
-// processed (RFC 9113, 6.8).
-const endedBefore = "http2: Transport received "
-
-// connectionEnded is the prefix of net/http's unexported errors about a request for which a connection was no longer
-// usable.
-const connectionEnded = "http2: client conn"
-
-// isStreamEnd reports whether HTTP/2 ended the stream, or its connection, while the body of an answer was read.
-func isStreamEnd(err error) bool {
-	var stream streamError
-	return errors.As(err, &stream) || strings.HasPrefix(err.Error(), "http2: ")
-}
-
-func streamFailure(err error) *failure {
-	var stream streamError
-	switch {
-	case errors.As(err, &stream) && stream.Code == refusedStream:
-		return &failure{outcome: stats.Failed, cause: causeRefusedStream, written: true, resends: resendsOfHTTP2}
-	case errors.As(err, &stream):
-		return &failure{outcome: stats.Unknown, cause: causeResetStream, written: true}
-	case strings.HasPrefix(err.Error(), endedBefore):
-		return &failure{outcome: stats.Failed, cause: causeGoAway, written: true, resends: resendsOfHTTP2}
-	case strings.HasPrefix(err.Error(), "http2: "):
-		return &failure{outcome: stats.Unknown, cause: causeClosed, written: true}
-	}
-	return unanswered(err, false)
+	now, last := s.origin.client.env.Now(), core.Instant(s.lastRead.Load())
+	s.silent.before = s.silent.before || now.Sub(last) >= now.Sub(st.sent)/2
 }

@@ -3,7 +3,6 @@ package http
 import (
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"runtime"
@@ -109,29 +108,6 @@ func TestConnectionsAreClosedWithoutTheLock(t *testing.T) {
 	s.origin.put(second)
 	require.Equal(t, 1, closed)
 	require.Equal(t, []*connection{second}, s.origin.idle)
-}
-
-// The first frame of a server is its settings. They may arrive in parts.
-func TestSettingsAreProcessedBeforeRequestsAreSent(t *testing.T) {
-	server, client := net.Pipe()
-	s := &settingsReader{Conn: client, result: make(chan error, 1), now: newMachine().Now}
-	go func() {
-		for _, part := range []string{
-			"\x00\x00", "\x06\x04\x00\x00\x00\x00\x00\x01", "\x02\x03\x04\x05", "\x06ab", "c",
-		} {
-			_, _ = server.Write([]byte(part))
-		}
-		server.Close()
-	}()
-	b := make([]byte, 100)
-	for range 4 {
-		_, err := s.Read(b)
-		require.NoError(t, err)
-		require.Empty(t, s.result)
-	}
-	_, err := s.Read(b)
-	require.NoError(t, err)
-	require.NoError(t, <-s.result)
 }
 
 func TestTheVersionOfHTTPIsAsTheTargetSays(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -230,24 +231,23 @@ func TestAStreamThatTheTargetResetIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// After a PROTOCOL_ERROR, net/http closes the connection as soon as no written request is left on it. Requests that had
-// joined it go to the next one, however often that happens to them.
+// Requests that had joined a connection when it ended go to the next one, however often that happens to them.
 func TestRequestsThatWereTooLateForAConnectionAreSentOnAnother(t *testing.T) {
-	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
-		_ = c.WriteRSTStream(stream, http2.ErrCodeProtocol)
-		return false
+	s := serveHTTP2(t, func(c *h2Conn, _ uint32) bool {
+		_ = c.WriteGoAway(math.MaxInt32, http2.ErrCodeNo, nil) // it processes all that were written
+		return true
 	})
-	one := clientFor(t, s.url, func(target *load.Target) { target.Insecure = true })
+	one := clientFor(t, s.url, func(target *load.Target) { target.Insecure, target.Timeout = true, time.Minute })
 	var all sync.WaitGroup
 	for range 20 {
 		all.Go(func() {
-			for range 100 {
-				assert.Equal(t, causeResetStream, one.exchange().Cause)
+			for range 20 {
+				assert.Equal(t, load.Sample{Status: 200}, one.exchange())
 			}
 		})
 	}
 	all.Wait()
-	require.EqualValues(t, 2000, s.received.Load())
+	require.EqualValues(t, 400, s.received.Load())
 }
 
 func TestAStreamThatTheTargetRefusedIsSentAgain(t *testing.T) {

@@ -187,9 +187,9 @@ func (o *origin) take(fresh, hadTurn bool) way {
 // recheckInterval is how long requests wait for an HTTP/2 stream before the first of them looks for one again.
 const recheckInterval = 10 * time.Millisecond
 
-// wait adds a request to those that wait for a connection. HTTP/2 may free a stream, or notice the end of a
-// connection, only after the last request on it has ended. Then no request is left that would give the next one its
-// turn, so a timer does. Called under the lock.
+// wait adds a request to those that wait for a connection. An HTTP/2 connection may answer a PING, or allow more
+// streams, after the last request on it has ended. Then no request is left that would give the next one its turn, so a
+// timer does. Called under the lock.
 func (o *origin) wait(hadTurn bool) <-chan struct{} {
 	if o.version == load.HTTP2 && !o.timerSet {
 		o.timerSet = true

@@ -1,16 +1,13 @@
 package http
 
 import (
-	"bytes"
 	"hash/maphash"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/net/idna"
@@ -23,10 +20,9 @@ type Request struct {
 	target  load.Target
 	url     *url.URL
 	origin  originKey
-	address string               // host and port, to connect to
-	host    string               // the Host header: the target's, or that of the URL
-	text    []byte               // the whole request, for HTTP/1.1
-	http2   func() *http.Request // without context and body; its header is only read
+	address string // host and port, to connect to
+	host    string // the Host header: the target's, or that of the URL
+	text    []byte // the whole request, for HTTP/1.1
 	checks  *checks
 }
 
@@ -59,7 +55,7 @@ func (r *Request) Refill(t *load.Target) (*Request, error) {
 	refilled := &Request{
 		target: *t, url: u, origin: r.origin, address: r.address, host: hostOf(t.Headers, r.host), checks: r.checks,
 	}
-	refilled.build()
+	refilled.text = refilled.write()
 	return refilled, nil
 }
 
@@ -95,7 +91,7 @@ func requestTo(u *url.URL, t load.Target, checks *checks) (*Request, error) {
 	if r.origin.proxy = proxyOf(t); r.origin.proxy.address != "" {
 		r.origin.connectTo = r.origin.proxy.address
 	}
-	r.build()
+	r.text = r.write()
 	return r, nil
 }
 
@@ -119,12 +115,6 @@ func (r *Request) maxAnswer(atMost int64) int64 {
 	return min(int64(r.target.MaxAnswer), atMost)
 }
 
-// build sets the fields that follow from the target.
-func (r *Request) build() {
-	r.text = r.write()
-	r.http2 = sync.OnceValue(r.forHTTP2)
-}
-
 // withJar returns the request with the cookies that a jar has for it.
 func (r *Request) withJar(jar http.CookieJar) *Request {
 	if isEmpty(jar) {
@@ -140,7 +130,7 @@ func (r *Request) withCookiesOf(jar http.CookieJar) *Request {
 	}
 	with := *r
 	with.target.Headers = withCookies(slices.Clone(r.target.Headers), cookies)
-	with.build()
+	with.text = with.write()
 	return &with
 }
 
@@ -226,29 +216,4 @@ func (r *Request) hasLength() bool {
 		return true
 	}
 	return len(r.target.Body) > 0
-}
-
-// forHTTP2 returns the request for net/http. It adds only what the protocol requires.
-func (r *Request) forHTTP2() *http.Request {
-	req := &http.Request{
-		Method: r.target.Method, URL: r.url, Host: r.host, Header: http.Header{},
-		Proto: "HTTP/2.0", ProtoMajor: 2,
-	}
-	for _, h := range r.target.Headers {
-		if name := http.CanonicalHeaderKey(h.Name); name != "Host" {
-			req.Header[name] = append(req.Header[name], h.Value)
-		}
-	}
-	if req.Header["User-Agent"] == nil {
-		req.Header["User-Agent"] = []string{""} // none, rather than net/http's
-	}
-	return req
-}
-
-// body returns a new reader of the request's body.
-func (r *Request) body() (body io.ReadCloser, length int64) {
-	if len(r.target.Body) == 0 {
-		return http.NoBody, 0
-	}
-	return io.NopCloser(bytes.NewReader(r.target.Body)), int64(len(r.target.Body))
 }

@@ -1,0 +1,273 @@
+package http
+
+import (
+	"errors"
+	"io"
+	"math"
+	"net/http"
+	"strconv"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// errMalformed is about an answer or a frame that HTTP/2 does not allow.
+var errMalformed = errors.New(causeMalformed)
+
+// maxUnwritten bounds the replies to a target that sends frames and reads none, in bytes.
+const maxUnwritten = 4 << 20
+
+// incoming is the state of the reader of an HTTP/2 connection.
+type incoming struct {
+	settled  chan error // receives whether the first frame, the target's settings, was processed
+	consumed uint32     // bytes of the connection's window, since it was last extended
+
+	decoder    *hpack.Decoder
+	fields     []hpack.HeaderField // of the present header
+	fieldsSize uint32              // in bytes
+	endsStream bool                // no body follows it
+}
+
+// timedReader notes when something was last read.
+type timedReader struct{ *shared }
+
+func (r timedReader) Read(b []byte) (int, error) {
+	n, err := r.Conn.Read(b)
+	r.lastRead.Store(int64(r.origin.client.env.Now()))
+	return n, err
+}
+
+// readFrames reads until the connection fails or is closed, and then ends its streams.
+func (s *shared) readFrames() {
+	frame, err := s.framer.ReadFrame()
+	if _, is := frame.(*http2.SettingsFrame); is {
+		err = s.process(frame)
+	} else if !isAlert(err) {
+		err = errNoHTTP2
+	}
+	for s.settled <- err; err == nil; {
+		if frame, err = s.framer.ReadFrame(); err == nil {
+			err = s.process(frame)
+		}
+	}
+	s.mu.Lock()
+	s.stopped = true
+	s.work.Signal()
+	s.refuseMore()
+	for _, st := range s.streams {
+		s.breakOff(st, err)
+	}
+	s.mu.Unlock()
+	s.tcp.Conn.Close()
+}
+
+// process applies a frame. An error ends the connection. Frames of streams that have ended are ignored.
+func (s *shared) process(frame http2.Frame) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := s.streams[frame.Header().StreamID]
+	switch f := frame.(type) {
+	case *http2.HeadersFrame:
+		s.fields, s.fieldsSize, s.endsStream = s.fields[:0], 0, f.StreamEnded()
+		err = s.takeFragment(st, f.HeaderBlockFragment(), f.HeadersEnded())
+	case *http2.ContinuationFrame:
+		err = s.takeFragment(st, f.HeaderBlockFragment(), f.HeadersEnded())
+	case *http2.DataFrame:
+		s.takeData(st, f)
+	case *http2.RSTStreamFrame:
+		s.takeReset(st, f.ErrCode)
+	case *http2.WindowUpdateFrame:
+		if f.StreamID == 0 {
+			s.window += int64(f.Increment)
+		} else if st != nil {
+			st.window += int64(f.Increment)
+		}
+	case *http2.SettingsFrame:
+		if !f.IsAck() {
+			err = f.ForeachSetting(s.takeSetting)
+			_ = s.framer.WriteSettingsAck()
+		}
+	case *http2.PingFrame:
+		if f.IsAck() {
+			s.pinged = false
+		} else {
+			_ = s.framer.WritePing(true, f.Data)
+		}
+	case *http2.GoAwayFrame:
+		s.takeGoAway(f.LastStreamID)
+	case *http2.PushPromiseFrame: // the settings forbid it
+		err = errMalformed
+	}
+	if s.unwritten.Len() > maxUnwritten {
+		return errMalformed
+	}
+	if s.unwritten.Len() > 0 || len(s.uploading) > 0 {
+		s.work.Signal()
+	}
+	return err
+}
+
+func (s *shared) takeSetting(setting http2.Setting) error {
+	if err := setting.Valid(); err != nil {
+		return err
+	}
+	switch setting.ID {
+	case http2.SettingMaxConcurrentStreams:
+		if !s.closed.Load() {
+			s.limit.Store(int64(setting.Val))
+		}
+	case http2.SettingInitialWindowSize:
+		for _, st := range s.streams {
+			st.window += int64(setting.Val) - s.streamWindow
+		}
+		s.streamWindow = int64(setting.Val)
+	case http2.SettingHeaderTableSize:
+		s.encoder.SetMaxDynamicTableSize(setting.Val)
+	case http2.SettingMaxHeaderListSize:
+		s.maxHeaderList = setting.Val
+	}
+	return nil
+}
+
+// takeGoAway ends the streams that the target will not process (RFC 9113, 6.8).
+func (s *shared) takeGoAway(last uint32) {
+	s.refuseMore()
+	for id, st := range s.streams {
+		if id > last && st.got.Status == 0 {
+			s.end(st, &failure{outcome: stats.Failed, cause: causeGoAway, written: true, resends: resendsOfHTTP2})
+		}
+	}
+}
+
+// takeReset ends a stream. Only one that was refused has certainly not been processed (RFC 9113, 8.7).
+func (s *shared) takeReset(st *stream, code http2.ErrCode) {
+	switch {
+	case st == nil:
+	case st.got.Status != 0:
+		s.breakOff(st, io.ErrUnexpectedEOF)
+	case code == http2.ErrCodeRefusedStream:
+		s.end(st, &failure{outcome: stats.Failed, cause: causeRefusedStream, written: true, resends: resendsOfHTTP2})
+	default:
+		s.end(st, &failure{outcome: stats.Unknown, cause: causeResetStream, written: true})
+	}
+}
+
+// addField is called by the decoder.
+func (s *shared) addField(field hpack.HeaderField) {
+	if s.fieldsSize = min(s.fieldsSize+field.Size(), math.MaxInt32); s.fieldsSize <= maxHeader {
+		s.fields = append(s.fields, field)
+	}
+}
+
+// takeFragment decodes a part of a header, also of a stream that has ended: later headers refer to it.
+func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
+	if _, err := s.decoder.Write(fragment); err != nil || s.fieldsSize > maxHeader {
+		return errMalformed
+	}
+	if !last {
+		return nil
+	}
+	if err := s.decoder.Close(); err != nil || st == nil {
+		return err
+	}
+	isTrailer := st.got.Status != 0
+	switch status := statusOf(s.fields); {
+	case isTrailer && s.endsStream:
+	case isTrailer || status == 0 || status < http.StatusOK && s.endsStream:
+		s.refuse(st)
+		return nil
+	case status >= http.StatusOK:
+		st.got.begun = core.Instant(s.lastRead.Load())
+		st.takeHeader(status, s.fields[1:])
+	}
+	if s.endsStream {
+		s.complete(st)
+	}
+	return nil
+}
+
+// statusOf returns the status with which a header begins, or 0.
+func statusOf(fields []hpack.HeaderField) int {
+	if len(fields) == 0 || fields[0].Name != ":status" || len(fields[0].Value) != len("200") {
+		return 0
+	}
+	if status, err := strconv.Atoi(fields[0].Value); err == nil && status >= http.StatusContinue {
+		return status
+	}
+	return 0
+}
+
+// takeHeader begins the answer. It gets a map of the fields only if somebody reads them.
+func (st *stream) takeHeader(status int, fields []hpack.HeaderField) {
+	got, hasCookie := st.got, false
+	got.Status, st.keep, st.length = status, got.keep, -1
+	hasBody := st.request.target.Method != http.MethodHead && status != http.StatusNotModified &&
+		status != http.StatusNoContent
+	for _, field := range fields {
+		if hasCookie = hasCookie || field.Name == "set-cookie"; field.Name == "content-length" && hasBody {
+			st.length = briefLength([]byte(field.Value))
+		}
+	}
+	if !got.noHeader || hasCookie || isRedirect(status) || got.keep > 0 || got.isWanted(status) {
+		got.Header = make(http.Header, len(fields))
+		for _, field := range fields {
+			got.Header.Add(field.Name, field.Value)
+		}
+		if st.keep < load.MaxExchangeBody && got.isWanted(status) {
+			st.keep = load.MaxExchangeBody
+		}
+	}
+	st.keep = int(min(int64(st.keep), MaxKept, st.maxAnswer()))
+}
+
+func (st *stream) maxAnswer() int64 {
+	return st.request.maxAnswer(st.on.origin.client.config.MaxAnswer)
+}
+
+// takeData counts a part of a body, and keeps what the request asks for.
+func (s *shared) takeData(st *stream, f *http2.DataFrame) {
+	if s.consumed += f.Length; s.consumed >= ownWindow/4 {
+		_ = s.framer.WriteWindowUpdate(0, s.consumed)
+		s.consumed = 0
+	}
+	if st == nil {
+		return
+	}
+	data, got := f.Data(), st.got
+	if st.received += int64(len(data)); got.Status == 0 || st.length >= 0 && st.received > st.length {
+		s.refuse(st)
+		return
+	}
+	got.Body = append(got.Body, data[:min(len(data), st.keep-len(got.Body))]...)
+	if f.StreamEnded() {
+		s.complete(st)
+	} else if st.received > st.maxAnswer() {
+		s.reset(st)
+		s.end(st, nil)
+	}
+}
+
+// complete ends a stream that the target has ended.
+func (s *shared) complete(st *stream) {
+	if len(st.unsent) > 0 { // it has answered without the rest
+		s.reset(st)
+	}
+	if st.received < st.length {
+		s.breakOff(st, io.ErrUnexpectedEOF)
+		return
+	}
+	if st.got.Whole = st.keep > 0 && st.received <= int64(st.keep); st.got.Whole && st.got.Body == nil {
+		st.got.Body = []byte{}
+	}
+	s.end(st, nil)
+}
+
+// refuse ends a stream whose answer is malformed.
+func (s *shared) refuse(st *stream) {
+	s.reset(st)
+	s.breakOff(st, errMalformed)
+}

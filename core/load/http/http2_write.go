@@ -1,0 +1,138 @@
+package http
+
+import (
+	"bytes"
+	"net/http"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// outgoing is what an HTTP/2 connection has to write, and may.
+type outgoing struct {
+	queued    []*stream    // that are not written yet
+	uploading []*stream    // whose bodies are not written completely
+	unwritten bytes.Buffer // frames for the next write
+	pinged    bool         // a PING has no answer yet
+	stopped   bool         // nothing more is written
+
+	nextID        uint32
+	window        int64  // bytes of bodies that may be sent
+	streamWindow  int64  // the same, of a new stream
+	maxHeaderList uint32 // bytes that the target accepts
+
+	encoder *hpack.Encoder
+	block   bytes.Buffer        // what it has encoded
+	header  []hpack.HeaderField // of the present request
+}
+
+// writeSize is how many bytes of requests are collected for one write.
+const writeSize = 64 << 10
+
+// writeFrames writes until the connection has ended. A request counts as written once it is in the bytes of a write.
+func (s *shared) writeFrames() {
+	var frames bytes.Buffer
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.stopped {
+		if s.collect(); s.unwritten.Len() == 0 {
+			s.work.Wait()
+			// The answers that one read has brought wake many users. Their next requests then share a write.
+			s.mu.Unlock()
+			runtime.Gosched()
+			s.mu.Lock()
+			continue
+		}
+		frames.Reset()
+		frames, s.unwritten = s.unwritten, frames
+		s.mu.Unlock()
+		_, err := s.Write(frames.Bytes())
+		s.mu.Lock()
+		if err != nil { // the reader has the same error, after the answers that have arrived
+			s.stopped = true
+			s.refuseMore()
+		}
+	}
+}
+
+// collect makes frames of the requests that wait, and of as much of their bodies as the target allows.
+func (s *shared) collect() {
+	for len(s.queued) > 0 && s.unwritten.Len() < writeSize {
+		st := s.queued[0]
+		s.queued[0], s.queued = nil, s.queued[1:]
+		s.open(st)
+	}
+	if s.nextID > lastStream {
+		s.refuseMore()
+	}
+	s.uploading = slices.DeleteFunc(s.uploading, func(st *stream) bool {
+		for s.unwritten.Len() < 2*writeSize {
+			n := min(int64(len(st.unsent)), frameSize, s.window, st.window)
+			if n <= 0 {
+				break
+			}
+			_ = s.framer.WriteData(st.id, n == int64(len(st.unsent)), st.unsent[:n])
+			st.unsent, st.window, s.window = st.unsent[n:], st.window-n, s.window-n
+		}
+		return len(st.unsent) == 0
+	})
+}
+
+// open makes frames of the header of a request.
+func (s *shared) open(st *stream) {
+	s.header = st.request.appendFields(s.header[:0])
+	size := uint32(0)
+	for _, field := range s.header {
+		size += field.Size()
+	}
+	if size > s.maxHeaderList {
+		s.end(st, &failure{outcome: stats.Failed, cause: causeLongHeader})
+		return
+	}
+	s.block.Reset()
+	for _, field := range s.header {
+		_ = s.encoder.WriteField(field)
+	}
+	st.id, st.unsent, st.window = s.nextID, st.request.target.Body, s.streamWindow
+	s.nextID += 2
+	s.streams[st.id] = st
+	part := s.block.Next(frameSize)
+	_ = s.framer.WriteHeaders(http2.HeadersFrameParam{
+		StreamID: st.id, BlockFragment: part, EndStream: len(st.unsent) == 0, EndHeaders: s.block.Len() == 0,
+	})
+	for s.block.Len() > 0 {
+		part = s.block.Next(frameSize)
+		_ = s.framer.WriteContinuation(st.id, s.block.Len() == 0, part)
+	}
+	if len(st.unsent) > 0 {
+		s.uploading = append(s.uploading, st)
+	}
+}
+
+// appendFields appends the header for HTTP/2: the target's in their order, and only what the protocol requires.
+func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
+	add := func(name, value string) { fields = append(fields, hpack.HeaderField{Name: name, Value: value}) }
+	add(":method", r.target.Method)
+	add(":authority", r.host)
+	if r.target.Method != http.MethodConnect {
+		add(":scheme", r.url.Scheme)
+		add(":path", r.url.RequestURI())
+	}
+	if r.hasLength() {
+		add("content-length", strconv.Itoa(len(r.target.Body)))
+	}
+	for _, h := range r.target.Headers {
+		switch name := strings.ToLower(h.Name); name {
+		case "host", "keep-alive", "proxy-connection": // the last two make a request malformed (RFC 9113, 8.2.2)
+		default:
+			add(name, strings.Trim(h.Value, " \t"))
+		}
+	}
+	return fields
+}
