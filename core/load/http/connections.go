@@ -192,7 +192,11 @@ func (c *Client) interrupt() {
 func (c *Client) Close() {
 	c.mu.Lock()
 	for made := range c.open {
-		c.closing.Go(made.hangUp)
+		if made.origin.tls == nil {
+			made.Close() // it does not wait, and thousands of goroutines would need memory
+		} else {
+			c.closing.Go(made.hangUp)
+		}
 	}
 	clear(c.open)
 	c.mu.Unlock()

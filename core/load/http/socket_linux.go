@@ -3,6 +3,7 @@ package http
 import (
 	"net"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,12 +23,18 @@ func unacknowledged(c net.Conn) (n int64, ok bool) {
 // hasNothingToRead reports whether an idle connection has nothing to read: neither its end nor unexpected data.
 func hasNothingToRead(c net.Conn) bool {
 	nothing := true
-	control(c, func(fd int) {
-		var b [1]byte
-		_, _, err := unix.Recvfrom(fd, b[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
-		nothing = err == unix.EAGAIN
-	})
+	control(c, func(fd int) { nothing = wouldBlock(uintptr(fd)) })
 	return nothing
+}
+
+// wouldBlock reports whether a read of a socket would have to wait. Each request asks, and the call never waits, so
+// it goes without the scheduler and without the address that unix.Recvfrom allocates.
+func wouldBlock(fd uintptr) bool {
+	var b byte
+	//nolint:gosec // the system writes one byte
+	_, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b)), 1,
+		unix.MSG_PEEK|unix.MSG_DONTWAIT, 0, 0)
+	return errno == unix.EAGAIN
 }
 
 // waitReadable returns a function that waits until there is something to read from a connection, its end included, or
@@ -47,9 +54,7 @@ func waitReadable(c net.Conn) func() {
 			return true
 		}
 		waited = true
-		var b [1]byte
-		_, _, err := unix.Recvfrom(int(fd), b[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
-		return err != unix.EAGAIN
+		return !wouldBlock(fd)
 	}
 	return func() {
 		waited = false
