@@ -30,7 +30,11 @@ func prepare(t load.Target) ([]prepared, error) {
 	t.Iteration = nil
 	if iteration == nil || len(iteration.Steps) == 0 {
 		only := []prepared{{target: t}}
-		return only, only[0].build()
+		err := only[0].build()
+		if iteration == nil && err == nil { // the gate has filled it: what looks like a placeholder now is text
+			only[0].request, err = http.NewRequest(t)
+		}
+		return only, err
 	}
 	plan := make([]prepared, len(iteration.Steps))
 	for i, s := range iteration.Steps {

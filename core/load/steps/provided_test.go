@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/http"
 )
 
 func TestValuesOfOneAnswerStayTogether(t *testing.T) {
@@ -24,4 +25,15 @@ func TestValuesOfOneAnswerStayTogether(t *testing.T) {
 	}
 	p.add(answer("ann"))
 	require.Equal(t, answer("ann"), passed)
+}
+
+func TestARequestThatTheGateHasFilledIsNotFilledAgain(t *testing.T) {
+	written := load.Target{Method: "GET", URL: "http://127.0.0.1/${!user}/${!!name}"}
+	filled, missing := written.FillProvided(func(string) (load.Value, bool) { return load.Value{}, false })
+	require.Empty(t, missing)
+	plan, err := prepare(filled)
+	require.NoError(t, err)
+	want, err := http.NewRequest(filled)
+	require.NoError(t, err)
+	require.Equal(t, want, plan[0].request)
 }

@@ -64,7 +64,7 @@ func (l *Line) cells() []string {
 			return fmt.Sprintf("%.3g %%", 100**v)
 		}
 	case "rate":
-		value = func(v *float64) string { return fmt.Sprintf("%.4g/s", *v) }
+		value = func(v *float64) string { return results.RateText(*v) }
 	case highestRate:
 		value = func(v *float64) string { return results.PerSecond(*v) }
 	}

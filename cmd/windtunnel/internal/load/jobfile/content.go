@@ -101,15 +101,19 @@ func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
 	return err
 }
 
-// sentFile returns the content of a file that is a part of a request. What looks like a placeholder in one that is not
-// text, such as a picture, is none.
+// sentFile returns the content of a file that is a part of a request.
 func (r *reader) sentFile(path string, n yamlfile.Node, name string) ([]byte, error) {
 	var data fileContent
 	err := r.file(path, n, name, &data)
-	if !utf8.Valid(data) {
-		data = bytes.ReplaceAll(data, []byte("${"), []byte("${!"))
+	return literalUnlessText(data), err
+}
+
+// literalUnlessText marks what looks like a placeholder in a file that is not text, such as a picture: it is none.
+func literalUnlessText(data []byte) []byte {
+	if utf8.Valid(data) {
+		return data
 	}
-	return data, err
+	return bytes.ReplaceAll(data, []byte("${"), []byte("${!"))
 }
 
 // jsonText returns a value of the file in JSON; values for its placeholders keep their types. A text that is a JSON

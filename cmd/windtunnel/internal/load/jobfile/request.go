@@ -147,7 +147,7 @@ func (r Request) body() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("-d: %w", err)
 	}
-	return data, nil
+	return literalUnlessText(data), nil
 }
 
 func contentType(body []byte) string {

@@ -99,3 +99,13 @@ func TestMistakesInFlagsNameTheFlag(t *testing.T) {
 		require.EqualError(t, err, want)
 	}
 }
+
+func TestABinaryFileOfAFlagHasNoPlaceholders(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "a.png")
+	require.NoError(t, os.WriteFile(name, []byte("\xff${uuid}${!"), 0o600))
+	job, err := Request{URL: "http://127.0.0.1/", Users: "1", Iterations: "1", Body: "@" + name}.Job()
+	require.NoError(t, err)
+	sent, missing := job.Spec.Workflows[0].Target.FillIteration(func(string) (string, bool) { return "", false })
+	require.Empty(t, missing)
+	require.Equal(t, "\xff${uuid}${!", string(sent.Body))
+}

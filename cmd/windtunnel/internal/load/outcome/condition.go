@@ -202,7 +202,7 @@ func formatFigure(figure jobfile.Figure, value float64) string {
 	case jobfile.ErrorRate, jobfile.SuccessRate, jobfile.SentRate:
 		return percent(value)
 	case jobfile.PerSecond:
-		return fmt.Sprintf("%.4g/s", value)
+		return results.RateText(value)
 	}
 	return fmt.Sprintf("%.0f", value)
 }

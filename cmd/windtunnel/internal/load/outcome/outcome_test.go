@@ -343,3 +343,9 @@ func TestAStatusSaysWhatIsWaitedForAndWhatIsLost(t *testing.T) {
 		{"name": "wf", "state": "COMPLETED"},
 		{"name": "browse", "state": "SKIPPED", "message": "login did not complete"}]}`, string(text))
 }
+
+func TestHighRatesHaveNoExponent(t *testing.T) {
+	for rate, want := range map[float64]string{0.25: "0.25/s", 47.512: "47.51/s", 17657.3: "17657/s"} {
+		require.Equal(t, want, results.RateText(rate))
+	}
+}

@@ -73,12 +73,12 @@ func (e *Ending) requests(b *strings.Builder) {
 		planned = "" // an iteration sends as many as its steps allow
 	}
 	if e.Course != nil && e.Course.Span("", 0) > 0 {
-		rate = fmt.Sprintf(", %.4g/s", perSecond(n.Sent(), e.Course.Span("", 0)))
+		rate = ", " + results.RateText(perSecond(n.Sent(), e.Course.Span("", 0)))
 		throughput = e.Course.Throughput()
 	}
 	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rate)
 	if throughput > 0 {
-		fmt.Fprintf(b, "  %-16s %.4g/s answered\n", "throughput", throughput)
+		fmt.Fprintf(b, "  %-16s %s answered\n", "throughput", results.RateText(throughput))
 	}
 	for _, plan := range e.Plan {
 		if plan.Closed && !strings.Contains(plan.Load, " iterations each") { // then the target decides only how soon
@@ -147,7 +147,7 @@ func (e *Ending) iterationLines(b *strings.Builder) {
 	n := &all.counts
 	rate := ""
 	if e.Course != nil && e.Course.IterationSpan() > 0 {
-		rate = fmt.Sprintf(", %.4g/s", perSecond(n.Sent(), e.Course.IterationSpan()))
+		rate = ", " + results.RateText(perSecond(n.Sent(), e.Course.IterationSpan()))
 	}
 	fmt.Fprintf(b, "  %-16s %d of %d planned%s: %d ok, %d failed", "iterations", n.Sent(), all.planned, rate, n.OK,
 		n.Errors())

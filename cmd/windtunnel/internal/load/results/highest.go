@@ -67,3 +67,11 @@ func PerSecond(rate float64) string {
 	unit := math.Pow10(2 - int(math.Floor(math.Log10(rate))))
 	return strconv.FormatFloat(math.Round(rate*unit)/unit, 'f', -1, 64) + "/s"
 }
+
+// RateText formats a measured rate with four digits, or all that it has before the point.
+func RateText(perSecond float64) string {
+	if perSecond >= 1000 {
+		return strconv.FormatFloat(perSecond, 'f', 0, 64) + "/s"
+	}
+	return strconv.FormatFloat(perSecond, 'g', 4, 64) + "/s"
+}
