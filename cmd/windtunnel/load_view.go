@@ -63,7 +63,7 @@ func (v *viewFlags) check() error {
 	if v.Settle < 0 || v.Settle > time.Hour {
 		return fmt.Errorf("--settle is %v, must be 0s to 1h", v.Settle)
 	}
-	if body := strings.TrimSpace(v.JSON); body != "" && strings.Contains("{[", body[:1]) && json.Valid([]byte(body)) {
+	if strings.ContainsAny(v.JSON, "{[") && json.Valid([]byte(v.JSON)) {
 		return errors.New("--json names a file to write: send a body with -d, which recognizes JSON")
 	}
 	if v.Web != "" {

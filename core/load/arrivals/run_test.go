@@ -2,7 +2,9 @@ package arrivals_test
 
 import (
 	"context"
+	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,4 +116,25 @@ func TestUsersStopWithTheirContext(t *testing.T) {
 		tally.Done(load.Sample{})
 	}, func() {})
 	require.ErrorIs(t, err, context.Canceled)
+}
+
+// A worker that has lost its lease must stop also those users who release their iterations themselves.
+func TestUsersWithoutAPauseStopWhenTheGateRefuses(t *testing.T) {
+	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
+	plan.Iterations = 100
+	var done atomic.Int64
+	var tally load.Tally
+	refused := errors.New("no lease")
+	a := load.Assignment{Plan: plan, Target: target(), Gate: func() error {
+		if done.Load() >= 5 {
+			return refused
+		}
+		return nil
+	}}
+	err := arrivals.Run(t.Context(), machine{booted: time.Now()}, a, &tally, func(arrivals.Arrival) {
+		done.Add(1)
+		tally.Done(load.Sample{})
+	}, func() {})
+	require.ErrorIs(t, err, refused)
+	require.EqualValues(t, 5, done.Load())
 }

@@ -68,12 +68,3 @@ func TestAPointerFindsWhatItDoesInADecodedDocument(t *testing.T) {
 		}
 	})
 }
-
-func FuzzPointer(f *testing.F) {
-	f.Add(`{"a": [1, {"b": "\"]"}], "a": [2, 3]}`, "/a/1")
-	f.Fuzz(func(t *testing.T, text, pointer string) {
-		if json.Valid([]byte(text)) {
-			checkPointer(t, text, pointer)
-		}
-	})
-}

@@ -2,6 +2,7 @@ package http
 
 import (
 	"net/http"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,10 +25,9 @@ func TestRequestsAreSentAgainAsOftenAsTheTargetAllows(t *testing.T) {
 		"nobody asked for that": {[]int{503, 200}, 0, 503, stats.Failed, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sent := 0
+			var sent atomic.Int64
 			url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
-				status := c.answers[sent]
-				sent++
+				status := c.answers[sent.Add(1)-1]
 				if status == 0 {
 					panic(http.ErrAbortHandler)
 				}
@@ -43,7 +43,7 @@ func TestRequestsAreSentAgainAsOftenAsTheTargetAllows(t *testing.T) {
 			require.Equal(t, c.outcome, got.Outcome, got.Cause)
 			require.Equal(t, c.status, got.Status)
 			require.EqualValues(t, c.resent, got.Resent)
-			require.EqualValues(t, c.resent+1, sent)
+			require.EqualValues(t, c.resent+1, sent.Load())
 		})
 	}
 }
