@@ -19,11 +19,11 @@ func backpressureLevels() []*Scenario {
 
 // staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager is drawn as a sequence of
 // phases, each a number of readings. A manager reads it with every report and heartbeat, so levels change at any
-// moment of the push task's wait.
+// moment of a push's wait.
 func staleLevel() *Scenario {
 	return &Scenario{
 		ID: "stale-level", Family: "backpressure",
-		Line: "the backpressure level rises to REJECT at any moment while the push task waits: " +
+		Line: "the backpressure level rises to REJECT at any moment while a push waits: " +
 			"no periodic push starts until the level falls",
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 4,

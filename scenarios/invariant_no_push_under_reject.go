@@ -22,7 +22,7 @@ type noPushUnderReject struct {
 	jobs     orderedMap[string, pushState]
 }
 
-// maxInitialDelay is by how much the push task may already be late when a job is listed. That delay was counted
+// maxInitialDelay is by how much a job's task may already be late when its windows are listed. That delay was counted
 // before, so the stopwatch does not deduct it.
 const maxInitialDelay = 200 * time.Millisecond
 

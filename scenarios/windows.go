@@ -57,7 +57,7 @@ func smallPushes(c *gate.Config) { c.PushBytes = 1024 }
 func twoTakers() *Scenario {
 	return &Scenario{
 		ID: "two-takers", Family: "statistics windows",
-		Line: "the push task and the flush at a job's end take windows at the same time: " +
+		Line: "periodic pushes and the flush at a job's end take windows: " +
 			"each revision is taken by exactly one of them",
 		Shape: Shape{
 			Datacenters: 2, Workers: 1, Clients: 2, Cores: 8,

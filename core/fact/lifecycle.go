@@ -13,7 +13,7 @@ func (f PushHeld) AppendText(b []byte) []byte {
 	return line(b).s("held ").i(int64(f.Windows)).s(" windows of ", f.Job)
 }
 
-// PushListed: the gate listed a job for its push task, because windows have closed.
+// PushListed: windows of a job have closed, and are to be pushed.
 type PushListed struct{ Job string }
 
 // AppendText implements core.Event.

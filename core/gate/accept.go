@@ -2,140 +2,141 @@ package gate
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/digest"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // submit accepts a submission, or recognises it by its key. The key, the job and its first status are stored in one
 // step, before the answer is sent.
-func (g *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
-	spec, err := g.complete(in.Spec)
-	if err == nil {
-		err = checkName("key", in.Key)
-	}
-	if err == nil {
-		err = checkUnattended(in.CancelUnattended)
-	}
+func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
+	spec, err := t.config.complete(in.Spec)
+	err = cmp.Or(err, job.CheckName("key", in.Key), checkUnattended(in.CancelUnattended))
 	if err != nil {
-		g.counters.submitsRefused.Add(1)
+		t.counters.submitsRefused.Add(1)
 		r.Fail(rpc.Errorf(rpc.Invalid, "job: %v", err))
 		return
 	}
-	j, known, err := g.accept(in, spec, ownerOf(r.Peer()))
+	d, known, err := t.accept(in, spec, ownerOf(r.Peer()))
 	if err != nil {
-		g.counters.submitsRefused.Add(1)
-		if j == nil || g.keeper == nil {
+		t.counters.submitsRefused.Add(1)
+		if d == nil || t.writer == nil {
 			r.Fail(err)
-			return
+		} else {
+			d.request(job.Submitted{Refusal: err}, r) // the job that has the key may not be stored yet
 		}
-		g.answerInJob(j, r, func(r answer) { r.Fail(err) }) // the job that has the key may not be stored yet
 		return
 	}
-	g.env.Note(fact.Accepted{Key: in.Key, Job: j.id, Known: known})
-	j.recordContact()
-	if !known {
-		if peer := r.Peer(); peer != nil {
-			core.LogDecision(g.env.Log(), *peer, protocol.MethodSubmit+" "+j.id, nil)
-		}
-		j.attendance.limit = in.CancelUnattended
-		g.env.Log().Info("job accepted", "job", j.id, "name", spec.Name, "from", string(from))
-		g.env.Note(fact.Planned{
-			Job: j.id, Arrivals: j.planned(), Deadline: j.spec.Deadline, ResultWait: j.spec.ResultWait,
-			QueueWait: cmp.Or(j.spec.QueueWait, g.config.QueueWait),
-		})
-		j.noteDependencies()
-		g.env.Go("job/"+j.id, j.run)
-	}
-	answered := &protocol.Submitted{
-		Job: j.id, Token: j.token, Known: known, GateBoot: g.boot, Edition: protocol.Edition,
-	}
-	if g.keeper == nil {
-		r.Reply(answered)
+	t.env.Note(fact.Accepted{Key: in.Key, Job: d.ID, Known: known})
+	d.recordContact()
+	d.request(job.Submitted{Known: known}, r)
+	if known {
 		return
 	}
-	g.answerInJob(j, r, func(r answer) { r.Reply(answered) })
+	if peer := r.Peer(); peer != nil {
+		core.LogDecision(t.env.Log(), *peer, protocol.MethodSubmit+" "+d.ID, nil)
+	}
+	t.env.Log().Info("job accepted", "job", d.ID, "name", spec.Name, "from", string(from))
+	arrivals, _ := job.Planned(&spec)
+	t.env.Note(fact.Planned{
+		Job: d.ID, Arrivals: arrivals, Deadline: spec.Deadline, ResultWait: spec.ResultWait,
+		QueueWait: cmp.Or(spec.QueueWait, t.config.QueueWait),
+	})
+	for _, w := range spec.Workflows {
+		for _, on := range w.After {
+			t.env.Note(fact.DependsOn{Job: d.ID, Workflow: w.Name, On: on})
+		}
+	}
+	t.drive(d)
 }
 
-// accept returns the key's job, or creates it, in one step. With an error, j is the job that has the key, if any.
-func (g *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) (j *job, known bool, err error) {
+// accept returns the key's job, or creates it, in one step. With an error, d is the job that has the key, if any.
+func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) (d *driver, known bool, err error) {
 	submitted := in.Spec
 	submitted.Criteria = "" // it is the same job, however its clients judge it
-	wanted := digest(&submitted)
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	now := g.env.Now()
-	g.expireKeys()
-	id, known, err := g.keys.find(in.Key, wanted)
+	wanted := digest.Of(&submitted)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.expireKeys()
+	_, failure := t.writer.Failure()
+	id, known, err := t.keys.find(in.Key, wanted)
 	switch {
 	case err != nil:
-		return g.jobs[id], known, rpc.Errorf(rpc.Conflict, "key %q: %v", in.Key, err)
-	case known && g.unreadable[id] != nil:
-		return nil, known, g.cannotRead(id)
-	case known && g.jobs[id] == nil:
+		return t.jobs[id], known, rpc.Errorf(rpc.Conflict, "key %q: %v", in.Key, err)
+	case known && t.unreadable[id] != nil:
+		return nil, known, t.unreadable[id].refusal
+	case known && t.jobs[id] == nil:
 		return nil, known, rpc.Errorf(rpc.NotFound, "key %q: job %s has ended and is no longer kept",
 			in.Key, id)
-	case known && !isOwner(g.jobs[id].owner, owner):
-		return g.jobs[id], true, rpc.Errorf(rpc.Conflict, "key %q: it is in use by another client", in.Key)
+	case known && !isOwner(t.jobs[id].owner, owner):
+		return t.jobs[id], true, rpc.Errorf(rpc.Conflict, "key %q: it is in use by another client", in.Key)
 	case known:
-		return g.jobs[id], true, nil
-	case g.leaving:
+		return t.jobs[id], true, nil
+	case t.leaving:
 		return nil, false, rpc.Errorf(rpc.Busy, "the gate is leaving")
-	case g.keeper != nil && g.keeper.failure() != nil:
-		return nil, false, rpc.Errorf(rpc.Busy, "the gate cannot store jobs: %v", g.keeper.failure())
-	case len(g.order) >= g.config.Jobs:
-		return nil, false, g.refuseForNow(owner, "%d jobs are kept, the most that this gate keeps", len(g.order))
+	case failure != nil:
+		return nil, false, rpc.Errorf(rpc.Busy, "the gate cannot store jobs: %v", failure)
+	case len(t.order) >= t.config.Jobs:
+		return nil, false, t.refuseForNow(owner, "%d jobs are kept, the most that this gate keeps", len(t.order))
 	}
-	rights := g.config.rightsOf(owner)
-	if err := g.setDatacenters(&spec, &rights); err != nil {
+	rights := t.config.rightsOf(owner)
+	if err := t.setDatacenters(&spec, &rights); err != nil {
 		return nil, false, err
 	}
-	if err := g.checkRights(&rights, &spec); err != nil {
+	if err := rights.check(&spec); err != nil {
 		return nil, false, err
 	}
-	if err := g.checkShare(rights.Group); err != nil {
+	if err := t.checkBudget(&rights, spec); err != nil {
 		return nil, false, err
 	}
-	g.accepted++
-	j, err = g.newJob(in.Key, g.newID(), spec, now)
-	if err != nil {
+	if err := t.checkShare(rights.Group); err != nil {
 		return nil, false, err
 	}
-	j.owner, j.group = owner, rights.Group
-	if err := g.admit(rights.Group, j.specSize); err != nil {
-		j.cancel()
-		return nil, false, err
-	}
-	g.keys.add(in.Key, wanted, j.id, now)
-	if g.keeper != nil {
-		j.plan = wire.Marshal(&savedPlan{
-			key: in.Key, digest: wanted, spec: j.spec, order: j.order, accepted: j.timeOf(j.accepted),
-			unattended: in.CancelUnattended, owner: owner,
-		})
-	}
-	g.jobs[j.id] = j
-	g.order = append(g.order, j)
-	g.refreshLevels(now)
-	return j, false, nil
+	d, err = t.create(&job.Plan{
+		Key: in.Key, Digest: wanted, Spec: spec, Order: t.accepted + 1, AcceptedAt: stats.At(t.env.Wall()),
+		Unattended: in.CancelUnattended, Owner: owner, Edition: spec.Needs(),
+	})
+	return d, false, err
 }
 
-// setDatacenters gives a job that names no datacenters all that its client may use. Called under the gate's lock.
-func (g *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
+// create adds a job, if there is memory for it. Called under the lock.
+func (t *term) create(plan *job.Plan) (*driver, error) {
+	d := t.newDriver(t.newID(), plan, plan.AcceptedAt)
+	j, err := job.New(d.ID, plan, t.jobConfig(plan), plan.AcceptedAt)
+	if err != nil {
+		return nil, rpc.Errorf(rpc.Invalid, "job: %v", err)
+	}
+	if err := t.budgets.admitJob(d.specBytes, t.config.ActiveJobs); err != nil {
+		return nil, t.refuseForNow(d.Group, "%v", err)
+	}
+	if t.writer != nil {
+		d.records = store.NewJob(d.ID, plan)
+	}
+	t.accepted++
+	t.keys.add(plan.Key, plan.Digest, d.ID, t.env.Now())
+	t.add(d, j)
+	t.refreshLevels(t.env.Now())
+	return d, nil
+}
+
+// setDatacenters gives a job that names no datacenters all that its client may use. Called under the lock.
+func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	if len(spec.Datacenters) > 0 {
 		return nil
 	}
-	now := g.env.Now()
-	if datacenter := g.members.expected(now); datacenter != "" {
+	now := t.env.Now()
+	if datacenter := t.members.expected(now); datacenter != "" {
 		return rpc.Errorf(rpc.Busy, "datacenter %s has not registered yet since this gate leads", datacenter)
 	}
-	registered := g.members.names(now)
+	registered := t.members.names(now)
 	spec.Datacenters = slices.DeleteFunc(registered, func(name string) bool { return !rights.mayUse(name) })
 	if len(spec.Datacenters) == 0 {
 		return rpc.Errorf(rpc.Busy, "no datacenter has registered yet")
@@ -143,40 +144,12 @@ func (g *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	return nil
 }
 
-// noteDependencies notes which workflows wait for which.
-func (j *job) noteDependencies() {
-	for _, w := range j.spec.Workflows {
-		for _, on := range w.After {
-			j.gate.env.Note(fact.DependsOn{Job: j.id, Workflow: w.Name, On: on})
-		}
-	}
-}
-
 // newID returns a random id that no kept job has.
-func (g *term) newID() string {
+func (t *term) newID() string {
 	for {
-		id := "j" + strconv.FormatUint(g.env.Rand().Uint64()>>30, 36)
-		if g.jobs[id] == nil && g.unreadable[id] == nil {
+		id := "j" + strconv.FormatUint(t.env.Rand().Uint64()>>30, 36)
+		if t.jobs[id] == nil && t.unreadable[id] == nil {
 			return id
 		}
 	}
-}
-
-// sharesOf splits a workflow equally over the job's datacenters.
-func sharesOf(w protocol.WorkflowSpec, datacenters []string) ([]*share, error) {
-	weights := make([]uint32, len(datacenters))
-	for i := range weights {
-		weights[i] = 1
-	}
-	plans, err := w.Plan.Split(weights)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("workflow %q", w.Name), err)
-	}
-	shares := make([]*share, len(plans))
-	for i, plan := range plans {
-		spec := w
-		spec.Plan = plan
-		shares[i] = &share{datacenter: datacenters[i], spec: spec}
-	}
-	return shares, nil
 }

@@ -24,8 +24,8 @@ func goodJob() protocol.JobSpec {
 }
 
 func TestASubmissionIsCompletedWithTheGatesDefaults(t *testing.T) {
-	g := &term{config: DefaultConfig()}
-	got, err := g.complete(goodJob())
+	g := &services{config: DefaultConfig()}
+	got, err := g.config.complete(goodJob())
 	require.NoError(t, err)
 	require.Equal(t, 3*time.Second+g.config.DeadlineSlack, got.Deadline)
 	require.Equal(t, g.config.ResultWait, got.ResultWait)
@@ -35,40 +35,40 @@ func TestASubmissionIsCompletedWithTheGatesDefaults(t *testing.T) {
 	own.Deadline, own.ResultWait, own.Stuck = time.Minute, time.Second, time.Minute
 	own.Windows = stats.DefaultConfig()
 	own.Windows.Size = time.Second
-	kept, err := g.complete(own)
+	kept, err := g.config.complete(own)
 	require.NoError(t, err)
 	require.Equal(t, own, kept)
 }
 
 func TestASubmissionThatCannotRunIsRefused(t *testing.T) {
-	g := &term{config: DefaultConfig()}
+	g := &services{config: DefaultConfig()}
 	spec := goodJob()
 	spec.Workflows[0].Target.URL = "ftp://target/"
-	_, err := g.complete(spec)
+	_, err := g.config.complete(spec)
 	var field *jobspec.Error
 	require.ErrorAs(t, err, &field)
 	require.Equal(t, "workflows[0].http.url", field.Field)
 }
 
 func TestAChainOfWorkflowsHasTheTimeOfAllOfThem(t *testing.T) {
-	g := &term{config: DefaultConfig()}
+	g := &services{config: DefaultConfig()}
 	spec := goodJob()
 	last := spec.Workflows[0]
 	last.Name, last.After = "last", []string{"wf"}
 	spec.Workflows = append(spec.Workflows, last)
-	got, err := g.complete(spec)
+	got, err := g.config.complete(spec)
 	require.NoError(t, err)
 	require.Equal(t, 2*spec.Workflows[0].Plan.Duration+g.config.DeadlineSlack, got.Deadline)
 }
 
 func TestADefaultDeadlineLeavesTimeForThePausesOfTheLastIterations(t *testing.T) {
-	g := &term{config: DefaultConfig()}
+	g := &services{config: DefaultConfig()}
 	spec := goodJob()
 	target := &spec.Workflows[0].Target
 	target.Iteration = &load.Iteration{Steps: []load.Step{
 		{Name: "open", Target: *target, Pause: 2 * time.Minute}, {Name: "read", Target: *target, Pause: time.Minute},
 	}}
-	got, err := g.complete(spec)
+	got, err := g.config.complete(spec)
 	require.NoError(t, err)
 	require.Equal(t, 3*time.Second+3*time.Minute+g.config.DeadlineSlack, got.Deadline)
 }
@@ -80,53 +80,7 @@ func TestATargetIsAHostAndPortHoweverItIsWritten(t *testing.T) {
 	} {
 		spec.Workflows = append(spec.Workflows, protocol.WorkflowSpec{Target: load.Target{URL: url}})
 	}
-	require.Equal(t, []string{"http://shop", "https://shop", "http://shop:8080"}, targetsOf(spec))
-}
-
-func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
-	w := goodJob().Workflows[0]
-	shares, err := sharesOf(w, []string{"dc-a", "dc-b", "dc-c"})
-	require.NoError(t, err)
-	require.Len(t, shares, 3)
-	total := uint64(0)
-	for i, s := range shares {
-		require.Equal(t, []string{"dc-a", "dc-b", "dc-c"}[i], s.datacenter)
-		require.Equal(t, w.Cores, s.spec.Cores, "cores are for each datacenter")
-		total += s.spec.Plan.Arrivals()
-	}
-	require.Equal(t, w.Plan.Arrivals(), total)
-	w.Plan.Shares = make([]load.Share, load.MaxShares)
-	_, err = sharesOf(w, []string{"dc-a"})
-	require.ErrorContains(t, err, "shares")
-}
-
-func TestASplitMustBeTheShare(t *testing.T) {
-	spec := goodJob().Workflows[0]
-	split := func() *protocol.Split {
-		plans, err := spec.Plan.Split([]uint32{1, 1})
-		require.NoError(t, err)
-		return &protocol.Split{Shards: []protocol.Shard{
-			{Shard: 0, Cores: 1, Plan: plans[0], Worker: "w1", Incarnation: 1},
-			{Shard: 1, Cores: 1, Plan: plans[1], Worker: "w2", Incarnation: 1},
-		}}
-	}
-	require.NoError(t, checkSplit(spec, split()))
-	for _, c := range []struct {
-		change func(*protocol.Split)
-		want   string
-	}{
-		{func(s *protocol.Split) { s.Shards = nil }, "a split into 0 shards, must be 1 to 2"},
-		{func(s *protocol.Split) { s.Shards = make([]protocol.Shard, 3) }, "a split into 3 shards"},
-		{func(s *protocol.Split) { s.Shards[1].Plan.Duration = 0 }, "shard 1: "},
-		{func(s *protocol.Split) { s.Shards[1].Shard = 0 }, "shard 1 is numbered 0"},
-		{func(s *protocol.Split) { s.Shards = s.Shards[:1] }, "a split of 15 arrivals, must be 30"},
-		{func(s *protocol.Split) { s.Shards[1].Plan = spec.Plan }, "a split of 45 arrivals, must be 30"},
-		{func(s *protocol.Split) { s.Shards[0].Worker = "" }, "shard 0: worker: 0 bytes, must be 1 to 128"},
-	} {
-		bad := split()
-		c.change(bad)
-		require.ErrorContains(t, checkSplit(spec, bad), c.want)
-	}
+	require.Equal(t, []string{"http://shop", "https://shop", "http://shop:8080"}, targetsOf(&spec))
 }
 
 func TestConfigNamesTheFieldThatIsOutOfBounds(t *testing.T) {

@@ -363,6 +363,6 @@ func (t *term) taken() string {
 	defer t.mu.Unlock()
 	b := &t.budgets
 	return fmt.Sprintf("%d active jobs, %d bytes for specifications, %d for entries, %d for subscribers; %d jobs, "+
-		"%d in order, %d keys; %d starts, %d targets", b.active, b.specs.used.Load(), b.entries.used.Load(),
-		b.subscribers.Load(), len(t.jobs), len(t.order), len(t.keys.byKey), len(t.queue.starts), len(t.queue.holds))
+		"%d in order, %d keys; a queue of %v", b.active, b.specs.used.Load(), b.entries.used.Load(),
+		b.subscribers.Load(), len(t.jobs), len(t.order), len(t.keys.byKey), &t.queue)
 }

@@ -26,7 +26,7 @@ func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
 			require.ErrorIs(r, err, rpc.Busy)
 			require.ErrorContains(r, err, "cannot write its ledger")
 			disk.Faults.Full = 0
-			s.sleep(2 * ledgerRetryInterval)
+			s.sleep(2 * time.Second)
 			s.register(8)
 		})
 	})

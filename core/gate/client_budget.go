@@ -10,8 +10,8 @@ import (
 )
 
 // checkBudget returns why a client may not submit a job now. Without certificates nobody knows whose jobs they are, so
-// there is no budget. Called under the gate's lock.
-func (g *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
+// there is no budget. Called under the lock.
+func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 	group, maxJobs, maxRate := rights.Group, int(rights.Jobs), float64(rights.Rate)
 	if group == "" || maxJobs == 0 && maxRate == 0 {
 		return nil
@@ -19,22 +19,22 @@ func (g *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 	wanted := highestRate(spec)
 	if maxRate > 0 && wanted > maxRate {
 		return rpc.Errorf(rpc.NotPermitted, "the job plans %s, and %.0f a second are allowed %s",
-			rateText(wanted), maxRate, g.config.limitText("--client-rate"))
+			rateText(wanted), maxRate, t.config.limitText("--client-rate"))
 	}
 	jobs, rate := 0, 0.0
-	for _, j := range g.order {
-		if j.group == group && !j.status.Load().State.Terminal() {
+	for _, d := range t.order {
+		if d.Group == group && !d.state().Terminal() {
 			jobs++
-			rate += highestRate(j.spec)
+			rate += highestRate(*d.view.Load().Spec)
 		}
 	}
 	if maxJobs > 0 && jobs >= maxJobs {
-		return g.refuseForNow(group, "%s has %d jobs that run or wait, the most %s", group, jobs,
-			g.config.limitText("--client-jobs"))
+		return t.refuseForNow(group, "%s has %d jobs that run or wait, the most %s", group, jobs,
+			t.config.limitText("--client-jobs"))
 	}
 	if maxRate > 0 && rate+wanted > maxRate {
-		return g.refuseForNow(group, "the jobs of %s plan %s, this one %s, and %.0f a second are allowed %s", group,
-			rateText(rate), rateText(wanted), maxRate, g.config.limitText("--client-rate"))
+		return t.refuseForNow(group, "the jobs of %s plan %s, this one %s, and %.0f a second are allowed %s", group,
+			rateText(rate), rateText(wanted), maxRate, t.config.limitText("--client-rate"))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -36,12 +37,12 @@ func TestTheHighestRateOfAPlan(t *testing.T) {
 }
 
 func TestAClientHasABudget(t *testing.T) {
-	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*job) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		g.config.ClientJobs, g.config.ClientRate = 2, 25 // a job plans 10/s
-		submit := func(owner, key string, rate uint64) (*job, error) {
+		submit := func(owner, key string, rate uint64) (*driver, error) {
 			spec := goodJob()
 			spec.Workflows[0].Plan.Rate = load.PerSecond(rate)
-			spec, err := g.complete(spec)
+			spec, err := g.config.complete(spec)
 			require.NoError(r, err)
 			j, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
 			return j, err
@@ -70,7 +71,7 @@ func TestAClientHasABudget(t *testing.T) {
 		_, err = submit("ann", "6", 1)
 		require.NoError(r, err, "the job is from before the cluster had certificates")
 
-		first.status.Store(&protocol.JobStatus{State: protocol.JobCompleted})
+		first.view.Store(&job.View{Base: protocol.JobStatus{State: protocol.JobCompleted}})
 		_, err = submit("ann", "5", 10)
 		require.NoError(r, err)
 	})

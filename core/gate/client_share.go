@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
@@ -14,35 +15,35 @@ const maxShare = 3
 
 // checkShare returns why a group of clients may not submit a job now: it has its share of the jobs that the gate takes
 // or keeps, or of the memory for specifications. Without certificates nobody knows whose jobs they are, and all share
-// everything. Called under the gate's lock.
-func (g *term) checkShare(group string) error {
-	specs := &g.budgets.specs
-	freeActive, freeKept := g.config.ActiveJobs-g.budgets.active, g.config.Jobs-len(g.order)
+// everything. Called under the lock.
+func (t *term) checkShare(group string) error {
+	specs := &t.budgets.specs
+	freeActive, freeKept := t.config.ActiveJobs-t.budgets.active, t.config.Jobs-len(t.order)
 	freeBytes := int(specs.limit - specs.used.Load())
-	if group == "" || g.budgets.active < maxShare*freeActive && len(g.order) < maxShare*freeKept &&
+	if group == "" || t.budgets.active < maxShare*freeActive && len(t.order) < maxShare*freeKept &&
 		int(specs.used.Load()) < maxShare*freeBytes {
 		return nil
 	}
 	active, kept, bytes := 0, 0, 0
-	for _, j := range g.order {
-		if j.group != group {
+	for _, d := range t.order {
+		if d.Group != group {
 			continue
 		}
 		kept++
-		if j.specSize > 0 {
+		if d.specBytes > 0 {
 			active++
-			bytes += j.specSize
+			bytes += d.specBytes
 		}
 	}
 	switch {
 	case active >= maxShare*freeActive && active > 0:
-		return g.refuseForNow(group, "%s has %d of the %d jobs that this gate lets run or wait; the rest is for others",
-			group, active, g.config.ActiveJobs)
+		return t.refuseForNow(group, "%s has %d of the %d jobs that this gate lets run or wait; the rest is for others",
+			group, active, t.config.ActiveJobs)
 	case kept >= maxShare*freeKept && kept > 0:
-		return g.refuseForNow(group, "%s has %d of the %d jobs that this gate keeps; the rest is for others",
-			group, kept, g.config.Jobs)
+		return t.refuseForNow(group, "%s has %d of the %d jobs that this gate keeps; the rest is for others",
+			group, kept, t.config.Jobs)
 	case bytes >= maxShare*freeBytes && bytes > 0:
-		return g.refuseForNow(group, "the jobs of %s have %d of the %d bytes that this gate keeps; the rest is "+
+		return t.refuseForNow(group, "the jobs of %s have %d of the %d bytes that this gate keeps; the rest is "+
 			"for others", group, bytes, specs.limit)
 	}
 	return nil
@@ -59,7 +60,7 @@ const (
 // next returns how long a refused submission must wait. Each gets a later time than the one before it: however many
 // submissions a group repeats, they arrive at most once in tryInterval, while maxTryDelay allows that.
 func (n nextTries) next(group string, now core.Instant) time.Duration {
-	if len(n) >= maxGroups {
+	if len(n) >= queue.MaxGroups {
 		clear(n)
 	}
 	at := min(max(n[group], now).Add(tryInterval), now.Add(maxTryDelay))
@@ -69,8 +70,8 @@ func (n nextTries) next(group string, now core.Instant) time.Duration {
 
 // refuseForNow returns the refusal of a submission that may succeed later, with the time of its next try. Called under
 // the gate's lock.
-func (g *term) refuseForNow(group, format string, args ...any) error {
+func (t *term) refuseForNow(group, format string, args ...any) error {
 	return &rpc.RemoteError{
-		Code: rpc.Busy, Detail: fmt.Sprintf(format, args...), RetryAfter: g.nextTries.next(group, g.env.Now()),
+		Code: rpc.Busy, Detail: fmt.Sprintf(format, args...), RetryAfter: t.nextTries.next(group, t.env.Now()),
 	}
 }

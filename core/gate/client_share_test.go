@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -27,7 +28,7 @@ func TestAClientLeavesRoomForOthers(t *testing.T) {
 		"the only place":        {active: 1, kept: plenty, alone: 1, two: 0, refusal: "has 1 of the 1 jobs"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*job) {
+			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 				g.config.ActiveJobs, g.config.Jobs = c.active, c.kept
 				jobs, err := flood(r, g, "ann", 0)
 				require.ErrorContains(r, err, c.refusal)
@@ -40,7 +41,7 @@ func TestAClientLeavesRoomForOthers(t *testing.T) {
 }
 
 func TestAClientLeavesMemoryForOthers(t *testing.T) {
-	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*job) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		const size = 1 << 20 // the gate keeps 16 MiB: fifteen jobs
 		ann, err := flood(r, g, "ann", size)
 		require.ErrorContains(r, err, "the jobs of ann have ")
@@ -55,7 +56,7 @@ func flood(r *check.Run, g *term, owner string, size int) (accepted int, err err
 	for {
 		spec := goodJob()
 		spec.Workflows[0].Target.Body = []byte(strings.Repeat("x", size))
-		spec, err := g.complete(spec)
+		spec, err := g.config.complete(spec)
 		require.NoError(r, err)
 		key := fmt.Sprint(owner, accepted)
 		if _, _, err = g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner); err != nil {
@@ -76,8 +77,8 @@ func TestRefusedSubmissionsReturnOneByOne(t *testing.T) {
 	require.Equal(t, maxTryDelay, tries.next("ann", now), "the wait is bounded")
 	require.Equal(t, tryInterval, tries.next("ben", now), "another client has times of its own")
 	require.Equal(t, tryInterval, tries.next("ann", now.Add(time.Minute)))
-	for n := range 2 * maxGroups {
+	for n := range 2 * queue.MaxGroups {
 		tries.next(fmt.Sprint(n), now)
 	}
-	require.LessOrEqual(t, len(tries), maxGroups)
+	require.LessOrEqual(t, len(tries), queue.MaxGroups)
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -67,9 +69,8 @@ type Config struct {
 
 // The minimums of these settings, which rare branches use, too.
 const (
-	minQueue    = 16
-	minPushes   = 16
-	minInterval = 10 * time.Millisecond
+	minQueue  = 16
+	minPushes = 16
 )
 
 // The defaults of settings that may be 0, and the bounds of Config.Memory.
@@ -126,11 +127,11 @@ func (c Config) Validate() error {
 		name            string
 		value, min, max time.Duration
 	}{
-		{"push interval", c.PushInterval, minInterval, time.Minute},
+		{"push interval", c.PushInterval, accounting.MinInterval, time.Minute},
 		{"heartbeat", c.Heartbeat, 10 * time.Millisecond, time.Minute},
 		{"dispatch timeout", c.DispatchTimeout, 10 * time.Millisecond, time.Minute},
 		{"deadline slack", c.DeadlineSlack, time.Second, 24 * time.Hour},
-		{"queue wait", c.QueueWait, time.Second, maxDeadline},
+		{"queue wait", c.QueueWait, time.Second, jobspec.MaxDuration},
 		{"result wait", c.ResultWait, time.Second, 24 * time.Hour},
 		{"stuck", c.Stuck, time.Second, 24 * time.Hour},
 		{"cancel wait", c.CancelWait, 0, 10 * time.Minute},

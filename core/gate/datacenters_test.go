@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -78,19 +77,6 @@ func TestTheLastDatacenterIsWaitedForFromTheFirstResultOn(t *testing.T) {
 				s.status(job).Message)
 		})
 	})
-}
-
-// In one datacenter the last iterations may have failed at once, while they go on in the others.
-func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
-	j := &job{gate: &term{}, spec: protocol.JobSpec{Deadline: time.Hour, ResultWait: 30 * time.Second}}
-	j.countdown.start(0)
-	w := &workflowState{phase: phaseCompleting, firstWholeAt: core.Instant(time.Minute)}
-	w.spec.Plan.Duration, w.spec.Target.Timeout = time.Minute, 5*time.Minute
-	require.Equal(t, core.Instant(90*time.Second), w.giveUpAt(j))
-	w.spec.Target.Iteration = &load.Iteration{}
-	require.Equal(t, core.Instant(390*time.Second), w.giveUpAt(j))
-	j.restored = core.Instant(10 * time.Minute)
-	require.Equal(t, core.Instant(630*time.Second), w.giveUpAt(j), "no result could arrive while there was no gate")
 }
 
 func TestADatacenterThatFailedLeavesTheOthersTheirTime(t *testing.T) {

@@ -6,9 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -70,27 +68,5 @@ func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 				require.Equal(r, 8*time.Second, notice.Left.Round(time.Second))
 			}
 		})
-	})
-}
-
-// The first release did not store when the countdown began.
-func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
-	withJobs(t, 1, func(r *check.Run, env core.Env, _ *term, jobs []*job) {
-		j := jobs[0]
-		_ = env.Sleep(env.Context(), time.Minute)
-		for _, x := range j.workflows[0].shares {
-			x.streams = []stats.Stream{{Job: j.id, Datacenter: x.datacenter, Workflow: "wf", Attempt: 1}}
-		}
-		j.workflows[0].opened, j.workflows[0].phase = env.Now(), phaseStarted
-		stored := j.saved()
-		stored.countdown = savedCountdown{}
-		_ = env.Sleep(env.Context(), 5*time.Second)
-		require.NoError(r, j.restoreState(stored))
-		require.Equal(r, j.spec.Deadline-5*time.Second, j.left())
-
-		j.workflows[0].phase = phaseDecided
-		j.countdown.stop(env.Now())
-		_ = env.Sleep(env.Context(), time.Hour)
-		require.Equal(r, j.spec.Deadline-5*time.Second, j.left(), "the rest waits in the queue")
 	})
 }

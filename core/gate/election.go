@@ -13,6 +13,7 @@ import (
 
 // election is how a gate takes part in the choice of the one that leads. Its task owns it, except for what is atomic.
 type election struct {
+	env      core.Env
 	ledger   ledger.Shared
 	self     ledger.Candidate
 	length   time.Duration
@@ -32,49 +33,46 @@ const (
 	leaseMargin = 10
 )
 
-func newElection(g *Gate, shared ledger.Shared) *election {
+func newElection(env core.Env, config *Config, shared ledger.Shared, listens core.Address) *election {
 	e := &election{
-		ledger: shared, length: g.config.Lease,
-		self: ledger.Candidate{
-			ID: g.env.Rand().Uint64() | 1, Address: cmp.Or(g.config.Address, string(g.Addr())),
-		},
+		env: env, ledger: shared, length: config.Lease,
+		self: ledger.Candidate{ID: env.Rand().Uint64() | 1, Address: cmp.Or(config.Address, string(listens))},
 	}
-	e.ctx, e.stop = g.env.WithCancel(context.Background())
+	e.ctx, e.stop = env.WithCancel(context.Background())
 	return e
 }
 
-// elect is the task that has the gate lead while it has the lease, until the shutdown of the node.
-func (g *Gate) elect() {
-	e := g.election
+// run is the task that has the gate lead while it has the lease, until the shutdown of the node.
+func (e *election) run(prepare func() *term) {
 	defer e.stop()
-	for g.env.Context().Err() == nil {
-		started := g.env.Now()
-		e.renew(g)
-		g.followLease()
+	for e.env.Context().Err() == nil {
+		started := e.env.Now()
+		e.renew()
+		e.followLease(prepare)
 		wait := e.length / renewals
 		if e.term == nil {
 			wait /= 2 // the lease may end at any moment
 		}
-		_ = g.env.Sleep(g.env.Context(), max(wait-g.env.Now().Sub(started), 0))
+		_ = e.env.Sleep(e.env.Context(), max(wait-e.env.Now().Sub(started), 0))
 	}
 	if e.term != nil { // its own task stores the jobs
-		_ = g.env.NewSignal().Wait(e.term.ctx, core.Forever)
+		_ = e.env.NewSignal().Wait(e.term.ctx, core.Forever)
 	}
-	ctx, cancel := g.env.WithTimeout(context.Background(), e.length/renewals)
+	ctx, cancel := e.env.WithTimeout(context.Background(), e.length/renewals)
 	defer cancel()
 	_ = e.ledger.Release(ctx, e.self) // otherwise it ends by itself
 }
 
 // renew takes or renews the lease.
-func (e *election) renew(g *Gate) {
-	sent := g.env.Now()
-	ctx, cancel := g.env.WithTimeout(g.env.Context(), e.length/renewals)
+func (e *election) renew() {
+	sent := e.env.Now()
+	ctx, cancel := e.env.WithTimeout(e.env.Context(), e.length/renewals)
 	defer cancel()
 	holder, err := e.ledger.Lease(ctx, e.self, e.length)
 	switch {
 	case err != nil:
-		if e.failure.Load() == nil && g.env.Context().Err() == nil {
-			g.env.Log().Warn("the ledger does not answer: no gate can begin to lead", "error", err)
+		if e.failure.Load() == nil && e.env.Context().Err() == nil {
+			e.env.Log().Warn("the ledger does not answer: no gate can begin to lead", "error", err)
 		}
 		if sent.Sub(e.answered) >= e.length { // no gate can have renewed its lease, unless the ledger answers others
 			e.leader.Store(nil)
@@ -84,7 +82,7 @@ func (e *election) renew(g *Gate) {
 	default:
 		e.until.Store(0)
 		if before := e.leader.Swap(&holder); before == nil || *before != holder {
-			g.env.Log().Info("another gate leads", "address", holder.Address)
+			e.env.Log().Info("another gate leads", "address", holder.Address)
 		}
 	}
 	if err != nil {
@@ -96,23 +94,21 @@ func (e *election) renew(g *Gate) {
 }
 
 // followLease begins or ends the gate's term, as the lease says.
-func (g *Gate) followLease() {
-	e := g.election
+func (e *election) followLease(prepare func() *term) {
 	if e.term != nil && e.term.ctx.Err() != nil { // it has failed, perhaps because another gate has claimed the ledger
 		if !e.term.begun.Load() {
-			e.giveWay(g)
+			e.giveWay()
 		}
 		e.term = nil
 	}
-	switch leads := g.env.Now() < core.Instant(e.until.Load()); {
+	switch leads := e.env.Now() < core.Instant(e.until.Load()); {
 	case leads && e.term == nil:
 		e.leader.Store(nil)
-		t := g.prepareTerm()
+		t := prepare()
 		e.term = t
-		g.term.Store(t)
-		g.env.Go("term", func() { g.lead(t) })
+		e.env.Go("term", func() { e.lead(t) })
 	case !leads && e.term != nil:
-		g.env.Log().Warn("the gate stands by: its lease has ended")
+		e.env.Log().Warn("the gate stands by: its lease has ended")
 		e.term.cancel()
 		e.term = nil
 	}
@@ -120,57 +116,30 @@ func (g *Gate) followLease() {
 
 // giveWay ends the lease of a gate that could not begin to lead. Another gate may be able to: only a later version can
 // read what a later version has written.
-func (e *election) giveWay(g *Gate) {
+func (e *election) giveWay() {
 	e.until.Store(0)
-	ctx, cancel := g.env.WithTimeout(g.env.Context(), e.length/renewals)
+	ctx, cancel := e.env.WithTimeout(e.env.Context(), e.length/renewals)
 	defer cancel()
 	_ = e.ledger.Release(ctx, e.self) // otherwise this gate tries again
 }
 
 // lead begins a term with the jobs of the ledger.
-func (g *Gate) lead(t *term) {
-	if err := t.claim(g.config.Ledger); err != nil {
+func (e *election) lead(t *term) {
+	if err := t.claim(e.ledger); err != nil {
 		t.fail(err)
 		return
 	}
 	if t.ctx.Err() != nil {
 		return
 	}
-	g.env.Log().Info("this gate leads", "jobs", len(t.order))
+	e.env.Log().Info("this gate leads", "jobs", len(t.order))
 	t.begin()
-	t.begun.Store(true)
-}
-
-// holdsLease reports whether it is certain that no other gate leads, unless a clock is wrong.
-func (g *term) holdsLease() bool { return g.until == nil || g.env.Now() < core.Instant(g.until.Load()) }
-
-// leading returns the present term, or nil while the gate stands by.
-func (g *Gate) leading() *term {
-	t := g.term.Load()
-	if g.election != nil && (t == nil || !t.begun.Load() || t.ctx.Err() != nil || !t.holdsLease()) {
-		return nil
-	}
-	return t
 }
 
 // standsBy returns the answer of a gate that does not lead.
-func (g *Gate) standsBy() error {
-	if leader := g.election.leader.Load(); leader != nil {
+func (e *election) standsBy() error {
+	if leader := e.leader.Load(); leader != nil {
 		return rpc.Errorf(rpc.StandBy, "the gate at %s leads", leader.Address)
 	}
 	return rpc.Errorf(rpc.StandBy, "no gate leads at the moment")
-}
-
-// confirm calls f once it is certain that no other gate leads. It is for answers that depend on what this gate does not
-// have, such as "there is no such job". It returns an error if the ledger cannot be written now.
-func (g *term) confirm(f func()) error {
-	if g.keeper == nil || !g.keeper.shared {
-		f()
-		return nil
-	}
-	if err := g.keeper.refuse(); err != nil {
-		return err
-	}
-	g.keeper.put(checkpoint{saved: f})
-	return nil
 }

@@ -1,13 +1,17 @@
 package gate
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // Gate is a running gate. New returns one that listens; Run serves until the node stops.
@@ -22,18 +26,8 @@ type Gate struct {
 
 // New opens the gate's endpoint and registers its handlers.
 func New(env core.Env, config Config) (*Gate, error) {
-	if config.Memory == 0 {
-		config.Memory = defaultMemory
-	}
-	if config.ActiveJobs == 0 {
-		config.ActiveJobs = defaultActive
-	}
-	if config.Lease == 0 {
-		config.Lease = defaultLease
-	}
-	if config.QueueWait == 0 {
-		config.QueueWait = defaultWait
-	}
+	config.Memory, config.ActiveJobs = cmp.Or(config.Memory, defaultMemory), cmp.Or(config.ActiveJobs, defaultActive)
+	config.Lease, config.QueueWait = cmp.Or(config.Lease, defaultLease), cmp.Or(config.QueueWait, defaultWait)
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
@@ -50,16 +44,14 @@ func New(env core.Env, config Config) (*Gate, error) {
 	g := &Gate{env: env, config: config, node: node}
 	g.handle()
 	if shared, is := config.Ledger.(ledger.Shared); is {
-		g.election = newElection(g, shared)
+		g.election = newElection(env, &g.config, shared, node.Addr())
 		return g, nil
 	}
-	t := g.prepareTerm()
-	if config.Ledger != nil {
+	if t := g.prepareTerm(); config.Ledger != nil {
 		if err := t.claim(config.Ledger); err != nil {
 			return nil, err
 		}
 	}
-	g.term.Store(t)
 	return g, nil
 }
 
@@ -68,29 +60,71 @@ func (g *Gate) Addr() core.Address { return g.node.Addr() }
 
 // Run serves until the node is shut down.
 func (g *Gate) Run() error {
+	var ctx context.Context
 	if g.election != nil {
-		return g.runWithPeers()
+		ctx = g.election.ctx
+		g.env.Go("election", func() { g.election.run(g.prepareTerm) })
+	} else {
+		ctx = g.term.Load().ctx
+		g.term.Load().begin()
 	}
-	t := g.term.Load()
-	t.begin()
-	err := g.node.Serve(t.ctx)
-	if failed := t.failed.Load(); failed != nil {
-		return fmt.Errorf("gate: %w", *failed)
+	err := g.node.Serve(ctx)
+	if t := g.term.Load(); g.election == nil && t.failed.Load() != nil {
+		return fmt.Errorf("gate: %w", *t.failed.Load())
 	}
-	if t.ctx.Err() == nil {
+	if ctx.Err() == nil {
 		return fmt.Errorf("gate: %w", err)
 	}
-	g.env.Log().Info("gate stopped", "counters", g.counters.group())
+	g.env.Log().Info("gate stopped", "counters", role.CounterGroup(g.counters.list()...))
 	return nil // shutdown was requested
 }
 
-// runWithPeers is Run for one of several gates.
-func (g *Gate) runWithPeers() error {
-	g.env.Go("election", g.elect)
-	err := g.node.Serve(g.election.ctx)
-	if g.election.ctx.Err() == nil {
-		return fmt.Errorf("gate: %w", err)
+// prepareTerm returns a new term, which is the gate's from now on.
+func (g *Gate) prepareTerm() *term {
+	t := newTerm(g.env, g.config, g.node, &g.counters)
+	if g.election != nil {
+		t.until = &g.election.until
 	}
-	g.env.Log().Info("gate stopped", "counters", g.counters.group())
-	return nil
+	g.term.Store(t)
+	return t
+}
+
+// leading returns the present term, or nil while the gate stands by.
+func (g *Gate) leading() *term {
+	t := g.term.Load()
+	if g.election != nil && (t == nil || !t.begun.Load() || t.ctx.Err() != nil || !t.holdsLease()) {
+		return nil
+	}
+	return t
+}
+
+// handle registers the gate's handlers. Each runs in the receiving task and leaves what takes time to a job's driver.
+func (g *Gate) handle() {
+	handleInTerm(g, protocol.MethodSubmit, (*term).submit)
+	handleInTerm(g, protocol.MethodSubscribe, (*term).subscribe)
+	handleInTerm(g, protocol.MethodStatus, (*term).answerStatus)
+	handleInTerm(g, protocol.MethodList, (*term).answerList)
+	handleInTerm(g, protocol.MethodCancel, (*term).cancelJob)
+	handleInTerm(g, protocol.MethodManagerRegister, (*term).register)
+	handleInTerm(g, protocol.MethodManagerHeartbeat, (*term).heartbeat)
+	handleInTerm(g, protocol.MethodRelay, (*term).relay)
+	handleInTerm(g, protocol.MethodResult, (*term).result)
+	handleInTerm(g, protocol.MethodStreamClose, (*term).closeStream)
+	handleInTerm(g, protocol.MethodNextAttempt, (*term).nextAttempt)
+	handleInTerm(g, protocol.MethodStreamRefused, (*term).refused)
+	kept{g.env, &g.config}.handle(g.node)
+}
+
+// handleInTerm registers a handler that runs while the gate leads.
+func handleInTerm[Req any, P interface {
+	*Req
+	wire.Message
+}](g *Gate, method string, handler func(*term, core.Address, *Req, rpc.Responder)) {
+	rpc.HandleInline[Req, P](g.node, method, func(from core.Address, in *Req, r rpc.Responder) {
+		if t := g.leading(); t != nil {
+			handler(t, from, in, r)
+		} else {
+			r.Fail(g.election.standsBy())
+		}
+	})
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -22,37 +25,29 @@ type StoredJob struct {
 // Inspect reads every job of a ledger as a gate would at its start, and changes nothing. It returns the jobs that it
 // could read, ordered by id, and an error that names the first one that it could not.
 func Inspect(l ledger.Ledger) (jobs []StoredJob, err error) {
-	all, err := readLedger(context.Background(), l)
+	all, err := store.Read(context.Background(), l)
 	if err != nil {
 		return nil, err
 	}
-	for _, saved := range all.jobs {
-		job, readErr := saved.inspect()
+	for _, found := range all.Jobs {
+		stored, readErr := inspect(found)
 		if readErr == nil {
-			jobs = append(jobs, job)
+			jobs = append(jobs, stored)
 		} else if err == nil {
-			err = fmt.Errorf("gate: job %s in the ledger: %w", saved.id, readErr)
+			err = fmt.Errorf("gate: job %s in the ledger: %w", found.ID, readErr)
 		}
 	}
 	return jobs, err
 }
 
-func (s *savedRecords) inspect() (job StoredJob, err error) {
-	state, err := s.read()
+func inspect(found *store.Found) (StoredJob, error) {
+	config := job.Config{Config: accounting.Config{Windows: found.Plan.Spec.Windows}}
+	j, _, err := found.Restore(config, found.StoredAt())
 	if err != nil {
-		return job, err
+		return StoredJob{}, err
 	}
-	job = StoredJob{
-		ID: s.id, Name: s.plan.spec.Name, State: state.state, Stored: s.state.at.Wall(), Bytes: s.bytes,
-	}
-	if len(state.collector) > 0 {
-		collector, err := stats.RestoreCollector(s.id, s.plan.spec.Windows, state.collector)
-		if err != nil {
-			return job, err
-		}
-		accounting := collector.Books()
-		job.Totals = accounting.Applied
-	}
-	log := newPushLog(s.id, 1, 0)
-	return job, log.restore(s.pushes)
+	return StoredJob{
+		ID: found.ID, Name: found.Plan.Spec.Name, State: j.View().Base.State, Stored: found.StoredAt().Wall(),
+		Totals: j.Accounting().Totals.Counts(), Bytes: found.Bytes,
+	}, nil
 }

@@ -18,38 +18,43 @@ type Results interface {
 // maxKeptPart is how much of a file one answer has, in bytes.
 const maxKeptPart = core.DefaultMessageLimit / 4
 
-// handleKept registers the handlers for kept results. They may read files, so each request has a task. A gate that does
-// not lead answers, too: it has the results of jobs that ended while it did.
-func (g *Gate) handleKept() {
-	rpc.HandleInline(g.node, protocol.MethodKept, func(_ core.Address, in *protocol.KeptRequest, r rpc.Responder) {
-		g.whileKept(r, func() { g.listKept(in, r) })
-	})
-	rpc.HandleInline(g.node, protocol.MethodKeptFile, func(
-		_ core.Address, in *protocol.KeptFileRequest, r rpc.Responder,
-	) {
-		g.whileKept(r, func() { g.sendKept(in, r) })
-	})
+// kept answers requests for kept results. A gate that does not lead answers, too: it has the results of jobs that ended
+// while it did.
+type kept struct {
+	env    core.Env
+	config *Config
 }
 
-func (g *Gate) whileKept(r rpc.Responder, answer func()) {
-	if g.config.Results == nil {
+// handle registers the handlers. They may read files, so each request has a task.
+func (k kept) handle(node *rpc.Node) {
+	rpc.HandleInline(node, protocol.MethodKept, func(_ core.Address, in *protocol.KeptRequest, r rpc.Responder) {
+		k.answer(r, func() { k.list(in, r) })
+	})
+	rpc.HandleInline(node, protocol.MethodKeptFile,
+		func(_ core.Address, in *protocol.KeptFileRequest, r rpc.Responder) {
+			k.answer(r, func() { k.send(in, r) })
+		})
+}
+
+func (k kept) answer(r rpc.Responder, answer func()) {
+	if k.config.Results == nil {
 		r.Fail(rpc.Errorf(rpc.NotFound, "this gate keeps no results: start it with --results DIR"))
 		return
 	}
-	g.env.Go("kept results", answer)
+	k.env.Go("kept results", answer)
 }
 
-func (g *Gate) listKept(in *protocol.KeptRequest, r rpc.Responder) {
+func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxKeptListed {
 		limit = protocol.MaxKeptListed
 	}
 	var list protocol.KeptList
-	for _, kept := range g.config.Results.List() {
+	for _, result := range k.config.Results.List() {
 		switch {
-		case in.Name != "" && in.Name != kept.Name, g.config.permit(kept.Owner, r.Peer(), ShareLook) != nil:
+		case in.Name != "" && in.Name != result.Name, k.config.permit(result.Owner, r.Peer(), ShareLook) != nil:
 		case len(list.Results) < limit:
-			list.Results = append(list.Results, kept)
+			list.Results = append(list.Results, result)
 		default:
 			list.Older++
 		}
@@ -57,13 +62,13 @@ func (g *Gate) listKept(in *protocol.KeptRequest, r rpc.Responder) {
 	r.Reply(&list)
 }
 
-func (g *Gate) sendKept(in *protocol.KeptFileRequest, r rpc.Responder) {
-	file, owner, ok := g.config.Results.Read(in.Job)
+func (k kept) send(in *protocol.KeptFileRequest, r rpc.Responder) {
+	file, owner, ok := k.config.Results.Read(in.Job)
 	if !ok {
 		r.Fail(rpc.Errorf(rpc.NotFound, "this gate has no result of job %s", in.Job))
 		return
 	}
-	if err := g.config.permit(owner, r.Peer(), ShareLook); err != nil {
+	if err := k.config.permit(owner, r.Peer(), ShareLook); err != nil {
 		r.Fail(err)
 		return
 	}

@@ -11,7 +11,7 @@ import (
 var errKeyConflict = errors.New("the key names a job with another specification")
 
 // keys remembers which job each idempotency key names. A key is forgotten when its job is, and no earlier than
-// Config.KeyMemory after the submission. It is guarded by the gate's lock.
+// Config.KeyMemory after the submission. It is guarded by the term's lock.
 type keys struct {
 	byKey map[string]key
 	order []string // by time of acceptance, oldest first

@@ -1,29 +1,23 @@
 package gate
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // leadership is which process leads a datacenter, and which ones did. It survives the gate if there is a ledger.
 type leadership struct {
-	term        uint64 // counts how often another process began to lead
-	boot        uint64
-	place       string        // empty for an older manager, which cannot stand by
-	gateTimeout time.Duration // how long it answers its workers although the gate does not answer it
-	displaced   []uint64      // boot ids of the managers that it replaced
-	earlier     core.Instant  // until then, managers that led before may answer workers
-	stored      bool          // all of this is in the ledger
+	store.Leader
+	earlier core.Instant // until then, managers that led before may answer workers
+	stored  bool         // all of this is in the ledger
 }
 
 const (
-	// maxDisplaced bounds leadership.displaced; beyond it the oldest are forgotten.
+	// maxDisplaced bounds leadership.Displaced; beyond it the oldest are forgotten.
 	maxDisplaced = 16
 	// maxPlace bounds the length of a manager's place, in bytes.
 	maxPlace = 512
@@ -46,7 +40,7 @@ func (m *members) known(datacenter string) *manager {
 // its place back, or the two would replace each other in turn.
 func (m *members) wasDisplaced(hello *protocol.ManagerHello) bool {
 	x := m.known(hello.Datacenter)
-	return x != nil && hello.Place == "" && slices.Contains(x.displaced, hello.Boot)
+	return x != nil && hello.Place == "" && slices.Contains(x.Displaced, hello.Boot)
 }
 
 // standsBy reports whether the sender of hello must wait because another manager leads its datacenter. It leads itself
@@ -54,10 +48,10 @@ func (m *members) wasDisplaced(hello *protocol.ManagerHello) bool {
 // manager an older one, whose place is not known.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
-	if x == nil || x.boot == hello.Boot || hello.Place == "" || x.place == "" || x.leaving || now > m.lostAfter(x) {
+	if x == nil || x.Boot == hello.Boot || hello.Place == "" || x.Place == "" || x.leaving || now > m.lostAfter(x) {
 		return false
 	}
-	return x.place != hello.Place || slices.Contains(x.displaced, hello.Boot)
+	return x.Place != hello.Place || slices.Contains(x.Displaced, hello.Boot)
 }
 
 // lostAfter returns the time after which a standby leads unless the manager sends a message: after lostHeartbeats of
@@ -75,71 +69,30 @@ const lostHeartbeats = 6
 // lead makes the sender of hello the leader. The one before it, whose last message arrived at lastMessage, may answer
 // its workers for some time, unless it ran in the same place: then its process is gone.
 func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant) {
-	if l.boot != 0 && l.boot != hello.Boot {
-		l.displaced = append(l.displaced, l.boot)
-		if hello.Place != "" && l.place != "" && hello.Place != l.place {
-			l.earlier = max(l.earlier, lastMessage.Add(l.gateTimeout+l.gateTimeout/driftMargin))
+	if l.Boot != 0 && l.Boot != hello.Boot {
+		l.Displaced = append(l.Displaced, l.Boot)
+		if hello.Place != "" && l.Place != "" && hello.Place != l.Place {
+			l.earlier = max(l.earlier, lastMessage.Add(l.GateTimeout+l.GateTimeout/driftMargin))
 		}
 	}
-	l.displaced = slices.DeleteFunc(l.displaced, func(boot uint64) bool { return boot == hello.Boot })
-	l.displaced = l.displaced[max(0, len(l.displaced)-maxDisplaced):]
-	if l.boot != hello.Boot {
-		l.term, l.stored = l.term+1, false
+	l.Displaced = slices.DeleteFunc(l.Displaced, func(boot uint64) bool { return boot == hello.Boot })
+	l.Displaced = l.Displaced[max(0, len(l.Displaced)-maxDisplaced):]
+	if l.Boot != hello.Boot {
+		l.Term, l.stored = l.Term+1, false
 	}
-	l.boot, l.place, l.gateTimeout = hello.Boot, hello.Place, defaultGateTimeout
+	l.Boot, l.Place, l.GateTimeout = hello.Boot, hello.Place, defaultGateTimeout
 	if hello.GateTimeout > 0 {
-		l.gateTimeout = min(hello.GateTimeout, maxGateTimeout)
+		l.GateTimeout = min(hello.GateTimeout, maxGateTimeout)
 	}
 }
 
-// managerRecords is the prefix of the ledger's records of who leads a datacenter.
-const managerRecords = "manager/"
-
-// savedLeader is the ledger's record of a leadership.
-type savedLeader struct {
-	term, boot  uint64
-	place       string
-	gateTimeout time.Duration
-	displaced   []uint64
-	earlier     time.Duration // when written
-}
-
-// Fields implements wire.Message.
-func (s *savedLeader) Fields(c *wire.Coder) {
-	c.Uint64(1, &s.term)
-	c.Uint64(2, &s.boot)
-	c.String(3, &s.place)
-	c.Duration(4, &s.gateTimeout)
-	c.Uint64s(5, &s.displaced)
-	c.Duration(6, &s.earlier)
-}
-
-// change returns the change that stores who leads.
-func (x *manager) change(now core.Instant) ledger.Change {
-	l := &x.leadership
-	return ledger.Change{Key: managerRecords + x.datacenter, Value: wire.Marshal(&savedLeader{
-		l.term, l.boot, l.place, l.gateTimeout, l.displaced, max(l.earlier.Sub(now), 0),
-	})}
-}
-
-// restoreLeaders takes from the ledger who led each datacenter. That manager gets the time to register again before a
-// standby may lead, and keeps its state. Records of datacenters that no job awaits are of no more use, unless some jobs
-// cannot be read.
-func (g *term) restoreLeaders(saved map[string]savedLeader) {
-	now := g.env.Now()
-	g.members.stored = map[string]*manager{}
-	g.members.before, g.members.began = slices.Sorted(maps.Keys(saved)), now
-	for _, datacenter := range slices.Sorted(maps.Keys(saved)) {
-		needed := len(g.unreadable) > 0 || slices.ContainsFunc(g.order, func(j *job) bool {
-			return slices.Contains(j.spec.Datacenters, datacenter) && (!j.state.Terminal() || j.lacks(datacenter))
-		})
-		if !needed {
-			g.keeper.put(checkpoint{changes: []ledger.Change{{Key: managerRecords + datacenter, Delete: true}}})
-			continue
-		}
-		s := saved[datacenter]
-		g.members.stored[datacenter] = &manager{datacenter: datacenter, lastMessage: now, leadership: leadership{
-			s.term, s.boot, s.place, s.gateTimeout, s.displaced, now.Add(s.earlier), true,
-		}}
+// restore records who led a datacenter at the gate before.
+func (m *members) restore(datacenter string, l *store.Leader, now core.Instant) {
+	if m.stored == nil {
+		m.stored = map[string]*manager{}
 	}
+	m.stored[datacenter] = &manager{
+		datacenter: datacenter, lastMessage: now, leadership: leadership{*l, now.Add(l.Earlier), true},
+	}
+	m.publish(m.stored[datacenter])
 }

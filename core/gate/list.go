@@ -5,26 +5,32 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
 // answerList lists the newest jobs that the caller may see, as they are now: after a crash of the gate, a job can be
 // back in the state that the ledger has.
-func (g *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
+func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxListed {
 		limit = protocol.MaxListed
 	}
-	g.mu.Lock()
-	jobs, starts := slices.Clone(g.order), g.startsIn(g.env.Now())
-	g.mu.Unlock()
 	var list protocol.JobList
-	for _, j := range slices.Backward(jobs) {
+	starts := t.startsIn()
+	for _, d := range slices.Backward(t.all()) {
 		switch {
-		case g.config.permit(j.owner, r.Peer(), ShareLook) != nil:
+		case t.config.permit(d.owner, r.Peer(), ShareLook) != nil:
 		case len(list.Jobs) < limit:
-			list.Jobs = append(list.Jobs, j.listed(starts[j.id]))
+			status := d.status()
+			requests, _, planned := status.InRequests()
+			list.Jobs = append(list.Jobs, protocol.ListedJob{
+				Job: d.ID, Name: d.view.Load().Spec.Name, Owner: d.owner, State: status.State, Place: status.Place,
+				Age: d.age(), Planned: planned, Sent: requests.Sent(), Failed: requests.Errors(),
+				Message: status.Message, StartsIn: starts[d.ID],
+			})
 		default:
 			list.Older++
 		}
@@ -32,12 +38,29 @@ func (g *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 	r.Reply(&list)
 }
 
-func (j *job) listed(startsIn time.Duration) protocol.ListedJob {
-	status := j.statusNow()
-	requests, _, planned := status.InRequests()
-	return protocol.ListedJob{
-		Job: j.id, Name: j.spec.Name, Owner: j.owner, State: status.State, Place: status.Place,
-		Age: j.gate.env.Now().Sub(j.accepted), Planned: planned,
-		Sent: requests.Sent(), Failed: requests.Errors(), Message: status.Message, StartsIn: startsIn,
+// startsIn returns in how long waiting jobs will probably start, by id.
+func (t *term) startsIn() map[string]time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var running []queue.Booking
+	for _, d := range t.order {
+		if state := d.state(); state >= protocol.JobDispatching && !state.Terminal() {
+			running = append(running, bookingOf(d.handle))
+		}
 	}
+	return t.queue.StartsIn(running, func(j *queue.Job) (queue.Booking, bool) {
+		d := t.jobs[j.ID]
+		return bookingOf(d.handle), d.state() <= protocol.JobQueued
+	})
+}
+
+// bookingOf returns what a job has, or is to get, for the rest of its plan.
+func bookingOf(h *handle) queue.Booking {
+	view := h.view.Load()
+	left := jobspec.LoadDuration(view.Spec.Workflows)
+	if view.Base.State > protocol.JobQueued {
+		left = max(left-(h.age()-view.Base.Waited), time.Second)
+	}
+	cores := jobspec.Cores(view.Spec.Workflows, (*protocol.WorkflowSpec).OwnCores)
+	return queue.Booking{Job: &h.Job, Cores: max(cores, 1), Until: left}
 }

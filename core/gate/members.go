@@ -1,24 +1,30 @@
 package gate
 
 import (
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
 // members is the gate's table of managers: the one that leads in each datacenter, ordered by the datacenter's name. It
-// is guarded by the gate's lock.
+// is guarded by the term's lock.
 type members struct {
 	silence         time.Duration // minimum time without a message after which a manager counts as absent
 	managers        []*manager
-	lastIncarnation uint64              // incarnations given so far
-	earlierTerms    uint64              // no term of an earlier process of the gate is greater
-	stored          map[string]*manager // by datacenter: those of the ledger that have not registered since the restart
-	before          []string            // the datacenters of the ledger when the gate began to lead
-	began           core.Instant        // when that was
+	leaders         map[string]job.Manager // what jobs know of them; never changed, only replaced
+	lastIncarnation uint64                 // incarnations given so far
+	earlierTerms    uint64                 // no term of an earlier process of the gate is greater
+	stored          map[string]*manager    // by datacenter: those of the ledger that have not registered here
+	before          []string               // the datacenters of the ledger when the gate began to lead
+	began           core.Instant           // when that was
 }
 
 // manager is what the gate knows of the manager that leads in a datacenter.
@@ -52,13 +58,7 @@ func (m *members) find(datacenter string) *manager {
 
 func (m *members) search(datacenter string) (int, bool) {
 	return slices.BinarySearchFunc(m.managers, datacenter, func(x *manager, name string) int {
-		switch {
-		case x.datacenter < name:
-			return -1
-		case x.datacenter > name:
-			return 1
-		}
-		return 0
+		return strings.Compare(x.datacenter, name)
 	})
 }
 
@@ -67,26 +67,36 @@ func (m *members) search(datacenter string) (int, bool) {
 // nil when there are as many datacenters as a job may name.
 func (m *members) register(from core.Address, hello protocol.ManagerHello, now core.Instant) *manager {
 	i, found := m.search(hello.Datacenter)
-	if !found && len(m.managers) == maxDatacenters {
+	if !found && len(m.managers) == jobspec.MaxDatacenters {
 		return nil
 	}
 	if !found {
 		x := m.stored[hello.Datacenter]
 		if x == nil {
-			x = &manager{datacenter: hello.Datacenter, leadership: leadership{term: m.earlierTerms}}
+			x = &manager{datacenter: hello.Datacenter}
+			x.Term = m.earlierTerms
 		}
 		delete(m.stored, hello.Datacenter)
 		m.managers = slices.Insert(m.managers, i, x)
 	}
 	x := m.managers[i]
-	if x.boot != hello.Boot || x.incarnation == 0 {
+	if x.Boot != hello.Boot || x.incarnation == 0 {
 		x.lead(&hello, x.lastMessage)
 		m.lastIncarnation++
 		x.incarnation, x.level, x.leaving = m.lastIncarnation, backpressure.None, false
 	}
 	x.address, x.lastMessage, x.heartbeat, x.cores = from, now, hello.Heartbeat, hello.Cores
 	x.edition = hello.Edition
+	m.publish(x)
 	return x
+}
+
+// publish replaces leaders by a copy that has a manager as it is now.
+func (m *members) publish(x *manager) {
+	leaders := map[string]job.Manager{}
+	maps.Copy(leaders, m.leaders)
+	leaders[x.datacenter] = job.Manager{Incarnation: x.incarnation, Term: x.Term, Edition: x.edition}
+	m.leaders = leaders
 }
 
 // recordMessage records that a manager is alive, and its level. It returns nil when the datacenter is unknown or was
@@ -96,7 +106,7 @@ func (m *members) recordMessage(
 	dc string, boot uint64, level backpressure.Level, now core.Instant,
 ) (x *manager, changed bool) {
 	x = m.find(dc)
-	if x == nil || x.boot != boot {
+	if x == nil || x.Boot != boot {
 		return nil, false
 	}
 	if !level.Known() {
@@ -116,13 +126,13 @@ func (m *members) absentAfter(x *manager) core.Instant {
 	return x.lastMessage.Add(max(m.silence, 3*min(x.heartbeat, maxHeartbeat)))
 }
 
-// accepting returns a datacenter's manager, or nil if it is absent or accepts no new work.
-func (m *members) accepting(datacenter string, now core.Instant) *manager {
+// room returns what a datacenter has: nothing if its manager is absent or accepts no new work.
+func (m *members) room(datacenter string, now core.Instant) queue.Room {
 	x := m.find(datacenter)
 	if x == nil || x.leaving || now > m.absentAfter(x) {
-		return nil
+		return queue.Room{}
 	}
-	return x
+	return queue.Room{There: true, Cores: x.cores, Apart: !protocol.SharesCores(x.edition)}
 }
 
 // levelOf returns the current level of a datacenter, which is NONE after a long silence of its manager.
@@ -159,8 +169,10 @@ func (m *members) expected(now core.Instant) string {
 	return ""
 }
 
-// names returns the datacenters, in order, without those that were shut down: a manager that is restarted registers
-// again within returnWithin.
+// returnWithin is how long a manager that is restarted, or whose gate is, may take to register again.
+const returnWithin = time.Minute
+
+// names returns the datacenters, in order, without those that were shut down.
 func (m *members) names(now core.Instant) (names []string) {
 	for _, x := range m.managers {
 		if !x.leaving || now <= m.absentAfter(x).Add(returnWithin) {

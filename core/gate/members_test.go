@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
@@ -98,9 +99,9 @@ func TestAManagerIsAbsentAfterThreeOfItsOwnHeartbeats(t *testing.T) {
 		registration.Heartbeat = test.heartbeat
 		m.register("a:1", registration, 0)
 		m.recordMessage("dc-a", 7, backpressure.Batch, second)
-		require.NotNil(t, m.accepting("dc-a", second+test.absentAfter), test.heartbeat)
+		require.True(t, m.room("dc-a", second+test.absentAfter).There, test.heartbeat)
 		require.Equal(t, backpressure.Batch, m.levelOf("dc-a", second+test.absentAfter), test.heartbeat)
-		require.Nil(t, m.accepting("dc-a", second+test.absentAfter+1), test.heartbeat)
+		require.False(t, m.room("dc-a", second+test.absentAfter+1).There, test.heartbeat)
 		require.Equal(t, backpressure.None, m.levelOf("dc-a", second+test.absentAfter+1), test.heartbeat)
 	}
 }
@@ -115,12 +116,12 @@ func TestARestartedManagerStartsWithoutALevel(t *testing.T) {
 
 func TestNoMoreDatacentersRegisterThanAJobMayName(t *testing.T) {
 	m := members{silence: time.Second}
-	for i := range maxDatacenters {
+	for i := range jobspec.MaxDatacenters {
 		require.NotNil(t, m.register("x:1", hello("dc-"+strconv.Itoa(i), 1), 0))
 	}
 	require.Nil(t, m.register("x:1", hello("one more", 1), 0))
 	require.NotNil(t, m.register("x:2", hello("dc-7", 1), 0), "one that is known may come back")
-	require.Len(t, m.managers, maxDatacenters)
+	require.Len(t, m.managers, jobspec.MaxDatacenters)
 }
 
 // Two managers that replaced each other in turn would each be sent all jobs, again and again.
@@ -135,5 +136,5 @@ func TestAManagerWhosePlaceWasTakenDoesNotTakeItBack(t *testing.T) {
 	for i := range maxDisplaced + 5 {
 		m.register("a:1", hello("dc-a", uint64(100+i)), 0)
 	}
-	require.Len(t, m.find("dc-a").displaced, maxDisplaced)
+	require.Len(t, m.find("dc-a").Displaced, maxDisplaced)
 }

@@ -1,13 +1,11 @@
 package gate
 
 import (
-	"cmp"
-	"slices"
+	"fmt"
 	"sync/atomic"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/fact"
-	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -54,77 +52,55 @@ func (b *budget) fill() float64 { return float64(b.used.Load()) / float64(b.limi
 
 // budgets are the memory budgets of a gate.
 type budgets struct {
-	logs        budget // may be exceeded until the push task has trimmed them
+	logs        budget      // may be exceeded until they are trimmed
+	trim        core.Signal // has that done
 	specs       budget
 	entries     budget
-	active      int   // jobs that have not ended; under the gate's lock
+	active      int   // jobs that have not ended; guarded by the term's lock, like the methods that count them
 	pushing     int64 // limit of the pushes on their way to all clients
 	subscribers atomic.Int64
 }
 
-func (b *budgets) start(memory int64) {
-	b.logs.limit, b.specs.limit = memory/logsShare, memory/specsShare
+func (b *budgets) start(memory int64, trim core.Signal) {
+	b.logs.limit, b.specs.limit, b.trim = memory/logsShare, memory/specsShare, trim
 	b.entries.limit, b.pushing = memory/entriesShare, memory/pushingShare
 }
 
-// pushLimit returns how many bytes one client is sent at a time: fewer, the more clients there are.
-func (g *term) pushLimit() int {
-	share := g.budgets.pushing / max(g.budgets.subscribers.Load(), 1)
-	return int(min(max(share, minPushing), int64(g.config.PushBytes)))
-}
-
-// trimLogs halves the largest replay logs until all together are within their budget. Clients that have not read
-// the dropped pushes get their counts as a gap. Run by the push task.
-func (g *term) trimLogs() {
-	if g.budgets.logs.fill() <= 1 {
-		return
-	}
-	g.mu.Lock()
-	jobs := slices.Clone(g.order)
-	g.mu.Unlock()
-	slices.SortStableFunc(jobs, func(a, b *job) int {
-		return cmp.Compare(b.accounting.logBytes.Load(), a.accounting.logBytes.Load())
-	})
-	for _, j := range jobs {
-		if g.budgets.logs.fill() <= 1 {
-			return
-		}
-		j.accounting.halveLog()
+// addLogs counts bytes that a push log has gained, or lost.
+func (b *budgets) addLogs(n int64) {
+	if b.logs.used.Add(n) > b.logs.limit && n > 0 {
+		b.trim.Notify()
 	}
 }
 
-// admit reserves room for a job with a specification of size bytes, until the job has ended, or returns why there
-// is none. Called under the gate's lock.
-func (g *term) admit(group string, size int) error {
-	if g.budgets.active >= g.config.ActiveJobs {
-		return g.refuseForNow(group, "%d jobs run or wait, the most that this gate takes", g.budgets.active)
+// pushLimit returns how many bytes one client is sent at a time, at most limit: fewer, the more clients there are.
+func (b *budgets) pushLimit(limit int) int {
+	return int(min(max(b.pushing/max(b.subscribers.Load(), 1), minPushing), int64(limit)))
+}
+
+// admitJob reserves room for a job with a specification of size bytes, or returns why there is none.
+func (b *budgets) admitJob(size, maxActive int) error {
+	if b.active >= maxActive {
+		return fmt.Errorf("%d jobs run or wait, the most that this gate takes", b.active)
 	}
-	if !g.budgets.specs.reserve(size) {
-		return g.refuseForNow(group,
-			"the job has %d bytes: jobs that run or wait have %d already, and this gate keeps at most %d",
-			size, g.budgets.specs.used.Load(), g.budgets.specs.limit)
+	if !b.specs.reserve(size) {
+		return fmt.Errorf("the job has %d bytes: jobs that run or wait have %d already, and this gate keeps at most %d",
+			size, b.specs.used.Load(), b.specs.limit)
 	}
-	g.budgets.active++
+	b.active++
 	return nil
 }
 
-// releaseMemory releases what admit reserved, and the parts of the specification that only a running job needs. Run by
-// the job's task, when it has ended.
-func (j *job) releaseMemory() {
-	j.gate.mu.Lock()
-	j.gate.budgets.active--
-	j.gate.budgets.specs.release(j.specSize)
-	j.specSize = 0
-	j.gate.mu.Unlock()
-	for i := range j.spec.Workflows {
-		j.spec.Workflows[i].Target = load.Target{}
-	}
-	for _, w := range j.workflows {
-		w.spec.Target = load.Target{}
-		for _, x := range w.shares {
-			x.spec.Target = load.Target{}
-		}
-	}
+// restoreJob is admitJob for a job of the ledger, even if that is more than the gate would accept now.
+func (b *budgets) restoreJob(size int) {
+	b.active++
+	b.specs.used.Add(int64(size))
+}
+
+// endJob releases what was reserved for a job.
+func (b *budgets) endJob(size int) {
+	b.active--
+	b.specs.release(size)
 }
 
 // maxHeld returns how many windows a job may hold: those that may still change, and as many more as fit in its
@@ -134,38 +110,4 @@ func maxHeld(config stats.Config, spec *protocol.JobSpec, memory int64) uint32 {
 	changing := 2*int64(age/max(config.Size, time.Millisecond)) + stats.FewestHeld
 	parts := int64(max(len(spec.Workflows)*len(spec.Datacenters), 1))
 	return uint32(min(int64(config.Held), max(changing, memory/windowsShare/partSize/parts)))
-}
-
-// queueRelayPart queues a part of a relay for the job's task. Without room the part is dropped and counted, and its
-// workers send it again, since nothing was acknowledged.
-func (j *job) queueRelayPart(part relayPart) {
-	n := part.entries()
-	reserved := j.gate.budgets.entries.reserve(n * entrySize)
-	if reserved && j.relayParts.Put(part) {
-		if j.ctx.Err() != nil {
-			j.dropRelayParts()
-		}
-		return
-	}
-	if reserved {
-		j.gate.budgets.entries.release(n * entrySize)
-	}
-	j.gate.counters.entriesQueueFull.Add(uint64(n))
-	j.gate.env.Note(fact.Queue{
-		Name: "job/" + j.id, Len: j.relayParts.Len(), Bound: j.relayParts.Bound(), Refused: j.relayParts.Refused(),
-	})
-}
-
-// dropRelayParts releases what is queued for a job that is forgotten: its task has ended and takes nothing more.
-func (j *job) dropRelayParts() {
-	for _, ok := j.nextRelayPart(); ok; _, ok = j.nextRelayPart() {
-	}
-}
-
-// nextRelayPart takes the next queued part of a relay.
-func (j *job) nextRelayPart() (part relayPart, ok bool) {
-	if part, ok = j.relayParts.TryTake(); ok {
-		j.gate.budgets.entries.release(part.entries() * entrySize)
-	}
-	return part, ok
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -22,41 +24,17 @@ import (
 // once is for tests of sizes, which no interleaving affects.
 var once = simtest.Options{Seeds: 1}
 
-func TestThePushLogIsBoundedInBytes(t *testing.T) {
-	l := newPushLog("j", 1000, 10_000)
-	push := protocol.Push{Job: "j", Status: &protocol.JobStatus{Message: strings.Repeat("x", 950)}}
-	for range 100 {
-		l.add(&push)
-	}
-	require.Greater(t, len(l.kept), 5)
-	require.LessOrEqual(t, len(l.kept), 10)
-	push.Status.Message = strings.Repeat("x", 20_000)
-	l.add(&push)
-	require.Len(t, l.kept, 1, "the newest stays, whatever its size")
-	require.Equal(t, uint64(101), l.last())
-}
-
-// A gap that is too large for a message would be sent again and again.
-func TestAGapFitsInAMessage(t *testing.T) {
-	l := newPushLog("j", 1, 1<<30)
-	for k := int64(1); k <= 2000; k++ {
-		l.add(&protocol.Push{Job: "j", Windows: []stats.Window{windowOf(k, 1)}})
-	}
-	require.LessOrEqual(t, len(l.after(0, 10, 1000).pushes[0]), 1000+100)
-	got := read(t, &l, 0, 10)
-	require.Equal(t, uint64(1), got[0].Gap.From)
-	require.Equal(t, uint64(1999), got[0].Gap.To)
-	require.Equal(t, int64(1999), got[0].Gap.Windows[len(got[0].Gap.Windows)-1].K, "the newest are in it")
-}
-
 // fillLog adds about the given number of bytes to a job's log.
-func (j *job) fillLog(bytes int) {
-	j.accounting.lock.Lock()
-	defer j.accounting.lock.Unlock()
+func fillLog(d *driver, bytes int) {
 	for b := 0; b < bytes; b += 100_000 {
-		long := protocol.JobStatus{Message: strings.Repeat("x", 100_000)}
-		j.accounting.append(protocol.Push{Job: j.id, Status: &long})
+		pushText(d, 100_000)
 	}
+}
+
+func pushText(d *driver, bytes int) {
+	d.changeLog(func() {
+		d.job.Accounting().Push(protocol.Push{Status: &protocol.JobStatus{Message: strings.Repeat("x", bytes)}})
+	})
 }
 
 func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
@@ -66,24 +44,24 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 			config := DefaultConfig()
 			config.Listen, config.Memory = "g:1", 64<<20
 			g := leading(r, env, config)
-			env.Go("push", g.pushLoop)
-			var jobs []*job
+			env.Go("upkeep", g.keepUp)
+			var jobs []*driver
 			for i := range 12 {
-				spec, err := g.complete(goodJob())
+				spec, err := g.config.complete(goodJob())
 				require.NoError(r, err)
 				spec.Datacenters = []string{"dc"}
 				j, _, err := g.accept(&protocol.Submit{Key: fmt.Sprint(i), Spec: spec}, spec, "")
 				require.NoError(r, err)
 				jobs = append(jobs, j)
 			}
-			jobs[0].fillLog(100_000)
+			fillLog(jobs[0], 100_000)
 			for _, j := range jobs[1:] {
-				j.fillLog(3 << 20) // 2 MiB, the bound of one log, are kept
+				fillLog(j, 3<<20) // 2 MiB, the bound of one log, are kept
 				_ = env.Sleep(env.Context(), time.Second)
 				require.LessOrEqual(r, g.budgets.logs.used.Load(), int64(16<<20))
 			}
 			require.Greater(r, g.budgets.logs.used.Load(), int64(8<<20), "no more than needed falls out")
-			require.Equal(r, uint64(1), jobs[0].accounting.log.first, "the largest are trimmed first")
+			require.Zero(r, jobs[0].job.Accounting().Pushes.Dropped(), "the largest are trimmed first")
 			require.Positive(r, g.counters.replayDropped.Load())
 			for _, j := range jobs {
 				g.forget(j)
@@ -154,13 +132,13 @@ func TestAFloodOfJobsIsRefusedAndWhatIsCriticalPasses(t *testing.T) {
 }
 
 func TestManyClientsAreSentLessEach(t *testing.T) {
-	g := &term{config: DefaultConfig()}
-	g.budgets.start(g.config.Memory)
-	require.Equal(t, g.config.PushBytes, g.pushLimit())
+	g := &services{config: DefaultConfig()}
+	g.budgets.start(g.config.Memory, nil)
+	require.Equal(t, g.config.PushBytes, g.budgets.pushLimit(g.config.PushBytes))
 	g.budgets.subscribers.Add(1024)
-	require.Equal(t, 64<<10, g.pushLimit())
+	require.Equal(t, 64<<10, g.budgets.pushLimit(g.config.PushBytes))
 	g.budgets.subscribers.Add(1 << 20)
-	require.Equal(t, minPushing, g.pushLimit())
+	require.Equal(t, minPushing, g.budgets.pushLimit(g.config.PushBytes))
 }
 
 func TestAJobHoldsTheWindowsThatMayChangeAndNotManyMore(t *testing.T) {
@@ -184,69 +162,37 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 			config := DefaultConfig()
 			config.Listen, config.Memory = "g:1", 64<<20
 			g := leading(r, env, config)
-			var jobs []*job // their tasks do not run
+			var jobs []*driver // their tasks do not run
 			for i := range 4 {
-				spec, err := g.complete(goodJob())
+				spec, err := g.config.complete(goodJob())
 				require.NoError(r, err)
 				spec.Datacenters = []string{"dc"}
 				j, _, err := g.accept(&protocol.Submit{Key: fmt.Sprint(i), Spec: spec}, spec, "")
 				require.NoError(r, err)
 				jobs = append(jobs, j)
 			}
-			part := relayPart{reports: []reportPart{{entries: make([]stats.Entry, 64)}}}
+			part := job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 64)}}}
 			for n, want := range map[int]backpressure.Level{
 				44: backpressure.None, 45: backpressure.Throttle, 55: backpressure.Batch, 61: backpressure.Reject,
 			} {
 				for i := range n {
-					jobs[i%len(jobs)].queueRelayPart(part)
+					jobs[i%len(jobs)].sendEntries(part, nil)
 				}
 				require.Equal(r, want, g.inboundLevel(), "%d of 64 parts wait", n)
 				for _, j := range jobs {
-					for _, ok := j.nextRelayPart(); ok; _, ok = j.nextRelayPart() {
+					for _, ok := j.takeEntries(); ok; _, ok = j.takeEntries() {
 					}
 				}
 				require.Equal(r, backpressure.None, g.inboundLevel())
 			}
 			for i := range 70 {
-				jobs[i%len(jobs)].queueRelayPart(part)
+				jobs[i%len(jobs)].sendEntries(part, nil)
 			}
 			require.EqualValues(r, 6*64, g.counters.entriesQueueFull.Load())
 			g.cancel()
 		})
 		require.Nil(r, w.Run())
 	})
-}
-
-func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
-	r := protocol.JobResult{Job: "j", State: protocol.JobPartial, Message: "a datacenter failed"}
-	r.Books.Sum.Planned = 9
-	for i := range uint32(1000) {
-		r.Books.Lines = append(r.Books.Lines, stats.Line{Datacenter: "dc", Workflow: "wf", Shard: i, Planned: 9})
-		r.Lost = append(r.Lost, protocol.LostStream{Worker: "w"})
-	}
-	fits := r
-	fitResult(&fits, resultLimit)
-	require.Equal(t, r, fits)
-	fitResult(&r, encodedSize(&r)-1)
-	require.Empty(t, r.Books.Lines)
-	require.Len(t, r.Lost, 1000)
-	require.Equal(t, "a datacenter failed; too large for one message: the accounting of single shards was left out",
-		r.Message)
-	r.Workflows = []protocol.WorkflowResult{{Workflow: "wf", Steps: make(stats.Steps, 1000)}}
-	fitResult(&r, 1000)
-	require.Empty(t, r.Lost)
-	require.Equal(t, []protocol.WorkflowResult{{Workflow: "wf"}}, r.Workflows)
-	require.EqualValues(t, 9, r.Books.Sum.Planned)
-}
-
-func TestLinesOfAStatusAreBounded(t *testing.T) {
-	j := &job{}
-	for i := range 150 {
-		j.degrade(fmt.Sprint(i))
-	}
-	require.Len(t, j.degraded, maxDegraded)
-	require.Equal(t, "98", j.degraded[98])
-	require.Equal(t, "and 51 more, which are not listed", j.degraded[99])
 }
 
 func TestTheReasonToWaitIsBounded(t *testing.T) {
@@ -264,7 +210,7 @@ func TestTheReasonToWaitIsBounded(t *testing.T) {
 			s.submit("first", manyTargets)
 			status := s.status(s.submit("second", manyTargets).Job)
 			require.Contains(r, status.Workflows[0].Message, "waiting for the job that has its target http://hhh")
-			require.LessOrEqual(r, len(status.Workflows[0].Message), maxMessage)
+			require.LessOrEqual(r, len(status.Workflows[0].Message), 4<<10)
 		})
 	})
 }

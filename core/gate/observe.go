@@ -2,11 +2,9 @@ package gate
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -19,29 +17,20 @@ type JobReport struct {
 	Measures stats.Measures // response times and delays so far
 	// Totals is what was applied so far, by datacenter and workflow.
 	Totals []stats.Total
-	// Workflows are those of the job. Of their targets they have only the names and tags of steps.
+	// Workflows are those of the job. They have no requests, but the names and tags of their steps. They must not be
+	// changed.
 	Workflows []protocol.WorkflowSpec
 }
 
 // Jobs returns the newest jobs that the gate keeps, at most limit, in the order of their acceptance. Any goroutine
 // may call it. Its cost is proportional to the number of datacenters and workflows.
 func (g *Gate) Jobs(limit int) []JobReport {
-	t := g.leading()
-	if t == nil {
-		return nil
+	var reports []JobReport
+	jobs := g.leading().all()
+	for _, d := range jobs[max(0, len(jobs)-limit):] {
+		reports = append(reports, reportOf(d.handle))
 	}
-	return t.reports(limit)
-}
-
-func (g *term) reports(limit int) []JobReport {
-	g.mu.Lock()
-	jobs := slices.Clone(g.order[max(0, len(g.order)-limit):])
-	g.mu.Unlock()
-	out := make([]JobReport, len(jobs))
-	for i, j := range jobs {
-		out[i] = j.report()
-	}
-	return out
+	return reports
 }
 
 // StandsBy says who leads in place of this gate, or that none does. It is empty while this one leads. Any goroutine may
@@ -50,31 +39,25 @@ func (g *Gate) StandsBy() string {
 	if g.election == nil || g.leading() != nil {
 		return ""
 	}
-	return detailOf(g.standsBy())
+	return detailOf(g.election.standsBy())
 }
 
 // Ready returns nil if the gate leads and can accept jobs, or stands by to do so, and otherwise why not. Any goroutine
 // may call it.
 func (g *Gate) Ready() error {
-	t := g.leading()
-	switch {
-	case g.env.Context().Err() != nil:
+	if g.env.Context().Err() != nil {
 		return role.ErrStopping
-	case t != nil && t.keeper != nil:
-		return unwritten(t.keeper.failure())
-	case t == nil:
-		if err := g.election.failure.Load(); err != nil {
-			return unwritten(*err)
-		}
+	}
+	var err error
+	if t := g.leading(); t != nil {
+		_, err = t.writer.Failure()
+	} else if failure := g.election.failure.Load(); failure != nil {
+		err = *failure
+	}
+	if err != nil {
+		return fmt.Errorf("the ledger cannot be written: %w", err)
 	}
 	return nil
-}
-
-func unwritten(err error) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("the ledger cannot be written: %w", err)
 }
 
 // Commits returns how often the gate has written to its ledger, also in vain, and how long that took in all. Any
@@ -88,7 +71,7 @@ func (g *Gate) Commits() (number uint64, took time.Duration) {
 func (g *Gate) Ended() map[protocol.JobState]uint64 {
 	ended := map[protocol.JobState]uint64{}
 	for state := protocol.JobCompleted; state.Known(); state++ {
-		ended[state] = g.counters.ended[state].Load()
+		ended[state] = g.counters.Ended[state].Load()
 	}
 	return ended
 }
@@ -96,15 +79,9 @@ func (g *Gate) Ended() map[protocol.JobState]uint64 {
 // MaxWait returns for how long the job that was submitted first, of those that have not started, has waited. Any
 // goroutine may call it.
 func (g *Gate) MaxWait() time.Duration {
-	t := g.leading()
-	if t == nil {
-		return 0
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, j := range t.order {
-		if j.status.Load().State < protocol.JobRunning {
-			return t.env.Now().Sub(j.accepted)
+	for _, d := range g.leading().all() {
+		if d.state() < protocol.JobRunning {
+			return d.age()
 		}
 	}
 	return 0
@@ -116,35 +93,29 @@ func (g *Gate) States() map[protocol.JobState]int {
 	if t == nil {
 		return nil
 	}
-	return t.states()
-}
-
-func (g *term) states() map[protocol.JobState]int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
 	states := map[protocol.JobState]int{}
-	for _, j := range g.order {
-		states[j.status.Load().State]++
+	for _, d := range t.all() {
+		states[d.state()]++
 	}
 	return states
 }
 
 // Job returns a job that the gate keeps. Any goroutine may call it.
 func (g *Gate) Job(id string) (report JobReport, known bool) {
-	t := g.leading()
-	if t == nil {
-		return report, false
+	if t := g.leading(); t != nil {
+		if d := t.find(id); d != nil {
+			return reportOf(d.handle), true
+		}
 	}
-	j, known := t.find(id)
-	if !known {
-		return report, false
-	}
-	return j.report(), true
+	return report, false
 }
 
-func (j *job) report() JobReport {
-	report := JobReport{Name: j.spec.Name, Status: j.statusNow(), Totals: j.accounting.totals()}
-	report.Workflows = j.outline
+func reportOf(h *handle) JobReport {
+	spec := h.view.Load().Spec
+	report := JobReport{Name: spec.Name, Status: *h.status(), Workflows: spec.Workflows}
+	h.lock.Lock()
+	report.Totals = h.job.Accounting().Tallies()
+	h.lock.Unlock()
 	for _, total := range report.Totals {
 		requests := total.Tally.InRequests()
 		report.Measures.Merge(&requests.Measures)
@@ -164,15 +135,9 @@ type EndedJob struct {
 // EndedJobs returns the jobs that have ended and are still kept, in the order of their acceptance. Any goroutine may
 // call it.
 func (g *Gate) EndedJobs() (ended []EndedJob) {
-	t := g.leading()
-	if t == nil {
-		return nil
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, j := range t.order {
-		if j.status.Load().State.Terminal() {
-			ended = append(ended, EndedJob{j.id, j.spec.Name, j.owner, t.env.Now().Sub(j.accepted)})
+	for _, d := range g.leading().all() {
+		if d.state().Terminal() {
+			ended = append(ended, EndedJob{d.ID, d.view.Load().Spec.Name, d.owner, d.age()})
 		}
 	}
 	return ended
@@ -210,26 +175,3 @@ func (m *members) reports(now core.Instant) []DatacenterReport {
 
 // Counters returns the counters of what the gate refused, gave up or received out of order.
 func (g *Gate) Counters() []role.Counter { return g.counters.list() }
-
-// totals returns what was applied in each datacenter and workflow.
-func (a *accounting) totals() []stats.Total {
-	a.lock.Lock()
-	defer a.lock.Unlock()
-	return a.collector.Totals()
-}
-
-// outlineOf returns workflows without their requests, which take memory and may contain secrets.
-func outlineOf(workflows []protocol.WorkflowSpec) []protocol.WorkflowSpec {
-	outline := slices.Clone(workflows)
-	for i := range outline {
-		outline[i].Target = load.Target{}
-		if iteration := workflows[i].Target.Iteration; iteration != nil {
-			outline[i].Target.Iteration = &load.Iteration{}
-			for _, step := range iteration.Steps {
-				outline[i].Target.Iteration.Steps = append(outline[i].Target.Iteration.Steps,
-					load.Step{Name: step.Name, Tags: step.Tags})
-			}
-		}
-	}
-	return outline
-}

@@ -8,21 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
-
-func TestAllJobsAreCountedByState(t *testing.T) {
-	g := &term{}
-	for n := range 300 {
-		j := &job{}
-		j.status.Store(&protocol.JobStatus{State: protocol.JobQueued + protocol.JobState(n%2)})
-		g.order = append(g.order, j)
-	}
-	require.Equal(t, map[protocol.JobState]int{protocol.JobQueued: 150, protocol.JobDispatching: 150}, g.states())
-}
 
 func TestALostManagerOffersNoCores(t *testing.T) {
 	m, lost := members{silence: 3 * time.Second}, core.Instant(3*time.Second)
@@ -35,45 +25,44 @@ func TestALostManagerOffersNoCores(t *testing.T) {
 }
 
 func TestAGateIsReadyWhileItsLedgerCanBeWritten(t *testing.T) {
-	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
-		w := r.World(sim.Config{})
-		w.Workload(w.AddNode("gate", nil), "work", func(env core.Env) {
-			g := &Gate{env: env}
-			alone := &term{env: env}
-			g.term.Store(alone)
-			require.NoError(r, g.Ready(), "it keeps nothing")
-			alone.keeper = &keeper{}
-			require.NoError(r, g.Ready())
-			alone.keeper.record(errors.New("no space left"), env.Now())
-			require.EqualError(r, g.Ready(), "the ledger cannot be written: no space left")
-			alone.keeper.record(nil, env.Now())
-			require.NoError(r, g.Ready())
-
-			g.election = &election{}
-			require.NoError(r, g.Ready(), "it stands by")
-			away := errors.New("no majority")
-			g.election.failure.Store(&away)
-			require.EqualError(r, g.Ready(), "the ledger cannot be written: no majority")
+	simtest.CheckWith(t, once, func(r *check.Run) {
+		disk := &memory.Disk{}
+		playOn(r, disk, nil, func(s *stage) {
+			job := s.job().Job
+			require.NoError(r, s.program.Ready())
+			disk.Faults.Full = 1000
+			_, _ = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
+			require.ErrorContains(r, s.program.Ready(), "the ledger cannot be written: ")
+			disk.Faults.Full = 0
+			s.sleep(2 * time.Second)
+			require.NoError(r, s.program.Ready())
 		})
-		w.Run()
 	})
 }
 
-func TestTheMaxWaitIsThatOfTheOldestJobThatHasNotStarted(t *testing.T) {
-	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
-		w := r.World(sim.Config{})
-		w.Workload(w.AddNode("gate", nil), "work", func(env core.Env) {
-			g, leading := &Gate{env: env}, &term{env: env}
-			g.term.Store(leading)
-			require.Zero(r, g.MaxWait())
-			for _, state := range []protocol.JobState{protocol.JobRunning, protocol.JobQueued, protocol.JobQueued} {
-				j := &job{accepted: env.Now()}
-				j.status.Store(&protocol.JobStatus{State: state})
-				leading.order = append(leading.order, j)
-				_ = env.Sleep(env.Context(), time.Second)
-			}
-			require.Equal(r, 2*time.Second, g.MaxWait().Truncate(time.Second))
+func TestAGateThatStandsByIsReadyWhileItsLedgerAnswers(t *testing.T) {
+	withJobs(t, 0, func(r *check.Run, env core.Env, alone *term, _ []*driver) {
+		g := &Gate{env: env}
+		g.term.Store(alone)
+		require.NoError(r, g.Ready(), "it keeps nothing")
+		g.election = &election{}
+		require.NoError(r, g.Ready(), "it stands by")
+		away := errors.New("no majority")
+		g.election.failure.Store(&away)
+		require.EqualError(r, g.Ready(), "the ledger cannot be written: no majority")
+	})
+}
+
+func TestJobsAreCountedByStateAndTheMaxWaitIsThatOfTheOldestThatHasNotStarted(t *testing.T) {
+	simtest.CheckWith(t, once, func(r *check.Run) {
+		play(r, nil, func(s *stage) {
+			s.job()
+			require.Zero(r, s.program.MaxWait())
+			s.submit("second", func(*protocol.JobSpec) {}) // they wait for the target, and each call takes a second
+			s.submit("third", func(*protocol.JobSpec) {})
+			require.Equal(r, 2*time.Second, s.program.MaxWait().Truncate(time.Second))
+			require.Equal(r, map[protocol.JobState]int{protocol.JobRunning: 1, protocol.JobQueued: 2},
+				s.program.States())
 		})
-		w.Run()
 	})
 }

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
@@ -43,26 +42,4 @@ func (c *Config) permit(owner string, peer *core.Peer, needed Sharing) error {
 	}
 	return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s, and %s is neither of the same team nor an operator by "+
 		"the gate's policy", owner, peer.Name)
-}
-
-// findFor returns a job that a caller wants to use. If it may not, or there is none, the request is answered.
-func (g *term) findFor(r rpc.Responder, id, method string) (*job, bool) {
-	j, ok := g.find(id)
-	if !ok {
-		g.unknownJob(id, r)
-		return nil, false
-	}
-	needed := ShareLook
-	if method == protocol.MethodCancel {
-		needed = ShareCancel
-	}
-	err := g.config.permit(j.owner, r.Peer(), needed)
-	if peer := r.Peer(); peer != nil && (err != nil || method == protocol.MethodCancel) {
-		core.LogDecision(g.env.Log(), *peer, method+" "+id, err)
-	}
-	if err != nil {
-		r.Fail(err)
-		return nil, false
-	}
-	return j, true
 }

@@ -36,9 +36,9 @@ func TestARefusedSubmissionTakesNothing(t *testing.T) {
 		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
-			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*job) {
+			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 				submit := func(in protocol.Submit, owner string) error {
-					spec, err := g.complete(in.Spec)
+					spec, err := g.config.complete(in.Spec)
 					require.NoError(r, err)
 					_, _, err = g.accept(&in, spec, owner)
 					return err

@@ -41,7 +41,7 @@ func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
 		playOn(r, disk, func(c *Config) { c.Retention = 5 * time.Second }, func(s *stage) {
 			s.observe = func(event any) {
 				if f, ok := event.(fact.Forgotten); ok {
-					require.NotContains(r, disk.Records(), jobRecords+f.Job+stateRecord)
+					require.NotContains(r, disk.Records(), "job/"+f.Job+"/state")
 				}
 			}
 			job := s.job().Job

@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -8,63 +10,18 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
-
-// Whenever a log is stored, a restored one answers every client the same, gaps included, and has as many records as it
-// needs.
-func TestARestoredPushLogAnswersTheSame(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		l := newPushLog("j", rapid.IntRange(1, 6).Draw(t, "bound"), 1<<20)
-		records, stored := map[string]string{}, storedPushes{}
-		for n := range rapid.IntRange(1, 30).Draw(t, "pushes") {
-			push := protocol.Push{Job: "j"}
-			if rapid.Bool().Draw(t, "has a window") {
-				push.Windows = []stats.Window{windowOf(int64(rapid.IntRange(0, 5).Draw(t, "k")), uint32(n+1))}
-			}
-			if l.add(&push); !rapid.Bool().Draw(t, "is stored") {
-				continue
-			}
-			apply(records, stored.update(&l))
-			restored := newPushLog("j", l.maxPushes, l.maxBytes)
-			require.NoError(t, restored.restore(pushesOf(records)))
-			for after := range l.last() + 1 {
-				require.Equal(t, read(t, &l, after, 100), read(t, &restored, after, 100), "after %d", after)
-			}
-			require.LessOrEqual(t, len(records), len(l.kept)+len(l.missed))
-		}
-	})
-}
-
-func apply(records map[string]string, changes []ledger.Change) {
-	for _, c := range changes {
-		if delete(records, c.Key); !c.Delete {
-			records[c.Key] = string(c.Value)
-		}
-	}
-}
-
-func pushesOf(records map[string]string) []storedPush {
-	var read savedRecords
-	for key, value := range records {
-		if _, number, ok := strings.Cut(key, pushRecords); ok {
-			_ = read.add(pushRecords+number, []byte(value))
-		}
-	}
-	slices.SortFunc(read.pushes, func(a, b storedPush) int { return int(a.number) - int(b.number) })
-	return read.pushes
-}
 
 func TestAGateThatCannotWriteTakesNoJobsUntilItCan(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
@@ -119,7 +76,7 @@ func TestAKeyIsRememberedLongerThanItsJobAcrossRestarts(t *testing.T) {
 			s.end(job.Job, "wf")
 			s.sleep(5 * time.Second)
 			for key := range disk.Records() {
-				require.False(r, strings.HasPrefix(key, jobRecords), "%s is left", key)
+				require.False(r, strings.HasPrefix(key, "job/"), "%s is left", key)
 			}
 			s.gate.Restart()
 			s.sleep(time.Second)
@@ -137,9 +94,9 @@ func TestALedgerOfALaterFormatIsRefused(t *testing.T) {
 			l := disk.Open(s.env)
 			token, err := l.Claim(s.env.Context())
 			require.NoError(r, err)
-			later := savedGate{format: ledgerFormat + 1}
+			later := store.Gate{Format: store.Format + 1}
 			require.NoError(r, l.Commit(s.env.Context(), token,
-				[]ledger.Change{{Key: gateRecord, Value: wire.Marshal(&later)}}))
+				[]ledger.Change{{Key: "gate", Value: wire.Marshal(&later)}}))
 			config := DefaultConfig()
 			config.Listen, config.Ledger = "p:2", l
 			_, err = New(s.env, config)
@@ -191,11 +148,22 @@ func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
 
 // stored returns the state that the ledger has of a job.
 func (s *stage) stored(disk *memory.Disk, job string) protocol.JobState {
-	var record savedState
-	var state savedJob
-	require.NoError(s.run, wire.UnmarshalStored([]byte(disk.Records()[jobRecords+job+stateRecord]), &record))
-	require.NoError(s.run, wire.UnmarshalStored(record.state, &state))
-	return state.state
+	jobs, err := Inspect(recordsOf{records: disk.Records()})
+	require.NoError(s.run, err)
+	return jobs[slices.IndexFunc(jobs, func(j StoredJob) bool { return j.ID == job })].State
+}
+
+// recordsOf is a ledger that can be read without waiting.
+type recordsOf struct {
+	ledger.Ledger
+	records map[string]string
+}
+
+func (l recordsOf) Read(_ context.Context, each func(string, []byte) error) (err error) {
+	for _, key := range slices.Sorted(maps.Keys(l.records)) {
+		err = errors.Join(err, each(key, []byte(l.records[key])))
+	}
+	return err
 }
 
 // Otherwise a gate that is restarted in between continues the ended job at a target that another job has by then.
@@ -219,7 +187,7 @@ func TestATargetIsFreeOnlyWhenTheLedgerHasTheEndOfItsJob(t *testing.T) {
 
 func pushesOn(disk *memory.Disk, job string) (n int) {
 	for key := range disk.Records() {
-		if strings.HasPrefix(key, jobRecords+job+pushRecords) {
+		if strings.HasPrefix(key, "job/"+job+"/push/") {
 			n++
 		}
 	}
@@ -329,7 +297,7 @@ func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
 		playOn(r, disk, func(c *Config) { c.Retention, c.KeyMemory = time.Minute, time.Minute }, func(s *stage) {
 			bad, good := s.job().Job, s.submit("other", func(*protocol.JobSpec) {}).Job
 			s.gate.Crash()
-			record := jobRecords + bad + check.Draw(r, "damaged is", planRecord, stateRecord)
+			record := "job/" + bad + check.Draw(r, "damaged is", "/plan", "/state")
 			l := disk.Open(s.env)
 			token, err := l.Claim(s.env.Context())
 			require.NoError(r, err)
@@ -348,20 +316,6 @@ func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
 			require.Equal(r, protocol.JobRunning, s.status(good).State)
 		})
 	})
-}
-
-// While gates are upgraded, an older one may take over.
-func TestAGateDoesNotContinueAJobThatItWouldRunDifferently(t *testing.T) {
-	spec := goodJob()
-	spec.Workflows[0].Target.Redirects = 1
-	saved := savedRecords{plan: &savedPlan{}, state: &savedState{}}
-	require.NoError(t, wire.UnmarshalStored(wire.Marshal(&savedPlan{spec: spec}), saved.plan))
-	require.EqualValues(t, 1, saved.plan.edition)
-	_, err := saved.read()
-	require.NoError(t, err)
-	saved.plan.edition = protocol.Edition + 1
-	_, err = saved.read()
-	require.ErrorIs(t, err, errLaterVersion)
 }
 
 // The job ends with what its datacenters have, which they can only deliver when the gate is back.

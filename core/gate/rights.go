@@ -45,24 +45,24 @@ func (r *Rights) mayUse(datacenter string) bool {
 	return r.Datacenters == nil || slices.Contains(r.Datacenters, datacenter)
 }
 
-// checkRights returns why a client may not submit a job, now or at all. Called under the gate's lock.
-func (g *term) checkRights(rights *Rights, spec *protocol.JobSpec) error {
-	if spec.Priority > rights.MaxPriority {
+// check returns why a client with these rights may not submit a job at all.
+func (r *Rights) check(spec *protocol.JobSpec) error {
+	if spec.Priority > r.MaxPriority {
 		return rpc.Errorf(rpc.NotPermitted, "the job has priority %d, and %s may have at most %d", spec.Priority,
-			rights.Group, rights.MaxPriority)
+			r.Group, r.MaxPriority)
 	}
 	for _, datacenter := range spec.Datacenters {
-		if !rights.mayUse(datacenter) {
-			return rpc.Errorf(rpc.NotPermitted, "%s may not use datacenter %s, only %s", rights.Group, datacenter,
-				strings.Join(rights.Datacenters, ", "))
+		if !r.mayUse(datacenter) {
+			return rpc.Errorf(rpc.NotPermitted, "%s may not use datacenter %s, only %s", r.Group, datacenter,
+				strings.Join(r.Datacenters, ", "))
 		}
 	}
-	if rights.Check != nil {
-		if err := rights.Check(spec); err != nil {
+	if r.Check != nil {
+		if err := r.Check(spec); err != nil {
 			return rpc.Errorf(rpc.NotPermitted, "%v", err)
 		}
 	}
-	return g.checkBudget(rights, *spec)
+	return nil
 }
 
 // limitText says where a bound of a client's budget is set.

@@ -25,13 +25,13 @@ func (teams) Rights(client string) Rights {
 }
 
 func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
-	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*job) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		g.config.Policy = teams{}
-		submit := func(owner, key string, change func(*protocol.JobSpec)) (*job, error) {
+		submit := func(owner, key string, change func(*protocol.JobSpec)) (*driver, error) {
 			spec := goodJob()
 			spec.Datacenters = []string{"dc-a"}
 			change(&spec)
-			spec, err := g.complete(spec)
+			spec, err := g.config.complete(spec)
 			require.NoError(r, err)
 			j, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
 			return j, err
@@ -62,7 +62,7 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 		require.ErrorContains(r, err, "shop has 2 jobs that run or wait, the most by the gate's policy")
 		j, err := submit("eva", "4", unchanged)
 		require.NoError(r, err)
-		require.Equal(r, [2]string{"eva", "ads"}, [2]string{j.owner, j.group})
+		require.Equal(r, [2]string{"eva", "ads"}, [2]string{j.owner, j.Group})
 	})
 }
 

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,33 +10,19 @@ import (
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/stats"
-)
-
-// Bounds of what peers may name and register. Package jobspec has the bounds of a job.
-const (
-	maxNameLength  = jobspec.MaxName        // bytes of a key and of every name
-	maxDatacenters = jobspec.MaxDatacenters // that may register
-	maxDeadline    = jobspec.MaxDuration
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // complete checks a specification and fills in the gate's defaults.
-func (g *term) complete(spec protocol.JobSpec) (protocol.JobSpec, error) {
+func (c *Config) complete(spec protocol.JobSpec) (protocol.JobSpec, error) {
 	if err := jobspec.Validate(&spec); err != nil {
 		return spec, err
 	}
-	if spec.Windows == (stats.Config{}) {
-		spec.Windows = g.config.Windows
-	}
+	spec.Windows = cmp.Or(spec.Windows, c.Windows)
+	spec.ResultWait, spec.Stuck = cmp.Or(spec.ResultWait, c.ResultWait), cmp.Or(spec.Stuck, c.Stuck)
 	if spec.Deadline == 0 {
 		duration := jobspec.LoadDuration(spec.Workflows) + stepPauses(spec.Workflows)
-		spec.Deadline = min(duration+g.config.DeadlineSlack, maxDeadline)
-	}
-	if spec.ResultWait == 0 {
-		spec.ResultWait = g.config.ResultWait
-	}
-	if spec.Stuck == 0 {
-		spec.Stuck = g.config.Stuck
+		spec.Deadline = min(duration+c.DeadlineSlack, jobspec.MaxDuration)
 	}
 	return spec, nil
 }
@@ -52,15 +39,18 @@ func stepPauses(workflows []protocol.WorkflowSpec) (sum time.Duration) {
 	return sum
 }
 
-func checkName(field, name string) error {
-	if name == "" || len(name) > maxNameLength {
-		return fmt.Errorf("%s: %d bytes, must be 1 to %d", field, len(name), maxNameLength)
+// checkUnattended returns an error for a protocol.Submit.CancelUnattended that is out of bounds.
+func checkUnattended(d time.Duration) error {
+	if d != 0 && (d < time.Second || d > 24*time.Hour) {
+		return fmt.Errorf("cancel unattended is %v, must be 0 for never, or 1s to 24h", d)
 	}
 	return nil
 }
 
+func sizeOf(spec *protocol.JobSpec) int { return len(wire.Marshal(spec)) }
+
 // targetsOf returns the targets of a job's requests, each scheme, host and port once.
-func targetsOf(spec protocol.JobSpec) (targets []string) {
+func targetsOf(spec *protocol.JobSpec) (targets []string) {
 	defaultPorts := map[string]string{"http": ":80", "https": ":443"}
 	for i := range spec.Workflows {
 		for _, request := range spec.Workflows[i].Target.Requests() {

@@ -7,62 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
-
-// A job that ends releases its targets while one of its workflows may be on its way to a datacenter.
-func TestADispatchDoesNotReadWhatTheEndOfItsJobClears(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
-		w := r.World(sim.Config{})
-		var dispatched []protocol.Dispatch
-		w.AddNode("m", func(env core.Env) {
-			endpoint, err := env.Listen("tcp", "m:1")
-			require.NoError(r, err)
-			node, err := rpc.New(env, endpoint, rpc.Config{})
-			require.NoError(r, err)
-			rpc.HandleInline(node, protocol.MethodDispatch,
-				func(_ core.Address, in *protocol.Dispatch, r rpc.Responder) {
-					dispatched = append(dispatched, *in)
-					r.Fail(rpc.Errorf(rpc.Busy, "no room"))
-				})
-			_ = node.Serve(env.Context())
-		})
-		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
-			config := DefaultConfig()
-			config.Listen = string(gateAt)
-			g := leading(r, env, config)
-			env.Go("serve", func() { _ = g.node.Serve(g.ctx) })
-			g.members.register("m:1", hello("dc", 7), env.Now())
-			spec, err := g.complete(goodJob())
-			require.NoError(r, err)
-			spec.Datacenters = []string{"dc"}
-			j, _, err := g.accept(&protocol.Submit{Key: "k", Spec: spec}, spec, "")
-			require.NoError(r, err)
-			wf := j.workflows[0]
-			start := j.newStart(wf)
-			env.Go("start", func() { j.dispatch(start) })
-			for !wf.shares[0].involved { // the job's task does not run
-				if command, ok := j.commands.TryTake(); ok {
-					command()
-				} else {
-					_ = env.Sleep(env.Context(), time.Millisecond)
-				}
-			}
-			j.releaseMemory()
-			_ = env.Sleep(env.Context(), time.Second)
-			require.Len(r, dispatched, 1)
-			require.Equal(r, "http://target/", dispatched[0].Workflow.Target.URL)
-			g.cancel()
-		})
-		require.Nil(r, w.Run())
-	})
-}
 
 // The manager's machine may have too little processor time for answers in time, or the network may fail in one
 // direction. The job must not lose a datacenter.
@@ -125,7 +75,7 @@ func TestAJobWhoseDispatchIsNotAnsweredIsNotOvertaken(t *testing.T) {
 		full    bool // when the second workflow is dispatched
 	}{
 		{"it is dispatched again", 3, 2 * time.Second, false},
-		{"one workflow is given up, and the other one waits for room", 1, 100 * time.Millisecond, true},
+		{"one workflow is given up, and the other one waits for room", 1, 700 * time.Millisecond, true},
 	} {
 		simtest.CheckWith(t, few, func(r *check.Run) {
 			change := func(config *Config) { config.DispatchTries, config.DispatchTimeout = c.tries, c.timeout }

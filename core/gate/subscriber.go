@@ -6,121 +6,122 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
+const (
+	maxSubscribers   = 1024                  // of one job at a time
+	maxBatch         = 64                    // pushes in one call
+	shortPushTimeout = 10 * time.Millisecond // of a first try, in a rare branch
+)
+
 var errNothingTaken = errors.New("the client took none of the pushes")
 
-// maxBatch is the maximum number of pushes in one call.
-const maxBatch = 64
-
-// shortPushTimeout is the timeout of a first try in a rare branch.
-const shortPushTimeout = 10 * time.Millisecond
-
-// subscriber sends one job's pushes to one client, in order, each batch after the previous one was answered. It
-// ends when its client does not answer: the log keeps what the client missed, and a new subscription starts a new
-// subscriber.
+// subscriber is the task that sends one job's pushes to one client, in order, each batch after the previous one was
+// answered. It ends when its client does not answer: the log keeps what the client missed, and a new subscription
+// starts a new subscriber.
 type subscriber struct {
-	job    *job
-	client core.Address
-	signal core.Signal
-	sent   uint64 // the last number answered; under the accounting lock
-	epoch  uint64 // raised by each subscription: an older answer does not move the position; under the same lock
+	h *handle
+	*subscription
 }
 
-// run is the subscriber's task.
-func (s *subscriber) run() {
-	g, ctx := s.job.gate, s.job.ctx
-	failed := 0
-	for ctx.Err() == nil {
+// subscribe starts, or moves, the subscription of a client that has the pushes up to after. Called under the job's
+// lock.
+func subscribe(h *handle, client core.Address, after uint64) error {
+	after = min(after, h.job.Accounting().Pushes.Last())
+	for _, s := range h.feed.subscriptions {
+		if s.client == client {
+			s.sent = after
+			s.epoch++
+			s.signal.Notify()
+			return nil
+		}
+	}
+	if len(h.feed.subscriptions) == maxSubscribers {
+		return rpc.Errorf(rpc.Busy, "%d clients follow job %s, the most that may", maxSubscribers, h.ID)
+	}
+	s := subscriber{h, &subscription{client: client, signal: h.env.NewSignal(), sent: after}}
+	h.feed.subscriptions = append(h.feed.subscriptions, s.subscription)
+	h.env.Go("job/"+h.ID+"/to/"+string(client), s.run)
+	return nil
+}
+
+func (s subscriber) run() {
+	h, failed := s.h, 0
+	h.budgets.subscribers.Add(1)
+	defer h.budgets.subscribers.Add(-1)
+	for h.life.Err() == nil {
 		batch, epoch := s.next()
-		if len(batch.pushes) == 0 {
+		if batch == nil {
 			failed = 0
-			_ = s.signal.Wait(ctx, core.Forever)
+			_ = s.signal.Wait(h.life, core.Forever)
 			continue
 		}
-		timeout := g.config.PushTimeout
-		if failed == 0 && g.env.Rare("gate/short-push-timeout") {
+		timeout := h.config.PushTimeout
+		if failed == 0 && h.env.Rare("gate/short-push-timeout") {
 			timeout = shortPushTimeout // the next try has the full timeout
 		}
 		through, err := s.send(batch, timeout)
 		if err == nil {
-			s.job.recordContact()
+			h.recordContact()
 			failed = 0
-			s.advance(through, epoch)
+			s.change(epoch, func() { s.sent = max(s.sent, through) })
 			continue
 		}
-		failed++
-		if failed >= g.config.PushTries && s.giveUp(epoch) {
+		h.counters.pushSendsFailed.Add(1)
+		if failed++; failed >= h.config.PushTries && s.change(epoch, s.remove) {
 			return
 		}
-		_ = g.env.Sleep(ctx, g.retries.Wait(g.env.Rand(), failed))
+		_ = h.env.Sleep(h.life, h.retries.Wait(h.env.Rand(), failed))
 	}
 }
 
-// next returns the next batch; it is empty when there is nothing to send.
-func (s *subscriber) next() (next batch, epoch uint64) {
-	a := s.job.accounting
-	a.lock.Lock()
-	defer a.lock.Unlock()
-	limit := maxBatch
-	if a.env.Rare("gate/one-push-a-call") {
+// next returns the next batch, or nil when there is nothing to send.
+func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
+	h, limit := s.h, maxBatch
+	h.lock.Lock()
+	defer h.lock.Unlock()
+	if h.env.Rare("gate/one-push-a-call") {
 		limit = 1
 	}
-	if limit = min(limit, a.sendable(s.sent)); limit == 0 {
-		return batch{}, s.epoch
+	log := &h.job.Accounting().Pushes
+	if limit = min(limit, log.Count(s.sent, h.feed.through)); limit == 0 {
+		return nil, s.epoch
 	}
-	return a.log.after(s.sent, limit, s.job.gate.pushLimit()), s.epoch
+	batch := log.After(s.sent, limit, h.budgets.pushLimit(h.config.PushBytes))
+	return &batch, s.epoch
 }
 
 // send makes the call. A client that takes only a part answers so, and gets the rest again.
-func (s *subscriber) send(batch batch, timeout time.Duration) (through uint64, err error) {
-	g := s.job.gate
-	ctx, cancel := rpc.WithTimeout(g.env, s.job.ctx, timeout)
+func (s subscriber) send(batch *pushlog.Batch, timeout time.Duration) (through uint64, err error) {
+	ctx, cancel := rpc.WithTimeout(s.h.env, s.h.life, timeout)
 	defer cancel()
-	taken, err := rpc.Call[protocol.PushTaken](ctx, g.node, s.client, core.High, protocol.MethodPush, &batch)
-	if err != nil {
-		g.counters.pushSendsFailed.Add(1)
-		return 0, err
+	taken, err := rpc.Call[protocol.PushTaken](ctx, s.h.node, s.client, core.High, protocol.MethodPush, batch)
+	if err == nil && taken.Through < batch.First {
+		err = errNothingTaken // without an error the caller would send again at once, forever
 	}
-	if taken.Through < batch.first {
-		g.counters.pushSendsFailed.Add(1)
-		return 0, errNothingTaken // without an error the caller would send again at once, forever
-	}
-	return min(taken.Through, batch.last), nil
+	return min(taken.Through, batch.Last), err
 }
 
-// advance moves the position, unless the client has subscribed again meanwhile.
-func (s *subscriber) advance(through, epoch uint64) {
-	a := s.job.accounting
-	a.lock.Lock()
-	defer a.lock.Unlock()
-	if s.epoch == epoch {
-		s.sent = max(s.sent, through)
-		a.notifyWaiting()
-	}
-}
-
-// giveUp ends the subscription, unless the client has subscribed again meanwhile.
-func (s *subscriber) giveUp(epoch uint64) bool {
-	a := s.job.accounting
-	a.lock.Lock()
-	defer a.lock.Unlock()
+// change changes the subscription, unless the client has subscribed again meanwhile.
+func (s subscriber) change(epoch uint64, f func()) (changed bool) {
+	s.h.lock.Lock()
+	defer s.h.lock.Unlock()
 	if s.epoch != epoch {
 		return false
 	}
-	before := len(a.subscribers)
-	a.subscribers = slices.DeleteFunc(a.subscribers, func(other *subscriber) bool { return other == s })
-	a.budgets.subscribers.Add(int64(len(a.subscribers) - before))
-	a.notifyWaiting()
-	s.job.gate.counters.subscribersGone.Add(1)
+	if f(); s.h.view.Load().Stage == job.Kept { // it may wait for its subscribers
+		s.h.signal.Notify()
+	}
 	return true
 }
 
-// notifyWaiting notifies the job's task if it waits for subscribers. Called under the lock.
-func (a *accounting) notifyWaiting() {
-	if a.waitingTask != nil {
-		a.waitingTask.Notify()
-	}
+func (s subscriber) remove() {
+	f := &s.h.feed
+	f.subscriptions = slices.DeleteFunc(f.subscriptions,
+		func(other *subscription) bool { return other == s.subscription })
+	s.h.counters.subscribersGone.Add(1)
 }

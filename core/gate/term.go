@@ -1,14 +1,19 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -17,67 +22,50 @@ import (
 // term is a gate while it leads: the jobs, the managers, and all tasks that serve them. A gate with a ledger of its own
 // has one term. One of several gates begins a term when it gets the lease, and ends it when it may have lost that.
 type term struct {
-	env      core.Env
-	ctx      context.Context // outlives the shutdown request, until everything is finished
-	life     context.Context // ends at the shutdown request, and with ctx
-	cancel   context.CancelFunc
-	config   Config
-	node     *rpc.Node
-	retries  rpc.RetryPolicy
-	counters *counters
-	boot     uint64 // drawn at boot, or that of the gate before; differs after a restart without a ledger
-
-	pending    *stats.PendingJobs // jobs with closed windows that are not taken yet
-	pushSignal core.Signal        // wakes the push task
-
-	mu         sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	members    members
-	jobs       map[string]*job
-	unreadable map[string]*unreadable // does not change
-	order      []*job                 // the jobs by acceptance
-	queue      queue
-	accepted   uint64 // number of jobs accepted so far
-	leaving    bool   // it accepts no new jobs
-	keys       keys
-	inbound    backpressure.Gauge // level of the jobs' queues
-	budgets    budgets            // safe for concurrent use
-	nextTries  nextTries
-
-	levelSignal core.Signal // wakes the level task
-
-	until  *atomic.Int64         // that of the gate's election; nil: the gate always leads
+	services
+	life   context.Context // ends at the shutdown request, and with ctx
+	cancel context.CancelFunc
+	upkeep core.Signal           // wakes the task of that name
 	begun  atomic.Bool           // its jobs are restored, and it serves
-	keeper *keeper               // writes what must survive the gate; nil: nothing does
 	failed atomic.Pointer[error] // why it ended by itself
+
+	unreadable map[string]*unreadable // does not change once it has begun
+
+	// Guarded by mu.
+	jobs      map[string]*driver
+	order     []*driver // the jobs by acceptance
+	accepted  uint64    // number of jobs accepted so far
+	leaving   bool      // it accepts no new jobs
+	keys      keys
+	inbound   backpressure.Gauge // level of the jobs' queues
+	nextTries nextTries
 }
 
-// prepareTerm returns a term without jobs. None of its tasks run yet.
-func (g *Gate) prepareTerm() *term {
+// unreadable is a job in the ledger that this version of the gate cannot read. Another version may be able to, and
+// continues the job when it leads. Until then the job's managers and workers keep what they have measured.
+type unreadable struct {
+	refusal error // of clients' requests
+	owner   string
+}
+
+// newTerm returns a term without jobs. None of its tasks run yet.
+func newTerm(env core.Env, config Config, node *rpc.Node, counters *counters) *term {
 	t := &term{
-		env:         g.env,
-		config:      g.config,
-		node:        g.node,
-		counters:    &g.counters,
-		boot:        g.env.Rand().Uint64() | 1,
-		pending:     stats.NewPendingJobs(),
-		pushSignal:  g.env.NewSignal(),
-		members:     members{silence: 3 * g.config.Heartbeat},
-		jobs:        map[string]*job{},
-		unreadable:  map[string]*unreadable{},
-		keys:        newKeys(),
-		nextTries:   nextTries{},
-		levelSignal: g.env.NewSignal(),
-		retries: rpc.RetryPolicy{
-			Timeout: g.config.DispatchTimeout, First: g.config.RetryFirst, Most: g.config.RetryLongest,
+		services: services{
+			env: env, config: config, node: node, counters: counters, boot: env.Rand().Uint64() | 1,
+			members: members{silence: 3 * config.Heartbeat},
+			retries: rpc.RetryPolicy{
+				Timeout: config.DispatchTimeout, First: config.RetryFirst, Most: config.RetryLongest,
+			},
 		},
+		upkeep: env.NewSignal(), jobs: map[string]*driver{}, unreadable: map[string]*unreadable{},
+		keys: newKeys(), nextTries: nextTries{},
 	}
-	if g.election != nil {
-		t.until = &g.election.until
-	}
-	t.budgets.start(g.config.Memory)
+	t.queue.Note, t.queue.Room = env.Note, func(name string) queue.Room { return t.members.room(name, env.Now()) }
+	t.budgets.start(config.Memory, t.upkeep)
 	var end, release context.CancelFunc
-	t.ctx, end = g.env.WithCancel(context.Background())
-	t.life, release = g.env.WithCancel(g.env.Context())
+	t.ctx, end = env.WithCancel(context.Background())
+	t.life, release = env.WithCancel(env.Context())
 	t.cancel = func() {
 		end()
 		release()
@@ -85,111 +73,173 @@ func (g *Gate) prepareTerm() *term {
 	return t
 }
 
-// begin starts the tasks.
-func (g *term) begin() {
-	g.env.Go("push", g.pushLoop)
-	g.env.Go("levels", g.levelLoop)
-	g.env.Go("leave", g.leave)
-	if g.keeper != nil {
-		g.env.Go("ledger", g.saveLoop)
+// newDriver returns the driver of a job whose clock shows wall now. The job itself is missing.
+func (t *term) newDriver(id string, plan *job.Plan, wall stats.Time) *driver {
+	signal, bound, spec := t.env.NewSignal(), t.config.JobQueue, &plan.Spec
+	if t.env.Rare("gate/short-job-queue") {
+		bound = minQueue
 	}
-	for _, j := range slices.Clone(g.order) { // restored ones; the first may be forgotten before the last begins
-		_ = j.enqueue(j.resume)
-		g.env.Go("job/"+j.id, j.run)
+	d := &driver{handle: &handle{
+		services: &t.services, key: plan.Key, owner: plan.Owner,
+		clock: stats.NewClock(wall, time.Duration(t.env.Now())),
+		Job: queue.Job{
+			ID: id, Group: t.config.rightsOf(plan.Owner).Group, Priority: spec.Priority, Order: plan.Order,
+			Datacenters: spec.Datacenters, Targets: targetsOf(spec), ShareTarget: spec.ShareTarget,
+		},
+		signal: signal, events: core.NewMailbox[letter](signal, bound), entries: core.NewMailbox[letter](signal, bound),
+		lock: t.env.NewLocker(), specBytes: sizeOf(spec),
+	}}
+	d.outagesBefore, _ = t.writer.Failure()
+	d.recordContact()
+	return d
+}
+
+// jobConfig returns the configuration of a job. Its windows are how the gate closes them; workers cut theirs as the job
+// specifies.
+func (t *term) jobConfig(plan *job.Plan) job.Config {
+	c := &t.config
+	config := job.Config{
+		Config: accounting.Config{
+			Observer: t.env, Windows: plan.Spec.Windows, PushInterval: c.PushInterval, PushBytes: c.PushBytes,
+			LogPushes: c.ReplayLog, LogBytes: int(c.Memory / logShare),
+		},
+		Counters: &t.counters.Counters, Boot: t.boot, Ledger: t.writer != nil, SharedLedger: t.until != nil,
+		Heartbeat: c.Heartbeat, QueueWait: c.QueueWait, CancelWait: c.CancelWait, Retention: c.Retention,
+		PushTimeout: c.PushTimeout,
+	}
+	config.Windows.Held = maxHeld(config.Windows, &plan.Spec, c.Memory)
+	if t.env.Rare("gate/early-windows") {
+		config.Windows.ClosingTolerance = 0
+	}
+	if t.env.Rare("gate/few-windows") {
+		config.Windows.Held = stats.FewestHeld
+	}
+	if t.env.Rare("gate/short-push-log") {
+		config.LogPushes = minPushes
+	}
+	return config
+}
+
+// add gives a driver its job, and keeps it. Called under the lock.
+func (t *term) add(d *driver, j *job.Job) {
+	d.job = j
+	d.view.Store(j.View())
+	d.life, d.end = t.env.WithCancel(t.ctx)
+	t.jobs[d.ID], t.order = d, append(t.order, d)
+}
+
+// drive starts the task of a job. When that has expired, the term drops all that it holds of it, but for its key.
+func (t *term) drive(d *driver) {
+	t.env.Go("job/"+d.ID, func() {
+		if d.run() {
+			t.forget(d)
+		}
+	})
+}
+
+func (t *term) forget(d *driver) {
+	t.locked(func() {
+		d.end()
+		delete(t.jobs, d.ID)
+		t.order = slices.DeleteFunc(t.order, func(other *driver) bool { return other == d })
+		t.keys.drop(d.key)
+		t.expireKeys()
+		t.env.Note(fact.Forgotten{Job: d.ID})
+	})
+	d.changeLog(func() {}) // it no longer counts
+	d.drain()
+}
+
+// expireKeys forgets the idempotency keys that have expired. Called under the lock.
+func (t *term) expireKeys() {
+	var changes []ledger.Change
+	for _, name := range t.keys.expire(t.env.Now().Add(-t.config.KeyMemory)) {
+		changes = append(changes, store.RemoveKey(name))
+	}
+	if len(changes) > 0 {
+		t.writer.Put(changes, nil)
 	}
 }
 
-// levelLoop expires the levels of managers that have fallen silent.
-func (g *term) levelLoop() {
-	for g.ctx.Err() == nil {
-		g.mu.Lock()
-		now := g.env.Now()
-		g.refreshLevels(now)
+// find returns a job that the gate still keeps, or nil.
+func (t *term) find(id string) *driver {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.jobs[id]
+}
+
+// all returns the jobs, by acceptance. A nil term has none.
+func (t *term) all() (jobs []*driver) {
+	if t != nil {
+		t.locked(func() { jobs = slices.Clone(t.order) })
+	}
+	return jobs
+}
+
+// write is the task that writes the ledger. It ends the term when another process has claimed that.
+func (t *term) write() {
+	err := t.writer.Run(t.ctx, t.counters.commits.add, func() {
+		for _, d := range t.all() {
+			d.signal.Notify() // one that is being ended stops its load
+		}
+	})
+	t.fail(err)
+}
+
+// fail ends the gate because of an error, or its term if it has peers.
+func (t *term) fail(err error) {
+	if t.ctx.Err() == nil {
+		text := "gate ends"
+		if t.until != nil {
+			text = "the gate stands by"
+		}
+		t.env.Log().Error(text, "error", err)
+		t.failed.Store(&err)
+		t.cancel()
+	}
+}
+
+// keepUp is the task that expires the levels of managers that have fallen silent, and trims the push logs.
+func (t *term) keepUp() {
+	for t.ctx.Err() == nil {
+		t.trimLogs()
 		wait := core.Forever
-		if at, ok := g.members.nextExpiry(now); ok {
-			wait = at.Sub(now)
-		}
-		g.mu.Unlock()
-		_ = g.levelSignal.Wait(g.ctx, wait)
+		t.locked(func() {
+			now := t.env.Now()
+			t.refreshLevels(now)
+			if at, ok := t.members.nextExpiry(now); ok {
+				wait = at.Sub(now)
+			}
+		})
+		_ = t.upkeep.Wait(t.ctx, wait)
 	}
 }
 
-// refreshLevels sets every job's level to the maximum of its datacenters' levels. A change is noted in the step in
-// which it happens, and wakes the push task. Called under the gate's lock.
-func (g *term) refreshLevels(now core.Instant) {
-	for _, j := range g.order {
-		level := backpressure.None
-		for _, dc := range j.spec.Datacenters {
-			level = max(level, g.members.levelOf(dc, now))
-		}
-		before := backpressure.Level(j.level.Swap(uint32(level)))
-		if before == backpressure.Reject {
-			j.lastReject.Store(int64(now))
-		}
-		if before != level {
-			g.env.Note(fact.Level{Job: j.id, From: before, To: level})
-			g.pushSignal.Notify()
-		}
-	}
-}
-
-// inboundLevel returns the level of the gate's own queues, for its managers: that of the fullest queue, or of the
-// memory that all queues share. Called under the gate's lock.
-func (g *term) inboundLevel() backpressure.Level {
-	fill := g.budgets.entries.fill()
-	for _, j := range g.order {
-		fill = max(fill, float64(j.relayParts.Len())/float64(j.relayParts.Bound()))
-	}
-	return g.inbound.Read(fill)
-}
-
-// managerAddress returns the address of a datacenter's manager, if it is live and accepts new work.
-func (g *term) managerAddress(datacenter string) (core.Address, bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	x := g.members.accepting(datacenter, g.env.Now())
-	if x == nil {
-		return "", false
-	}
-	return x.address, true
-}
-
-// find returns a job that the gate still keeps.
-func (g *term) find(id string) (*job, bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	j, ok := g.jobs[id]
-	return j, ok
-}
-
-// expireKeys forgets the idempotency keys that have expired. Called under the gate's lock.
-func (g *term) expireKeys() {
-	expired := g.keys.expire(g.env.Now().Add(-g.config.KeyMemory))
-	if g.keeper == nil || len(expired) == 0 {
+// trimLogs halves the largest push logs until all together are within their budget. Clients that have not read the
+// dropped pushes get their counts as a gap.
+func (t *term) trimLogs() {
+	if t.budgets.logs.fill() <= 1 {
 		return
 	}
-	changes := make([]ledger.Change, len(expired))
-	for i, name := range expired {
-		changes[i] = ledger.Change{Key: keyRecords + name, Delete: true}
+	jobs := t.all()
+	slices.SortStableFunc(jobs, func(a, b *driver) int { return cmp.Compare(b.logBytes.Load(), a.logBytes.Load()) })
+	for _, d := range jobs {
+		if t.budgets.logs.fill() > 1 {
+			d.changeLog(d.job.Accounting().Pushes.Halve)
+		}
 	}
-	g.keeper.put(checkpoint{changes: changes})
 }
 
-// forget drops all that the gate holds of a job. Its key is kept until it expires.
-func (g *term) forget(j *job) {
-	defer func() { // after its context has ended
-		j.dropRelayParts()
-		j.runRemaining()
-	}()
-	j.accounting.drop()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	defer j.cancel()
-	j.forgotten.Store(true)
-	delete(g.jobs, j.id)
-	g.order = slices.DeleteFunc(g.order, func(other *job) bool { return other == j })
-	g.keys.drop(j.key)
-	g.expireKeys()
-	g.pending.Remove(j.id)
-	g.env.Note(fact.Forgotten{Job: j.id})
+// refreshLevels sets every job's level to the maximum of its datacenters' levels. Called under the lock.
+func (t *term) refreshLevels(now core.Instant) {
+	for _, d := range t.order {
+		level := backpressure.None
+		for _, datacenter := range d.Datacenters {
+			level = max(level, t.members.levelOf(datacenter, now))
+		}
+		if before := backpressure.Level(d.level.Swap(uint32(level))); before != level {
+			t.env.Note(fact.Level{Job: d.ID, From: before, To: level})
+			d.signal.Notify()
+		}
+	}
 }

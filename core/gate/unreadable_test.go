@@ -35,7 +35,7 @@ func TestWhatAJobDidIsKeptForAGateThatCanReadIt(t *testing.T) {
 		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.job().Job
 			term := s.register(7).Term
-			record := jobRecords + job + check.Draw(r, "unreadable is", planRecord, stateRecord)
+			record := "job/" + job + check.Draw(r, "unreadable is", "/plan", "/state")
 			readable := s.restartWith(disk, record, "?")
 			require.Equal(r, term, s.register(7).Term, "otherwise the manager forgets its jobs")
 
@@ -67,14 +67,14 @@ func TestTheLoadOfAJobThatCannotBeReadCanBeStopped(t *testing.T) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job
-			s.restartWith(disk, jobRecords+job+stateRecord, "?")
+			s.restartWith(disk, "job/"+job+"/state", "?")
 			s.register(7)
 			s.ended = nil
 			_, err := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
 			require.ErrorIs(r, err, rpc.Invalid)
 			require.ErrorContains(r, err, "is being stopped, but the job does not end")
 			s.sleep(time.Second)
-			require.Equal(r, []protocol.JobEnd{{Job: job, Token: firstToken, State: protocol.JobCancelled}}, s.ended)
+			require.Equal(r, []protocol.JobEnd{{Job: job, Token: 1, State: protocol.JobCancelled}}, s.ended)
 		})
 	})
 }

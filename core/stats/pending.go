@@ -6,8 +6,9 @@ import (
 )
 
 // PendingJobs lists the jobs of one gate that have something to push, each once, in the order of their addition.
-// Job tasks add themselves and the gate's push task takes them, so its work is proportional to the pending jobs,
-// not to all jobs. It is safe for concurrent use.
+// It is safe for concurrent use.
+//
+// Deprecated: a gate no longer needs it, since each job pushes its own windows.
 type PendingJobs struct {
 	lock  sync.Mutex //simvet:allow leaf lock: nothing is called and nobody waits under it
 	order list.List

@@ -1,0 +1,246 @@
+package gate
+
+import (
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// checkpointInterval is how often a job's state is written when nothing more urgent than a mark waits for it.
+const checkpointInterval = 250 * time.Millisecond
+
+// maxHeldBack is how many promises a driver holds back before it omits marks. It takes a disk that is full or very slow
+// to reach it.
+const maxHeldBack = 1024
+
+// driver is the task of one job. It steps the job, stores it, and keeps its promises once it is stored.
+type driver struct {
+	*handle
+	records       *store.Job    // nil without a ledger
+	outagesBefore time.Duration // of the ledger, when the driver began
+	restoredAt    core.Instant  // 0: this gate has accepted the job
+
+	held      []promise // for the next checkpoint
+	urgent    bool      // that is not to wait for its interval
+	savedAt   core.Instant
+	writing   *checkpoint // nil: none is being written
+	lastPush  uint64      // the newest of the job
+	savedPush uint64      // and of the last checkpoint
+}
+
+// promise is what a step has promised, and to whom the answer goes.
+type promise struct {
+	job.Promise
+	to asker
+}
+
+// checkpoint is a write to the ledger, and the promises that depend on it.
+type checkpoint struct {
+	promises []promise
+	removal  bool
+	written  atomic.Bool
+}
+
+// run drives the job until the term ends, or returns true when the job is to be forgotten. Events come in a fixed
+// order: requests, entries, new managers, and a tick when nothing else waits.
+func (d *driver) run() (expired bool) {
+	for d.ctx.Err() == nil {
+		if c := d.writing; c != nil && c.written.Load() {
+			if d.finishCheckpoint(c); c.removal {
+				return true
+			}
+			continue
+		}
+		next, waits := d.nextLetter()
+		wake := d.step(next).Wake
+		if d.checkpoint(); waits || d.writing != nil && d.writing.written.Load() {
+			continue
+		}
+		wait := d.untilCheckpoint()
+		if d.view.Load().Stage != job.Expired && wake != accounting.Never {
+			wait = min(wait, max(wake.Sub(d.now()), time.Microsecond))
+		}
+		_ = d.signal.Wait(d.ctx, wait)
+	}
+	return false
+}
+
+// nextLetter returns the next event, and whether it has waited: otherwise it is a tick.
+func (d *driver) nextLetter() (l letter, waits bool) {
+	if l, waits = d.events.TryTake(); waits {
+		return l, true
+	}
+	if l, waits = d.takeEntries(); waits {
+		return l, true
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.replaced) == 0 {
+		return letter{event: job.Tick{}}, false
+	}
+	l.event, d.replaced = job.ManagerReplaced{Datacenter: d.replaced[0]}, d.replaced[1:]
+	return l, true
+}
+
+// step has the job take an event, and does what that requires at once. Everything else is held back.
+func (d *driver) step(l letter) (effects job.Effects) {
+	d.changeLog(func() {
+		effects = d.job.Step(d.moment(), l.event)
+		d.view.Store(d.job.View())
+		d.lastPush = d.job.Accounting().Pushes.Last()
+		if d.writer == nil {
+			d.feed.allow(d.lastPush)
+		}
+		if request, is := l.event.(job.Request); is && effects.Refusal == nil {
+			if in, is := request.Message.(*protocol.Subscribe); is {
+				effects.Err = subscribe(d.handle, l.from.(rpc.Responder).Caller(), in.After)
+			}
+		}
+	})
+	for _, s := range effects.Starts {
+		beginStart(d.handle, s, d.restoredAt)
+	}
+	if effects.DropStarts {
+		d.locked(func() { d.queue.Drop(&d.Job) })
+	}
+	for _, c := range effects.Stops {
+		d.call(c)
+	}
+	if effects.Refusal != nil {
+		l.from.Fail(effects.Refusal)
+	}
+	d.urgent = d.urgent || effects.Urgent
+	d.hold(promise{effects.Promise, l.from})
+	return effects
+}
+
+// moment returns what the job has to know for a step. Called under the job's lock, so that nothing waits in between:
+// with an earlier level, a push could start under REJECT.
+func (d *driver) moment() job.Now {
+	now := job.Now{
+		Time: d.now(), Level: d.levelNow(), Contact: d.lastContact(),
+		Stored: d.feed.through, Delivered: d.feed.delivered(),
+	}
+	if d.writer == nil {
+		now.Stored = math.MaxUint64
+	}
+	now.Outage, now.Failure = d.writer.Failure()
+	now.Outage -= d.outagesBefore
+	d.locked(func() { now.Managers = d.members.leaders })
+	return now
+}
+
+// hold holds a promise back until the ledger has the job's present state. Without a ledger it is kept at once, and so
+// it is while the job is being removed from one that no other gate can have claimed.
+func (d *driver) hold(p promise) {
+	_, marks := p.to.(relayer)
+	switch {
+	case p.Answer.Body == nil && p.Err == nil && len(p.Calls) == 0 && !p.Ended:
+	case d.writer == nil, d.view.Load().Stage == job.Expired && !d.writer.Shared:
+		d.keep(p)
+	case !marks || len(d.held) < maxHeldBack:
+		d.held = append(d.held, p)
+	}
+}
+
+// keep does what a step has promised.
+func (d *driver) keep(p promise) {
+	if p.Ended {
+		d.locked(func() {
+			d.budgets.endJob(d.specBytes)
+			d.specBytes = 0
+			d.queue.Release(&d.Job)
+		})
+	}
+	for _, c := range p.Calls {
+		d.call(c)
+	}
+	if p.Err != nil {
+		p.to.Fail(p.Err)
+	} else if p.Answer.Body != nil {
+		p.to.Reply(p.Answer.At(d.now(), d.view.Load().Stage))
+	}
+}
+
+// call starts the task of a call, which ends when that is answered or the job is forgotten.
+func (d *driver) call(c job.Call) {
+	d.env.Go("job/"+d.ID+"/"+c.Name+"/"+c.Datacenter, func() {
+		for _, m := range c.Requests {
+			request := func() wire.Message { return m.At(d.now(), d.view.Load().Stage) }
+			err := d.callManager(d.life, c.Datacenter, m.Method, request, func(int) bool {
+				d.counters.dispatchesFailed.Add(1)
+				return d.life.Err() == nil
+			})
+			if rpc.IsPermanent(err) {
+				d.env.Log().Warn("refused", "method", m.Method, "job", d.ID, "by", c.Datacenter, "error", err)
+			}
+		}
+		d.locked(func() {
+			if c.Adopter != 0 && c.Adopter == d.members.leaders[c.Datacenter].Incarnation {
+				d.unadopted = slices.DeleteFunc(d.unadopted, func(other string) bool { return other == c.Datacenter })
+			}
+		})
+	})
+}
+
+// untilCheckpoint returns the time until the job has to be written, or removed.
+func (d *driver) untilCheckpoint() time.Duration {
+	switch {
+	case d.writing != nil: // its end notifies the driver
+		return core.Forever
+	case d.view.Load().Stage == job.Expired, d.writer != nil && d.urgent:
+		return 0
+	case d.writer == nil, len(d.held) == 0 && d.savedPush == d.lastPush:
+		return core.Forever
+	}
+	return max(d.savedAt.Add(checkpointInterval).Sub(d.env.Now()), 0)
+}
+
+// checkpoint begins to write the job, if that is due. An expired one is removed, before anybody learns that the gate
+// has forgotten it.
+func (d *driver) checkpoint() {
+	if d.untilCheckpoint() > 0 {
+		return
+	}
+	c := &checkpoint{promises: d.held, removal: d.view.Load().Stage == job.Expired}
+	d.writing, d.held, d.urgent, d.savedAt, d.savedPush = c, nil, false, d.env.Now(), d.lastPush
+	var changes []ledger.Change
+	d.changeLog(func() {
+		switch {
+		case d.writer == nil:
+		case c.removal:
+			changes = d.records.Removal(d.job)
+		default:
+			changes = d.records.Checkpoint(d.job, d.now())
+			d.env.Note(fact.Stored{Job: d.ID, Number: d.records.Number})
+		}
+	})
+	d.writer.Put(changes, func() {
+		c.written.Store(true)
+		d.signal.Notify()
+	})
+}
+
+// finishCheckpoint lets subscribers have the pushes of a checkpoint that is written, and keeps its promises.
+func (d *driver) finishCheckpoint(c *checkpoint) {
+	if d.writing = nil; c.removal {
+		c.promises = append(c.promises, d.held...)
+	} else {
+		d.env.Note(fact.Saved{Job: d.ID, Number: d.records.Number})
+	}
+	for _, p := range c.promises {
+		d.keep(p)
+	}
+	d.changeLog(func() { d.feed.allow(d.savedPush) })
+}

@@ -1,0 +1,42 @@
+package gate
+
+import (
+	"math"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+// feed is who follows a job, and how far. It is guarded by the job's lock.
+type feed struct {
+	// through is the last push that may be sent. What the ledger lacks may not: a restarted gate could number other
+	// pushes the same.
+	through       uint64
+	subscriptions []*subscription
+}
+
+// subscription is the position of one client.
+type subscription struct {
+	client core.Address
+	signal core.Signal
+	sent   uint64 // the last number that was answered
+	epoch  uint64 // raised when the client subscribes again: an older answer does not move the position
+}
+
+// allow lets the pushes up to a number be sent.
+func (f *feed) allow(through uint64) {
+	if through > f.through {
+		f.through = through
+		for _, s := range f.subscriptions {
+			s.signal.Notify()
+		}
+	}
+}
+
+// delivered returns the last push that every client has.
+func (f *feed) delivered() uint64 {
+	last := uint64(math.MaxUint64)
+	for _, s := range f.subscriptions {
+		last = min(last, s.sent)
+	}
+	return last
+}

@@ -1,0 +1,169 @@
+package gate
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// handle is a job for all tasks but its driver: they send it events, and read it.
+type handle struct {
+	*services
+	queue.Job
+	key, owner string
+	clock      stats.Clock     // wall time at acceptance, advanced by the steady clock
+	life       context.Context // ends when the job is forgotten, and with it all the job's tasks
+	end        context.CancelFunc
+
+	signal  core.Signal // of the driver
+	events  *core.Mailbox[letter]
+	entries *core.Mailbox[letter] // events of type job.Entries, which have their own bound and come second
+
+	view    atomic.Pointer[job.View]
+	level   atomic.Uint32 // backpressure.Level in force; set under mu
+	contact atomic.Int64  // job.Now.Contact
+
+	// Guarded by mu.
+	specBytes int      // as reserved; 0 once the job has ended
+	replaced  []string // datacenters with a new manager, of which the job has not learned
+	unadopted []string // those whose manager has not adopted the job yet, including these
+
+	// lock guards the job, which only the driver steps, and who follows it.
+	lock     sync.Locker
+	job      *job.Job
+	feed     feed
+	logBytes atomic.Int64 // of its pushes, as the budget counts them; set under the lock
+}
+
+// letter is an event, and who waits for its answer, if anybody does.
+type letter struct {
+	event job.Event
+	from  asker
+}
+
+// now returns the time by the job's clock.
+func (h *handle) now() stats.Time { return h.clock.At(time.Duration(h.env.Now())) }
+
+func (h *handle) levelNow() backpressure.Level { return backpressure.Level(h.level.Load()) }
+
+func (h *handle) status() *protocol.JobStatus { return h.view.Load().Status(h.now(), h.levelNow()) }
+
+func (h *handle) state() protocol.JobState { return h.view.Load().Base.State }
+
+func (h *handle) age() time.Duration { return h.now().Sub(h.view.Load().AcceptedAt) }
+
+func (h *handle) recordContact() { h.contact.Store(int64(h.now())) }
+
+func (h *handle) lastContact() stats.Time { return stats.Time(h.contact.Load()) }
+
+// send queues an event. It returns false when the queue is full.
+func (h *handle) send(event job.Event, from asker) bool {
+	queued := h.events.Put(letter{event, from})
+	if h.life.Err() != nil {
+		h.drain()
+	}
+	return queued
+}
+
+// request queues an event whose answer a peer waits for, or refuses it when the queue is full.
+func (h *handle) request(event job.Event, r rpc.Responder) {
+	if !h.send(event, r) {
+		r.Fail(rpc.Errorf(rpc.Busy, "job %s has %d commands waiting", h.ID, h.events.Bound()))
+	}
+}
+
+// answer is the answer to a task of the gate.
+type answer struct {
+	done *core.Latch
+	body wire.Message
+	err  error
+}
+
+// Reply implements asker.
+func (a *answer) Reply(m wire.Message) { a.body = m; a.done.Open() }
+
+// Fail implements asker.
+func (a *answer) Fail(err error) { a.err = err; a.done.Open() }
+
+// ask queues an event, however long that takes, and returns its answer.
+func (h *handle) ask(event job.Event) (wire.Message, error) {
+	a := &answer{done: core.NewLatch(h.env)}
+	for !h.send(event, a) {
+		if err := h.env.Sleep(h.life, h.config.RetryFirst); err != nil {
+			return nil, err
+		}
+	}
+	if err := a.done.Wait(h.life, core.Forever); err != nil {
+		return nil, err
+	}
+	return a.body, a.err
+}
+
+// sendEntries queues entries. Without room they are dropped and counted, and their workers send them again.
+func (h *handle) sendEntries(entries job.Entries, from asker) {
+	n := countEntries(entries)
+	if h.budgets.entries.reserve(n * entrySize) {
+		if h.entries.Put(letter{entries, from}) {
+			if h.life.Err() != nil {
+				h.drain()
+			}
+			return
+		}
+		h.budgets.entries.release(n * entrySize)
+	}
+	h.counters.entriesQueueFull.Add(uint64(n))
+	h.env.Note(fact.Queue{
+		Name: "job/" + h.ID, Len: h.entries.Len(), Bound: h.entries.Bound(), Refused: h.entries.Refused(),
+	})
+}
+
+func (h *handle) takeEntries() (l letter, ok bool) {
+	if l, ok = h.entries.TryTake(); ok {
+		h.budgets.entries.release(countEntries(l.event.(job.Entries)) * entrySize)
+	}
+	return l, ok
+}
+
+func countEntries(e job.Entries) (n int) {
+	for _, report := range e.Reports {
+		n += len(report.Entries)
+	}
+	return n
+}
+
+// drain empties the queues of a job that is forgotten, and answers whoever waits.
+func (h *handle) drain() {
+	for _, ok := h.takeEntries(); ok; _, ok = h.takeEntries() {
+	}
+	for l, ok := h.events.TryTake(); ok; l, ok = h.events.TryTake() {
+		if l.from != nil && h.ctx.Err() == nil { // otherwise the term has ended, and another gate has the job
+			h.deny(h.ID, l.from)
+		}
+	}
+}
+
+// changeLog calls f under the lock, and updates the budget of the push logs to what f has added or dropped.
+func (h *handle) changeLog(f func()) {
+	h.lock.Lock()
+	defer h.lock.Unlock()
+	log := &h.job.Accounting().Pushes
+	dropped := log.Dropped()
+	f()
+	h.counters.replayDropped.Add(log.Dropped() - dropped)
+	bytes := int64(log.Bytes())
+	if h.life.Err() != nil {
+		bytes = 0
+	}
+	h.budgets.addLogs(bytes - h.logBytes.Swap(bytes))
+}

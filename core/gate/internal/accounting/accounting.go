@@ -1,0 +1,79 @@
+// Package accounting counts the requests of one job, each exactly once, and makes pushes of what it has counted.
+//
+// An attempt is opened for one worker, whose entries then count. It ends with its final entry, or is closed when its
+// worker is lost; what that worker may have sent beyond its entries gets a bound. Package job decides when any of this
+// happens. Nothing here waits, and only Totals is safe for concurrent use. All times are of the job's clock.
+package accounting
+
+import (
+	"log/slog"
+	"math"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Observer is the part of a core.Env that never waits: it records what happens, and selects rare branches.
+type Observer interface {
+	Note(core.Event)
+	Log() *slog.Logger
+	Rare(point string) bool
+}
+
+// Config is how a job is counted and pushed.
+type Config struct {
+	Observer
+	Windows             stats.Config
+	PushInterval        time.Duration // between periodic pushes at level NONE
+	PushBytes           int           // of one push
+	LogPushes, LogBytes int           // that the push log keeps
+}
+
+// Accounting is the accounting of one job.
+type Accounting struct {
+	Pushes pushlog.Log
+	Totals *Totals
+
+	config    Config
+	job       string
+	collector *stats.Collector
+	openings  openings
+	losses    losses
+	pushedAt  stats.Time // of the last periodic push
+	due       bool       // windows have closed since then
+	held      int        // how many of them were noted as held
+}
+
+// New returns the accounting of a job without attempts. Errors match stats.ErrInvalid.
+func New(job string, config Config, now stats.Time) (*Accounting, error) {
+	collector, err := stats.NewCollector(job, config.Windows, now)
+	return &Accounting{
+		Pushes: pushlog.New(job, config.LogPushes, config.LogBytes), Totals: &Totals{},
+		config: config, job: job, collector: collector, pushedAt: math.MinInt64,
+	}, err
+}
+
+// Fields visits fields 17 to 21 of a job's stored state.
+func (a *Accounting) Fields(c *wire.Coder) {
+	merges, collector := a.Totals.merges(a.Totals.shared.Snapshot()), []byte(nil)
+	if len(a.openings) > 0 { // before, it is empty, but its clock runs
+		collector = a.collector.State()
+	}
+	c.Uint64(17, &merges)
+	c.Bytes(19, &collector)
+	wire.Nested(c, 20, &a.openings)
+	wire.Nested(c, 21, &a.losses)
+	if !c.Decoding() || len(collector) == 0 {
+		return
+	}
+	restored, err := stats.RestoreCollector(a.job, a.config.Windows, collector)
+	if err != nil {
+		c.Fail(err.Error())
+		return
+	}
+	a.collector, a.Totals.earlier = restored, merges
+	restored.Publish(&a.Totals.shared)
+}

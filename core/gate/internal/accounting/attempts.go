@@ -1,0 +1,151 @@
+package accounting
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// opening holds what bounds the load of a lost worker: its plan cannot have started before the attempt was opened.
+type opening struct {
+	stream stats.Stream
+	plan   load.Plan
+	at     stats.Time
+	from   time.Duration // how much of the plan had elapsed by then
+	cores  uint32
+}
+
+// Fields implements wire.Message.
+func (o *opening) Fields(c *wire.Coder) {
+	wire.Nested(c, 1, &o.stream)
+	wire.Nested(c, 2, &o.plan)
+	wire.Int(c, 3, &o.at)
+	c.Duration(4, &o.from)
+	wire.Enum(c, 5, &o.cores)
+}
+
+// openings are sorted by stream.
+type openings []opening
+
+// Fields implements wire.Message.
+func (l *openings) Fields(c *wire.Coder) { wire.List(c, 1, (*[]opening)(l)) }
+
+func (l openings) search(stream stats.Stream) (int, bool) {
+	return slices.BinarySearchFunc(l, stream, func(o opening, s stats.Stream) int { return o.stream.Compare(s) })
+}
+
+func (l openings) of(stream stats.Stream) opening {
+	if i, found := l.search(stream); found {
+		return l[i]
+	}
+	return opening{}
+}
+
+// loss is an attempt that was closed before its final entry.
+type loss struct {
+	stream stats.Stream
+	at     stats.Time
+	why    string
+	next   string // the worker of the attempt after it
+}
+
+// Fields implements wire.Message.
+func (l *loss) Fields(c *wire.Coder) {
+	wire.Nested(c, 1, &l.stream)
+	wire.Int(c, 2, &l.at)
+	c.String(3, &l.why)
+	c.String(4, &l.next)
+}
+
+// losses are sorted by stream.
+type losses []loss
+
+// Fields implements wire.Message.
+func (l *losses) Fields(c *wire.Coder) { wire.List(c, 1, (*[]loss)(l)) }
+
+func (l losses) search(stream stats.Stream) (int, bool) {
+	return slices.BinarySearchFunc(l, stream, func(x loss, s stats.Stream) int { return x.stream.Compare(s) })
+}
+
+// Open opens an attempt, for which only entries of the shard's worker count. from is how much of the shard's plan has
+// elapsed.
+func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.Time, from time.Duration) error {
+	source := stats.Source{Worker: shard.Worker, Incarnation: shard.Incarnation}
+	if err := a.collector.Open(stream, source, now); err != nil {
+		return err
+	}
+	a.collector.Heard(stream.Datacenter, now)
+	if i, found := a.openings.search(stream); !found {
+		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores})
+	}
+	a.config.Note(fact.Opened{Stream: stream, Worker: shard.Worker, Incarnation: shard.Incarnation})
+	stream.Attempt--
+	if i, found := a.losses.search(stream); found {
+		a.losses[i].next = shard.Worker
+	}
+	return nil
+}
+
+// Elapsed returns the plan of an opened attempt's shard, and how much of it has elapsed. A later attempt does not
+// restart it.
+func (a *Accounting) Elapsed(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
+	o := a.openings.of(stream)
+	return o.plan, o.from + now.Sub(o.at)
+}
+
+// Cores returns how many cores an opened attempt's worker has for it.
+func (a *Accounting) Cores(stream stats.Stream) uint32 { return a.openings.of(stream).cores }
+
+// Of returns the account of an attempt, which is empty if that was not opened.
+func (a *Accounting) Of(stream stats.Stream) stats.Account {
+	account, _ := a.collector.Account(stream)
+	return account
+}
+
+// driftPercent is the assumed maximum drift between two steady clocks. Managers use the same margin before they
+// give up a worker.
+const driftPercent = 10
+
+// Close closes the attempt of a lost worker, which may run for mayRun more. What it may have sent beyond the applied
+// entries is bounded by what was due by its own clock, which may run fast, until it has certainly stopped. Closing
+// again changes nothing; lost is true the first time, unless the attempt had its final entry.
+func (a *Accounting) Close(
+	stream stats.Stream, source stats.Source, now stats.Time, mayRun time.Duration, why string,
+) (closing stats.Closing, lost bool, err error) {
+	before, opened := a.collector.Account(stream)
+	if !opened || before.Source != source {
+		return closing, false, fmt.Errorf("stream %v of %v: not opened", stream, source)
+	}
+	o := a.openings.of(stream)
+	elapsed := now.Sub(o.at) + max(mayRun, 0)
+	due := o.plan.Due(o.from+elapsed+elapsed*driftPercent/100) - o.plan.Before(o.from)
+	closing, err = a.collector.Close(stream, stats.Due{Arrivals: due, Uncounted: o.plan.Uncounted()}, now)
+	if err != nil || before.Closed {
+		return closing, false, err
+	}
+	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why})
+	if !closing.Final {
+		i, _ := a.losses.search(stream)
+		a.losses = slices.Insert(a.losses, i, loss{stream: stream, at: now, why: why})
+	}
+	return closing, !closing.Final, nil
+}
+
+// Answer records the total counts of a closed attempt's worker, and reports whether they change the accounting.
+func (a *Accounting) Answer(answer stats.Statement, source stats.Source) (changed bool, err error) {
+	before := a.Of(answer.Stream)
+	if err := a.collector.Answer(answer, source); err != nil {
+		return false, err
+	}
+	after := a.Of(answer.Stream)
+	if changed = before.Answered != after.Answered || before.Refused != after.Refused; changed {
+		a.config.Note(fact.RefusedCounted{Stream: answer.Stream, Cumulative: answer.Cumulative})
+	}
+	return changed, nil
+}

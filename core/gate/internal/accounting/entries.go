@@ -1,0 +1,93 @@
+package accounting
+
+import (
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// Report is the entries of one job in one worker's report.
+type Report struct {
+	Source  stats.Source
+	Entries []stats.Entry
+}
+
+// Apply applies the entries that a datacenter has relayed, and returns the marks that answer them.
+func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {
+	fresh := true // no entry here was received before
+	a.collector.Heard(datacenter, now)
+	evicted, _ := a.collector.Evicted()
+	for _, report := range reports {
+		for i := range report.Entries {
+			e := &report.Entries[i]
+			receipt := a.collector.Apply(e, report.Source, now)
+			a.noteReceipt(e, receipt)
+			fresh = fresh && receipt.Result.Taken()
+			marks = AddMark(marks, a.markFor(e, report.Source, token, receipt))
+		}
+	}
+	if times, through := a.collector.Evicted(); times > evicted {
+		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
+	}
+	a.collector.Publish(&a.Totals.shared)
+	a.config.Note(fact.Merged{Job: a.job})
+	if fresh && a.config.Rare("gate/withholds-first-marks") {
+		return nil // the workers send all of it again
+	}
+	return marks
+}
+
+// Complete records that a datacenter has relayed all entries of the windows up to through.
+func (a *Accounting) Complete(datacenter string, through int64, now stats.Time) {
+	a.collector.Complete(datacenter, through, now)
+}
+
+// noteReceipt notes whether an entry was applied, or why not.
+func (a *Accounting) noteReceipt(e *stats.Entry, r stats.Receipt) {
+	if r.Result.Taken() {
+		a.config.Note(fact.Applied{
+			Stream: e.Stream, N: e.N, Window: e.K, Delta: e.Delta, Cumulative: e.Cumulative, Final: e.Final,
+			Late: r.Result == stats.AppliedLate, Unwindowed: r.Result == stats.AppliedUnwindowed,
+			Lateness: r.Late,
+		})
+		return
+	}
+	why := r.Result.String()
+	if r.Err != nil {
+		why = r.Err.Error()
+	}
+	if r.Result == stats.RefusedMalformed {
+		a.config.Log().Error("stream broken", "stream", e.Stream.String(), "entry", e.N, "error", r.Err)
+	}
+	a.config.Note(fact.NotApplied{
+		Stream: e.Stream, N: e.N, Why: why,
+		Broken: r.Result == stats.RefusedMalformed || r.Result == stats.RefusedBroken,
+	})
+}
+
+// markFor returns the mark that answers an entry.
+func (a *Accounting) markFor(e *stats.Entry, source stats.Source, token uint64, r stats.Receipt) protocol.Mark {
+	mark := protocol.Mark{
+		Stream: e.Stream, Worker: source.Worker, Incarnation: source.Incarnation, Token: token,
+		Durable: max(r.Next, 1) - 1,
+	}
+	switch r.Result {
+	case stats.Gap:
+		mark.Want = r.Next
+	case stats.RefusedClosed, stats.RefusedForeign:
+		mark.Closed = true
+	case stats.RefusedMalformed, stats.RefusedBroken, stats.RefusedUnknown:
+		mark.Ended = true // no entry of it will be accepted any more
+	case stats.Applied, stats.AppliedLate, stats.AppliedUnwindowed, stats.Duplicate:
+		mark.Ended = a.Of(e.Stream).Final
+	}
+	return mark
+}
+
+// AddMark appends a mark. It replaces the last one if that is of the same stream: the new one includes its information.
+func AddMark(marks []protocol.Mark, mark protocol.Mark) []protocol.Mark {
+	if n := len(marks); n > 0 && marks[n-1].Stream == mark.Stream {
+		marks = marks[:n-1]
+	}
+	return append(marks, mark)
+}

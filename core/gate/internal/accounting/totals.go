@@ -1,0 +1,105 @@
+package accounting
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// Totals are the counts that were applied so far. They are safe for concurrent use.
+type Totals struct {
+	shared  stats.Shared
+	earlier uint64 // merges before the job was restored
+}
+
+func (t *Totals) merges(s *stats.Snapshot) uint64 { return t.earlier + s.Merges() }
+
+// Counts returns the sum over all attempts.
+func (t *Totals) Counts() stats.Counts { return t.shared.Snapshot().Total() }
+
+// AddTo sets the counts of a status. iterations means that arrivals of the job may send several requests.
+func (t *Totals) AddTo(status *protocol.JobStatus, iterations bool) {
+	snapshot := t.shared.Snapshot()
+	status.Totals, status.Causes, status.Version = snapshot.Total(), snapshot.Causes(), t.merges(snapshot)
+	if requests := snapshot.Requests(); requests != nil {
+		status.Requests = &stats.Requests{Counts: requests.Counts, Causes: requests.Causes.Explain(requests.Counts)}
+	} else if iterations { // none has ended
+		status.Requests = &stats.Requests{Counts: status.Totals, Causes: status.Causes}
+	}
+}
+
+// Tallies returns what was applied in each datacenter and workflow, with response times.
+func (a *Accounting) Tallies() []stats.Total { return a.collector.Totals() }
+
+// Requests returns the applied counts of a workflow's requests.
+func (a *Accounting) Requests(workflow string) (sum stats.Counts) {
+	for _, t := range a.Tallies() {
+		if t.Workflow == workflow {
+			sum, _ = sum.Add(t.Tally.InRequests().Counts) // it fits: it is a part of the total
+		}
+	}
+	return sum
+}
+
+// CountWorkflow adds what was applied to a workflow's result, which lists its datacenters.
+func CountWorkflow(r *protocol.WorkflowResult, tallies []stats.Total) {
+	for i := range r.Datacenters {
+		end := &r.Datacenters[i]
+		for k := range tallies {
+			if t := &tallies[k]; t.Datacenter == end.Datacenter && t.Workflow == r.Workflow {
+				end.Totals = t.Tally.Counts
+				r.Count(end.Datacenter, &t.Tally)
+			}
+		}
+	}
+	r.Causes = r.Causes.Explain(r.Totals)
+}
+
+// CountJob adds the accounting to a job's result and to those of its workflows. plans are what its shards were to do.
+func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
+	summary, tallies := a.collector.Books(), a.Tallies()
+	r.Books, r.Lateness = stats.Reconcile(&summary, plans), summary.Lateness
+	r.Unwindowed, r.LateEntries = summary.UnwindowedTotal(), summary.Late
+	r.Causes = a.collector.Causes().Explain(summary.Applied)
+	if r.Planned == 0 {
+		r.Planned = r.Books.Sum.Planned // by now it is known
+	}
+	for i := range summary.Accounts {
+		if x := &summary.Accounts[i]; x.Closed && !x.Final {
+			r.Lost = append(r.Lost, a.lost(x))
+		}
+	}
+	for i := range r.Workflows {
+		CountWorkflow(&r.Workflows[i], tallies)
+	}
+	for i := range tallies {
+		r.Measures.Merge(&tallies[i].Tally.Measures)
+	}
+	r.Requests = inRequests(tallies)
+}
+
+func (a *Accounting) lost(x *stats.Account) protocol.LostStream {
+	lost := protocol.LostStream{
+		Stream: x.Stream, Worker: x.Source.Worker, Last: x.Last, Applied: x.Applied,
+		Refused: x.Refused, AtMost: x.Unknown, Answered: x.Answered, Uncounted: x.Uncounted,
+	}
+	if i, found := a.losses.search(x.Stream); found {
+		lost.At, lost.Why, lost.Next = int64(a.losses[i].at), a.losses[i].why, a.losses[i].next
+	}
+	return lost
+}
+
+// inRequests returns the sum of some tallies in requests, or nil if each arrival is one.
+func inRequests(tallies []stats.Total) *stats.Requests {
+	if !slices.ContainsFunc(tallies, func(t stats.Total) bool { return t.Tally.HasIterations() }) {
+		return nil
+	}
+	sum := &stats.Requests{}
+	for i := range tallies {
+		requests := tallies[i].Tally.InRequests()
+		sum.Merge(&requests)
+	}
+	sum.Causes = sum.Causes.Explain(sum.Counts)
+	return sum
+}

@@ -1,0 +1,91 @@
+package job
+
+import (
+	"cmp"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// The maximum size of the shares in one adoption request, in bytes; every single share fits. Managers of edition 0 take
+// the first request for the whole job, so for them it has all shares that one message can have.
+const (
+	maxAdoption      = core.DefaultMessageLimit / 2
+	maxWholeAdoption = core.DefaultMessageLimit / 64 * 63
+)
+
+// apply sends the job's state in a datacenter to its new manager. From here on the shares belong to that one, except
+// those that are whole: it does not know how they ended, and could only replace their results by worse ones.
+func (e ManagerReplaced) apply(j *Job) {
+	manager := j.now.Managers[e.Datacenter]
+	adopt := protocol.Adopt{
+		Job: j.id, Token: Token, GateBoot: j.config.Boot, Windows: j.spec.Windows, Deadline: j.left(),
+		Manager: manager.Incarnation,
+	}
+	j.refreshWhole()
+	for _, x := range j.shares {
+		if x.datacenter == e.Datacenter && x.split != nil && x.refused == "" && !x.whole {
+			x.manager = manager.Incarnation
+			adopt.Shares = append(adopt.Shares, j.adoptedShare(x))
+		}
+	}
+	limit := maxAdoption
+	if manager.Edition == 0 {
+		limit = maxWholeAdoption
+	}
+	if j.config.Rare("gate/one-share-an-adoption") {
+		limit = 0
+	}
+	call := Call{Name: "adopt", Datacenter: e.Datacenter, Adopter: manager.Incarnation}
+	for _, part := range splitAdoption(adopt, limit) {
+		call.Requests = append(call.Requests, Message{protocol.MethodAdopt, part, j.now.Time})
+	}
+	if j.stage >= Stopping { // the previous manager may have received the end, but its state is lost
+		call.Requests = append(call.Requests, j.endRequest(cmp.Or(j.ending.state, j.state)))
+	}
+	j.promise(call)
+}
+
+// splitAdoption distributes the shares of a job over as many requests as they need: at least one share each, and more
+// while they have at most limit bytes.
+func splitAdoption(adopt protocol.Adopt, limit int) (parts []*protocol.Adopt) {
+	shares, size := adopt.Shares, 0
+	adopt.Shares = nil
+	for i := range shares {
+		more := len(wire.Marshal(&shares[i]))
+		if len(adopt.Shares) > 0 && size+more > limit {
+			full := adopt
+			full.More, adopt.Shares, size = true, nil, 0
+			parts = append(parts, &full)
+		}
+		adopt.Shares, size = append(adopt.Shares, shares[i]), size+more
+	}
+	return append(parts, &adopt)
+}
+
+func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
+	out := protocol.AdoptedShare{Workflow: x.spec, Split: *x.split}
+	for stream := range x.streams {
+		account := j.accounting.Of(stream)
+		a := protocol.AdoptedAttempt{
+			Attempt: attemptOf(account), Cores: j.accounting.Cores(stream),
+			Final: account.Final, Closed: account.Closed && !account.Final,
+		}
+		if stream.Attempt > 1 {
+			_, a.Elapsed = j.accounting.Elapsed(stream, j.now.Time)
+		}
+		if a.Closed {
+			a.Next, a.Left = j.maySucceed(stream)
+		}
+		out.Attempts = append(out.Attempts, a)
+	}
+	return out
+}
+
+func attemptOf(a stats.Account) protocol.Attempt {
+	return protocol.Attempt{
+		Shard: a.Stream.Shard, Attempt: a.Stream.Attempt, Worker: a.Source.Worker, Incarnation: a.Source.Incarnation,
+	}
+}

@@ -1,0 +1,247 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// extensions records by how much a job's deadline was extended.
+type extensions struct {
+	granted uint32
+	sum     time.Duration
+	applied uint64 // arrivals that were accounted for at the last extension
+}
+
+// countdown measures how much of a job's deadline has passed: the time in which its load ran. It stands still while all
+// that is left of the job waits in the queue, because others decide how long that takes.
+type countdown struct {
+	passed time.Duration // before it was last started
+	runs   bool
+	since  stats.Time // when it was last started
+}
+
+// Fields implements wire.Message.
+func (d *countdown) Fields(c *wire.Coder) {
+	c.Duration(1, &d.passed)
+	c.Bool(2, &d.runs)
+	wire.Int(c, 3, &d.since)
+}
+
+func (d *countdown) start(now stats.Time) {
+	if !d.runs {
+		d.runs, d.since = true, now
+	}
+}
+
+func (d *countdown) stop(now stats.Time) { d.passed, d.runs = d.at(now), false }
+
+// at returns how much has passed.
+func (d *countdown) at(now stats.Time) time.Duration {
+	if !d.runs {
+		return d.passed
+	}
+	return d.passed + now.Sub(d.since)
+}
+
+// left returns the time until the deadline, if the job's load runs from now on.
+func (j *Job) left() time.Duration {
+	return j.spec.Deadline + j.extended.sum - j.countdown.at(j.now.Time)
+}
+
+// waited returns how long the job has waited in the queue until a time, in all.
+func (j *Job) waited(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) - j.countdown.at(at) }
+
+// maxMissingWait is how long a job waits at most for what its datacenters do not have: workers may still join. A job
+// whose deadline is shorter waits no longer than that.
+const maxMissingWait = 5 * time.Minute
+
+// maxWait returns how long the job may wait in the queue, and from when on that counts. The time in which its load ran
+// is left out.
+func (j *Job) maxWait() (from stats.Time, d time.Duration) {
+	if j.missingSince != 0 && j.spec.QueueWait == 0 {
+		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
+	}
+	return j.acceptedAt.Add(j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
+}
+
+// expires returns when time is up for the job: at its deadline or, if all that is left of it waits in the queue, at the
+// end of its longest wait.
+func (j *Job) expires() stats.Time {
+	if j.countdown.runs || j.left() <= 0 {
+		return j.now.Time.Add(j.left())
+	}
+	from, d := j.maxWait()
+	return from.Add(d)
+}
+
+// timeIsUp says which of these limits the job has reached.
+func (j *Job) timeIsUp() string {
+	if j.countdown.runs || j.left() <= 0 {
+		return fmt.Sprintf("deadline of %v reached", j.spec.Deadline+j.extended.sum)
+	}
+	_, d := j.maxWait()
+	return fmt.Sprintf("given up after %v in the queue", d)
+}
+
+// checkTime lets no workflow start any more once time is up.
+func (j *Job) checkTime() {
+	if j.stage == Active && j.now.Time >= j.expires() {
+		j.enter(Overdue)
+	}
+}
+
+// resultsUntil returns when a job whose load was running is decided with what has arrived: when its time is up. If no
+// gate ran shortly before that, or at that time, its datacenters get as long to deliver what they have as for a result.
+// Time in which the ledger could not be written does not count: workers get no marks, and keep a part of what they
+// have.
+func (j *Job) resultsUntil() stats.Time {
+	return max(j.expires(), j.restoredAt.Add(j.spec.ResultWait)).Add(j.now.Outage)
+}
+
+// giveUpAt returns when a workflow is decided with the results that have arrived: ResultWait after the first
+// datacenter ended it, but not before ResultWait after the end of its plan. A datacenter that lost its workers ends
+// early, while the others still have load to send. Nothing could arrive before a restarted gate was back.
+func (j *Job) giveUpAt(w *workflow) stats.Time {
+	if w.phase != phaseCompleting {
+		if w.isOpened() {
+			return j.resultsUntil()
+		}
+		return j.expires()
+	}
+	planEnds := w.openedAt.Add(w.spec.Plan.Duration)
+	if w.spec.Target.Iteration != nil {
+		planEnds = planEnds.Add(w.spec.Target.Timeout) // the last iterations may take that long, with their pauses
+	}
+	return min(j.resultsUntil(), max(w.firstWholeAt, planEnds, j.restoredAt).Add(j.spec.ResultWait+j.now.Outage))
+}
+
+// overdue returns why a workflow is decided without waiting any longer, or "" while there is time.
+func (j *Job) overdue(w *workflow) string {
+	switch {
+	case w.isOpened() && j.isStuck(w):
+		j.config.Note(fact.Stuck{Job: j.id, Workflow: w.spec.Name})
+		j.config.Log().Warn("workflow stuck", "job", j.id, "workflow", w.spec.Name)
+		return "stuck: no progress for " + j.spec.Stuck.String()
+	case j.now.Time < j.giveUpAt(w):
+		return ""
+	case j.now.Time >= j.expires():
+		return j.timeIsUp()
+	}
+	return fmt.Sprintf("no result within the result wait of %v", j.spec.ResultWait)
+}
+
+// whyCut returns why a datacenter has stopped a workflow's load early, although the gate has not requested that. Its
+// clock may run faster than the gate's, by a tenth.
+func (j *Job) whyCut(w *workflow) string {
+	if j.left() > j.spec.Deadline/10 {
+		return "its load was stopped early"
+	}
+	w.timedOut = true
+	return j.timeIsUp()
+}
+
+// nextDecision returns when a job that has not ended has to decide something if no event comes.
+func (j *Job) nextDecision() stats.Time {
+	if j.stage == Stopping {
+		return j.ending.until
+	}
+	next := j.resultsUntil()
+	if at, may := j.extendAt(); may && at > j.now.Time {
+		next = min(next, at)
+	}
+	if j.attendance.limit > 0 {
+		next = min(next, j.now.Time.Add(attendanceInterval))
+	}
+	for _, w := range j.all() {
+		if w.phase != phaseDecided {
+			if next = min(next, j.giveUpAt(w)); w.isOpened() {
+				next = min(next, j.stuckAt(w))
+			}
+		}
+	}
+	return next
+}
+
+// extendAt returns when to check whether the deadline is extended: early enough for workers to learn of it before
+// their own deadline.
+func (j *Job) extendAt() (at stats.Time, may bool) {
+	return j.now.Time.Add(j.left() - 2*j.config.Heartbeat), j.extended.granted < j.spec.Extensions && j.isRunning()
+}
+
+// extend extends the deadline when it is near, if there was progress since the last extension: first by the job's
+// extension, then each time by half as much.
+func (j *Job) extend() (changed bool) {
+	at, may := j.extendAt()
+	applied := j.accounting.Totals.Counts().Planned()
+	if !may || j.now.Time < at || applied <= j.extended.applied {
+		return false
+	}
+	by := jobspec.Extension(j.spec.Extension, j.extended.granted)
+	j.extended = extensions{j.extended.granted + 1, j.extended.sum + by, applied}
+	j.config.Note(fact.Extended{Job: j.id, By: by, Count: j.extended.granted})
+	j.config.Log().Info("deadline extended", "job", j.id, "by", by.String(), "extensions", j.extended.granted)
+	j.sendDeadline()
+	j.pushStatus()
+	return true
+}
+
+// hasWaited reports whether the job has waited in the queue for so long that managers may have an earlier deadline.
+func (j *Job) hasWaited() bool { return j.waited(j.now.Time) > j.config.Heartbeat }
+
+// remindManagers sends the deadline of a job that waits in the queue to the managers that have a part of it already:
+// they would give it up.
+func (j *Job) remindManagers() {
+	if !j.countdown.runs && j.now.Time.Sub(j.remindedAt) > j.left()/2 {
+		j.remindedAt = j.now.Time
+		j.sendDeadline()
+	}
+}
+
+// sendDeadline sends the deadline to all managers that have a part of the job.
+func (j *Job) sendDeadline() {
+	for _, datacenter := range j.datacenters(func(x *share) bool { return x.split != nil }) {
+		j.call("extend", datacenter, protocol.MethodExtend, &protocol.Extend{Job: j.id, Token: Token, Left: j.left()})
+	}
+}
+
+// progressMark is the progress of a workflow's load, and since when it has not changed.
+type progressMark struct {
+	sum uint64
+	at  stats.Time
+}
+
+// isStuck reports whether a running workflow has load due but made no progress for too long. Progress is arrivals that
+// came due at their workers or ended. Workers report none at REJECT, or while they wait for the ledger.
+func (j *Job) isStuck(w *workflow) bool {
+	sum := uint64(0)
+	for _, x := range w.all() {
+		for stream := range x.streams {
+			account := j.accounting.Of(stream)
+			sum += uint64(stream.Attempt) + account.Position + account.Applied.Planned()
+		}
+	}
+	if sum != w.progress.sum || j.withheld || j.now.Failure != nil {
+		w.progress = progressMark{sum, j.now.Time}
+	}
+	return j.now.Time >= j.stuckAt(w)
+}
+
+// stuckAt returns when a workflow counts as stuck if there is no progress before: the job's Stuck, and the timeout
+// of one request, after its next arrival was due.
+func (j *Job) stuckAt(w *workflow) stats.Time {
+	plan, since := &w.spec.Plan, max(w.progress.at, w.openedAt)
+	if next := plan.Due(since.Sub(w.openedAt)); next < plan.Arrivals() {
+		since = max(since, w.openedAt.Add(plan.At(next)))
+	}
+	if plan.Closed {
+		since = w.openedAt.Add(plan.NextIteration(since.Sub(w.openedAt)))
+	}
+	return since.Add(j.spec.Stuck + w.spec.Target.Timeout)
+}

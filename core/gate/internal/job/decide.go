@@ -1,0 +1,115 @@
+package job
+
+import (
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// decide aggregates the workflows that can be decided now, and ends the job with the last of them.
+func (j *Job) decide() (changed bool) {
+	j.refreshWhole()
+	j.checkTime()
+	decided, completing := 0, 0
+	for _, w := range j.all() {
+		if w.phase != phaseDecided {
+			changed = j.decideWorkflow(w) || changed
+		}
+		switch w.phase {
+		case phaseDecided:
+			decided++
+		case phaseCompleting:
+			completing++
+		}
+	}
+	if decided == len(j.workflows) {
+		j.end()
+		return true
+	}
+	if decided+completing == len(j.workflows) && j.state == protocol.JobRunning {
+		j.moveTo(protocol.JobCompleting, "")
+	}
+	return changed
+}
+
+// decideWorkflow decides a workflow if its results have all arrived, or its time is up. When the job is being stopped,
+// only datacenters that have run its load are waited for.
+func (j *Job) decideWorkflow(w *workflow) (decided bool) {
+	if j.stage == Stopping {
+		waits := w.has((*share).isAwaited)
+		if waits && j.now.Time < j.ending.until {
+			return false
+		}
+		end := protocol.EndCancelled
+		if w.timedOut = waits; j.ending.state == protocol.JobFailed {
+			end = protocol.EndFailed
+		}
+		j.conclude(w, end, j.ending.reason)
+		return true
+	}
+	end, decided := endOfWorkflow(w.shares, false)
+	why := ""
+	if decided && w.has((*share).isCut) {
+		why = j.whyCut(w)
+	}
+	if !decided {
+		if why = j.overdue(w); why == "" {
+			return false
+		}
+		if w.timedOut = true; !w.isOpened() && w.message != "" {
+			why += ", " + w.message // such as "waiting for datacenter dc-a, which has no manager"
+		}
+		end, _ = endOfWorkflow(w.shares, true)
+	}
+	j.conclude(w, end, why)
+	return true
+}
+
+// conclude gives a workflow its end, its aggregate and its last state.
+func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
+	w.end, w.phase, w.place = end, phaseDecided, 0
+	if !j.isRunning() {
+		j.countdown.stop(j.now.Time)
+	}
+	if end == protocol.EndCompleted {
+		j.provide(w)
+	}
+	j.aggregate(w)
+	j.moveWorkflow(w, workflowStateOf(end), why)
+}
+
+// end makes the job terminal: it pushes all windows, then the state, then the result with its accounting.
+func (j *Job) end() {
+	state, reason := jobStateOf(j.workflows), j.reason()
+	if j.stage == Stopping {
+		state, reason = j.ending.state, joinReasons(j.ending.reason, reason)
+	}
+	if j.stage != Stopping || j.restoredAt != 0 { // the gate's predecessor may not have reached every manager
+		j.sendEnd(state)
+	}
+	j.endedAt = j.now.Time
+	j.enter(Ended)
+	j.pushFailed(j.accounting.Flush(j.now.Time, j.status))
+	j.moveTo(state, reason)
+	j.pushResult()
+	j.dropRequests()
+	j.config.Counters.Ended[state].Add(1)
+	j.effects.Ended = true
+}
+
+// dropRequests frees the part of the specification that only a job needs that has not ended.
+func (j *Job) dropRequests() {
+	for _, x := range j.shares {
+		x.spec.Target = load.Target{}
+	}
+}
+
+// sendEnd has all managers that may know the job stop its load.
+func (j *Job) sendEnd(state protocol.JobState) {
+	for _, datacenter := range j.datacenters((*share).isInvolved) {
+		j.promise(Call{Name: "end", Datacenter: datacenter, Requests: []Message{j.endRequest(state)}})
+	}
+}
+
+func (j *Job) endRequest(state protocol.JobState) Message {
+	return Message{Method: protocol.MethodJobEnd, Body: &protocol.JobEnd{Job: j.id, Token: Token, State: state}}
+}

@@ -1,0 +1,96 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Effects are what is to be done after a step: at once, but for the Promise. Pushes are in the job's log, from where
+// subscribers get them once they are stored.
+type Effects struct {
+	Promise
+	Urgent     bool       // the state is to be stored now, not at the next interval
+	Refusal    error      // answers the event while nothing can be promised
+	Starts     []*Start   // are to be queued
+	DropStarts bool       // nothing of the job starts any more
+	Stops      []Call     // stop its load while the ledger cannot be written
+	Wake       stats.Time // of the next Tick; set by a Tick
+}
+
+// Promise is what may be done only once the ledger has the state after the step.
+type Promise struct {
+	Answer Message // to the event, unless Err is
+	Err    error
+	Calls  []Call
+	Ended  bool // the job's targets and memory are free; earlier, a restarted gate would find two jobs at one target
+}
+
+// Call is requests to the manager of a datacenter. Each is repeated until it is answered, before the next one is sent.
+type Call struct {
+	Name       string // for the task that makes it
+	Datacenter string
+	Requests   []Message
+	Adopter    uint64 // the incarnation of the manager that has adopted the job once all are answered, or 0
+}
+
+// Message is a request or an answer, which may be sent long after the step that has made it.
+type Message struct {
+	Method string // of a request
+	Body   wire.Message
+	Made   stats.Time // when the durations in it were right; 0: they stand still
+}
+
+// At returns the message for sending at a time, when the job is in a stage.
+func (m Message) At(now stats.Time, stage Stage) wire.Message {
+	if m.Made == 0 {
+		return m.Body
+	}
+	passed := now.Sub(m.Made)
+	switch body := m.Body.(type) {
+	case *protocol.Dispatch:
+		later := *body
+		later.Deadline -= passed
+		return &later
+	case *protocol.Extend:
+		return &protocol.Extend{Job: body.Job, Token: body.Token, Left: body.Left - passed}
+	case *protocol.NextOpened:
+		return &protocol.NextOpened{Attempt: body.Attempt, Elapsed: body.Elapsed + passed}
+	case *protocol.Adopt:
+		later := *body
+		later.Deadline, later.Shares = body.Deadline-passed, slices.Clone(body.Shares)
+		later.Ended = stage != Active // the manager may have forgotten an earlier message about that
+		for i := range later.Shares {
+			attempts := slices.Clone(later.Shares[i].Attempts)
+			for k := range attempts {
+				attempts[k].Left = max(0, attempts[k].Left-passed)
+				if attempts[k].Attempt.Attempt > 1 {
+					attempts[k].Elapsed += passed
+				}
+			}
+			later.Shares[i].Attempts = attempts
+		}
+		return &later
+	}
+	return m.Body
+}
+
+// answer promises the answer to the step's event: err, or else body.
+func (j *Job) answer(body wire.Message, err error) {
+	j.effects.Answer, j.effects.Err, j.effects.Urgent = Message{Body: body, Made: j.now.Time}, err, true
+}
+
+// call promises a request to a datacenter's manager.
+func (j *Job) call(name, datacenter, method string, body wire.Message) {
+	j.promise(Call{Name: name, Datacenter: datacenter, Requests: []Message{{method, body, j.now.Time}}})
+}
+
+func (j *Job) promise(c Call) { j.effects.Calls, j.effects.Urgent = append(j.effects.Calls, c), true }
+
+// push logs a push that no backpressure level withholds.
+func (j *Job) push(push protocol.Push) {
+	j.accounting.Push(push)
+	j.effects.Urgent = true
+}

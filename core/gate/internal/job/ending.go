@@ -1,0 +1,137 @@
+package job
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// endOfWorkflow returns how a workflow ended, from its shares. over means that time is up: the job's deadline, or the
+// wait after the first datacenter's result.
+func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bool) {
+	finished, whole, cut, failed := 0, 0, 0, 0
+	for _, x := range pointers(shares) {
+		if x.refused != "" || x.whole {
+			finished++
+		}
+		switch {
+		case x.isCut():
+			cut++
+		case x.whole:
+			whole++
+			if x.result.State == protocol.EndFailed || x.result.State == protocol.EndLost {
+				failed++ // no worker ran it to its end
+			}
+		}
+	}
+	switch {
+	case finished < len(shares) && !over:
+		return protocol.EndUnknown, false
+	case whole == 0, failed == whole && (finished < len(shares) || cut > 0):
+		return protocol.EndLost, true // those that had load to run did not end it in time
+	case failed == whole:
+		return protocol.EndFailed, true
+	case whole < len(shares) || failed > 0:
+		return protocol.EndStopped, true
+	}
+	return protocol.EndCompleted, true
+}
+
+// workflowStateOf returns the workflow state that stands for an end.
+func workflowStateOf(end protocol.EndState) protocol.WorkflowState {
+	switch end {
+	case protocol.EndCompleted:
+		return protocol.WorkflowCompleted
+	case protocol.EndStopped:
+		return protocol.WorkflowPartial
+	case protocol.EndSkipped:
+		return protocol.WorkflowSkipped
+	case protocol.EndCancelled:
+		return protocol.WorkflowCancelled
+	}
+	return protocol.WorkflowFailed
+}
+
+// jobStateOf returns a job's terminal state, from the ends of all its workflows.
+func jobStateOf(workflows []workflow) protocol.JobState {
+	ends, late := map[protocol.EndState]int{}, false
+	for _, w := range pointers(workflows) {
+		ends[w.end]++
+		late = late || w.timedOut
+	}
+	switch {
+	case ends[protocol.EndCompleted] == len(workflows):
+		return protocol.JobCompleted
+	case ends[protocol.EndCompleted]+ends[protocol.EndStopped] > 0:
+		return protocol.JobPartial
+	case late && ends[protocol.EndFailed] == 0:
+		return protocol.JobTimeout
+	}
+	return protocol.JobFailed
+}
+
+// reason returns why the job did not complete everywhere, or that a datacenter lost a part of its load.
+func (j *Job) reason() string {
+	var reasons []string
+	for _, w := range j.all() {
+		why := colonPrefixed(w.message)
+		if j.stage == Stopping {
+			why = "" // end puts it first, once
+		}
+		var idle, waiting []string // datacenters that had not started it, or not finished it, when it was decided
+		for _, x := range w.all() {
+			switch {
+			case x.refused != "":
+				reasons = append(reasons, x.refused)
+			case x.whole:
+				reasons = append(reasons, j.shortfall(x))
+			case w.timedOut && x.isOpened():
+				waiting = append(waiting, x.datacenter)
+			case w.timedOut:
+				idle = append(idle, x.datacenter)
+			}
+		}
+		if len(idle) > 0 {
+			reasons = append(reasons, w.spec.Name+" did not start in datacenter "+strings.Join(idle, ", ")+why)
+		}
+		if len(waiting) > 0 {
+			reasons = append(reasons, w.spec.Name+" did not finish in datacenter "+strings.Join(waiting, ", ")+why)
+		}
+		if w.end == protocol.EndSkipped || w.end == protocol.EndFailed && !w.isOpened() && w.message != "" {
+			reasons = append(reasons, w.spec.Name+" did not start"+colonPrefixed(w.message))
+		}
+	}
+	return joinReasons(reasons...)
+}
+
+// shortfall returns why a datacenter did not run all of its share, or "" when it did.
+func (j *Job) shortfall(x *share) string {
+	var what string
+	switch {
+	case x.result.State == protocol.EndFailed:
+		what = "failed"
+	case x.isCut() && j.stage != Stopping:
+		what = "stopped before the end of its plan"
+	case x.result.State == protocol.EndLost:
+		what = "lost all workers that ran it"
+	case x.result.State == protocol.EndStopped && j.stage != Stopping:
+		what = "lost workers"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("%s: datacenter %s %s%s", x.spec.Name, x.datacenter, what, colonPrefixed(x.result.Error))
+}
+
+// joinReasons joins the reasons that are not empty.
+func joinReasons(reasons ...string) string {
+	return strings.Join(slices.DeleteFunc(reasons, func(s string) bool { return s == "" }), "; ")
+}
+
+func colonPrefixed(why string) string {
+	if why == "" {
+		return ""
+	}
+	return ": " + why
+}

@@ -1,0 +1,181 @@
+package job
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Token is the fencing token of every job.
+const Token = 1
+
+// Config is what a job knows of its gate. Its durations are those of gate.Config.
+type Config struct {
+	accounting.Config
+	Counters             *Counters
+	Boot                 uint64
+	Ledger, SharedLedger bool
+
+	Heartbeat, QueueWait, CancelWait, Retention, PushTimeout time.Duration
+}
+
+// Counters count what the jobs of a gate refused, gave up or received out of order. No step reads them.
+type Counters struct {
+	TransitionsRefused, PushesFailed, ValuesRefused, Unattended atomic.Uint64
+	ResultsDuplicate, ResultsConflict, ResultsStale             atomic.Uint64
+
+	Ended [protocol.JobPartial + 1]atomic.Uint64 // jobs, by their last state
+}
+
+// Plan is what does not change of a job. The ledger has it in a record of its own.
+type Plan struct {
+	Key        string
+	Digest     uint64           // of the submission
+	Spec       protocol.JobSpec // with every default filled in
+	Order      uint64           // of acceptance
+	AcceptedAt stats.Time
+	Unattended time.Duration // without a client, after which the job is cancelled; 0: never
+	Owner      string        // the client by its certificate; empty without one
+	Edition    uint32        // that a gate needs to continue the job
+}
+
+// Fields implements wire.Message.
+func (p *Plan) Fields(c *wire.Coder) {
+	c.String(1, &p.Key)
+	c.Uint64(2, &p.Digest)
+	wire.Nested(c, 3, &p.Spec)
+	c.Uint64(4, &p.Order)
+	wire.Int(c, 5, &p.AcceptedAt)
+	c.Duration(6, &p.Unattended)
+	c.String(7, &p.Owner)
+	wire.Enum(c, 8, &p.Edition)
+}
+
+// Job is one accepted job. Its encoding, with its plan and its pushes, is all that another gate needs to continue it.
+type Job struct {
+	// What is stored.
+	state                 protocol.JobState
+	message               string
+	degraded              []string
+	unlisted              int // lines that did not fit in degraded
+	workflows             []workflow
+	values                values
+	extended              extensions
+	ending                ending
+	endedAt               stats.Time
+	revision              uint64 // of the result
+	answered              bool   // a closed attempt's worker has reported its counts since the last revision
+	duplicates, conflicts uint64 // of datacenters' results
+	accounting            *accounting.Accounting
+	countdown             countdown
+
+	// What follows from the plan.
+	id         string
+	spec       *protocol.JobSpec // see outline
+	acceptedAt stats.Time
+	config     Config
+
+	// What only this gate knows: another one begins with zeros.
+	stage        Stage
+	restoredAt   stats.Time        // 0: this gate has accepted the job
+	missingSince stats.Time        // since when it waits for what its datacenters do not have; 0: it does not
+	remindedAt   stats.Time        // when managers that wait with it were last sent its deadline
+	keptSince    stats.Time        // when it was first Kept
+	storedAt     stats.Time        // when it last became Kept
+	withheld     bool              // the level was REJECT since the last Tick began
+	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
+	attendance   attendance
+
+	// The step that is being taken.
+	now     Now
+	effects Effects
+}
+
+// Fields implements wire.Message.
+func (j *Job) Fields(c *wire.Coder) {
+	wire.Enum(c, 1, &j.state)
+	c.String(2, &j.message)
+	c.Strings(3, &j.degraded)
+	wire.Int(c, 4, &j.unlisted)
+	wire.List(c, 5, &j.workflows)
+	c.Uint64(6, &j.values.version)
+	wire.List(c, 7, &j.values.list)
+	wire.Enum(c, 8, &j.extended.granted)
+	c.Duration(9, &j.extended.sum)
+	c.Uint64(10, &j.extended.applied)
+	wire.Nested(c, 11, &j.ending)
+	wire.Int(c, 12, &j.endedAt)
+	c.Uint64(13, &j.revision)
+	c.Bool(14, &j.answered)
+	c.Uint64(15, &j.duplicates)
+	c.Uint64(16, &j.conflicts)
+	j.accounting.Fields(c)
+	wire.Nested(c, 22, &j.countdown)
+}
+
+// New returns a job of which nothing has started. now is the time of its clock.
+func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err error) {
+	j = &Job{
+		id: id, spec: outline(plan.Spec), acceptedAt: plan.AcceptedAt, config: config, now: Now{Time: now},
+		state: protocol.JobSubmitted, attendance: attendance{limit: plan.Unattended, checkedAt: now},
+	}
+	if j.accounting, err = accounting.New(id, config.Config, now); err != nil {
+		return nil, err
+	}
+	for range plan.Spec.Workflows {
+		j.workflows = append(j.workflows,
+			workflow{state: protocol.WorkflowPending, shares: make([]share, len(plan.Spec.Datacenters))})
+	}
+	return j, j.link(&plan.Spec)
+}
+
+// link gives workflows and shares what follows from the specification. A workflow is split equally over the
+// datacenters.
+func (j *Job) link(spec *protocol.JobSpec) error {
+	if len(j.workflows) != len(spec.Workflows) {
+		return fmt.Errorf("%w: %d workflows, expected %d", stats.ErrInvalid, len(j.workflows), len(spec.Workflows))
+	}
+	for i, w := range j.all() {
+		w.spec = &j.spec.Workflows[i]
+		plans, err := w.spec.Plan.Split(slices.Repeat([]uint32{1}, len(spec.Datacenters)))
+		if err != nil {
+			return fmt.Errorf("workflow %q: %w", w.spec.Name, err)
+		}
+		if len(w.shares) != len(plans) {
+			return fmt.Errorf("%w: %d shares, expected %d", stats.ErrInvalid, len(w.shares), len(plans))
+		}
+		for k, x := range w.all() {
+			x.job, x.datacenter, x.spec = j.id, spec.Datacenters[k], spec.Workflows[i]
+			x.spec.Plan = plans[k]
+		}
+	}
+	return nil
+}
+
+// outline returns a specification without its requests, which only shares have, and only until the job has ended. The
+// outline never changes, so any task may read it.
+func outline(spec protocol.JobSpec) *protocol.JobSpec {
+	spec.Workflows = slices.Clone(spec.Workflows)
+	for i := range spec.Workflows {
+		target := load.Target{Timeout: spec.Workflows[i].Target.Timeout}
+		if iteration := spec.Workflows[i].Target.Iteration; iteration != nil {
+			target.Iteration = &load.Iteration{}
+			for _, s := range iteration.Steps {
+				target.Iteration.Steps = append(target.Iteration.Steps,
+					load.Step{Name: s.Name, Once: s.Once, Tags: s.Tags})
+			}
+		}
+		spec.Workflows[i].Target = target
+	}
+	return &spec
+}
+
+// Accounting returns the job's accounting, with its push log.
+func (j *Job) Accounting() *accounting.Accounting { return j.accounting }

@@ -1,0 +1,91 @@
+package job
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// errLaterVersion means that a job must not continue at this gate: its load would be another one. Gates that share a
+// ledger may have different versions while they are upgraded.
+var errLaterVersion = errors.New("a later version has accepted it, and this one would ignore a part of it")
+
+// Restore returns a job from its encoding and its pushes. now must not be earlier than the time of that encoding.
+func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config Config, now stats.Time) (*Job, error) {
+	if plan.Edition > protocol.Edition {
+		return nil, errLaterVersion
+	}
+	j, err := New(id, plan, config, now)
+	if err != nil {
+		return nil, err
+	}
+	err = cmp.Or(wire.UnmarshalStored(state, j), j.link(&plan.Spec), j.accounting.Pushes.Restore(log))
+	if err != nil {
+		return nil, err
+	}
+	j.restoredAt = now
+	for _, w := range j.all() {
+		if w.phase == phaseBlocked || w.phase == phaseDecided {
+			continue
+		}
+		j.fillTarget(w) // as it was filled before
+		for _, x := range w.all() {
+			if !x.isOpened() {
+				x.split = nil // the datacenter is asked again, and answers the same
+			}
+		}
+	}
+	if j.isRunning() && !j.countdown.runs { // stored by the first release, which counted the deadline from acceptance
+		j.countdown.start(now)
+		for _, w := range j.all() {
+			if w.isOpened() {
+				j.countdown.since = min(j.countdown.since, w.openedAt)
+			}
+		}
+	}
+	if j.state.Terminal() {
+		j.stage = Ended
+		j.dropRequests()
+	} else if j.ending.state != protocol.JobUnknown { // nothing could arrive while no gate ran: it waits again
+		j.stage, j.ending.until = Stopping, max(j.ending.until, now.Add(config.CancelWait))
+	}
+	return j, nil
+}
+
+// apply repeats the requests whose answers the gate may not have received, and the starts that were under way. Managers
+// learn from their adoption that a job is being stopped.
+func (Resume) apply(j *Job) {
+	if j.stage == Ended {
+		j.sendEnd(j.state)
+		return
+	}
+	j.checkTime() // it may have run out while no gate ran
+	var waiting []int
+	for i, w := range j.all() {
+		switch {
+		case w.phase == phaseBlocked || w.phase == phaseDecided:
+		case w.isOpened():
+			for _, x := range w.all() {
+				if x.isOpened() {
+					j.sendOpen(x)
+				}
+			}
+		case j.stage == Active:
+			waiting = append(waiting, i)
+		}
+	}
+	j.queue(waiting)
+	if j.extended.granted > 0 || j.hasWaited() {
+		j.sendDeadline()
+	}
+}
+
+// Involved reports whether some manager may have allocated cores for the job.
+func (j *Job) Involved() bool { return len(j.datacenters((*share).isInvolved)) > 0 }
+
+// Lacks returns the datacenters that may still have a result that the job's own does not include.
+func (j *Job) Lacks() []string { return j.datacenters(func(x *share) bool { return !x.included }) }

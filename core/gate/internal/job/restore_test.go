@@ -1,0 +1,42 @@
+package job
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// The first release did not store when the countdown began.
+func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
+	b := running(t, nil)
+	b.countdown = countdown{}
+	b.world.Time = b.world.Time.Add(5 * time.Second)
+	b.restart()
+	require.Equal(t, b.spec.Deadline-5*time.Second, b.left())
+}
+
+// While gates are upgraded, an older one may take over.
+func TestAGateDoesNotContinueAJobThatItWouldRunDifferently(t *testing.T) {
+	b := running(t, nil)
+	b.plan.Edition = protocol.Edition + 1
+	_, err := Restore("j", b.plan, wire.Marshal(b.Job), nil, b.config, start)
+	require.ErrorIs(t, err, errLaterVersion)
+}
+
+func TestARestoredJobThatHasEndedStillPlansTheRequestsOfItsSteps(t *testing.T) {
+	b := running(t, func(p *Plan) {
+		target := &p.Spec.Workflows[0].Target
+		target.Iteration = &load.Iteration{Steps: []load.Step{
+			{Name: "a", Target: *target}, {Name: "b", Target: *target},
+		}}
+	})
+	b.settle(Request{b.closing()}, Request{b.result(protocol.EndCompleted)})
+	b.restart()
+	require.Equal(t, protocol.JobCompleted, b.state)
+	require.EqualValues(t, 60, b.status().PlannedRequests)
+}

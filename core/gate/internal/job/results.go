@@ -1,0 +1,104 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// takeResult records a datacenter's statement.
+func (j *Job) takeResult(in protocol.Result) error {
+	in.Error = shortened(in.Error, maxReported)
+	_, x := j.shareOf(in.Workflow, in.Datacenter)
+	if x == nil {
+		return rpc.Errorf(rpc.NotFound, "job %s has no workflow %q in datacenter %q", j.id, in.Workflow, in.Datacenter)
+	}
+	after, verdict, held := x.merge(in, Token)
+	j.config.Note(fact.ResultIn{
+		Job: j.id, Workflow: in.Workflow, Datacenter: in.Datacenter,
+		Token: in.Token, Incarnation: in.Incarnation, Count: in.Count, Send: in.Send,
+		Digest: digestOf(in), Verdict: string(verdict),
+	})
+	log := j.config.Log().With("job", j.id, "workflow", in.Workflow, "datacenter", in.Datacenter)
+	switch verdict {
+	case verdictDuplicate, verdictNetwork:
+		j.duplicates++
+		j.config.Counters.ResultsDuplicate.Add(1)
+	case verdictConflict:
+		j.conflicts++
+		j.config.Counters.ResultsConflict.Add(1)
+		log.Error("conflicting results", "one", describe(x.result), "other", describe(in), "newcomer holds", held)
+	case verdictStale:
+		j.config.Counters.ResultsStale.Add(1)
+		log.Warn("result under a stale token", "token", in.Token)
+		return j.checkToken(in.Token)
+	case verdictNew, verdictChanged, verdictSuperseded:
+	}
+	x.statement = after
+	if in.Cancelled {
+		j.takeEarlierCancel()
+	}
+	if j.stage >= Ended && held {
+		log.Warn("result after the end", "state", in.State.String())
+	}
+	return nil
+}
+
+// refreshWhole finds the shares that have become whole.
+func (j *Job) refreshWhole() {
+	for w, x := range j.shares {
+		if x.whole || x.refused != "" || !j.isComplete(x) {
+			continue
+		}
+		if x.whole = true; w.phase < phaseCompleting {
+			w.phase, w.firstWholeAt = phaseCompleting, j.now.Time
+		}
+	}
+}
+
+// isComplete reports whether a share's result is about its current attempts, and no more entries of these can count.
+func (j *Job) isComplete(x *share) bool {
+	if !x.received || len(x.result.Attempts) != len(x.attempts) {
+		return false
+	}
+	for stream := range x.streams {
+		stated, account := x.result.Attempts[stream.Shard], j.accounting.Of(stream)
+		if stated.Shard != stream.Shard || stated.Attempt != stream.Attempt || !account.Final && !account.Closed {
+			return false
+		}
+	}
+	return true
+}
+
+// aggregate pushes the workflow's next aggregate, of the shares that are whole.
+func (j *Job) aggregate(w *workflow) {
+	w.revision++
+	var included []string
+	for _, x := range w.all() {
+		if x.included = x.whole; x.included {
+			included = append(included, x.datacenter)
+		}
+	}
+	j.config.Note(fact.Aggregated{Job: j.id, Workflow: w.spec.Name, Revision: w.revision, Datacenters: included})
+	result := j.workflowResult(w)
+	accounting.CountWorkflow(&result, j.accounting.Tallies())
+	j.push(protocol.Push{Result: &result})
+}
+
+// reconcile pushes what arrived after the end as a revision: once per datacenter, when it is whole.
+func (j *Job) reconcile() {
+	j.refreshWhole()
+	revised := j.answered
+	for _, w := range j.all() {
+		if slices.ContainsFunc(w.shares, func(x share) bool { return x.whole && !x.included }) {
+			j.aggregate(w)
+			revised = true
+		}
+	}
+	if revised {
+		j.pushResult()
+	}
+}

@@ -1,0 +1,32 @@
+package job
+
+import (
+	"cmp"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+)
+
+// isStored reports whether clients can have got all pushes: they do only once the ledger has them.
+func (j *Job) isStored() bool { return j.now.Stored >= j.accounting.Pushes.Last() }
+
+// retain decides how long a job that has ended is kept: for the retention from when its result was stored, and until
+// every subscriber has all pushes. One that answers at all catches up within half of PushTimeout.
+func (j *Job) retain() {
+	now := j.now.Time
+	if !j.isStored() {
+		j.enter(Ended)
+		j.effects.Wake = accounting.Never
+		return
+	}
+	if j.stage == Ended {
+		j.enter(Kept)
+		j.storedAt, j.keptSince = now, cmp.Or(j.keptSince, now)
+	}
+	until := j.keptSince.Add(j.config.Retention)
+	if now >= until && j.now.Delivered < j.accounting.Pushes.Last() {
+		until = max(until, j.storedAt).Add(j.config.PushTimeout / 2)
+	}
+	if j.effects.Wake = until; now >= until {
+		j.enter(Expired)
+	}
+}

@@ -1,0 +1,160 @@
+package job
+
+import (
+	"log/slog"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+var start = stats.At(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
+
+type silent struct{}
+
+func (silent) Note(core.Event)   {}
+func (silent) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func (silent) Rare(string) bool  { return false }
+
+// rig is a job with a ledger, and what its driver would know.
+type rig struct {
+	*Job
+	t      require.TestingT
+	plan   *Plan
+	world  Now
+	starts []*Start
+	pushes map[uint64]pushlog.Record
+	done   []Effects // of all steps
+}
+
+func goodPlan() *Plan {
+	return &Plan{Key: "k", AcceptedAt: start, Spec: protocol.JobSpec{
+		Name: "job", Datacenters: []string{"dc"}, Windows: stats.DefaultConfig(),
+		Deadline: time.Minute, ResultWait: 30 * time.Second, Stuck: time.Hour,
+		Workflows: []protocol.WorkflowSpec{{
+			Name: "wf", Engine: "scripted", Cores: 2,
+			Plan:   load.Plan{Rate: load.PerSecond(10), Duration: 3 * time.Second},
+			Target: load.Target{Method: "GET", URL: "http://target/", Timeout: time.Second},
+		}},
+	}}
+}
+
+// accepted returns a job whose first workflows are queued. change may be nil.
+func accepted(t require.TestingT, change func(*Plan)) *rig {
+	b := &rig{t: t, plan: goodPlan(), pushes: map[uint64]pushlog.Record{}, world: Now{
+		Time: start, Stored: math.MaxUint64, Delivered: math.MaxUint64,
+		Managers: map[string]Manager{"dc": {Incarnation: 1, Term: 1, Edition: protocol.Edition}},
+	}}
+	if change != nil {
+		change(b.plan)
+	}
+	var err error
+	b.Job, err = New("j", b.plan, Config{
+		Config: accounting.Config{
+			Observer: silent{}, Windows: b.plan.Spec.Windows, PushInterval: time.Second, PushBytes: 1 << 20,
+			LogPushes: 1000, LogBytes: 1 << 30,
+		},
+		Counters: &Counters{}, Ledger: true, Heartbeat: time.Second, QueueWait: time.Hour, CancelWait: 10 * time.Second,
+		Retention: 10 * time.Minute, PushTimeout: 4 * time.Second,
+	}, start)
+	require.NoError(t, err)
+	b.settle()
+	return b
+}
+
+// running returns a job whose first attempt is open.
+func running(t require.TestingT, change func(*Plan)) *rig {
+	b := accepted(t, change)
+	b.settle(Turn{b.starts[0].Shares[0]}, b.split())
+	require.Equal(t, protocol.JobRunning, b.state)
+	return b
+}
+
+func (b *rig) step(e Event) Effects {
+	effects := b.Step(b.world, e)
+	b.starts, b.done = append(b.starts, effects.Starts...), append(b.done, effects)
+	return effects
+}
+
+// settle steps events, and then a tick, as a driver does.
+func (b *rig) settle(events ...Event) {
+	for _, e := range append(events, Tick{}) {
+		b.step(e)
+	}
+}
+
+func (b *rig) wait(d time.Duration) {
+	b.world.Time = b.world.Time.Add(d)
+	b.settle()
+}
+
+// restart replaces the job by what another gate would restore of it.
+func (b *rig) restart() {
+	for _, r := range b.accounting.Pushes.Changes() {
+		b.pushes[r.Number] = r // none is dropped
+	}
+	var records []pushlog.Record
+	for _, n := range slices.Sorted(maps.Keys(b.pushes)) {
+		records = append(records, b.pushes[n])
+	}
+	var err error
+	b.Job, err = Restore("j", b.plan, wire.Marshal(b.Job), records, b.config, b.world.Time)
+	require.NoError(b.t, err)
+	b.starts = nil
+	b.step(Resume{})
+}
+
+// split returns the manager's answer to the dispatch of the newest start.
+func (b *rig) split() Split {
+	s := b.starts[len(b.starts)-1]
+	_, x := b.shareOf(s.Shares[0].Workflow, s.Shares[0].Datacenter)
+	return Split{Start: s, Share: s.Shares[0], Split: &protocol.Split{
+		Shards: []protocol.Shard{{Cores: 2, Plan: x.spec.Plan, Worker: "w", Incarnation: 9}},
+	}}
+}
+
+// stream returns the current attempt of the first workflow.
+func (b *rig) stream() stats.Stream {
+	stream := stats.Stream{Job: "j", Datacenter: "dc", Workflow: "wf", Attempt: 1}
+	for stream = range b.workflows[0].shares[0].streams {
+	}
+	return stream
+}
+
+func (b *rig) closing() *protocol.CloseStream {
+	return &protocol.CloseStream{Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Reason: "dead"}
+}
+
+func (b *rig) successor() *protocol.NextAttempt {
+	return &protocol.NextAttempt{Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Cores: 2}
+}
+
+func (b *rig) result(end protocol.EndState) *protocol.Result {
+	return &protocol.Result{
+		Job: "j", Workflow: "wf", Datacenter: "dc", Token: Token, Incarnation: 1, Count: uint64(len(b.done)), Send: 1,
+		State: end, Attempts: []protocol.AttemptEnd{{Attempt: b.stream().Attempt, Worker: "w"}},
+	}
+}
+
+// entry returns the next entry of the current attempt, with one request.
+func (b *rig) entry(final bool) Entries {
+	account := b.accounting.Of(b.stream())
+	e := stats.Entry{
+		Stream: b.stream(), N: account.Last + 1, K: int64(b.world.Time) / int64(b.spec.Windows.Size), Final: final,
+		Delta: stats.Counts{OK: 1}, Cumulative: stats.Counts{OK: account.Applied.OK + 1},
+		Position: account.Position + 1,
+	}
+	return Entries{Datacenter: "dc", Reports: []accounting.Report{
+		{Source: stats.Source{Worker: "w", Incarnation: 9}, Entries: []stats.Entry{e}},
+	}}
+}

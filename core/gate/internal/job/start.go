@@ -1,0 +1,237 @@
+package job
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// Start is workflows that wait in the queue together, and begin together. When they have their turn, the driver asks
+// the datacenters for the splits of their shares one after another. It does not change.
+type Start struct {
+	Workflows []int   // by their positions in the job
+	Shares    []Share // in the same order of datacenters for all jobs, so that no two wait for each other's cores
+	Cores     uint32  // that it needs in each datacenter
+	Apart     uint32  // the same, where workflows cannot share cores
+	Involved  bool    // managers may have allocated cores for it, under the gate's predecessor
+}
+
+// Share names a workflow's part in a datacenter.
+type Share struct{ Workflow, Datacenter string }
+
+// The answers to the events of a start, if it cannot continue.
+var (
+	ErrNotActive = errors.New("nothing of the job starts any more")
+	errReplaced  = errors.New("the manager that has answered was replaced")
+)
+
+// queue has workflows queued: those together that wait for the same ones, because they are to run at the same time.
+func (j *Job) queue(workflows []int) {
+	for len(workflows) > 0 {
+		after := j.workflows[workflows[0]].spec.After
+		s, others := &Start{}, []int(nil)
+		for _, i := range workflows {
+			if sameNames(j.workflows[i].spec.After, after) {
+				s.Workflows = append(s.Workflows, i)
+			} else {
+				others = append(others, i)
+			}
+		}
+		j.describe(s)
+		j.effects.Starts, workflows = append(j.effects.Starts, s), others
+	}
+}
+
+// sameNames reports whether two lists have the same names, in any order.
+func sameNames(a, b []string) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(name string) bool { return !slices.Contains(b, name) })
+}
+
+// describe completes a start. In a datacenter those shares come first that need cores of their own, and the others
+// share what is left. A job does not begin where it could not go on: its first start needs as many cores as the whole
+// job needs at any time.
+func (j *Job) describe(s *Start) {
+	var shares []*share
+	for _, i := range s.Workflows {
+		w := &j.workflows[i]
+		s.Cores, s.Apart = s.Cores+w.spec.OwnCores(), s.Apart+w.spec.Cores
+		for _, x := range w.all() {
+			if s.Involved = s.Involved || x.involved; x.refused == "" {
+				shares = append(shares, x)
+			}
+		}
+	}
+	slices.SortStableFunc(shares, func(a, b *share) int {
+		return cmp.Or(strings.Compare(a.datacenter, b.datacenter), cmp.Compare(b.spec.OwnCores(), a.spec.OwnCores()))
+	})
+	for _, x := range shares {
+		s.Shares = append(s.Shares, Share{x.spec.Name, x.datacenter})
+	}
+	if len(j.datacenters((*share).isOpened)) == 0 {
+		s.Cores = jobspec.Cores(j.spec.Workflows, (*protocol.WorkflowSpec).OwnCores)
+		s.Apart = jobspec.Cores(j.spec.Workflows, func(w *protocol.WorkflowSpec) uint32 { return w.Cores })
+	}
+	s.Cores = max(s.Cores, 1)
+}
+
+func (e Queued) apply(j *Job) {
+	if j.stage != Active {
+		return
+	}
+	if j.missingSince = cmp.Or(j.missingSince, j.now.Time); !e.Missing {
+		j.missingSince = 0
+	}
+	j.remindManagers()
+	why := shortened(e.Why, maxMessage)
+	if first := &j.workflows[e.Start.Workflows[0]]; first.place == e.Place && first.message == why {
+		return
+	}
+	onlyWaits := true // no other workflow is being dispatched
+	for i, w := range j.all() {
+		if slices.Contains(e.Start.Workflows, i) {
+			w.place, w.message = e.Place, why
+		} else if w.state == protocol.WorkflowDispatched {
+			onlyWaits = false
+		}
+	}
+	if (j.state == protocol.JobSubmitted || j.state == protocol.JobDispatching) && onlyWaits {
+		j.moveTo(protocol.JobQueued, why)
+		return
+	}
+	if j.state == protocol.JobQueued {
+		j.message = why
+	}
+	j.pushStatus()
+}
+
+func (e Turn) apply(j *Job) {
+	if j.stage != Active {
+		j.answer(nil, ErrNotActive)
+		return
+	}
+	w, x := j.shareOf(e.Share.Workflow, e.Share.Datacenter)
+	x.involved, x.manager = true, j.now.Managers[x.datacenter].Incarnation
+	j.moveWorkflow(w, protocol.WorkflowDispatched, "")
+	if j.state == protocol.JobSubmitted { // a queued job stays queued until a manager has room
+		j.moveTo(protocol.JobDispatching, "")
+	}
+	j.answer(&protocol.Dispatch{
+		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec, Windows: j.spec.Windows,
+		Deadline: j.left(), Manager: x.manager,
+	}, nil)
+	if !j.countdown.runs {
+		j.effects.Answer.Made = 0
+	}
+}
+
+// apply records a datacenter's split, or that there will be none. After the last one it opens all attempts in one step,
+// so that workflows and datacenters start together.
+func (e Split) apply(j *Job) {
+	err := j.takeSplit(e)
+	if err == nil && e.Share == e.Start.Shares[len(e.Start.Shares)-1] {
+		j.open(e.Start)
+	}
+	j.answer(&protocol.Taken{}, err)
+}
+
+func (j *Job) takeSplit(e Split) error {
+	_, x := j.shareOf(e.Share.Workflow, e.Share.Datacenter)
+	switch {
+	case j.stage != Active:
+		return ErrNotActive
+	case e.Refusal != nil:
+		j.refuse(x, e.Refusal)
+	case j.now.Managers[x.datacenter].Incarnation != x.manager:
+		return errReplaced // its successor does not know the split, and must be called, too
+	case e.Split.Cancelled:
+		j.takeEarlierCancel()
+		return ErrNotActive
+	default:
+		if err := checkSplit(&x.spec, e.Split); err != nil {
+			j.refuse(x, err)
+		} else {
+			x.split = e.Split
+		}
+	}
+	return nil
+}
+
+// checkSplit refuses a split whose shards do not have exactly the arrivals of the share.
+func checkSplit(spec *protocol.WorkflowSpec, split *protocol.Split) error {
+	if len(split.Shards) == 0 || len(split.Shards) > int(spec.Cores) {
+		return fmt.Errorf("a split into %d shards, must be 1 to %d", len(split.Shards), spec.Cores)
+	}
+	total := uint64(0)
+	for i, shard := range split.Shards {
+		if shard.Shard != uint32(i) {
+			return fmt.Errorf("shard %d is numbered %d", i, shard.Shard)
+		}
+		if err := cmp.Or(shard.Plan.Validate(), CheckName("worker", shard.Worker)); err != nil {
+			return fmt.Errorf("shard %d: %w", i, err)
+		}
+		total += shard.Plan.Arrivals()
+	}
+	if total != spec.Plan.Arrivals() {
+		return fmt.Errorf("a split of %d arrivals, must be %d", total, spec.Plan.Arrivals())
+	}
+	return nil
+}
+
+// refuse gives up a share.
+func (j *Job) refuse(x *share, why error) {
+	x.refused = why.Error()
+	j.degrade(x.refused)
+	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.refused)
+}
+
+// open opens the first attempt of every shard of every split: from here on entries count. A split stays valid when its
+// manager was replaced since: the successor has adopted it.
+func (j *Job) open(s *Start) {
+	for _, i := range s.Workflows {
+		w := &j.workflows[i]
+		w.openedAt = j.now.Time
+		for _, x := range w.all() {
+			if x.refused == "" {
+				j.openShare(w, x)
+			}
+		}
+	}
+	if !j.isRunning() {
+		return
+	}
+	if j.countdown.start(j.now.Time); j.hasWaited() {
+		j.sendDeadline()
+	}
+}
+
+func (j *Job) openShare(w *workflow, x *share) {
+	x.attempts = slices.Repeat([]uint64{1}, len(x.split.Shards))
+	for stream := range x.streams {
+		if err := j.accounting.Open(stream, x.split.Shards[stream.Shard], j.now.Time, 0); err != nil {
+			x.attempts = x.attempts[:stream.Shard]
+			j.refuse(x, err)
+			return
+		}
+	}
+	w.place = 0
+	j.moveWorkflow(w, protocol.WorkflowRunning, "")
+	if j.state == protocol.JobQueued {
+		j.moveTo(protocol.JobDispatching, "")
+	}
+	j.moveTo(protocol.JobRunning, "")
+	j.sendOpen(x)
+}
+
+// sendOpen has a datacenter's manager run the attempts that are open.
+func (j *Job) sendOpen(x *share) {
+	open := &protocol.Open{Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name}
+	for stream := range x.streams {
+		open.Attempts = append(open.Attempts, attemptOf(j.accounting.Of(stream)))
+	}
+	j.call("open/"+x.spec.Name, x.datacenter, protocol.MethodOpen, open)
+}

@@ -1,0 +1,75 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/digest"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// verdict is how a datacenter's result was judged.
+type verdict string
+
+const (
+	verdictNew        verdict = "new"
+	verdictChanged    verdict = "changed"     // a later statement replaces the earlier
+	verdictDuplicate  verdict = "duplicate"   // identical, sent again: suppressed
+	verdictNetwork    verdict = "network"     // identical, the same sending: duplicated by the network
+	verdictSuperseded verdict = "superseded"  // earlier than the statement that is held
+	verdictConflict   verdict = "conflict"    // same number, another statement
+	verdictStale      verdict = "stale token" // sent under an older fencing token
+)
+
+// statement is a datacenter's last result for a workflow. The zero value means that there is none yet.
+type statement struct {
+	result   protocol.Result
+	received bool
+}
+
+// merge decides between the statement that is held and a new one: the greater (token, result number, digest) is
+// kept, so that every gate that receives the same results keeps the same one, in whatever order they arrive. A
+// conflict is decided the same way; held reports whether the new one is kept.
+func (s statement) merge(r protocol.Result, token uint64) (after statement, v verdict, held bool) {
+	arrived, byDigest := statement{result: r, received: true}, cmp.Compare(digestOf(s.result), digestOf(r))
+	switch order := s.compare(arrived); {
+	case r.Token < token:
+		return s, verdictStale, false
+	case !s.received:
+		return arrived, verdictNew, true
+	case order == 0 && byDigest == 0 && r.Send == s.result.Send:
+		return s, verdictNetwork, false
+	case order == 0 && byDigest == 0:
+		s.result.Send = max(s.result.Send, r.Send)
+		return s, verdictDuplicate, false
+	case order == 0 && byDigest < 0:
+		return arrived, verdictConflict, true
+	case order == 0:
+		return s, verdictConflict, false
+	case order < 0:
+		return arrived, verdictChanged, true
+	default:
+		return s, verdictSuperseded, false
+	}
+}
+
+// describe returns a result in one line, for a log message that shows two.
+func describe(r protocol.Result) string {
+	return fmt.Sprintf("%d.%d (sending %d) %v %q, %d attempts, digest %x",
+		r.Incarnation, r.Count, r.Send, r.State, r.Error, len(r.Attempts), digestOf(r))
+}
+
+// compare orders by token and result number.
+func (s statement) compare(t statement) int {
+	return cmp.Or(
+		cmp.Compare(s.result.Token, t.result.Token),
+		cmp.Compare(s.result.Incarnation, t.result.Incarnation),
+		cmp.Compare(s.result.Count, t.result.Count),
+	)
+}
+
+// digestOf returns the digest of a result without its send number.
+func digestOf(r protocol.Result) uint64 {
+	r.Send = 0
+	return digest.Of(&r)
+}

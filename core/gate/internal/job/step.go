@@ -1,0 +1,162 @@
+package job
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Now is the moment of a step. Besides the time it has what a job must not learn late, as it would from an event that
+// waits in a queue.
+type Now struct {
+	Time      stats.Time         // by the job's clock, which never runs backwards, also not across restarts
+	Level     backpressure.Level // in force for the job
+	Managers  map[string]Manager // that lead, by datacenter
+	Contact   stats.Time         // when a client last submitted the job, subscribed to it or took a push
+	Stored    uint64             // the ledger has the pushes up to this number
+	Delivered uint64             // and every subscriber those up to this one
+	Failure   error              // why the ledger cannot be written, or nil
+	Outage    time.Duration      // for how long it could not be written, in all, since this gate has the job
+}
+
+// Manager is the manager that leads a datacenter. Incarnation is 0 until it has registered at this gate.
+type Manager struct {
+	Incarnation, Term uint64
+	Edition           uint32 // of the jobs that it understands
+}
+
+// Event is something that happens to a job.
+type Event interface{ apply(*Job) }
+
+type (
+	// Tick has the job do what follows from earlier events, and what is due by time. It is the event when no other
+	// waits: after any other, when something of Now has changed, and at Effects.Wake.
+	Tick struct{}
+	// Submitted is a submission with the job's key. It is answered, with Refusal if that is set, once the job is
+	// stored.
+	Submitted struct {
+		Known   bool
+		Refusal error
+	}
+	// Request is a call about the job, by a client or a manager.
+	Request struct{ wire.Message }
+	// Entries are what a datacenter has relayed. They are answered with marks.
+	Entries struct {
+		Datacenter string
+		Reports    []accounting.Report
+		Complete   *protocol.Complete // instead of reports
+	}
+	// Queued says why a start waits. Missing means that it waits for what its datacenters do not have.
+	Queued struct {
+		Start   *Start
+		Place   uint32
+		Why     string
+		Missing bool
+	}
+	// Turn says that a share's manager is about to be called. It is answered with the protocol.Dispatch for that.
+	Turn struct{ Share Share }
+	// Split is how that call has ended for good. It is answered with an error if the share has to be dispatched again.
+	Split struct {
+		Start   *Start
+		Share   Share
+		Split   *protocol.Split
+		Refusal error // instead of a split
+	}
+	// ManagerReplaced says that a datacenter has a new manager, which knows no jobs.
+	ManagerReplaced struct{ Datacenter string }
+	// Resume is the first event of a restored job.
+	Resume struct{}
+	// Shutdown says that the gate stops. A job without a ledger is cancelled, and waits for its measurements for Wait.
+	Shutdown struct{ Wait time.Duration }
+)
+
+// Step changes the job as an event requires, and returns what is to be done. It never waits.
+func (j *Job) Step(now Now, event Event) Effects {
+	j.withheld = j.withheld || now.Level == backpressure.Reject
+	j.now, j.effects = now, Effects{}
+	event.apply(j)
+	return j.effects
+}
+
+func (Tick) apply(j *Job) {
+	for j.stage < Ended && (j.cancelUnattended() || j.decide() || j.stage == Active && (j.advance() || j.extend())) {
+	}
+	j.withheld = j.now.Level == backpressure.Reject
+	if j.stage < Ended {
+		next, err := j.accounting.PushClosed(j.now.Time, j.now.Level, j.status)
+		j.pushFailed(err)
+		j.effects.Wake = min(next, j.nextDecision())
+	} else if j.stage < Expired {
+		j.reconcile()
+		j.retain()
+	}
+	j.stopUnstored()
+}
+
+func (e Submitted) apply(j *Job) {
+	if j.effects.Refusal = j.cannotPromise(); j.effects.Refusal == nil {
+		j.answer(&protocol.Submitted{
+			Job: j.id, Token: Token, Known: e.Known, GateBoot: j.config.Boot, Edition: protocol.Edition,
+		}, e.Refusal)
+	}
+}
+
+func (e Request) apply(j *Job) {
+	j.effects.Refusal = j.cannotPromise()
+	if cancel, is := e.Message.(*protocol.Cancel); is {
+		j.cancel(cancel.Reason)
+		return
+	}
+	if j.effects.Refusal != nil {
+		return
+	}
+	switch in := e.Message.(type) {
+	case *protocol.StatusRequest:
+		status := j.status()
+		status.Criteria = j.spec.Criteria
+		j.effects.Answer.Body = status // it can wait for the next checkpoint
+	case *protocol.Subscribe:
+		j.answer(&protocol.Subscribed{Last: j.accounting.Pushes.Last(), GateBoot: j.config.Boot}, nil)
+	case *protocol.Result:
+		j.answer(&protocol.Taken{}, j.takeResult(*in))
+	case *protocol.CloseStream:
+		j.answer(j.closeAttempt(in))
+	case *protocol.NextAttempt:
+		j.answer(j.openSuccessor(in))
+	case *protocol.Refused:
+		j.answer(&protocol.Taken{}, j.takeRefused(in))
+	}
+}
+
+func (e Entries) apply(j *Job) {
+	switch {
+	case j.stage == Expired:
+	case e.Complete != nil:
+		j.accounting.Complete(e.Datacenter, e.Complete.Through, j.now.Time)
+	default:
+		if marks := j.accounting.Apply(e.Datacenter, e.Reports, Token, j.now.Time); len(marks) > 0 {
+			j.effects.Answer.Body = &protocol.Marks{Marks: marks} // they can wait for the next checkpoint
+		}
+	}
+}
+
+func (e Shutdown) apply(j *Job) {
+	if !j.config.Ledger && j.stage < Ended {
+		j.endSoon(protocol.JobCancelled, "the gate was stopped", e.Wait)
+	}
+	j.answer(&protocol.Taken{}, nil)
+}
+
+// cannotPromise returns why no request can be answered now, or nil. Answers need no write if the job has ended, the
+// ledger has everything of it, and no other gate can have claimed that.
+func (j *Job) cannotPromise() error {
+	if j.now.Failure == nil || !j.config.SharedLedger && j.stage >= Ended && j.isStored() {
+		return nil
+	}
+	return rpc.Errorf(rpc.Busy, "the gate cannot write its ledger: %v", j.now.Failure)
+}

@@ -1,0 +1,141 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+func (j *Job) checkToken(token uint64) error {
+	if token < Token {
+		return rpc.Errorf(rpc.NotOwner, "token %d is stale, job %s has %d", token, j.id, Token)
+	}
+	return nil
+}
+
+// checkTerm refuses a request of a manager that no longer leads its datacenter: it does not know what its successor has
+// done since. Older managers have no term and are not checked.
+func (j *Job) checkTerm(datacenter string, term uint64) error {
+	if term == 0 || j.now.Managers[datacenter].Term == term {
+		return nil
+	}
+	return rpc.Errorf(rpc.Busy, "another manager leads datacenter %s", datacenter)
+}
+
+// closeAttempt closes the attempt of a worker that its manager gave up, or that left, and answers whether another
+// attempt may run the remainder of its plan.
+func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, error) {
+	if err := cmp.Or(j.checkToken(in.Token), j.checkTerm(in.Stream.Datacenter, in.Term)); err != nil {
+		return nil, err
+	}
+	source, why := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}, shortened(in.Reason, maxReported)
+	closing, lost, err := j.accounting.Close(in.Stream, source, j.now.Time, min(in.MayRun, jobspec.MaxDuration), why)
+	if err != nil {
+		return nil, rpc.Errorf(rpc.NotFound, "%v", err)
+	}
+	answer := &protocol.StreamClosed{At: closing.Last, Position: closing.Position, Final: closing.Final}
+	if closing.Final {
+		return answer, nil
+	}
+	if in.Stopped {
+		if err := j.takeCounts(stats.Statement{Stream: in.Stream, Cumulative: in.Counted}, source); err != nil {
+			j.config.Log().Error("counts do not fit", "stream", in.Stream.String(), "error", err)
+		}
+	}
+	if lost { // not when the request is repeated because its answer was lost
+		j.reportLoss(closing, why)
+	}
+	answer.Next, answer.Left = j.maySucceed(in.Stream)
+	return answer, nil
+}
+
+// reportLoss tells clients of a lost attempt, and fails the job if its policy says so.
+func (j *Job) reportLoss(closing stats.Closing, why string) {
+	text := fmt.Sprintf("%s in %s lost at %s: %s", closing.Source.Worker, closing.Stream.Datacenter,
+		j.now.Time.Wall().Format(time.TimeOnly), why)
+	j.degrade(text)
+	j.config.Log().Warn("attempt lost", "stream", closing.Stream.String(), "worker", closing.Source.Worker,
+		"last", closing.Last, "why", why)
+	if j.spec.LostWorkers == protocol.LostFail && j.stage < Stopping {
+		j.endSoon(protocol.JobFailed, text, j.config.CancelWait)
+		return
+	}
+	j.pushStatus()
+}
+
+// maySucceed reports whether a closed attempt may have a successor, and for how long its plan has load left.
+func (j *Job) maySucceed(stream stats.Stream) (may bool, left time.Duration) {
+	w, x := j.shareOf(stream.Workflow, stream.Datacenter)
+	if x == nil || j.stage != Active || w.phase == phaseDecided || j.spec.LostWorkers != protocol.LostRedispatch ||
+		int(stream.Shard) >= len(x.attempts) || x.attempts[stream.Shard] != uint64(stream.Attempt) {
+		return false, 0
+	}
+	edition, _ := x.spec.Needs()
+	if m := j.now.Managers[stream.Datacenter]; m.Incarnation != 0 && m.Edition < edition {
+		return false, 0 // its manager has been replaced by an older one, which would have another load sent
+	}
+	plan, elapsed := j.accounting.Elapsed(stream, j.now.Time)
+	if !plan.HasRest(elapsed) {
+		return false, 0
+	}
+	return true, plan.Duration - elapsed
+}
+
+// openSuccessor opens a closed attempt's successor for a worker, which runs the plan from now on. A repeated request
+// for the same worker returns the same attempt.
+func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, error) {
+	if err := cmp.Or(j.checkToken(in.Token), j.checkTerm(in.Stream.Datacenter, in.Term)); err != nil {
+		return nil, err
+	}
+	_, x := j.shareOf(in.Stream.Workflow, in.Stream.Datacenter)
+	if x == nil || int(in.Stream.Shard) >= len(x.attempts) {
+		return nil, rpc.Errorf(rpc.NotFound, "stream %v was never opened", in.Stream)
+	}
+	if err := CheckName("worker", in.Worker); err != nil {
+		return nil, rpc.Errorf(rpc.Invalid, "%v", err)
+	}
+	next, source := in.Stream, stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}
+	next.Attempt++
+	if x.attempts[next.Shard] == uint64(next.Attempt) && j.accounting.Of(next).Source == source {
+		_, elapsed := j.accounting.Elapsed(next, j.now.Time)
+		return &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}, nil
+	}
+	if may, _ := j.maySucceed(in.Stream); !may {
+		return nil, rpc.Errorf(rpc.Conflict, "stream %v: no attempt may follow it", in.Stream)
+	}
+	plan, elapsed := j.accounting.Elapsed(in.Stream, j.now.Time)
+	shard := protocol.Shard{Cores: in.Cores, Plan: plan, Worker: in.Worker, Incarnation: in.Incarnation}
+	if err := j.accounting.Open(next, shard, j.now.Time, elapsed); err != nil {
+		return nil, rpc.Errorf(rpc.Conflict, "%v", err)
+	}
+	x.attempts[next.Shard]++
+	j.degrade(fmt.Sprintf("%s runs the rest of shard %d of %s in %s from %s",
+		in.Worker, next.Shard, next.Workflow, next.Datacenter, j.now.Time.Wall().Format(time.TimeOnly)))
+	j.pushStatus()
+	return &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}, nil
+}
+
+// takeRefused takes the counts of a worker whose entries were refused, which may exceed what was applied.
+func (j *Job) takeRefused(in *protocol.Refused) error {
+	source := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}
+	if a := j.accounting.Of(in.Stream); a.Source == source && !a.Closed && !a.Final {
+		// A displaced worker stops by itself, possibly before its manager has had the stream closed.
+		return rpc.Errorf(rpc.Busy, "stream %v is not closed yet", in.Stream)
+	}
+	counts := stats.Statement{Stream: in.Stream, Cumulative: in.Cumulative, Position: in.Position}
+	if err := j.takeCounts(counts, source); err != nil {
+		return rpc.Errorf(rpc.Invalid, "%v", err)
+	}
+	return nil
+}
+
+func (j *Job) takeCounts(counts stats.Statement, source stats.Source) error {
+	changed, err := j.accounting.Answer(counts, source)
+	j.answered = j.answered || changed
+	return err
+}

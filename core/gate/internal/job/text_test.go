@@ -1,0 +1,37 @@
+package job
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+func TestALongTextIsCutAtACharacter(t *testing.T) {
+	require.Equal(t, "short", shortened("short", 5))
+	require.Equal(t, "a...", shortened("abcdef", 4))
+	require.Equal(t, "a...", shortened("aäöü", 5), "half of a character is left out")
+}
+
+// A manager may report anything. What the gate passes on must fit in a message, or no client gets any later push.
+func TestPushesFitInAMessageWhateverAManagerReports(t *testing.T) {
+	b, long := running(t, nil), strings.Repeat("x", 5<<20)
+	closing, result := b.closing(), b.result(protocol.EndFailed)
+	closing.Reason, result.Error = long, long
+	b.settle(Request{closing}, Request{result})
+	require.Equal(t, protocol.JobFailed, b.state)
+	require.Less(t, b.accounting.Pushes.Bytes(), 100<<10)
+}
+
+func TestLinesOfAStatusAreBounded(t *testing.T) {
+	j := &Job{}
+	for i := range 150 {
+		j.degrade(fmt.Sprint(i))
+	}
+	require.Len(t, j.degraded, maxDegraded)
+	require.Equal(t, "98", j.degraded[98])
+	require.Equal(t, "and 51 more, which are not listed", j.degraded[99])
+}

@@ -1,0 +1,95 @@
+package job
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/digest"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// values are a job's context: what its completed workflows have provided, sorted by "workflow.name". The version
+// rises with each workflow that adds to it, and load.MaxValues bounds the size. A target is filled in once, here,
+// when its workflow is queued, so that all datacenters and all attempts use the same one.
+type values struct {
+	version uint64
+	list    []load.Value
+}
+
+// add adds a value, unless the name is taken. It returns false for one that is invalid or too large: peers may send
+// anything.
+func (v *values) add(workflow string, value load.Value) bool {
+	name := workflow + "." + value.Name
+	size := len(name) + len(value.Value)
+	for _, other := range v.list {
+		size += len(other.Name) + len(other.Value)
+	}
+	if !load.ValidValueName(value.Name) || len(value.Value) > load.MaxValue || size > load.MaxValues {
+		return false
+	}
+	i, taken := v.search(name)
+	if !taken {
+		v.list = slices.Insert(v.list, i, load.Value{Name: name, Value: value.Value, JSON: value.JSON})
+	}
+	return true
+}
+
+func (v *values) lookup(name string) (load.Value, bool) {
+	i, found := v.search(name)
+	if !found {
+		return load.Value{}, false
+	}
+	return v.list[i], true
+}
+
+func (v *values) search(name string) (int, bool) {
+	return slices.BinarySearchFunc(v.list, name, func(x load.Value, name string) int {
+		return strings.Compare(x.Name, name)
+	})
+}
+
+// provide adds the values of a workflow that has completed everywhere: for each name, that of the first datacenter,
+// by name, that has one.
+func (j *Job) provide(w *workflow) {
+	for _, datacenter := range slices.Sorted(slices.Values(j.spec.Datacenters)) {
+		_, x := j.shareOf(w.spec.Name, datacenter)
+		for _, value := range x.result.Provided {
+			if jobspec.CountedValue(value.Name) || !j.values.add(w.spec.Name, value) {
+				j.config.Counters.ValuesRefused.Add(1)
+				j.config.Log().Warn("value not taken", "job", j.id, "workflow", w.spec.Name, "name", value.Name,
+					"bytes", len(value.Value))
+			}
+		}
+	}
+	counts := j.accounting.Requests(w.spec.Name)
+	for _, c := range []struct {
+		name string
+		n    uint64
+	}{{"sent", counts.Sent()}, {"ok", counts.OK}, {"failed", counts.Failed}} {
+		j.values.add(w.spec.Name, load.Value{Name: c.name, Value: strconv.FormatUint(c.n, 10), JSON: true})
+	}
+	j.values.version++
+	j.config.Note(fact.ContextMade{
+		Job: j.id, Workflow: w.spec.Name, Version: j.values.version, Values: len(j.values.list),
+		Digest: digest.Of(&protocol.Result{Provided: j.values.list}),
+	})
+}
+
+// fillTarget fills in a workflow's target. It returns what is missing or invalid.
+func (j *Job) fillTarget(w *workflow) (wrong string) {
+	target, missing := w.shares[0].spec.Target.FillProvided(j.values.lookup)
+	if missing != "" {
+		return "nothing was provided for ${" + missing + "}"
+	}
+	if err := target.Validate(); err != nil {
+		return "its target with what was provided: " + target.Mask(err.Error())
+	}
+	for _, x := range w.all() {
+		x.spec.Target = target
+	}
+	return ""
+}

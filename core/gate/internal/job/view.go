@@ -1,0 +1,169 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// View is what others see of a job after a step. It does not change, and is safe for concurrent use.
+type View struct {
+	Stage      Stage
+	Spec       *protocol.JobSpec // without requests
+	AcceptedAt stats.Time
+	Awaited    []string           // datacenters that have run load of a job that has ended, and owe their results
+	Base       protocol.JobStatus // without what changes all the time; see Status
+
+	totals   *accounting.Totals
+	observer accounting.Observer
+}
+
+// View returns the job as it is now.
+func (j *Job) View() *View {
+	v := &View{
+		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt,
+		totals: j.accounting.Totals, observer: j.config.Observer,
+	}
+	v.Base = protocol.JobStatus{
+		Job: j.id, State: j.state, Message: j.message, Degraded: slices.Clip(j.degraded), Context: j.values.version,
+		Deadline: j.spec.Deadline + j.extended.sum, Waited: j.waited(j.now.Time),
+		Workflows: make([]protocol.WorkflowStatus, len(j.workflows)),
+	}
+	_, v.Base.MaxWait = j.maxWait()
+	for i, w := range j.all() {
+		v.Base.Workflows[i] = protocol.WorkflowStatus{Name: w.spec.Name, State: w.state, Message: w.message}
+		v.Base.Place = cmp.Or(v.Base.Place, w.place)
+	}
+	if j.state.Terminal() {
+		v.Base.Elapsed, v.Base.Waited = j.endedAt.Sub(j.acceptedAt), j.waited(j.endedAt)
+		v.Awaited = j.datacenters((*share).isAwaited)
+	}
+	return v
+}
+
+// Status returns the job's status with the present totals, at a time and a backpressure level.
+func (v *View) Status(now stats.Time, level backpressure.Level) *protocol.JobStatus {
+	status, iterations := v.Base, false
+	status.Level = level
+	status.Planned, status.PlannedRequests = Planned(v.Spec)
+	for i := range v.Spec.Workflows {
+		iterations = iterations || v.Spec.Workflows[i].HasIterations()
+	}
+	v.totals.AddTo(&status, iterations)
+	v.observer.Note(fact.StatusRead{Job: status.Job, Totals: status.Totals})
+	if !status.State.Terminal() {
+		status.Elapsed = now.Sub(v.AcceptedAt)
+	}
+	if status.State < protocol.JobRunning {
+		status.Waited = status.Elapsed
+	}
+	return &status
+}
+
+// Planned returns how many arrivals a job has, and how many requests if all succeed. Either is 0 if it is not known.
+func Planned(spec *protocol.JobSpec) (arrivals, requests uint64) {
+	allKnown := true
+	for _, w := range pointers(spec.Workflows) {
+		if w.Plan.Uncounted() {
+			return 0, 0
+		}
+		n, known := w.Requests()
+		arrivals, requests, allKnown = arrivals+w.Plan.Arrivals(), requests+n, allKnown && known
+	}
+	if !allKnown {
+		return arrivals, 0
+	}
+	return arrivals, requests
+}
+
+func (j *Job) status() *protocol.JobStatus { return j.View().Status(j.now.Time, j.now.Level) }
+
+func (j *Job) pushStatus() { j.push(protocol.Push{Status: j.status()}) }
+
+// pushFailed records a push of windows that is incomplete, if there is an error.
+func (j *Job) pushFailed(err error) {
+	if err != nil {
+		j.config.Note(fact.PushFailed{Job: j.id, Why: err.Error()})
+		j.config.Log().Warn("push failed", "job", j.id, "error", err)
+		j.config.Counters.PushesFailed.Add(1)
+	}
+}
+
+// maxDegraded bounds JobStatus.Degraded, which every push of a status carries.
+const maxDegraded = 100
+
+// degrade adds a line to JobStatus.Degraded. Lines beyond the bound are only counted.
+func (j *Job) degrade(text string) {
+	if len(j.degraded) < maxDegraded-1 {
+		j.degraded = append(j.degraded, text)
+		return
+	}
+	j.unlisted++
+	j.degraded = slices.Concat(j.degraded[:maxDegraded-1], // earlier statuses still use the old slice
+		[]string{fmt.Sprintf("and %d more, which are not listed", j.unlisted)})
+}
+
+// pushResult pushes the next revision of the result of a job that has ended.
+func (j *Job) pushResult() {
+	j.revision++
+	j.answered = false // every answer so far is in it
+	r := &protocol.JobResult{
+		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
+		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
+		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum,
+	}
+	r.Planned, _ = Planned(j.spec)
+	for _, w := range j.all() {
+		r.Workflows = append(r.Workflows, j.workflowResult(w))
+	}
+	j.accounting.CountJob(r, j.plans())
+	sum := &r.Books.Sum
+	j.config.Note(fact.Ended{
+		Job: j.id, State: j.state, Revision: j.revision, Totals: sum.Applied, Unwindowed: r.Unwindowed,
+		Refused: sum.Refused.Sent(), LostAtMost: sum.Unknown, Uncounted: sum.Uncounted, Missing: sum.Missing,
+		Late: r.LateEntries, Duplicates: r.Duplicates, Conflicts: r.Conflicts, Balanced: r.Books.Balanced(),
+	})
+	j.push(protocol.Push{Final: r})
+}
+
+// plans returns what every shard was planned to do. A share without a split counts as one shard, all of which is
+// missing.
+func (j *Job) plans() (plans []stats.Plan) {
+	for w, x := range j.shares {
+		plan := stats.Plan{
+			Datacenter: x.datacenter, Workflow: w.spec.Name, Arrivals: x.spec.Plan.Arrivals(),
+			Uncounted: x.spec.Plan.Uncounted(), NotRun: w.phase == phaseDecided && !x.isOpened(),
+		}
+		if x.split == nil {
+			plans = append(plans, plan)
+			continue
+		}
+		for _, shard := range x.split.Shards {
+			plan.Shard, plan.Arrivals = shard.Shard, shard.Plan.Arrivals()
+			plans = append(plans, plan)
+		}
+	}
+	return plans
+}
+
+// workflowResult returns a workflow's present aggregate, without its counts.
+func (j *Job) workflowResult(w *workflow) protocol.WorkflowResult {
+	r := protocol.WorkflowResult{
+		Job: j.id, Workflow: w.spec.Name, Revision: w.revision, State: w.end, Elapsed: j.now.Time.Sub(j.acceptedAt),
+	}
+	for _, x := range w.all() {
+		if !x.whole && w.end != protocol.EndSkipped {
+			r.Missing = append(r.Missing, x.datacenter)
+		}
+		r.Datacenters = append(r.Datacenters, protocol.DatacenterEnd{
+			Datacenter: x.datacenter, State: x.result.State, Error: x.result.Error, Whole: x.whole,
+		})
+	}
+	return r
+}

@@ -1,0 +1,201 @@
+package job
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// workflow is one workflow of a job, with its share in each datacenter.
+type workflow struct {
+	state        protocol.WorkflowState
+	message      string
+	phase        phase
+	openedAt     stats.Time        // of its attempts
+	end          protocol.EndState // once decided
+	timedOut     bool              // it was decided because time was up
+	firstWholeAt stats.Time        // when phaseCompleting began
+	revision     uint64            // of the aggregate; 0 before it
+	shares       []share
+
+	// Not stored.
+	spec     *protocol.WorkflowSpec // without requests
+	place    uint32                 // in the queue
+	progress progressMark           // of its load
+}
+
+// Fields implements wire.Message.
+func (w *workflow) Fields(c *wire.Coder) {
+	wire.Enum(c, 1, &w.state)
+	c.String(2, &w.message)
+	wire.Enum(c, 3, &w.phase)
+	wire.Int(c, 4, &w.openedAt)
+	wire.Enum(c, 5, &w.end)
+	c.Bool(6, &w.timedOut)
+	wire.Int(c, 7, &w.firstWholeAt)
+	c.Uint64(8, &w.revision)
+	wire.List(c, 9, &w.shares)
+}
+
+// share is a workflow's part in one datacenter.
+type share struct {
+	involved bool            // its manager may have allocated cores for it
+	split    *protocol.Split // the manager's answer
+	refused  string          // why it was not dispatched, once that is final
+	attempts []uint64        // the current one of each shard; empty until they are opened
+	statement
+	whole    bool // its result names these attempts, and each has its final entry or is closed
+	included bool // in the aggregate, or in a revision of it
+
+	// Not stored.
+	job, datacenter string
+	spec            protocol.WorkflowSpec // its plan is the share, and its target is filled in when it starts
+	manager         uint64                // incarnation of the manager that was called
+}
+
+// Fields implements wire.Message.
+func (x *share) Fields(c *wire.Coder) {
+	c.Bool(1, &x.involved)
+	wire.Optional(c, 2, &x.split)
+	c.String(3, &x.refused)
+	c.Uint64s(4, &x.attempts)
+	c.Bool(5, &x.received)
+	wire.Nested(c, 6, &x.result)
+	c.Bool(7, &x.whole)
+	c.Bool(8, &x.included)
+}
+
+func (j *Job) all() iter.Seq2[int, *workflow]   { return pointers(j.workflows) }
+func (w *workflow) all() iter.Seq2[int, *share] { return pointers(w.shares) }
+
+func pointers[T any](list []T) iter.Seq2[int, *T] {
+	return func(yield func(int, *T) bool) {
+		for i := 0; i < len(list) && yield(i, &list[i]); i++ {
+		}
+	}
+}
+
+// shares yields every share of the job, with its workflow.
+func (j *Job) shares(yield func(*workflow, *share) bool) {
+	for _, w := range j.all() {
+		for _, x := range w.all() {
+			if !yield(w, x) {
+				return
+			}
+		}
+	}
+}
+
+// shareOf returns a share by its names, or nil.
+func (j *Job) shareOf(name, datacenter string) (*workflow, *share) {
+	for w, x := range j.shares {
+		if w.spec.Name == name && x.datacenter == datacenter {
+			return w, x
+		}
+	}
+	return nil, nil
+}
+
+// datacenters lists those with a share for which is returns true, each once.
+func (j *Job) datacenters(is func(*share) bool) (names []string) {
+	for _, x := range j.shares {
+		if is(x) && !slices.Contains(names, x.datacenter) {
+			names = append(names, x.datacenter)
+		}
+	}
+	return names
+}
+
+// streams yields the current attempt of every shard.
+func (x *share) streams(yield func(stats.Stream) bool) {
+	for shard, attempt := range x.attempts {
+		if !yield(stats.Stream{
+			Job: x.job, Datacenter: x.datacenter, Workflow: x.spec.Name, Shard: uint32(shard), Attempt: uint32(attempt),
+		}) {
+			return
+		}
+	}
+}
+
+func (x *share) isInvolved() bool { return x.involved }
+func (x *share) isOpened() bool   { return len(x.attempts) > 0 }
+func (x *share) isAwaited() bool  { return x.isOpened() && !x.whole }
+
+// isCut reports whether the datacenter has stopped its load before the end of the plan. If the gate has not requested
+// that, the deadline has passed while no gate ran, or a cancellation was lost with the gate; see stopUnstored.
+func (x *share) isCut() bool {
+	return x.whole && slices.ContainsFunc(x.result.Attempts, func(a protocol.AttemptEnd) bool {
+		return a.State == protocol.EndStopped
+	})
+}
+
+// has reports whether is returns true for one of the workflow's shares.
+func (w *workflow) has(is func(*share) bool) bool {
+	for _, x := range w.all() {
+		if is(x) {
+			return true
+		}
+	}
+	return false
+}
+
+// isOpened reports whether attempts were opened in some datacenter.
+func (w *workflow) isOpened() bool { return w.has((*share).isOpened) }
+
+// isRunning reports whether the load of some workflow may be running.
+func (j *Job) isRunning() bool {
+	for _, w := range j.all() {
+		if w.phase != phaseDecided && w.isOpened() {
+			return true
+		}
+	}
+	return false
+}
+
+// advance queues the workflows whose dependencies have completed, and skips those with a dependency that ended
+// otherwise.
+func (j *Job) advance() (changed bool) {
+	var ready []int
+	for i, w := range j.all() {
+		if w.phase != phaseBlocked {
+			continue
+		}
+		complete, broken := j.dependencies(w)
+		if broken != nil {
+			j.skip(w, protocol.EndSkipped, fmt.Sprintf("workflow %s %v", broken.spec.Name, broken.state))
+		} else if !complete {
+			continue
+		} else if missing := j.fillTarget(w); missing != "" {
+			j.skip(w, protocol.EndFailed, missing)
+		} else {
+			w.phase, ready = phaseStarted, append(ready, i)
+		}
+		changed = true
+	}
+	j.queue(ready)
+	return changed
+}
+
+// dependencies reports whether all workflows that w waits for have completed, or which one ended otherwise.
+func (j *Job) dependencies(w *workflow) (complete bool, broken *workflow) {
+	complete = true
+	for _, name := range w.spec.After {
+		on, _ := j.shareOf(name, w.shares[0].datacenter)
+		if on.phase != phaseDecided {
+			complete = false
+		} else if on.end != protocol.EndCompleted {
+			return false, on
+		}
+	}
+	return complete, nil
+}
+
+// skip decides a workflow that never started.
+func (j *Job) skip(w *workflow, end protocol.EndState, why string) {
+	j.degrade(fmt.Sprintf("workflow %s did not start: %s", w.spec.Name, why))
+	j.conclude(w, end, why)
+}

@@ -1,0 +1,84 @@
+package pushlog
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Record is a push as a ledger has it. Without Encoded, it is to be removed.
+type Record struct {
+	Number  uint64
+	Encoded string
+}
+
+// stored is which pushes a ledger has.
+type stored struct {
+	first   uint64 // the oldest number that may have a record
+	whole   uint64 // the oldest with its content; earlier ones have the counts of their windows only
+	through uint64 // the newest
+}
+
+// Changes returns the records after which a ledger, which has those of the earlier calls, has what the log has. Of a
+// push that was dropped from the log, it keeps what a gap has to list.
+func (l *Log) Changes() (changes []Record) {
+	s, dropped, oldest := l.stored, map[uint64][]protocol.WindowCounts{}, l.first
+	for _, m := range l.missed {
+		if oldest = min(oldest, m.number); m.number >= s.whole {
+			dropped[m.number] = append(dropped[m.number], m.WindowCounts)
+		}
+	}
+	for n := max(s.first, 1); n < min(oldest, s.through+1); n++ {
+		changes = append(changes, Record{Number: n})
+	}
+	for n := max(s.whole, oldest, 1); n < l.first; n++ {
+		change := Record{Number: n}
+		if dropped[n] != nil {
+			gap := &protocol.Gap{From: n, To: n, Windows: dropped[n]}
+			change.Encoded = string(wire.Marshal(&protocol.Push{Job: l.job, Number: n, Gap: gap}))
+		}
+		changes = append(changes, change)
+	}
+	for n := max(s.through+1, l.first); n <= l.Last(); n++ {
+		changes = append(changes, Record{n, l.kept[n-l.first].encoded})
+	}
+	l.stored = stored{oldest, l.first, l.Last()}
+	return changes
+}
+
+// Removal returns the records after which that ledger has no push.
+func (l *Log) Removal() (changes []Record) {
+	for n := max(l.stored.first, 1); n <= l.stored.through; n++ {
+		changes = append(changes, Record{Number: n})
+	}
+	return changes
+}
+
+// Restore fills an empty log with the records of a ledger, in ascending order.
+func (l *Log) Restore(records []Record) error {
+	for _, r := range records {
+		var push protocol.Push
+		if err := wire.UnmarshalStored([]byte(r.Encoded), &push); err != nil {
+			return fmt.Errorf("push %d: %w", r.Number, err)
+		}
+		if push.Gap != nil {
+			for _, w := range push.Gap.Windows {
+				l.missed = append(l.missed, missedWindow{r.Number, w})
+			}
+			continue
+		}
+		if len(l.kept) == 0 {
+			l.first = r.Number
+		}
+		if r.Number != l.Last()+1 {
+			return fmt.Errorf("%w: push %d comes after %d", stats.ErrInvalid, r.Number, l.Last())
+		}
+		l.keep(&push, r.Encoded)
+	}
+	if len(records) > 0 {
+		l.stored = stored{records[0].Number, l.first, l.Last()}
+	}
+	return nil
+}

@@ -1,0 +1,87 @@
+package queue
+
+import (
+	"slices"
+	"time"
+)
+
+// Booking is what a job has for some time: cores in its datacenters, and its targets.
+type Booking struct {
+	*Job
+	Cores       uint32        // in each datacenter
+	From, Until time.Duration // from now
+}
+
+// maxEstimated is for how many waiting jobs a start is estimated: the time for one grows with those before it.
+const maxEstimated = 100
+
+// estimateStarts sets from when on each waiting job will probably run, if all jobs take as long as their plans. running
+// are the jobs that run, and waiting those that wait, in the order of the queue. Each has its length in Until.
+func estimateStarts(running, waiting []Booking, room func(string) Room) {
+	booked := slices.Clone(running)
+	for i := range waiting {
+		w := &waiting[i]
+		starts := []time.Duration{0}
+		for _, b := range booked {
+			starts = append(starts, b.Until)
+		}
+		slices.Sort(starts)
+		for _, other := range waiting[:i] { // it does not overtake those that wait for the same cores
+			if intersect(w.Datacenters, other.Datacenters) {
+				w.From = max(w.From, other.From)
+			}
+		}
+		length := w.Until
+		for _, start := range starts {
+			if start >= w.From && w.fits(start, booked, room) {
+				w.From = start
+				break
+			}
+		}
+		w.Until = w.From + length
+		booked = append(booked, *w)
+	}
+}
+
+// fits reports whether a job can start at a time beside those that are booked.
+func (w *Booking) fits(at time.Duration, booked []Booking, room func(string) Room) bool {
+	used := map[string]uint32{}
+	for _, b := range booked {
+		if at < b.From || at >= b.Until {
+			continue
+		}
+		if intersect(w.Targets, b.Targets) && !(w.ShareTarget && b.ShareTarget) {
+			return false
+		}
+		for _, datacenter := range b.Datacenters {
+			used[datacenter] += b.Cores
+		}
+	}
+	return !slices.ContainsFunc(w.Datacenters, func(datacenter string) bool {
+		return used[datacenter]+w.Cores > room(datacenter).Cores
+	})
+}
+
+func intersect(a, b []string) bool {
+	return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
+}
+
+// StartsIn returns in how long jobs will probably start of which nothing has run, by id. Those that wait for what their
+// datacenters do not have are missing. waiting returns the booking of such a job, and false for others.
+func (q *Queue) StartsIn(running []Booking, waiting func(*Job) (Booking, bool)) map[string]time.Duration {
+	var queued []Booking
+	for _, s := range q.starts {
+		if s.why == waitNothing || s.why == waitDatacenter || s.Nth != 0 || len(queued) == maxEstimated {
+			continue
+		}
+		if b, is := waiting(s.Job); is {
+			queued = append(queued, b)
+		}
+	}
+	estimateStarts(running, queued, q.Room)
+	starts := map[string]time.Duration{}
+	for _, w := range queued {
+		starts[w.ID] = max(w.From, time.Second) // it does wait
+	}
+	return starts
+}

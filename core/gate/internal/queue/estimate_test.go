@@ -1,0 +1,54 @@
+package queue
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
+	const minute = time.Minute
+	cores := map[string]uint32{"a": 4, "b": 2}
+	in := func(cores uint32, target string, length time.Duration, datacenters ...string) Booking {
+		return Booking{Job: &Job{Targets: []string{target}, Datacenters: datacenters}, Cores: cores, Until: length}
+	}
+	shared := func(b Booking) Booking {
+		b.ShareTarget = true
+		return b
+	}
+	for name, c := range map[string]struct {
+		running, waiting []Booking
+		want             []time.Duration
+	}{
+		"for cores": {
+			[]Booking{in(3, "x", 2*minute, "a")},
+			[]Booking{
+				in(2, "y", minute, "a"), in(2, "z", minute, "a"), in(3, "v", minute, "a"), in(1, "w", minute, "b"),
+			},
+			[]time.Duration{2 * minute, 2 * minute, 3 * minute, 0},
+		},
+		"for a target": {
+			[]Booking{in(1, "x", 5*minute, "a")},
+			[]Booking{in(1, "x", 3*minute, "b"), in(1, "x", minute, "a")},
+			[]time.Duration{5 * minute, 8 * minute},
+		},
+		"for a target that all share": {
+			[]Booking{shared(in(1, "x", 5*minute, "a"))},
+			[]Booking{shared(in(1, "x", 3*minute, "b")), in(1, "x", minute, "b")},
+			[]time.Duration{0, 5 * minute},
+		},
+		"behind one that waits for the same cores": {
+			[]Booking{in(4, "x", 2*minute, "a")},
+			[]Booking{in(1, "y", minute, "a", "b"), in(1, "z", minute, "b")},
+			[]time.Duration{2 * minute, 2 * minute},
+		},
+	} {
+		estimateStarts(c.running, c.waiting, func(datacenter string) Room { return Room{Cores: cores[datacenter]} })
+		var got []time.Duration
+		for _, w := range c.waiting {
+			got = append(got, w.From)
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}

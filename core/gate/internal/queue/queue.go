@@ -1,0 +1,277 @@
+// Package queue decides which workflows of a gate are dispatched next. Nothing here waits, or is safe for concurrent
+// use.
+//
+// Starts are ordered: those that hold cores, or may, come first, then those of higher priority, then those of jobs
+// accepted earlier, then those that their job names first. Among jobs of equal priority, groups of clients take turns,
+// however many jobs one of them submits: the first jobs of all groups come before the second ones, beginning with the
+// group that has waited longest since a start of its jobs got cores.
+//
+// A start cannot begin while one of its datacenters is absent or too small, or while a running job has one of its
+// targets; until then it delays no other. A start that can begin has its turn unless an earlier one that can begin,
+// too, needs one of its datacenters or targets. So a start that waits for room is overtaken only by higher priorities,
+// and once by each other group.
+//
+// A target belongs to a job from the start of its first workflow until the job has ended, exclusively unless both
+// jobs share.
+package queue
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+// Queue is the starts that wait or are being dispatched, and the targets that jobs have.
+type Queue struct {
+	Room func(datacenter string) Room // what a datacenter has now
+	Note func(core.Event)
+
+	starts []*Start
+	holds  []hold
+	turn   uint64            // number of starts that got cores
+	turns  map[string]uint64 // by group: the last of them
+}
+
+// Job is what the queue knows of a job. It does not change.
+type Job struct {
+	ID          string
+	Group       string // with which its owner shares its turns
+	Priority    uint32
+	Order       uint64 // of acceptance
+	Datacenters []string
+	Targets     []string // of all its workflows
+	ShareTarget bool
+}
+
+// Start is one or several workflows of a job that wait for their turn, or are being dispatched. They begin together.
+type Start struct {
+	Job        *Job
+	Workflow   string // the first of them
+	Nth        int    // its position in the job
+	Needs      Needs  // in each of the job's datacenters
+	HoldsCores bool   // in some datacenter: later starts cannot overtake it any more
+	Wake       func() // is called when its turn, or what it waits for, may have changed
+
+	ahead     int    // waiting jobs of the same group and priority that were accepted earlier
+	served    uint64 // when a start of its group last got cores; see Queue.turns
+	requested bool   // of some datacenter, which has not refused: it may have allocated cores
+	hasTurn   bool   // it is being dispatched
+	lacksRoom bool   // it has its turn, but a datacenter has no room
+	place     uint32 // in the queue, 1 is next; 0 if it does not wait
+	why       wait
+	changed   bool // the last call of updateTurns changed more than its place
+}
+
+// Needs is how many cores a start needs at once. Managers of earlier versions do not have workflows share them.
+type Needs struct{ Shared, Apart uint32 }
+
+// in returns how many cores a start needs in a datacenter.
+func (n Needs) in(r Room) uint32 {
+	if r.Apart {
+		return n.Apart
+	}
+	return n.Shared
+}
+
+// Room is what a datacenter has, in use or not.
+type Room struct {
+	There bool // its manager accepts new work
+	Cores uint32
+	Apart bool // its manager gives every workflow cores of its own
+}
+
+// wait is what a start waits for.
+type wait string
+
+const (
+	waitNothing    wait = ""
+	waitDatacenter wait = "place"  // a datacenter is absent, or has too few cores
+	waitTarget     wait = "target" // another job has a target
+	waitTurn       wait = "turn"   // others come first
+	waitRoom       wait = "room"   // it is first, but the cores are in use
+)
+
+// hold is a target that belongs to a job.
+type hold struct {
+	job    *Job
+	target string
+	shared bool
+}
+
+// updateTurns decides which starts have their turn, and what the others wait for. It returns the starts that have
+// changed, and the targets that were taken.
+func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
+	q.rank()
+	slices.SortStableFunc(q.starts, before)
+	running, earlier := claims{}, claims{} // earlier: of the starts before s that have their turn or wait for it
+	for _, h := range q.holds {
+		running.target(h.target, h.job)
+	}
+	place := uint32(0)
+	for _, s := range q.starts {
+		was := *s
+		s.why = s.waits(running, earlier, q.Room)
+		s.hasTurn = s.HoldsCores || s.why == waitNothing
+		if s.hasTurn {
+			for _, h := range q.take(s.Job) {
+				running.target(h.target, h.job)
+				taken = append(taken, h)
+			}
+			if s.lacksRoom {
+				s.why = waitRoom
+			}
+		}
+		if s.hasTurn || s.why == waitTurn {
+			earlier.start(s)
+		}
+		if s.place = 0; s.why != waitNothing {
+			place++
+			s.place = place
+		}
+		if s.changed = was.hasTurn != s.hasTurn || was.why != s.why; s.changed || was.place != s.place {
+			changed = append(changed, s)
+		}
+	}
+	return changed, taken
+}
+
+// rank prepares the order of groups that take turns. Without certificates there is only one, whose jobs start in the
+// order of their acceptance.
+func (q *Queue) rank() {
+	several := slices.ContainsFunc(q.starts, func(s *Start) bool { return s.Job.Group != q.starts[0].Job.Group })
+	if several {
+		slices.SortStableFunc(q.starts, func(a, b *Start) int { return cmp.Compare(a.Job.Order, b.Job.Order) })
+	}
+	type line struct {
+		group    string
+		priority uint32
+	}
+	last := map[line]*Start{}
+	for _, s := range q.starts {
+		s.ahead, s.served = 0, 0
+		if !several {
+			continue
+		}
+		at := line{s.Job.Group, s.Job.Priority}
+		if previous := last[at]; previous != nil {
+			s.ahead = previous.ahead
+			if previous.Job != s.Job {
+				s.ahead++
+			}
+		}
+		last[at], s.served = s, q.turns[s.Job.Group]
+	}
+}
+
+// MaxGroups is of how many groups the turns are remembered. Beyond it all begin anew, as after a restart of the gate.
+const MaxGroups = 10_000
+
+// giveCores records that a start has cores in some datacenter.
+func (q *Queue) giveCores(s *Start) {
+	if s.HoldsCores {
+		return
+	}
+	if q.turns == nil || len(q.turns) >= MaxGroups {
+		q.turns = map[string]uint64{}
+	}
+	q.turn++
+	s.HoldsCores, q.turns[s.Job.Group] = true, q.turn
+}
+
+// mayHoldCores reports whether a start that overtook s might wait for cores that are kept for s.
+func (s *Start) mayHoldCores() bool { return s.HoldsCores || s.requested }
+
+// before compares two starts by their order in the queue.
+func before(a, b *Start) int {
+	if first := a.mayHoldCores(); first != b.mayHoldCores() {
+		if first {
+			return -1
+		}
+		return 1
+	}
+	return cmp.Or(
+		cmp.Compare(b.Job.Priority, a.Job.Priority),
+		cmp.Compare(a.ahead, b.ahead),
+		cmp.Compare(a.served, b.served),
+		cmp.Compare(a.Job.Order, b.Job.Order),
+		cmp.Compare(a.Nth, b.Nth),
+	)
+}
+
+// waits returns what a start waits for, given the targets of running jobs and the claims of earlier starts.
+func (s *Start) waits(running, earlier claims, roomIn func(string) Room) wait {
+	for _, dc := range s.Job.Datacenters {
+		if r := roomIn(dc); !r.There || r.Cores < s.Needs.in(r) {
+			return waitDatacenter
+		}
+	}
+	for _, target := range s.Job.Targets {
+		if running.excludes(target, s.Job) {
+			return waitTarget
+		}
+	}
+	for _, dc := range s.Job.Datacenters {
+		if _, claimed := earlier[datacenterKey(dc)]; claimed {
+			return waitTurn
+		}
+	}
+	for _, target := range s.Job.Targets {
+		if earlier.excludes(target, s.Job) {
+			return waitTurn
+		}
+	}
+	return waitNothing
+}
+
+// claims are the targets and datacenters that running jobs or earlier starts have. The cost of a lookup does not
+// depend on the length of the queue.
+type claims map[string]claim
+
+// claim is who has a target or datacenter: one job, or several that share it.
+type claim struct {
+	job     *Job
+	several bool
+	shared  bool // all of them share
+}
+
+func datacenterKey(datacenter string) string { return "datacenter " + datacenter }
+
+func (c claims) start(s *Start) {
+	for _, dc := range s.Job.Datacenters {
+		c[datacenterKey(dc)] = claim{job: s.Job}
+	}
+	for _, target := range s.Job.Targets {
+		c.target(target, s.Job)
+	}
+}
+
+func (c claims) target(target string, j *Job) {
+	before, known := c[target]
+	if !known {
+		c[target] = claim{job: j, shared: j.ShareTarget}
+		return
+	}
+	before.several = before.several || before.job != j
+	before.shared = before.shared && j.ShareTarget
+	c[target] = before
+}
+
+// excludes reports whether j must not use a target because of the jobs that have it: they are not only j itself,
+// and not all of them share it with j.
+func (c claims) excludes(target string, j *Job) bool {
+	held, known := c[target]
+	return known && (held.several || held.job != j) && !(held.shared && j.ShareTarget)
+}
+
+// take gives a job its targets, unless it has them already.
+func (q *Queue) take(j *Job) (taken []hold) {
+	if slices.ContainsFunc(q.holds, func(h hold) bool { return h.job == j }) {
+		return nil
+	}
+	for _, target := range j.Targets {
+		taken = append(taken, hold{j, target, j.ShareTarget})
+	}
+	q.holds = append(q.holds, taken...)
+	return taken
+}

@@ -1,0 +1,232 @@
+package queue
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+// line returns a start of a job of its own.
+func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
+	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
+	return &Start{Job: j, Workflow: "wf", Needs: Needs{Shared: cores}, Wake: func() {}}
+}
+
+// roomy returns a queue with four cores in every datacenter.
+func roomy(starts ...*Start) *Queue {
+	return &Queue{
+		starts: starts, Note: func(core.Event) {}, Room: func(string) Room { return Room{There: true, Cores: 4} },
+	}
+}
+
+func begun(q *Queue) (jobs string) {
+	for _, s := range q.starts {
+		if s.hasTurn {
+			jobs += s.Job.ID
+		}
+	}
+	return jobs
+}
+
+func TestStartsGoByPriorityAndThenByAcceptance(t *testing.T) {
+	q := roomy()
+	for _, s := range []*Start{line(0, 0, 1, "x"), line(1, 5, 1, "x"), line(2, 5, 1, "x")} {
+		q.Add(s)
+	}
+	for _, want := range []string{"b", "c", "a"} {
+		q.Update()
+		require.Equal(t, want, begun(q))
+		q.Remove(q.starts[0])
+	}
+}
+
+func TestWhatWaitsForRoomIsNotOvertaken(t *testing.T) {
+	large, small, elsewhere := line(0, 0, 4, "x", "y"), line(1, 0, 1, "y"), line(2, 0, 1, "z")
+	large.lacksRoom = true
+	q := roomy(large, small, elsewhere)
+	q.Update()
+	require.Equal(t, "ac", begun(q))
+	require.Equal(t, []wait{waitRoom, waitTurn, waitNothing}, []wait{large.why, small.why, elsewhere.why})
+	require.Equal(t, []uint32{1, 2, 0}, []uint32{large.place, small.place, elsewhere.place})
+}
+
+func TestWhatCannotGoHoldsNobodyUp(t *testing.T) {
+	absent, large, small := line(0, 0, 1, "x", "gone"), line(1, 0, 9, "x"), line(2, 0, 1, "x")
+	q := roomy(absent, large, small)
+	q.Room = func(dc string) Room { return Room{There: dc != "gone", Cores: 4} }
+	q.Update()
+	require.Equal(t, "c", begun(q))
+	require.Equal(t, []wait{waitDatacenter, waitDatacenter, waitNothing}, []wait{absent.why, large.why, small.why})
+}
+
+func TestOneThatHoldsCoresIsNotOvertakenAndOneThatDoesNotIs(t *testing.T) {
+	for _, firm := range []bool{true, false} {
+		low, high := line(0, 0, 1, "x"), line(1, 9, 1, "x")
+		q := roomy(low)
+		q.Update()
+		low.HoldsCores = firm
+		q.Add(high)
+		q.Update()
+		require.Equal(t, firm, low.hasTurn)
+		require.Equal(t, !firm, high.hasTurn)
+	}
+}
+
+func TestATargetIsOneJobsUnlessBothShare(t *testing.T) {
+	for _, c := range []struct {
+		first, second bool
+		both          bool
+	}{{false, false, false}, {true, false, false}, {false, true, false}, {true, true, true}} {
+		a, b := line(0, 0, 1, "x"), line(1, 0, 1, "y")
+		a.Job.Targets, b.Job.Targets = []string{"http://t"}, []string{"http://u", "http://t"}
+		a.Job.ShareTarget, b.Job.ShareTarget = c.first, c.second
+		q := roomy(a, b)
+		q.Update()
+		require.Equal(t, c.both, b.hasTurn, "%+v", c)
+		q.Remove(a) // its workflow runs
+		q.Update()
+		require.Equal(t, c.both, b.hasTurn, "%+v", c)
+		q.Release(a.Job)
+		require.True(t, b.hasTurn)
+		if !c.both {
+			require.Len(t, q.holds, 2)
+			require.Equal(t, waitNothing, b.why)
+		}
+	}
+}
+
+// Whatever is added and removed: a start that has begun never competes with an earlier one that could begin, places
+// count the starts that wait, and no target belongs to two jobs that do not share it.
+func TestTheQueueKeepsItsOrder(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		q, order := roomy(), uint64(0)
+		t.Repeat(map[string]func(*rapid.T){
+			"add": func(t *rapid.T) {
+				places := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"x", "y", "z"}), 1, 3, rapid.ID).
+					Draw(t, "places")
+				s := line(order, rapid.Uint32Range(0, 2).Draw(t, "priority"),
+					rapid.Uint32Range(1, 5).Draw(t, "cores"), places...)
+				s.Job.Targets = []string{rapid.SampledFrom([]string{"t", "u"}).Draw(t, "target")}
+				s.Job.ShareTarget = rapid.Bool().Draw(t, "shares")
+				order++
+				q.Add(s)
+			},
+			"hold": func(t *rapid.T) {
+				for _, s := range q.starts {
+					s.HoldsCores = s.HoldsCores || s.hasTurn && rapid.Bool().Draw(t, "firm")
+				}
+			},
+			"leave": func(t *rapid.T) {
+				if len(q.starts) == 0 {
+					return // the queue is empty
+				}
+				s := rapid.SampledFrom(q.starts).Draw(t, "who")
+				q.Remove(s)
+				q.Release(s.Job)
+			},
+			"": func(t *rapid.T) {
+				q.Update()
+				place := uint32(0)
+				for i, s := range q.starts {
+					if s.why != waitNothing {
+						place++
+						require.Equal(t, place, s.place)
+					}
+					for _, before := range q.starts[:i] {
+						first := before.hasTurn || before.why == waitTurn
+						same := slices.ContainsFunc(s.Job.Datacenters, func(dc string) bool {
+							return slices.Contains(before.Job.Datacenters, dc)
+						})
+						apart := s.Job.Targets[0] == before.Job.Targets[0] &&
+							!(s.Job.ShareTarget && before.Job.ShareTarget)
+						require.False(t, s.hasTurn && !s.HoldsCores && first && (same || apart),
+							"%s goes before %s", s.Job.ID, before.Job.ID)
+					}
+				}
+				for i, h := range q.holds {
+					for _, g := range q.holds[:i] {
+						require.False(t, g.job != h.job && g.target == h.target && !(g.shared && h.shared))
+					}
+				}
+			},
+		})
+	})
+}
+
+// However many wait, each is judged by what it needs itself.
+func BenchmarkAQueueOfThousands(b *testing.B) {
+	q := roomy()
+	for i := range 5000 {
+		s := line(uint64(i), uint32(i%3), 1, "x", "y")
+		s.Job.Targets = []string{"http://t"}
+		q.starts = append(q.starts, s)
+	}
+	for b.Loop() {
+		q.Update()
+	}
+}
+
+// submitter returns a function that queues a job of an owner in a datacenter.
+func submitter(q *Queue) func(owner string, priority uint32, datacenter string) {
+	n := uint64(0)
+	return func(owner string, priority uint32, datacenter string) {
+		s := line(n, priority, 1, datacenter)
+		s.Job.Group = owner
+		q.Add(s)
+		n++
+	}
+}
+
+// One owner submits many jobs, and others come later: they do not wait for all of them.
+func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
+	q := roomy()
+	submit := submitter(q)
+	var turns string
+	run := func(n int) {
+		for range n {
+			q.Update()
+			turns += q.starts[0].Job.Group
+			q.giveCores(q.starts[0])
+			q.Remove(q.starts[0])
+		}
+	}
+	for range 6 {
+		submit("a", 0, "x")
+	}
+	run(2)
+	submit("b", 0, "x")
+	submit("b", 0, "x")
+	submit("c", 0, "x")
+	submit("c", 9, "x")
+	run(3)
+	submit("d", 0, "x")
+	run(len(q.starts))
+	require.Equal(t, "aacbadcbaaa", turns)
+}
+
+// Nobody waits longer because jobs that need something else have begun meanwhile, of whichever owner.
+func TestTurnsDoNotDependOnWhatHappensElsewhere(t *testing.T) {
+	q := roomy()
+	submit := submitter(q)
+	for range 4 {
+		submit("a", 0, "x") // jobs a to d
+	}
+	for range 20 {
+		submit("b", 0, "y")
+		q.Update()
+		last := q.starts[slices.IndexFunc(q.starts, func(s *Start) bool { return s.Job.Group == "b" })]
+		require.True(t, last.hasTurn)
+		q.giveCores(last)
+		q.Remove(last)
+	}
+	q.giveCores(q.starts[0])
+	q.Remove(q.starts[0])
+	submit("c", 0, "x")
+	q.Update()
+	require.Equal(t, "c", q.starts[0].Job.Group, "not behind all jobs of the first owner")
+	require.True(t, q.starts[0].hasTurn)
+}

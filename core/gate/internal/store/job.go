@@ -1,0 +1,126 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/digest"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// The keys of a job's records, after jobRecords and its id.
+const (
+	planRecord  = "/plan"
+	stateRecord = "/state"
+	pushRecords = "/push/"
+)
+
+// state is the record of a job's state.
+type state struct {
+	at      stats.Time // by the job's clock
+	encoded []byte     // the job.Job
+	number  uint64     // of the checkpoint
+}
+
+// Fields implements wire.Message.
+func (s *state) Fields(c *wire.Coder) {
+	wire.Int(c, 1, &s.at)
+	c.Bytes(2, &s.encoded)
+	c.Uint64(3, &s.number)
+}
+
+// Job is what the ledger has of a job.
+type Job struct {
+	Number uint64 // of the last checkpoint
+
+	name   string // of its idempotency key
+	key    key
+	plan   []byte // nil once the ledger has it
+	digest uint64 // of the state that was written last
+}
+
+// NewJob returns what the ledger has of a job that was just accepted: nothing.
+func NewJob(id string, plan *job.Plan) *Job {
+	return &Job{name: plan.Key, key: key{id, plan.Digest}, plan: wire.Marshal(plan)}
+}
+
+// Checkpoint returns the changes after which the ledger has the job as it is now. There are none if it has already.
+func (s *Job) Checkpoint(j *job.Job, now stats.Time) (changes []ledger.Change) {
+	prefix := jobRecords + s.key.Job
+	if s.plan != nil {
+		changes, s.plan = append(changes, ledger.Change{Key: prefix + planRecord, Value: s.plan}), nil
+	}
+	s.Number++
+	encoded, pushes := wire.Marshal(j), j.Accounting().Pushes.Changes()
+	// The state names the newest checkpoint that the ledger has, so it is written with every push, too.
+	if d := digest.OfBytes(encoded); d != s.digest || len(pushes) > 0 {
+		s.digest = d
+		changes = append(changes,
+			ledger.Change{Key: prefix + stateRecord, Value: wire.Marshal(&state{now, encoded, s.Number})})
+	}
+	return s.appendPushes(changes, pushes)
+}
+
+// Removal returns the changes that remove the job. Its key stays until it expires.
+func (s *Job) Removal(j *job.Job) []ledger.Change {
+	prefix := jobRecords + s.key.Job
+	return s.appendPushes([]ledger.Change{
+		{Key: prefix + planRecord, Delete: true}, {Key: prefix + stateRecord, Delete: true},
+		{Key: keyRecords + s.name, Value: wire.Marshal(&s.key)},
+	}, j.Accounting().Pushes.Removal())
+}
+
+func (s *Job) appendPushes(changes []ledger.Change, pushes []pushlog.Record) []ledger.Change {
+	for _, p := range pushes {
+		changes = append(changes, ledger.Change{
+			Key:   fmt.Sprintf("%s%s%s%016x", jobRecords, s.key.Job, pushRecords, p.Number),
+			Value: []byte(p.Encoded), Delete: p.Encoded == "",
+		})
+	}
+	return changes
+}
+
+// Found is the records of one job, as they were read.
+type Found struct {
+	ID    string
+	Plan  job.Plan // without a key if it is missing
+	Bytes int      // of all records
+
+	state  state
+	pushes []pushlog.Record // ascending
+	err    error            // of the first record that cannot be read
+}
+
+func (f *Found) add(record string, value []byte) error {
+	f.Bytes += len(value)
+	switch record { // both messages keep parts of their input, such as a request's body
+	case planRecord:
+		return wire.UnmarshalStored(slices.Clone(value), &f.Plan)
+	case stateRecord:
+		return wire.UnmarshalStored(slices.Clone(value), &f.state)
+	}
+	number, err := strconv.ParseUint(strings.TrimPrefix(record, pushRecords), 16, 64)
+	f.pushes = append(f.pushes, pushlog.Record{Number: number, Encoded: string(value)})
+	return err
+}
+
+// StoredAt returns the time of the job's last checkpoint.
+func (f *Found) StoredAt() stats.Time { return f.state.at }
+
+// Restore returns the job as it was at its last checkpoint. now must not be earlier than that.
+func (f *Found) Restore(config job.Config, now stats.Time) (*job.Job, *Job, error) {
+	if f.err != nil {
+		return nil, nil, f.err
+	}
+	if f.Plan.Key == "" || f.state.encoded == nil {
+		return nil, nil, fmt.Errorf("%w: a record is missing", stats.ErrInvalid)
+	}
+	j, err := job.Restore(f.ID, &f.Plan, f.state.encoded, f.pushes, config, now)
+	return j, &Job{Number: f.state.number, name: f.Plan.Key, key: key{f.ID, f.Plan.Digest}}, err
+}

@@ -1,0 +1,130 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Format is the version of the records. It rises when an older gate would misread them.
+const Format = 1
+
+// The keys of the ledger, or their prefixes.
+const (
+	gateRecord     = "gate"
+	jobRecords     = "job/"
+	keyRecords     = "key/"
+	managerRecords = "manager/"
+)
+
+// Gate is the record of the gate itself.
+type Gate struct{ Format, Boot uint64 }
+
+// Fields implements wire.Message.
+func (g *Gate) Fields(c *wire.Coder) {
+	c.Uint64(1, &g.Format)
+	c.Uint64(2, &g.Boot)
+}
+
+// Change returns the change that stores it.
+func (g *Gate) Change() ledger.Change { return ledger.Change{Key: gateRecord, Value: wire.Marshal(g)} }
+
+// key is the record of an idempotency key whose job is forgotten.
+type key struct {
+	Job    string
+	Digest uint64
+}
+
+// Fields implements wire.Message.
+func (k *key) Fields(c *wire.Coder) {
+	c.String(1, &k.Job)
+	c.Uint64(2, &k.Digest)
+}
+
+// RemoveKey returns the change that removes an idempotency key.
+func RemoveKey(name string) ledger.Change { return ledger.Change{Key: keyRecords + name, Delete: true} }
+
+// Leader is the record of which process leads a datacenter, and which ones did.
+type Leader struct {
+	Term        uint64 // counts how often another process began to lead
+	Boot        uint64
+	Place       string        // empty for an older manager, which cannot stand by
+	GateTimeout time.Duration // how long it answers its workers although the gate does not answer it
+	Displaced   []uint64      // boot ids of the managers that it replaced
+	Earlier     time.Duration // for how long these may answer workers, from when the record is written
+}
+
+// Fields implements wire.Message.
+func (l *Leader) Fields(c *wire.Coder) {
+	c.Uint64(1, &l.Term)
+	c.Uint64(2, &l.Boot)
+	c.String(3, &l.Place)
+	c.Duration(4, &l.GateTimeout)
+	c.Uint64s(5, &l.Displaced)
+	c.Duration(6, &l.Earlier)
+}
+
+// Change returns the change that stores it as the leader of a datacenter.
+func (l *Leader) Change(datacenter string) ledger.Change {
+	return ledger.Change{Key: managerRecords + datacenter, Value: wire.Marshal(l)}
+}
+
+// RemoveLeader returns the change that removes the leader of a datacenter.
+func RemoveLeader(datacenter string) ledger.Change {
+	return ledger.Change{Key: managerRecords + datacenter, Delete: true}
+}
+
+// Contents is what a ledger has.
+type Contents struct {
+	Gate    Gate               // zero in a new ledger
+	Keys    map[string]*key    // of jobs that are forgotten
+	Leaders map[string]*Leader // by datacenter
+	Jobs    []*Found           // by id
+}
+
+// Read reads all records. One of a job that cannot be read is an error of that job only.
+func Read(ctx context.Context, l ledger.Ledger) (*Contents, error) {
+	all := &Contents{Keys: map[string]*key{}, Leaders: map[string]*Leader{}}
+	err := l.Read(ctx, func(key string, value []byte) error {
+		if err := all.add(key, value); err != nil {
+			return fmt.Errorf("record %q: %w", key, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("gate: read the ledger: %w", err)
+	}
+	return all, nil
+}
+
+func (c *Contents) add(record string, value []byte) error {
+	if record == gateRecord {
+		err := wire.UnmarshalStored(value, &c.Gate)
+		if err == nil && c.Gate.Format != Format {
+			err = fmt.Errorf("its format is %d, and this version reads %d: "+
+				"use the version that wrote it, or a later one", c.Gate.Format, Format)
+		}
+		return err
+	}
+	if name, is := strings.CutPrefix(record, keyRecords); is {
+		c.Keys[name] = &key{}
+		return wire.UnmarshalStored(value, c.Keys[name])
+	}
+	if datacenter, is := strings.CutPrefix(record, managerRecords); is {
+		c.Leaders[datacenter] = &Leader{}
+		return wire.UnmarshalStored(value, c.Leaders[datacenter])
+	}
+	id, part, _ := strings.Cut(strings.TrimPrefix(record, jobRecords), "/")
+	if len(c.Jobs) == 0 || c.Jobs[len(c.Jobs)-1].ID != id {
+		c.Jobs = append(c.Jobs, &Found{ID: id})
+	}
+	found := c.Jobs[len(c.Jobs)-1]
+	if err := found.add("/"+part, value); err != nil && found.err == nil {
+		found.err = fmt.Errorf("record %q: %w", record, err)
+	}
+	return nil
+}

@@ -1,0 +1,156 @@
+// Package store is what a gate keeps in its ledger, and how that gets there.
+//
+// Package ledger describes the records. Read returns all of them, for a gate that begins to lead. Job knows which
+// records of a job the ledger lacks, and a Writer writes those of all jobs, the ones that are due together in one
+// commit. It repeats a commit until it succeeds or another gate has claimed the ledger.
+package store
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// maxCommit is about how many bytes one commit has at most. A single checkpoint may have more.
+const maxCommit = 16 << 20
+
+// retryInterval is how long a writer waits after a commit that failed.
+const retryInterval = time.Second
+
+// Writer writes to a ledger. It is safe for concurrent use. A nil Writer is that of a gate without a ledger: everything
+// is stored at once, and nothing fails.
+type Writer struct {
+	Token  uint64 // of the claim
+	Shared bool   // other gates may claim the ledger, without this one knowing
+
+	env    core.Env
+	ledger ledger.Ledger
+	signal core.Signal
+
+	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	waiting  []checkpoint
+	err      error         // of the last commit
+	failedAt core.Instant  // when the first commit with err ended
+	outages  time.Duration // for how long the ledger could not be written, before the last success
+}
+
+// checkpoint is a set of changes that are applied together.
+type checkpoint struct {
+	changes []ledger.Change
+	done    func() // may be nil
+}
+
+// Claim makes the caller the only writer of a ledger.
+func Claim(ctx context.Context, env core.Env, l ledger.Ledger) (*Writer, error) {
+	token, err := l.Claim(ctx)
+	_, shared := l.(ledger.Shared)
+	return &Writer{Token: token, Shared: shared, env: env, ledger: l, signal: env.NewSignal()}, err
+}
+
+// Put has changes applied together, after all earlier ones, and then calls done, unless that is nil. Without changes it
+// confirms that no other gate has claimed the ledger, which needs no write unless that is shared.
+func (w *Writer) Put(changes []ledger.Change, done func()) {
+	if w == nil || len(changes) == 0 && !w.Shared {
+		if done != nil {
+			done()
+		}
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.waiting = append(w.waiting, checkpoint{changes, done})
+	w.signal.Notify()
+}
+
+// Failure returns why the ledger cannot be written now, or nil, and for how long it could not be so far, in all.
+func (w *Writer) Failure() (outage time.Duration, err error) {
+	if w == nil {
+		return 0, nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err != nil {
+		return w.outages + w.env.Now().Sub(w.failedAt), w.err
+	}
+	return w.outages, nil
+}
+
+// Promise is Put for a request that is not to wait for a ledger that cannot be written: it returns the refusal then.
+func (w *Writer) Promise(changes []ledger.Change, done func()) error {
+	if _, err := w.Failure(); err != nil && (len(changes) > 0 || w.Shared) {
+		return rpc.Errorf(rpc.Busy, "the gate cannot write its ledger: %v", err)
+	}
+	w.Put(changes, done)
+	return nil
+}
+
+// Run writes until ctx ends, or returns why it never will again. It calls tried after each commit, with the time that
+// it took, and failing when the ledger begins to fail.
+func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing func()) error {
+	for ctx.Err() == nil {
+		taken, changes := w.take()
+		if len(taken) == 0 {
+			_ = w.signal.Wait(ctx, core.Forever)
+			continue
+		}
+		for {
+			began := w.env.Now()
+			err := w.ledger.Commit(ctx, w.Token, changes)
+			tried(w.env.Now().Sub(began))
+			if w.record(err) && ctx.Err() == nil {
+				w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
+				failing()
+			}
+			if err == nil {
+				break
+			}
+			if errors.Is(err, ledger.ErrFenced) || ctx.Err() != nil {
+				return err
+			}
+			_ = w.env.Sleep(ctx, retryInterval)
+		}
+		for _, c := range taken {
+			if c.done != nil {
+				c.done()
+			}
+		}
+	}
+	return nil
+}
+
+// take returns the oldest checkpoints, as many as fit in one commit, and their changes.
+func (w *Writer) take() (taken []checkpoint, changes []ledger.Change) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	size := 0
+	for _, c := range w.waiting {
+		for _, change := range c.changes {
+			size += len(change.Key) + len(change.Value)
+		}
+		if size > maxCommit && len(taken) > 0 {
+			break
+		}
+		taken, changes = append(taken, c), append(changes, c.changes...)
+	}
+	w.waiting = w.waiting[len(taken):]
+	return taken, changes
+}
+
+// record records the result of a commit, and reports whether it is the first of some that fail.
+func (w *Writer) record(err error) (first bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if first = err != nil && w.err == nil; first {
+		w.failedAt = w.env.Now()
+	} else if err == nil && w.err != nil {
+		w.outages += w.env.Now().Sub(w.failedAt)
+		w.env.Log().Info("the ledger can be written again")
+	}
+	w.err = err
+	return first
+}

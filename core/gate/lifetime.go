@@ -1,0 +1,100 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/role"
+)
+
+// begin starts the tasks of a term.
+func (t *term) begin() {
+	t.env.Go("upkeep", t.keepUp)
+	t.env.Go("leave", t.leave)
+	if t.writer != nil {
+		t.env.Go("ledger", t.write)
+	}
+	for _, d := range t.all() { // restored ones
+		t.drive(d)
+	}
+	t.begun.Store(true)
+}
+
+// leaveCheckInterval is how often a gate checks during its shutdown whether it can stop.
+const leaveCheckInterval = 100 * time.Millisecond
+
+// leave waits for the shutdown request and then shuts the gate down: it accepts no new jobs, gives running jobs
+// time to end, cancels the rest, since they would not outlive the gate, and gives clients time to take their remaining
+// pushes. All of this takes at most Config.StopWithin. A gate with a ledger only stores its jobs: they continue when
+// it is started again.
+func (t *term) leave() {
+	_ = t.env.NewSignal().Wait(t.life, core.Forever)
+	defer t.cancel()
+	if t.ctx.Err() != nil {
+		return // another gate leads
+	}
+	t.locked(func() { t.leaving = true })
+	var stop role.Shutdown
+	stop.Begin(t.env.Now(), t.config.StopWithin)
+	wait := func(over func(core.Instant) bool, left func() string) {
+		for what := left(); what != "" && !over(t.env.Now()); what = left() {
+			stop.Report(t.env, what)
+			_ = t.env.Sleep(t.ctx, leaveCheckInterval)
+		}
+	}
+	if t.writer != nil {
+		wait(stop.Over, t.shutDownJobs())
+		return
+	}
+	wait(stop.HalfOver, t.jobsLeft)
+	t.shutDownJobs()
+	wait(stop.Over, t.workLeft)
+	stop.Report(t.env, "")
+}
+
+// shutDownJobs tells every job of the shutdown. The function that it returns describes those that are not stored yet.
+func (t *term) shutDownJobs() (left func() string) {
+	var unanswered atomic.Int64
+	for _, d := range t.all() {
+		unanswered.Add(1)
+		t.env.Go("job/"+d.ID+"/shutdown", func() {
+			_, _ = d.ask(job.Shutdown{Wait: t.config.StopWithin / 4}) // after an error it is forgotten
+			unanswered.Add(-1)
+		})
+	}
+	return func() string {
+		if n := unanswered.Load(); n > 0 {
+			return fmt.Sprintf("%d jobs to be stored", n)
+		}
+		return ""
+	}
+}
+
+// jobsLeft describes the jobs that have not ended.
+func (t *term) jobsLeft() string {
+	jobs := slices.DeleteFunc(t.all(), func(d *driver) bool { return d.state().Terminal() })
+	if len(jobs) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d jobs to end, the first is %s", len(jobs), jobs[0].ID)
+}
+
+// workLeft describes what has not ended, or has not reached its clients.
+func (t *term) workLeft() string {
+	if what := t.jobsLeft(); what != "" {
+		return what
+	}
+	for _, d := range t.all() {
+		d.lock.Lock()
+		delivered := d.feed.delivered() >= d.job.Accounting().Pushes.Last()
+		d.lock.Unlock()
+		if !delivered {
+			return "clients to take the pushes of job " + d.ID
+		}
+	}
+	return ""
+}

@@ -1,0 +1,56 @@
+package gate
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
+)
+
+func TestAGateThatLeavesTakesNoJobsAndEndsThoseThatRun(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {
+			job := s.job().Job
+			s.gate.Stop()
+			s.sleep(time.Second)
+			_, err := call[protocol.Submitted](s, protocol.MethodSubmit,
+				&protocol.Submit{Key: "other", Spec: goodJob()})
+			require.ErrorIs(r, err, rpc.Busy)
+			require.Equal(r, protocol.JobRunning, s.status(job).State)
+			s.sleep(2500 * time.Millisecond)
+			last := s.states[len(s.states)-1]
+			require.Equal(r, protocol.JobCancelled, last.To)
+			s.sleep(time.Second)
+			require.Empty(r, s.gate.Tasks())
+			require.Len(r, s.ends, 1, "its result is there")
+		})
+	})
+}
+
+func TestAGateThatLeavesCancelsAJobWhoseQueueWasFull(t *testing.T) {
+	tick := job.Tick{}
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(c *Config) { c.StopWithin = 12 * time.Second }, func(s *stage) {
+			job := s.job().Job
+			g := s.program.term.Load()
+			d := g.find(job)
+			s.gate.Stop()
+			g.env.Go("slow step", func() { // until the jobs have been cancelled
+				d.changeLog(func() { _ = g.env.Sleep(g.ctx, 7*time.Second) })
+			})
+			s.sleep(time.Second)
+			d.signal.Notify()
+			s.sleep(time.Second)
+			for d.send(tick, nil) {
+			}
+			s.sleep(10 * time.Second)
+			require.Equal(r, protocol.JobCancelled, s.states[len(s.states)-1].To)
+		})
+	})
+}

@@ -1,0 +1,155 @@
+package gate
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+func checkHello(in *protocol.ManagerHello) error {
+	if err := job.CheckName("datacenter", in.Datacenter); err != nil {
+		return err
+	}
+	if in.Boot == 0 {
+		return errors.New("boot: 0, must be drawn at boot")
+	}
+	if len(in.Place) > maxPlace {
+		return fmt.Errorf("place: %d bytes, the most is %d", len(in.Place), maxPlace)
+	}
+	return nil
+}
+
+// register answers a manager's hello, once the ledger has who leads: after a restart of the gate, the same manager
+// must.
+func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Responder) {
+	if err := checkHello(in); err != nil {
+		r.Fail(rpc.Errorf(rpc.Invalid, "registration: %v", err))
+		return
+	}
+	answer, unstored, err := t.admitManager(r.Caller(), in)
+	if err != nil {
+		r.Fail(err)
+		return
+	}
+	if !answer.Standby {
+		t.env.Log().Info("manager registered", "datacenter", in.Datacenter, "manager", string(from), "cores", in.Cores)
+	}
+	if unstored == nil {
+		r.Reply(answer)
+		return
+	}
+	err = t.writer.Promise(unstored, func() {
+		t.locked(func() {
+			x := t.members.find(in.Datacenter)
+			x.stored = x.stored || x.Term == answer.Term
+		})
+		r.Reply(answer)
+	})
+	if err != nil {
+		r.Fail(err)
+	}
+}
+
+// admitManager decides whether a manager leads. It returns the answer, and what has to be stored before that is sent.
+func (t *term) admitManager(
+	from core.Address, in *protocol.ManagerHello,
+) (answer *protocol.GateHello, unstored []ledger.Change, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.env.Now()
+	answer = &protocol.GateHello{GateBoot: t.boot, Level: t.inboundLevel(), Standby: t.members.standsBy(in, now)}
+	if answer.Standby {
+		return answer, nil, nil
+	}
+	if t.members.wasDisplaced(in) {
+		t.counters.managersDisplaced.Add(1)
+		return nil, nil, rpc.Errorf(rpc.Conflict, "another manager of datacenter %s has registered", in.Datacenter)
+	}
+	before := t.members.find(in.Datacenter)
+	again := before != nil && before.Boot == in.Boot
+	x := t.members.register(from, *in, now)
+	if x == nil {
+		return nil, nil, rpc.Errorf(rpc.Busy, "%d datacenters are registered, the most that there may be",
+			jobspec.MaxDatacenters)
+	}
+	t.refreshLevels(now)
+	x.Earlier = max(x.earlier.Sub(now), 0)
+	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
+	answer.Adopt = t.requireAdoption(in.Datacenter, again)
+	t.queue.Update()
+	if !x.stored {
+		unstored = []ledger.Change{x.Change(in.Datacenter)}
+	}
+	return answer, unstored, nil
+}
+
+// requireAdoption records that a datacenter has a new manager, which knows no jobs. It returns the jobs that the
+// manager must adopt first: those that have not ended, or whose result still lacks that of the datacenter. again means
+// that the same manager has registered again. Called under the lock.
+func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
+	for _, d := range t.order {
+		if !slices.Contains(d.Datacenters, datacenter) {
+			continue
+		}
+		view := d.view.Load()
+		isNew := !again && (view.Stage < job.Ended || slices.Contains(view.Awaited, datacenter))
+		if isNew && !slices.Contains(d.replaced, datacenter) {
+			d.replaced = append(d.replaced, datacenter)
+		}
+		if isNew && !slices.Contains(d.unadopted, datacenter) {
+			d.unadopted = append(d.unadopted, datacenter)
+		}
+		if slices.Contains(d.unadopted, datacenter) {
+			jobs = append(jobs, d.ID)
+		}
+		d.signal.Notify()
+	}
+	return jobs
+}
+
+func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Responder) {
+	var answer *protocol.GateHello
+	t.locked(func() {
+		if x := t.recordMessage(in.Datacenter, in.Boot, in.Level); x != nil {
+			answer = &protocol.GateHello{GateBoot: t.boot, Level: t.inboundLevel(), Incarnation: x.incarnation}
+			if x.recordCores(in) {
+				t.queue.RoomChanged()
+			}
+		}
+	})
+	if answer == nil {
+		r.Fail(rpc.Errorf(rpc.NotFound, "datacenter %q has no manager of boot %d", in.Datacenter, in.Boot))
+		return
+	}
+	r.Reply(answer)
+}
+
+// recordMessage records that a manager is alive, and its level. It returns nil if the sender has to register. Called
+// under the lock.
+func (t *term) recordMessage(datacenter string, boot uint64, level backpressure.Level) *manager {
+	now := t.env.Now()
+	x, changed := t.members.recordMessage(datacenter, boot, level, now)
+	if changed {
+		t.refreshLevels(now)
+		t.upkeep.Notify() // its expiry has changed, too
+	}
+	return x
+}
+
+// inboundLevel returns the level of the gate's own queues, for its managers: that of the fullest queue, or of the
+// memory that all queues share. Called under the lock.
+func (t *term) inboundLevel() backpressure.Level {
+	fill := t.budgets.entries.fill()
+	for _, d := range t.order {
+		fill = max(fill, float64(d.entries.Len())/float64(d.entries.Bound()))
+	}
+	return t.inbound.Read(fill)
+}

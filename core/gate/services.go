@@ -1,0 +1,118 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// services is what the jobs of a term share: the network, the ledger, the managers, the queue and the memory.
+type services struct {
+	env      core.Env
+	ctx      context.Context // outlives the shutdown request, until everything is finished
+	config   Config
+	node     *rpc.Node
+	retries  rpc.RetryPolicy
+	counters *counters
+	boot     uint64        // drawn at boot, or that of the gate before; differs after a restart without a ledger
+	until    *atomic.Int64 // that of the gate's election; nil: the gate always leads
+	writer   *store.Writer // of what must survive the gate; nil: nothing does
+	budgets  budgets
+
+	// mu guards these, and what the term and its drivers say that it guards.
+	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	members members
+	queue   queue.Queue
+}
+
+// locked calls f under the lock.
+func (s *services) locked(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
+}
+
+// holdsLease reports whether it is certain that no other gate leads, unless a clock is wrong.
+func (s *services) holdsLease() bool {
+	return s.until == nil || s.env.Now() < core.Instant(s.until.Load())
+}
+
+// managerOf returns the manager that registered last for a datacenter, even if it is absent now.
+func (s *services) managerOf(datacenter string) (x manager, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if found := s.members.find(datacenter); found != nil {
+		return *found, true
+	}
+	return x, false
+}
+
+var (
+	errNoManager  = errors.New("no manager is there")
+	errLeaseEnded = errors.New("the gate's lease may have ended")
+)
+
+// callManager calls a datacenter's manager until it answers, even with a refusal, or again returns false. Each try goes
+// to the manager of that moment, with the request of that moment.
+func (s *services) callManager(
+	ctx context.Context, datacenter, method string, request func() wire.Message, again func(failed int) bool,
+) error {
+	return s.retries.Call(ctx, s.env, func(ctx context.Context) error {
+		x, known := s.managerOf(datacenter)
+		if !known {
+			return errNoManager
+		}
+		if !s.holdsLease() { // the manager may work for another gate, which knows more than the request says
+			return errLeaseEnded
+		}
+		_, err := rpc.Call[protocol.Taken](ctx, s.node, x.address, core.High, method, request())
+		return err
+	}, again)
+}
+
+// asker is who waits for an answer: a peer, or a task of the gate.
+type asker interface {
+	Reply(wire.Message)
+	Fail(error)
+}
+
+// deny answers that there is no such job, once it is certain that no other gate leads.
+func (s *services) deny(id string, to asker) {
+	if err := s.writer.Promise(nil, func() { to.Fail(rpc.Errorf(rpc.NotFound, "job %q", id)) }); err != nil {
+		to.Fail(err)
+	}
+}
+
+// relayer is a manager that has relayed entries. Its answer are marks, sent one way: if they are lost, the entries are
+// sent again, and answered again.
+type relayer struct {
+	*services
+	address core.Address // of its process; another one may have its name, too
+}
+
+// Reply sends marks.
+func (r relayer) Reply(marks wire.Message) {
+	if err := rpc.Notify(r.ctx, r.node, r.address, core.High, protocol.MethodGateMarks, marks); err != nil {
+		r.counters.marksUnsent.Add(1)
+	}
+}
+
+// Fail sends nothing.
+func (relayer) Fail(error) {}
+
+// detailOf returns the text of an answer without its code.
+func detailOf(err error) string {
+	var answer *rpc.RemoteError
+	if errors.As(err, &answer) {
+		return answer.Detail
+	}
+	return err.Error()
+}
