@@ -11,9 +11,11 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
 func TestAClientLeavesRoomForOthers(t *testing.T) {
@@ -81,4 +83,33 @@ func TestRefusedSubmissionsReturnOneByOne(t *testing.T) {
 		tries.next(fmt.Sprint(n), now)
 	}
 	require.LessOrEqual(t, len(tries), queue.MaxGroups)
+}
+
+// Otherwise the group with most jobs in the queue would go first after every takeover.
+func TestGroupsKeepTheirTurnsAtTheNextGate(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		disk := &memory.Disk{}
+		playOn(r, disk, nil, func(s *stage) {
+			submit := func(owner, key string) string {
+				g, spec := s.program.term.Load(), goodJob()
+				spec.Datacenters, spec.Workflows[0].Target.URL = []string{"dc"}, "http://"+key+"/"
+				spec, _ = g.config.complete(spec)
+				d, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
+				require.NoError(r, err)
+				g.drive(d)
+				s.sleep(time.Second)
+				return d.ID
+			}
+			s.register(7)
+			submit("ann", "runs")
+			s.gate.Crash()
+			s.gate.Restart()
+			s.sleep(time.Second)
+			ann, ben := submit("ann", "earlier"), submit("ben", "later") // they wait for the manager
+			s.dispatched = nil
+			s.register(7)
+			s.sleep(time.Second)
+			require.Equal(r, []string{ben, ann}, []string{s.dispatched[0].Job, s.dispatched[1].Job})
+		})
+	})
 }

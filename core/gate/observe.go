@@ -13,6 +13,7 @@ import (
 // JobReport is what a gate knows of a job.
 type JobReport struct {
 	Name     string
+	Owner    string // the client by its certificate; empty without one
 	Status   protocol.JobStatus
 	Measures stats.Measures // response times and delays so far
 	// Totals is what was applied so far, by datacenter and workflow.
@@ -112,7 +113,7 @@ func (g *Gate) Job(id string) (report JobReport, known bool) {
 
 func reportOf(h *handle) JobReport {
 	spec := h.view.Load().Spec
-	report := JobReport{Name: spec.Name, Status: *h.status(), Workflows: spec.Workflows}
+	report := JobReport{Name: spec.Name, Owner: h.owner, Status: *h.status(), Workflows: spec.Workflows}
 	h.lock.Lock()
 	report.Totals = h.job.Accounting().Tallies()
 	h.lock.Unlock()

@@ -42,6 +42,12 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 			t.keepUnreadable(found, err)
 		}
 	}
+	slices.SortFunc(t.order, func(a, b *driver) int { return cmp.Compare(a.job.StartedAt(), b.job.StartedAt()) })
+	for _, d := range t.order { // groups take their turns as they would have at the gate before
+		if d.job.StartedAt() != 0 {
+			t.queue.Serve(d.Group)
+		}
+	}
 	slices.SortFunc(t.order, func(a, b *driver) int {
 		return cmp.Or(cmp.Compare(a.Order, b.Order), strings.Compare(a.ID, b.ID))
 	})

@@ -63,7 +63,7 @@ func (j *Job) endSoon(state protocol.JobState, reason string, wait time.Duration
 	if j.stage == Stopping {
 		until = min(until, j.ending.until)
 	} else {
-		j.sendEnd(state)
+		j.sendEnd(state, (*share).isInvolved)
 	}
 	j.ending = ending{state, reason, until}
 	j.enter(Stopping)

@@ -84,7 +84,7 @@ func (j *Job) end() {
 		state, reason = j.ending.state, joinReasons(j.ending.reason, reason)
 	}
 	if j.stage != Stopping || j.restoredAt != 0 { // the gate's predecessor may not have reached every manager
-		j.sendEnd(state)
+		j.sendEnd(state, (*share).isInvolved)
 	}
 	j.endedAt = j.now.Time
 	j.enter(Ended)
@@ -103,9 +103,9 @@ func (j *Job) dropRequests() {
 	}
 }
 
-// sendEnd has all managers that may know the job stop its load.
-func (j *Job) sendEnd(state protocol.JobState) {
-	for _, datacenter := range j.datacenters((*share).isInvolved) {
+// sendEnd has the managers of some shares stop the load of the job.
+func (j *Job) sendEnd(state protocol.JobState, to func(*share) bool) {
+	for _, datacenter := range j.datacenters(to) {
 		j.promise(Call{Name: "end", Datacenter: datacenter, Requests: []Message{j.endRequest(state)}})
 	}
 }

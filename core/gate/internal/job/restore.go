@@ -3,6 +3,7 @@ package job
 import (
 	"cmp"
 	"errors"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -40,12 +41,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 		}
 	}
 	if j.isRunning() && !j.countdown.runs { // stored by the first release, which counted the deadline from acceptance
-		j.countdown.start(now)
-		for _, w := range j.all() {
-			if w.isOpened() {
-				j.countdown.since = min(j.countdown.since, w.openedAt)
-			}
-		}
+		j.countdown.start(j.StartedAt())
 	}
 	if j.state.Terminal() {
 		j.stage = Ended
@@ -60,7 +56,8 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 // learn from their adoption that a job is being stopped.
 func (Resume) apply(j *Job) {
 	if j.stage == Ended {
-		j.sendEnd(j.state)
+		recent := j.now.Time.Sub(j.endedAt) < time.Minute // or all jobs that are kept would call at every takeover
+		j.sendEnd(j.state, func(x *share) bool { return x.involved && (recent || !x.whole) })
 		return
 	}
 	j.checkTime() // it may have run out while no gate ran
@@ -82,6 +79,16 @@ func (Resume) apply(j *Job) {
 	if j.extended.granted > 0 || j.hasWaited() {
 		j.sendDeadline()
 	}
+}
+
+// StartedAt returns when the job's first attempts were opened, or 0.
+func (j *Job) StartedAt() (first stats.Time) {
+	for _, w := range j.all() {
+		if w.isOpened() {
+			first = min(cmp.Or(first, w.openedAt), w.openedAt)
+		}
+	}
+	return first
 }
 
 // Involved reports whether some manager may have allocated cores for the job.

@@ -40,3 +40,14 @@ func TestARestoredJobThatHasEndedStillPlansTheRequestsOfItsSteps(t *testing.T) {
 	require.Equal(t, protocol.JobCompleted, b.state)
 	require.EqualValues(t, 60, b.status().PlannedRequests)
 }
+
+// A gate keeps thousands of jobs that have ended, and their calls would delay those of new ones.
+func TestAnEndIsNotRepeatedLongAfterItToDatacentersWhoseResultsAreWhole(t *testing.T) {
+	b := running(t, nil)
+	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
+	b.restart()
+	require.Len(t, b.done[len(b.done)-1].Calls, 1)
+	b.wait(time.Minute)
+	b.restart()
+	require.Empty(t, b.done[len(b.done)-1].Calls)
+}

@@ -70,8 +70,10 @@ func (q *Queue) Turn(s *Start) (has bool, place uint32, why string, missing bool
 
 // Granted records that a datacenter has allocated cores for a start, or may have.
 func (q *Queue) Granted(s *Start) {
-	q.giveCores(s)
-	s.lacksRoom = false
+	if !s.HoldsCores {
+		q.Serve(s.Job.Group)
+	}
+	s.HoldsCores, s.lacksRoom = true, false
 	q.Update()
 }
 

@@ -164,19 +164,16 @@ func (q *Queue) rank() {
 	}
 }
 
-// MaxGroups is of how many groups the turns are remembered. Beyond it all begin anew, as after a restart of the gate.
+// MaxGroups is of how many groups the turns are remembered. Beyond it all begin anew.
 const MaxGroups = 10_000
 
-// giveCores records that a start has cores in some datacenter.
-func (q *Queue) giveCores(s *Start) {
-	if s.HoldsCores {
-		return
-	}
+// Serve records that a group has had its turn.
+func (q *Queue) Serve(group string) {
 	if q.turns == nil || len(q.turns) >= MaxGroups {
 		q.turns = map[string]uint64{}
 	}
 	q.turn++
-	s.HoldsCores, q.turns[s.Job.Group] = true, q.turn
+	q.turns[group] = q.turn
 }
 
 // mayHoldCores reports whether a start that overtook s might wait for cores that are kept for s.

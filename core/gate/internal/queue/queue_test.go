@@ -190,7 +190,7 @@ func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
 		for range n {
 			q.Update()
 			turns += q.starts[0].Job.Group
-			q.giveCores(q.starts[0])
+			q.Granted(q.starts[0])
 			q.Remove(q.starts[0])
 		}
 	}
@@ -220,10 +220,10 @@ func TestTurnsDoNotDependOnWhatHappensElsewhere(t *testing.T) {
 		q.Update()
 		last := q.starts[slices.IndexFunc(q.starts, func(s *Start) bool { return s.Job.Group == "b" })]
 		require.True(t, last.hasTurn)
-		q.giveCores(last)
+		q.Granted(last)
 		q.Remove(last)
 	}
-	q.giveCores(q.starts[0])
+	q.Granted(q.starts[0])
 	q.Remove(q.starts[0])
 	submit("c", 0, "x")
 	q.Update()
