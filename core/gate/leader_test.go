@@ -8,6 +8,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
 func helloFrom(place string, boot uint64) protocol.ManagerHello {
@@ -62,4 +65,25 @@ func TestATermHasOneLeaderAndTheEarlierOnesStopAnsweringInTime(t *testing.T) {
 	require.Equal(t, uint64(4), x.Term)
 	require.Equal(t, 13*second+22*second, x.earlier)
 	require.Equal(t, []uint64{7, 9}, x.Displaced)
+}
+
+// The manager that leads would know nothing of such a successor, and its result would never name the current attempts.
+func TestAManagerThatNoLongerLeadsClosesAndOpensNothing(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, nil, func(s *stage) {
+			closing := s.closeOf(s.job().Job, "wf")
+			earlier, later := s.register(7).Term, s.register(8).Term
+			next := &protocol.NextAttempt{Stream: closing.Stream, Token: 1, Worker: "v", Incarnation: 1, Cores: 2}
+			for _, c := range []struct {
+				term uint64
+				want error
+			}{{earlier, rpc.Busy}, {later, nil}} {
+				closing.Term, next.Term = c.term, c.term
+				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
+				require.ErrorIs(r, err, c.want)
+				_, err = call[protocol.NextOpened](s, protocol.MethodNextAttempt, next)
+				require.ErrorIs(r, err, c.want)
+			}
+		})
+	})
 }
