@@ -1,15 +1,12 @@
 package gate
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
 )
-
-func words(s string) []string { return strings.Fields(s) }
 
 func TestAKeyNamesOneJobForOneSpecification(t *testing.T) {
 	k := newKeys()
