@@ -83,7 +83,9 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 
 	events := get(t, s.site+"/jobs/"+job+"/events")
 	require.Contains(t, events, ">completed<", "a gate's pages show all jobs")
-	require.Contains(t, get(t, s.site+"/"), `<td class="wide">dc</td><td>manager-dc</td>`, "and its datacenters")
+	jobs := get(t, s.site+"/")
+	require.Contains(t, jobs, job+" of ann")
+	require.Contains(t, jobs, `<td class="wide">dc</td><td>manager-dc</td>`)
 
 	stranger := start(t, "gate", "--listen", "127.0.0.1:0", "--authority", filepath.Join(t.TempDir(), "other"))
 	run[len(run)-1] = stranger.address + "," + s.gate.address

@@ -172,6 +172,7 @@ func (p *jobPages) list() report.List {
 		out[i] = report.Job{
 			ID: s.Job, Name: jobs[i].Name, State: s.State.String(), Place: s.Place, Elapsed: s.Elapsed,
 			Planned: planned, Requests: requests.Sent(), Errors: requests.Errors(), Message: s.Message,
+			Client: jobs[i].Owner,
 		}
 		if l := &jobs[i].Measures.Latency; l.Count() > 0 {
 			out[i].P50, out[i].P99 = milliseconds(l, 0.5), milliseconds(l, 0.99)

@@ -11,6 +11,7 @@ import (
 // Job is a row in a list of jobs.
 type Job struct {
 	ID, Name, State string
+	Client          string // who has submitted it; "" without certificates
 	Place           uint32 // in the queue; 0 if it does not wait
 	Message         string // why it waits, or has ended as it has
 	Elapsed         time.Duration
