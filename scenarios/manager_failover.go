@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -18,7 +19,7 @@ func managerFailover() []*Scenario {
 	return []*Scenario{
 		managerRestarts(), managerRestartsWhileDispatching(), managerNeverReturns(), managerCutOff(),
 		managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
-		managerReplacedAfterCancel(), managerLostAfterTheEnd(),
+		managerReplacedAfterCancel(), managerLostAfterTheEnd(), managerRestartsWithAQueue(),
 	}
 }
 
@@ -52,6 +53,36 @@ func managerRestarts() *Scenario {
 				all.Workflows[0].Cores = 4
 				s.runTogether(env, c, []protocol.JobSpec{all})
 				s.mustRecover(env, c)
+				s.waitForRemoval(env)
+			})
+		},
+	}
+}
+
+func managerRestartsWithAQueue() *Scenario {
+	return &Scenario{
+		ID: "manager-restarts-with-a-queue", Family: failoverFamily,
+		Line: "a manager restarts while a job waits in the queue for longer than its deadline: " +
+			"the job runs when it has its turn",
+		Shape: Shape{
+			Datacenters: 1, Workers: 1, Clients: 1, Cores: 2,
+			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second },
+		},
+		Faults:     []sim.FaultKind{sim.FaultCrash},
+		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
+		Aim:        func(f *sim.Faults) { targetCrashes(f, managerName(0)) },
+		Invariants: []string{checkConservation, checkCapacity, checkNoResidue, checkLiveness},
+		Sometimes:  []string{"a manager adopted a job", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				first, waiting := s.job("first", 2, 40*time.Second), s.job("waiting", 2, time.Second)
+				first.ShareTarget, waiting.Deadline = false, 10*time.Second
+				_, _ = s.submit(env, c, first)
+				if session, err := s.submit(env, c, waiting); err == nil {
+					if result, ok := s.await(env, session, 5*time.Minute); ok && result.State == protocol.JobFailed {
+						s.Run.Unreachable("a job failed because it had waited", "%s", result.Message)
+					}
+				}
 				s.waitForRemoval(env)
 			})
 		},

@@ -182,6 +182,12 @@ func keepsItsRights(t *testing.T, program string) {
 	require.NotContains(t, list.output.String(), id)
 	says(as(ann, "list"), 0, id)
 	says(as(ann, "status", id), 0, "RUNNING")
+
+	f.kill("gate") // and back: the released gate continues what the new one has stored
+	f.programs["gate"] = program
+	f.restart("gate")
+	f.target.more(t, 10)
+	says(as(ben, "status", done.Job), 0, "COMPLETED")
 	says(as(ann, "cancel", id), 0, "is cancelled")
 	follow := as(ann, "follow", id, "--out", "results.json")
 	says(follow, exitcode.Cancelled, "CANCELLED")

@@ -27,7 +27,9 @@ func (m *Manager) adopt(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
 			r.Fail(err)
 			return
 		}
-		if j == nil || j.partial {
+		// Of a job without load here it keeps nothing. That may wait in the queue for longer than its deadline, at
+		// which the manager would end it.
+		if j == nil && (len(in.Shares) > 0 || in.Ended) || j != nil && j.partial {
 			if err := validAdopt(in); err != nil {
 				r.Fail(err)
 				return

@@ -77,7 +77,7 @@ func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
 			_, a.Elapsed = j.accounting.Elapsed(stream, j.now.Time)
 		}
 		if a.Closed {
-			a.Next, a.Left = j.maySucceed(stream)
+			a.Next, a.Left = j.mayHaveSuccessor(stream)
 		}
 		out.Attempts = append(out.Attempts, a)
 	}

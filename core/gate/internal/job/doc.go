@@ -7,7 +7,7 @@
 //	workflow.go   workflows wait for others; values.go has the values that those provide
 //	start.go      gets the splits of all datacenters, then opens all attempts
 //	results.go    datacenters' results; statements.go decides which of two holds
-//	decide.go     when a workflow and its job have ended; ending.go has how
+//	decide.go     when a workflow and its job have ended; outcome.go has how
 //	deadline.go   deadlines, their extensions, and workflows that are stuck
 //	cancel.go     ends a job early; retention.go keeps one that has ended
 //	successor.go  a worker is lost; adopt.go: a manager is lost; restore.go: the gate is lost
@@ -20,23 +20,25 @@
 // # When the gate dies
 //
 // Everything that a step promises to anybody is in Effects.Promise, which the driver holds back until the ledger has
-// the state after that step. So the next gate, which restores some stored state, knows everything that was promised.
-// What it does not know has not happened for anybody else: clients repeat their requests, and workers the entries that
-// were not marked as durable. Promises that were stored may not have been sent, so Resume sends them again, and all of
-// them are harmless twice. The one exception is Effects.Stops: load is stopped also while the ledger cannot be written,
-// and the next gate learns of that from the datacenters. Without a ledger the job dies with its gate.
+// the state after that step. A ledger refuses the writes of a gate once another has claimed it, so the next gate, which
+// restores some stored state, knows everything that was promised. What it does not know has not happened for anybody
+// else: clients repeat their requests, and workers the entries that were not marked as durable. Promises that were
+// stored may not have been sent. Resume repeats them, and so does ManagerReplaced, since every manager is new to the
+// next gate; all are harmless twice. The one exception is Effects.Stops: load is stopped also while the ledger cannot
+// be written, and the next gate learns of that from a datacenter that got the stop. Without a ledger the job dies.
 //
 // # When a manager dies
 //
-// Its workers continue, and the job does nothing until another manager registers for the datacenter. That one knows no
-// jobs: ManagerReplaced sends it the splits and open attempts of all shares without a complete result, and the end if
-// there is one. Requests and splits of its predecessor are refused from then on. If no manager comes, the workflow is
-// decided without the datacenter, after the result wait or at the deadline; a later result becomes a revision.
+// Its workers continue, and the job does nothing until another manager registers for the datacenter. ManagerReplaced
+// sends that one the splits and attempts of all shares without a complete result, and the end if there is one. From
+// then on the predecessor cannot split shares or close and open attempts; its entries and results still count. If no
+// manager comes, a start waits for it in the queue, or has its share refused if the dispatches had begun and stay
+// unanswered. A running workflow is decided without the datacenter: see overdue. A later result becomes a revision.
 //
 // # When a worker dies
 //
-// Its manager has the attempt closed. The accounting then bounds what the worker may have sent unreported, and the
-// job's policy decides: a successor runs the rest of the shard's plan from the present moment, or the job continues
-// without it, or fails. A share is whole once its manager's result names the current attempts, and each of them has its
-// final entry or is closed. A worker that was only cut off may report its counts later, which revises the result.
+// Its manager has the attempt closed, and the accounting bounds what the worker may have sent unreported. By default
+// (LostRedispatch) a successor runs the rest of the shard's plan from the present moment. The manager requests it only
+// once the worker has certainly stopped, which one that is cut off does by itself. With LostDegrade the job continues
+// without that load, and with LostFail it fails. A worker that was only cut off may report its counts later.
 package job

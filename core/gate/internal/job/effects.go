@@ -40,7 +40,7 @@ type Call struct {
 type Message struct {
 	Method string // of a request
 	Body   wire.Message
-	Made   stats.Time // when the durations in it were right; 0: they stand still
+	Made   stats.Time // when the durations in it were right; 0: they do not change with time
 }
 
 // At returns the message for sending at a time, when the job is in a stage.

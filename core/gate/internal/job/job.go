@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Token is the fencing token of every job.
+// Token is the fencing token of every job. It never rises: the ledger fences gates, and terms fence managers.
 const Token = 1
 
 // Config is what a job knows of its gate. Its durations are those of gate.Config.
@@ -71,7 +71,7 @@ type Job struct {
 	ending                ending
 	endedAt               stats.Time
 	revision              uint64 // of the result
-	answered              bool   // a closed attempt's worker has reported its counts since the last revision
+	recounted             bool   // a closed attempt's worker has reported its counts since the last revision
 	duplicates, conflicts uint64 // of datacenters' results
 	accounting            *accounting.Accounting
 	countdown             countdown
@@ -82,7 +82,7 @@ type Job struct {
 	acceptedAt stats.Time
 	config     Config
 
-	// What only this gate knows: another one begins with zeros.
+	// What only this gate knows.
 	stage        Stage
 	restoredAt   stats.Time        // 0: this gate has accepted the job
 	missingSince stats.Time        // since when it waits for what its datacenters do not have; 0: it does not
@@ -113,7 +113,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	wire.Nested(c, 11, &j.ending)
 	wire.Int(c, 12, &j.endedAt)
 	c.Uint64(13, &j.revision)
-	c.Bool(14, &j.answered)
+	c.Bool(14, &j.recounted)
 	c.Uint64(15, &j.duplicates)
 	c.Uint64(16, &j.conflicts)
 	j.accounting.Fields(c)

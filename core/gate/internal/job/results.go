@@ -91,7 +91,7 @@ func (j *Job) aggregate(w *workflow) {
 // reconcile pushes what arrived after the end as a revision: once per datacenter, when it is whole.
 func (j *Job) reconcile() {
 	j.refreshWhole()
-	revised := j.answered
+	revised := j.recounted
 	for _, w := range j.all() {
 		if slices.ContainsFunc(w.shares, func(x share) bool { return x.whole && !x.included }) {
 			j.aggregate(w)

@@ -9,7 +9,7 @@ import (
 // isStored reports whether clients can have got all pushes: they do only once the ledger has them.
 func (j *Job) isStored() bool { return j.now.Stored >= j.accounting.Pushes.Last() }
 
-// retain decides how long a job that has ended is kept: for the retention from when its result was stored, and until
+// retain decides how long a job that has ended is kept: for the retention from when this gate had it stored, and until
 // every subscriber has all pushes. One that answers at all catches up within half of PushTimeout.
 func (j *Job) retain() {
 	now := j.now.Time

@@ -145,7 +145,7 @@ func (j *Job) takeSplit(e Split) error {
 	case j.stage != Active:
 		return ErrNotActive
 	case e.Refusal != nil:
-		j.refuse(x, e.Refusal)
+		j.giveUp(x, e.Refusal)
 	case j.now.Managers[x.datacenter].Incarnation != x.manager:
 		return errReplaced // its successor does not know the split, and must be called, too
 	case e.Split.Cancelled:
@@ -153,7 +153,7 @@ func (j *Job) takeSplit(e Split) error {
 		return ErrNotActive
 	default:
 		if err := checkSplit(&x.spec, e.Split); err != nil {
-			j.refuse(x, err)
+			j.giveUp(x, err)
 		} else {
 			x.split = e.Split
 		}
@@ -182,8 +182,8 @@ func checkSplit(spec *protocol.WorkflowSpec, split *protocol.Split) error {
 	return nil
 }
 
-// refuse gives up a share.
-func (j *Job) refuse(x *share, why error) {
+// giveUp records why a share is not dispatched.
+func (j *Job) giveUp(x *share, why error) {
 	x.refused = why.Error()
 	j.degrade(x.refused)
 	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.refused)
@@ -214,7 +214,7 @@ func (j *Job) openShare(w *workflow, x *share) {
 	for stream := range x.streams {
 		if err := j.accounting.Open(stream, x.split.Shards[stream.Shard], j.now.Time, 0); err != nil {
 			x.attempts = x.attempts[:stream.Shard]
-			j.refuse(x, err)
+			j.giveUp(x, err)
 			return
 		}
 	}
@@ -227,7 +227,7 @@ func (j *Job) openShare(w *workflow, x *share) {
 	j.sendOpen(x)
 }
 
-// sendOpen has a datacenter's manager run the attempts that are open.
+// sendOpen has a datacenter's manager run the current attempts, unless it knows them.
 func (j *Job) sendOpen(x *share) {
 	open := &protocol.Open{Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name}
 	for stream := range x.streams {

@@ -50,7 +50,7 @@ func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, er
 	if lost { // not when the request is repeated because its answer was lost
 		j.reportLoss(closing, why)
 	}
-	answer.Next, answer.Left = j.maySucceed(in.Stream)
+	answer.Next, answer.Left = j.mayHaveSuccessor(in.Stream)
 	return answer, nil
 }
 
@@ -68,8 +68,8 @@ func (j *Job) reportLoss(closing stats.Closing, why string) {
 	j.pushStatus()
 }
 
-// maySucceed reports whether a closed attempt may have a successor, and for how long its plan has load left.
-func (j *Job) maySucceed(stream stats.Stream) (may bool, left time.Duration) {
+// mayHaveSuccessor reports whether a closed attempt may have a successor, and for how long its plan has load left.
+func (j *Job) mayHaveSuccessor(stream stats.Stream) (may bool, left time.Duration) {
 	w, x := j.shareOf(stream.Workflow, stream.Datacenter)
 	if x == nil || j.stage != Active || w.phase == phaseDecided || j.spec.LostWorkers != protocol.LostRedispatch ||
 		int(stream.Shard) >= len(x.attempts) || x.attempts[stream.Shard] != uint64(stream.Attempt) {
@@ -105,7 +105,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 		_, elapsed := j.accounting.Elapsed(next, j.now.Time)
 		return &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}, nil
 	}
-	if may, _ := j.maySucceed(in.Stream); !may {
+	if may, _ := j.mayHaveSuccessor(in.Stream); !may {
 		return nil, rpc.Errorf(rpc.Conflict, "stream %v: no attempt may follow it", in.Stream)
 	}
 	plan, elapsed := j.accounting.Elapsed(in.Stream, j.now.Time)
@@ -136,6 +136,6 @@ func (j *Job) takeRefused(in *protocol.Refused) error {
 
 func (j *Job) takeCounts(counts stats.Statement, source stats.Source) error {
 	changed, err := j.accounting.Answer(counts, source)
-	j.answered = j.answered || changed
+	j.recounted = j.recounted || changed
 	return err
 }

@@ -112,7 +112,7 @@ func (j *Job) degrade(text string) {
 // pushResult pushes the next revision of the result of a job that has ended.
 func (j *Job) pushResult() {
 	j.revision++
-	j.answered = false // every answer so far is in it
+	j.recounted = false // all counts so far are in it
 	r := &protocol.JobResult{
 		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
 		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,

@@ -11,7 +11,7 @@ import (
 // endOfWorkflow returns how a workflow ended, from its shares. over means that time is up: the job's deadline, or the
 // wait after the first datacenter's result.
 func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bool) {
-	finished, whole, cut, failed := 0, 0, 0, 0
+	finished, uncut, cut, failed := 0, 0, 0, 0
 	for _, x := range pointers(shares) {
 		if x.refused != "" || x.whole {
 			finished++
@@ -20,7 +20,7 @@ func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bo
 		case x.isCut():
 			cut++
 		case x.whole:
-			whole++
+			uncut++
 			if x.result.State == protocol.EndFailed || x.result.State == protocol.EndLost {
 				failed++ // no worker ran it to its end
 			}
@@ -29,11 +29,11 @@ func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bo
 	switch {
 	case finished < len(shares) && !over:
 		return protocol.EndUnknown, false
-	case whole == 0, failed == whole && (finished < len(shares) || cut > 0):
+	case uncut == 0, failed == uncut && (finished < len(shares) || cut > 0):
 		return protocol.EndLost, true // those that had load to run did not end it in time
-	case failed == whole:
+	case failed == uncut:
 		return protocol.EndFailed, true
-	case whole < len(shares) || failed > 0:
+	case uncut < len(shares) || failed > 0:
 		return protocol.EndStopped, true
 	}
 	return protocol.EndCompleted, true
