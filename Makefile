@@ -30,10 +30,10 @@ lint: ## the pinned linter
 pictures: ## the report, the live pages and the terminal view in out/pictures, by Chromium: two widths, light and dark
 	go test -count=1 ./cmd/windtunnel/internal/load/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
 
-bench: ## the figures of docs/benchmarks.md
+bench: ## the figures of benchmarks/README.md
 	cd benchmarks && go run .
 
-clusters: ## how fast clusters of ordinary programs run, RUNS runs of one seed (1000); for docs/benchmarks.md
+clusters: ## how fast clusters of ordinary programs run, RUNS runs of one seed (1000); for benchmarks/README.md
 	go test -count=1 -timeout=0 -v -run '^TestFigures$$' ./cmd/windtunnel/internal/gotests/nodes -figures -runs $(RUNS)
 
 fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
@@ -53,7 +53,7 @@ score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh
 
-mutants-shrink: ## how small the failures of the scenarios' mutants become; for docs/benchmarks.md
+mutants-shrink: ## how small the failures of the scenarios' mutants become; for benchmarks/README.md
 	go run ./sim/mutate/mutants -bases 1 -shrink 10s \
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
 

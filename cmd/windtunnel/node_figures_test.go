@@ -21,7 +21,7 @@ import (
 )
 
 var figureRounds = flag.Int("figures", 0, "measure takeovers and the cost of the ledger so many times; for "+
-	"docs/benchmarks.md")
+	"benchmarks/README.md")
 
 // observed is how long a client is watched after a death: longer than any takeover takes.
 const observed = 45 * time.Second

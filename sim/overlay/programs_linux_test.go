@@ -279,8 +279,8 @@ func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 	require.NoError(t, err, "%s", out)
 }
 
-// The figures of docs/benchmarks.md: processor time from start to end. Each test runs alternately as usual and under a
-// schedule.
+// The figures of benchmarks/README.md: processor time from start to end. Each test runs alternately as usual and under
+// a schedule.
 func TestCost(t *testing.T) {
 	run := buildPrograms(t)
 	plain := filepath.Join(t.TempDir(), "plain.test")
