@@ -3,6 +3,7 @@ package job
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
@@ -28,12 +29,14 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	if err != nil {
 		return nil, err
 	}
+	if s := j.ending.state; s != protocol.JobUnknown && s != protocol.JobCancelled && s != protocol.JobFailed {
+		return nil, fmt.Errorf("%w: it is being ended in state %d", stats.ErrInvalid, s)
+	}
 	j.restoredAt = now
 	for _, w := range j.all() {
-		if w.phase == phaseBlocked || w.phase == phaseDecided {
-			continue
+		if w.phase != phaseBlocked && w.phase != phaseDecided {
+			j.fillTarget(w) // as it was filled before
 		}
-		j.fillTarget(w) // as it was filled before
 		for _, x := range w.all() {
 			if !x.isOpened() {
 				x.split = nil // the datacenter is asked again, and answers the same

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -50,4 +51,12 @@ func TestAnEndIsNotRepeatedLongAfterItToDatacentersWhoseResultsAreWhole(t *testi
 	b.wait(time.Minute)
 	b.restart()
 	require.Empty(t, b.done[len(b.done)-1].Calls)
+}
+
+// Otherwise the gate would crash at the job's end, and again after each restart.
+func TestAJobWithADamagedEndIsNotRestored(t *testing.T) {
+	b := running(t, nil)
+	b.ending.state = protocol.JobPartial + 1
+	_, err := Restore("j", b.plan, wire.Marshal(b.Job), nil, b.config, start)
+	require.ErrorIs(t, err, stats.ErrInvalid)
 }

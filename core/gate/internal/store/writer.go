@@ -102,7 +102,9 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 			began := w.env.Now()
 			err := w.ledger.Commit(ctx, w.Token, changes)
 			tried(w.env.Now().Sub(began))
-			if w.record(err) && ctx.Err() == nil {
+			if failedBefore := w.record(err); err == nil && failedBefore {
+				w.env.Log().Info("the ledger can be written again")
+			} else if err != nil && !failedBefore && ctx.Err() == nil {
 				w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
 				failing()
 			}
@@ -141,16 +143,15 @@ func (w *Writer) take() (taken []checkpoint, changes []ledger.Change) {
 	return taken, changes
 }
 
-// record records the result of a commit, and reports whether it is the first of some that fail.
-func (w *Writer) record(err error) (first bool) {
+// record records the result of a commit, and returns whether the one before had failed.
+func (w *Writer) record(err error) (failedBefore bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if first = err != nil && w.err == nil; first {
+	if failedBefore = w.err != nil; !failedBefore {
 		w.failedAt = w.env.Now()
-	} else if err == nil && w.err != nil {
+	} else if err == nil {
 		w.outages += w.env.Now().Sub(w.failedAt)
-		w.env.Log().Info("the ledger can be written again")
 	}
 	w.err = err
-	return first
+	return failedBefore
 }

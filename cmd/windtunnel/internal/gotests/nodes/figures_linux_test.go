@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	figures = flag.Bool("figures", false, "measure clusters for benchmarks/README.md; this compiles the standard library")
+	figures = flag.Bool("figures", false, "measure clusters for benchmarks/README.md; compiles the standard library")
 	runs    = flag.Int("runs", 10, "how often one seed is run")
 )
 
