@@ -33,7 +33,7 @@ func TestReplayStopsAtAStepAndShowsEveryNode(t *testing.T) {
 	require.Zero(t, code, "%s%s", out, problems)
 	require.Contains(t, out, "step 300, +")
 	for _, line := range []string{
-		"g1: incarnation 0, steady clock ", "  g1/push waits for a signal",
+		"g1: incarnation 0, steady clock ", "  g1/upkeep waits for a signal",
 		"  w-a1/heartbeat waits for a signal, continues at +", "the last 20 of ",
 	} {
 		require.Contains(t, out, line)
