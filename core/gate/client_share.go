@@ -69,7 +69,7 @@ func (n nextTries) next(group string, now core.Instant) time.Duration {
 }
 
 // refuseForNow returns the refusal of a submission that may succeed later, with the time of its next try. Called under
-// the gate's lock.
+// the lock.
 func (t *term) refuseForNow(group, format string, args ...any) error {
 	return &rpc.RemoteError{
 		Code: rpc.Busy, Detail: fmt.Sprintf(format, args...), RetryAfter: t.nextTries.next(group, t.env.Now()),
