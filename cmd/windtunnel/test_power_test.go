@@ -83,3 +83,21 @@ func TestDisturbancesFindAMissingSync(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, " is lost; there are ")
 }
+
+// Three servers of hashicorp/raft keep what they have confirmed. Without a sync of their log they do not.
+func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	enterModule(t, "../../examples/raft")
+	edit := exec.CommandContext(t.Context(), "go", "mod", "edit", "-replace=github.com/windtunnel/windtunnel="+root)
+	require.NoError(t, edit.Run())
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "12", "--for", "20m", "--shrink", "0")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "raft.TestEntriesAreKept, 12 runs")
+	require.NotContains(t, out, "raft.TestEntriesAreKept:")
+	require.Regexp(t,
+		`(?s)--- FAIL: \S+raft\.TestEntriesAreKeptWithoutSync: .* of /var/lib/raft/raft\.db at \d+ are lost`, out)
+}

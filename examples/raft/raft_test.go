@@ -1,0 +1,81 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+// `windtunnel test` runs these.
+
+func TestEntriesAreKept(t *testing.T) { appendAndRead(t) }
+
+// This one fails: a power cut takes what was not synced.
+func TestEntriesAreKeptWithoutSync(t *testing.T) { appendAndRead(t, "-nosync") }
+
+var names = []string{"a", "b", "c"}
+
+// appendAndRead appends entries while machines lose their power and are cut off. At the end, all lose it at once.
+func appendAndRead(t *testing.T, args ...string) {
+	c := cluster.New(t)
+	var nodes []*cluster.Node
+	for _, name := range names {
+		nodes = append(nodes, c.Start(name, ".", append(args, "-servers=a,b,c", "-data=/var/lib/raft")...))
+	}
+	askLeader(t, http.MethodGet, "")
+	c.Disturb(cluster.PowerCuts, cluster.Partitions)
+	var confirmed []string
+	for i := range 30 {
+		entry := fmt.Sprint("entry ", i)
+		askLeader(t, http.MethodPost, entry)
+		confirmed = append(confirmed, entry)
+		time.Sleep(200 * time.Millisecond)
+	}
+	c.Calm()
+	for _, n := range nodes {
+		n.PowerOff()
+	}
+	for _, n := range nodes {
+		n.Restart()
+	}
+	entries := askLeader(t, http.MethodGet, "")
+	for _, entry := range confirmed {
+		if !strings.Contains(entries, entry+"\n") {
+			t.Fatalf("the leader has confirmed %q, and it is lost", entry)
+		}
+	}
+}
+
+// askLeader asks one server after the other until one of them is the leader, and returns its answer.
+func askLeader(t *testing.T, method, body string) string {
+	for began := time.Now(); time.Since(began) < 5*time.Minute; time.Sleep(200 * time.Millisecond) {
+		for _, name := range names {
+			if answer, ok := ask(name, method, body); ok {
+				return answer
+			}
+		}
+	}
+	t.Fatal("there was no leader for five minutes")
+	return ""
+}
+
+var client = http.Client{Timeout: 3 * time.Second}
+
+func ask(server, method, body string) (answer string, ok bool) {
+	request, err := http.NewRequest(method, "http://"+server+":8080", strings.NewReader(body))
+	if err != nil {
+		return "", false
+	}
+	r, err := client.Do(request)
+	if err != nil {
+		return "", false
+	}
+	defer r.Body.Close()
+	text, err := io.ReadAll(r.Body)
+	return string(text), err == nil && r.StatusCode == http.StatusOK
+}
