@@ -103,9 +103,11 @@ func toolRules() []importRule {
 		}, {
 			of:     []string{"examples/..."},
 			except: []string{"examples/checkout", "examples/logstore/cmd/...", "examples/protocols/..."},
-			only:   []string{"core", "core/blocking", "core/rpc", "core/wire"},
+			only:   []string{"core", "core/blocking", "core/rpc", "core/wire", "sim/assert"},
 			tests:  []string{"examples/...", "sim/...", "transport/..."},
 			why:    "an example uses what a stranger's system can: the framework, and no role of ours",
+		}, {
+			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {
 			of: []string{"sim/simvet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
 			only: []string{"sim/simvet", "sim/mutate/..."},

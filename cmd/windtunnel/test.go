@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodes"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
@@ -65,7 +66,9 @@ type testSearch struct {
 	packages []gotest.Package
 	tests    map[string]gotest.Test // by the name of their scenario
 	examined map[string]gotest.Examined
-	programs *nodes.Programs          // that tests start on nodes
+	programs *nodes.Programs // that tests start on nodes
+	binaries assertions.Binaries
+	tally    assertions.Tally
 	cache    string                   // the folder for what calls share
 	memory   map[string]gotest.Memory // of earlier calls, by package
 	failing  failingRuns
@@ -310,7 +313,7 @@ func (t *goTestCommand) test(p gotest.Package, name string) gotest.Test {
 // test returns a test with the flags of this call, whose nodes run the programs of this search.
 func (s *testSearch) test(p gotest.Package, name string) gotest.Test {
 	test := s.goTestCommand.test(p, name)
-	test.Servers = s.programs
+	test.Servers, test.Assertions = s.programs, &s.binaries
 	return test
 }
 

@@ -150,6 +150,7 @@ func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) 
 			})
 			continue
 		}
+		s.tally.Add(e.Assertions)
 		if len(e.Notes) > 0 {
 			s.c.printf("%s.%s wanted from outside: %s\n", test.Package.Path, test.Name, strings.Join(e.Notes, ", "))
 		}

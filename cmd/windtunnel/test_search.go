@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -34,7 +35,7 @@ func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFai
 	watch := searchWatch{search: s, known: known, started: started, printed: started, noticed: map[string]bool{}}
 	reports, err := gotest.Search{
 		Base: s.base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
-		Each: watch.saw, NewFailure: watch.newFailure,
+		Each: watch.saw, NewFailure: watch.newFailure, Tally: &s.tally,
 	}.Explore(s.c.ctx, tests)
 	if err != nil {
 		return err
@@ -46,7 +47,10 @@ func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFai
 		all = append(all, report.Report)
 	}
 	s.account(all, tests)
-	s.c.printf("%s", faultsOf(all))
+	if s.result.Assertions, err = gotest.CountAssertions(&s.tally, &s.binaries, s.packages); err != nil {
+		s.problem(err)
+	}
+	s.c.printf("%s%s", faultsOf(all), assertions.Describe(s.result.Assertions, s.tally.Runs))
 	s.c.printf("%s\n%s of %s in %v from base seed %d\n", s.result.Coverage(),
 		campaign.Plural(watch.runs, "run"), campaign.Plural(s.result.Searched(), "test"),
 		s.result.Took.Round(time.Second), s.base)

@@ -109,6 +109,20 @@ type Result struct {
 	// Whoever runs the test as one of several nodes sets these.
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
+	// Assertions is set by whoever reads the reports of the program, in their order.
+	Assertions []Assertion
+}
+
+// Assertion is the report that an assertion of a program is true, or false, for the first time in a process.
+type Assertion struct {
+	Kind    string // "Always", "AlwaysOrUnreachable", "Sometimes", "Reachable" or "Unreachable"
+	Name    string
+	Held    bool
+	File    string
+	Line    int
+	Details string        // values that the program has reported with a broken one, as JSON
+	Node    string        // empty in a test without a cluster
+	At      time.Duration // virtual time by which it had happened; 0 without a cluster
 }
 
 // Fault is what went wrong on a simulated machine, or in its network.

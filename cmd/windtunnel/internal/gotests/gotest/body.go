@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodes"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -41,6 +42,8 @@ type Test struct {
 	Cluster bool            // it starts nodes, by package sim/cluster
 	Servers *nodes.Programs // builds the programs of these
 	keep    string          // a folder for their disks; see nodes.Run
+
+	Assertions *assertions.Binaries // nil: those of its programs are not judged
 
 	prepare func(*exec.Cmd) // see overlay.Run
 	// saw is called with each run, the seed of its delays, and the real time that it took; nil: nobody wants to know.
@@ -110,6 +113,7 @@ func (t Test) run(ctx context.Context, chooser choice.Chooser, schedule choice.S
 	if t.Programs && onlyLeavesGoroutines(result.Output) {
 		result.Passed = true
 	}
+	result.Passed = result.Passed && !breaksAssertion(result)
 	hideOps(result.Events)
 	hideOps(result.Delays)
 	return result, err

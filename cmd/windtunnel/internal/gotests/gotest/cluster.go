@@ -16,13 +16,15 @@ import (
 // start runs the test. One that turns out to start nodes runs again, as a node of their network.
 func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
 	if !t.Cluster {
-		result, err := run.Start(ctx)
+		result, err := t.startAlone(ctx, run)
 		if err != nil || !startsNodes(result) {
 			return result, err
 		}
 	}
 	run.Env = append(run.Env, control.TestVariable+"=1")
-	return nodes.Run{Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep}.Start(ctx)
+	return nodes.Run{
+		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
+	}.Start(ctx)
 }
 
 // clusterStrategy returns the strategy for the run of a seed. Each delay takes time for the other nodes, and a program

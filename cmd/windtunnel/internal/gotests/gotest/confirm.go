@@ -131,6 +131,8 @@ func (t Test) cannotConfirm(a Account, cause *explore.Failure) error {
 		return fmt.Errorf("it waits for %v, in real time", a.virtual.Round(time.Second))
 	case a.nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
+	case cause.Invariant:
+		return errors.New("assertions fail only under `windtunnel test`")
 	case t.Package.cached:
 		return errors.New("the go command changes no package in the module cache")
 	case len(a.delays) > maxPlaces:

@@ -30,6 +30,8 @@ type Examined struct {
 	Programs bool `json:"programs,omitempty"`
 	// Cluster reports that it starts nodes by package sim/cluster.
 	Cluster bool `json:"cluster,omitempty"`
+	// Assertions has what those of its programs have reported.
+	Assertions []overlay.Assertion `json:"assertions,omitempty"`
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -66,7 +68,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) (e Examined) {
 				return Examined{Notes: r.Notes, Race: &explore.Found{Times: 1, Outcome: outcome, File: file}}
 			}
 			problem := fmt.Sprintf("it fails when it runs alone, without any delay: %s: %s", f.Key, f.Message)
-			return Examined{Problem: problem, Notes: r.Notes}
+			return Examined{Problem: problem, Notes: r.Notes, Assertions: r.Assertions}
 		case !r.Ran:
 			return Examined{Problem: "there is no such test"}
 		case subtests && !bytes.Contains(r.Output, []byte("=== RUN   "+top+"/")):
@@ -79,7 +81,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) (e Examined) {
 	}
 	e = Examined{
 		Notes: first.Notes, Points: first.Points, Steps: first.Steps, Alone: first.Changes <= aloneChanges,
-		EndsAll: first.Left == 0, Left: t.left(first), Cluster: t.Cluster,
+		EndsAll: first.Left == 0, Left: t.left(first), Cluster: t.Cluster, Assertions: first.Assertions,
 	}
 	if playsPrograms(first) { // they leave goroutines behind
 		e.Programs, e.Alone, e.EndsAll, e.Left = true, false, false, nil

@@ -19,6 +19,7 @@ type Kind int
 const (
 	Crash Kind = iota
 	Race
+	Broken // an assertion or an invariant
 	Deadlock
 	Leak // a goroutine that is still there when the test has ended
 	NoEnd
@@ -30,8 +31,8 @@ const (
 
 func (k Kind) String() string {
 	names := [...]string{
-		"crash", "data race", "deadlock", "leak", "no end", "data race in test code", "crash in test code",
-		"wrong result", "depends on timing",
+		"crash", "data race", "broken invariant", "deadlock", "leak", "no end", "data race in test code",
+		"crash in test code", "wrong result", "depends on timing",
 	}
 	if k < 0 || int(k) >= len(names) {
 		return fmt.Sprintf("kind %d", int(k))
@@ -46,6 +47,9 @@ func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	if f.Blocked {
 		return NoEnd
+	}
+	if f.Invariant {
+		return Broken
 	}
 	if !strings.Contains(f.Key, "_test.go:") {
 		for prefix, kind := range map[string]Kind{

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/junit"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -20,6 +21,8 @@ type Result struct {
 	Tests    []Searchable
 	Findings []Finding
 	Problems []error // a kept file that could not be replayed, a run without a result: the search has failed
+	// Assertions has those of the programs that must hold in some run.
+	Assertions []assertions.Count
 }
 
 // Searchable is a test of a search, or a package whose tests could not even be listed.
@@ -69,7 +72,7 @@ func (r Result) Searched() int {
 	return searched
 }
 
-// JSON writes a line for each test, for each failure and for each problem, and a last one with totals. The field type
+// JSON writes a line for each test, failure, assertion and problem, and a last one with totals. The field type
 // says which it is.
 func JSON(out io.Writer, r Result) error {
 	encoder := json.NewEncoder(out)
@@ -87,6 +90,14 @@ func JSON(out io.Writer, r Result) error {
 			Type string `json:"type"`
 			Finding
 		}{"failure", f}); err != nil {
+			return err
+		}
+	}
+	for _, a := range r.Assertions {
+		if err := encoder.Encode(struct {
+			Type string `json:"type"`
+			assertions.Count
+		}{"assertion", a}); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -21,6 +22,7 @@ type Search struct {
 	Each func(explore.Ran)
 	// NewFailure is called with the first failure of every key of a test, never concurrently with Each.
 	NewFailure func(scenario string, found explore.Found)
+	Tally      *assertions.Tally // counts the assertions of each seed; nil: nobody wants to know
 }
 
 // Searched is a test with what is known of it.
@@ -48,7 +50,7 @@ func (s Search) Explore(ctx context.Context, tests []Searched) ([]Report, error)
 		Each: s.Each, NewFailure: s.NewFailure, Choose: shared.choose,
 	}
 	for i, test := range tests {
-		test.Test.saw = func(seed uint64, r overlay.Result, took time.Duration) { shared.saw(i, seed, r.Order, took) }
+		test.Test.saw = func(seed uint64, r overlay.Result, took time.Duration) { shared.saw(i, seed, r, took) }
 		campaign.Scenarios = append(campaign.Scenarios, test.Test.Scenario(ctx))
 	}
 	found, err := campaign.Explore(ctx)
@@ -71,6 +73,7 @@ type sharing struct {
 	mu    sync.Mutex
 	tests []contender
 	seen  []seen
+	tally *assertions.Tally
 }
 
 // seen is what the runs of a test had.
@@ -82,7 +85,7 @@ type seen struct {
 func (s Search) share(tests []Searched) *sharing {
 	parallel := cmp.Or(s.Parallel, runtime.GOMAXPROCS(0))
 	shared := &sharing{
-		until: time.Now().Add(s.For), parallel: parallel,
+		until: time.Now().Add(s.For), parallel: parallel, tally: cmp.Or(s.Tally, &assertions.Tally{}),
 		share: s.For * time.Duration(parallel) / time.Duration(len(tests)),
 	}
 	for _, test := range tests {
@@ -106,7 +109,7 @@ func (s *sharing) choose(open []int) int {
 }
 
 // saw notes a run that has ended. Some seeds run more than once.
-func (s *sharing) saw(test int, seed, order uint64, took time.Duration) {
+func (s *sharing) saw(test int, seed uint64, r overlay.Result, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t, seen := &s.tests[test], s.seen[test]
@@ -117,8 +120,9 @@ func (s *sharing) saw(test int, seed, order uint64, took time.Duration) {
 	seen.seeds[seed] = true
 	t.active--
 	t.Runs++
-	seen.orders[order]++
-	switch seen.orders[order] {
+	s.tally.Add(r.Assertions)
+	seen.orders[r.Order]++
+	switch seen.orders[r.Order] {
 	case 1:
 		t.Once++
 	case 2:

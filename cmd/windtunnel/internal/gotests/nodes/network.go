@@ -53,6 +53,7 @@ const (
 
 // route takes what a node has sent, and says when it arrives.
 func (c *cluster) route(n *node) {
+	c.readLog(n)
 	for _, f := range n.process.memory.sent() {
 		to := f.peer
 		f.peer = n.address

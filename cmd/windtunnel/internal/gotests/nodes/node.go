@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -54,6 +55,7 @@ type node struct {
 type process struct {
 	link    link
 	memory  *memory
+	log     *assertions.Log
 	command *exec.Cmd
 	began   int64
 	ended   chan struct{}
@@ -112,6 +114,7 @@ func (c *cluster) boot(n *node) error {
 			memory.set(fieldProgram, 1)
 		}
 	}
+	c.openLog(p, run.Binary)
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
 	memory.set(fieldPid, firstPid+n.lives)
 	memory.set(fieldAddress, n.address)
@@ -147,6 +150,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 			command.Env = append(command.Env, function.Variable())
 		}
 	}
+	command.Env = append(command.Env, p.log.Env()...)
 	descriptor := func(file *os.File) uint64 {
 		command.ExtraFiles = append(command.ExtraFiles, file)
 		return uint64(len(command.ExtraFiles) + 2)
@@ -294,4 +298,5 @@ func (c *cluster) gone(n *node) {
 func (p *process) close() {
 	p.link.close()
 	p.memory.close()
+	p.log.Close()
 }

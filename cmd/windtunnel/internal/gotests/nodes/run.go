@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodedisk"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -21,6 +22,8 @@ type Run struct {
 	Chooser  choice.Chooser // draws how long messages take
 	Programs *Programs      // that the test starts
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
+	// Assertions knows the binaries that have some; nil: they are not judged.
+	Assertions *assertions.Binaries
 }
 
 // EndedByItself is in the output of a test that has failed because a node ended, between the name of the node and what
@@ -89,6 +92,7 @@ type cluster struct {
 	failed    []byte                   // what the node has printed that has ended by itself; nil: none has
 	talks     map[uint64]*conversation // with tests, by their connections
 	results   []overlay.Result         // of all processes, in the order in which they ended
+	asserted  []overlay.Assertion
 	err       error
 
 	disks     nodedisk.Options // of nodes that are added later
@@ -210,7 +214,7 @@ func (c *cluster) result() (overlay.Result, error) {
 	all := overlay.Result{
 		Passed: test.Passed && !c.timedOut && c.failed == nil, TimedOut: c.timedOut,
 		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
-		Nodes: len(c.results),
+		Nodes: len(c.results), Assertions: c.asserted,
 	}
 	for _, fault := range c.faults {
 		all.Faults = append(all.Faults, *fault)

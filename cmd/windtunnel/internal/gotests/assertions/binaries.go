@@ -1,0 +1,98 @@
+package assertions
+
+import (
+	"bytes"
+	"cmp"
+	"debug/elf"
+	"debug/gosym"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Binaries knows which libraries the binaries of a search have. The zero value is ready, and safe for concurrent use.
+// A nil one knows no assertions.
+type Binaries struct {
+	mu    sync.Mutex
+	known map[string][]library // by path
+}
+
+// linked returns the libraries of which a binary has a function.
+func (b *Binaries) linked(binary string) ([]library, error) {
+	if b == nil {
+		return nil, nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if linked, known := b.known[binary]; known {
+		return linked, nil
+	}
+	table, err := lineTable(binary)
+	if err != nil {
+		return nil, err
+	}
+	linked := slices.DeleteFunc(slices.Clone(libraries), func(l library) bool {
+		return !bytes.Contains(table, []byte("\x00"+l.path+"."))
+	})
+	if b.known == nil {
+		b.known = map[string][]library{}
+	}
+	b.known[binary] = linked
+	return linked, nil
+}
+
+// lineTable returns the part of a binary with the names of its functions and files.
+func lineTable(binary string) ([]byte, error) {
+	file, err := elf.Open(binary)
+	if err != nil {
+		return nil, fmt.Errorf("look for assertions: %w", err)
+	}
+	defer file.Close()
+	section := cmp.Or(file.Section(".gopclntab"), file.Section(".data.rel.ro.gopclntab"))
+	if section == nil {
+		return nil, fmt.Errorf("look for assertions: %s has no table of lines", binary)
+	}
+	return section.Data()
+}
+
+// Declared returns the assertions in the source of the binaries for which a Log was opened, and of some others. It
+// reads the files of which they have code: so it follows build tags, and finds those of other modules and releases.
+func (b *Binaries) Declared(others ...string) ([]Declared, error) {
+	for _, binary := range others {
+		if _, err := b.linked(binary); err != nil {
+			return nil, err
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	files := map[string]bool{}
+	for binary, linked := range b.known {
+		if len(linked) == 0 {
+			continue
+		}
+		lines, err := lineTable(binary)
+		if err != nil {
+			return nil, err
+		}
+		table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, 0))
+		if err != nil {
+			return nil, fmt.Errorf("look for assertions in %s: %w", binary, err)
+		}
+		for file := range table.Files {
+			files[file] = true
+		}
+	}
+	var all []Declared
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		if !strings.HasSuffix(file, ".go") {
+			continue
+		}
+		if text, err := os.ReadFile(file); err == nil { // generated ones are gone
+			all = append(all, declaredIn(file, text)...)
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,109 @@
+package assertions
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Log receives the reports of one process. A nil Log is that of a binary without assertions.
+type Log struct{ files []*reportFile }
+
+// reportFile is what one library writes. They cannot share a file: early releases of Antithesis's do not append.
+type reportFile struct {
+	*os.File
+	library library
+	read    int64 // bytes
+}
+
+// maxReports is how much is read at a time, in bytes.
+const maxReports = 16 << 20
+
+// Open returns the log for a process of a binary. Close it.
+func (b *Binaries) Open(binary string) (*Log, error) {
+	linked, err := b.linked(binary)
+	if err != nil || len(linked) == 0 {
+		return nil, err
+	}
+	l := &Log{}
+	for _, library := range linked {
+		file, err := os.CreateTemp("", "windtunnel-assertions-")
+		if err == nil {
+			l.files = append(l.files, &reportFile{File: file, library: library})
+			err = os.Remove(file.Name())
+		}
+		if err != nil {
+			l.Close()
+			return nil, err
+		}
+	}
+	return l, nil
+}
+
+// Env returns the variables for the process.
+func (l *Log) Env() []string {
+	if l == nil {
+		return nil
+	}
+	var env []string
+	for _, file := range l.files {
+		// The name has always the same length, because programs keep it in memory.
+		const length = 20
+		name := fmt.Sprintf("%d/fd/%d", os.Getpid(), file.Fd())
+		env = append(env, file.library.variable+"=/proc/"+strings.Repeat("/", max(0, length-len(name)))+name)
+	}
+	return env
+}
+
+// Read returns the reports that the process has completed since the last call.
+func (l *Log) Read() ([]overlay.Assertion, error) {
+	if l == nil {
+		return nil, nil
+	}
+	var reports []overlay.Assertion
+	for _, file := range l.files {
+		lines, err := file.newLines()
+		if err != nil {
+			return nil, fmt.Errorf("read the reports of assertions: %w", err)
+		}
+		for line := range bytes.Lines(lines) {
+			if a, ok := file.library.parse(line); ok {
+				reports = append(reports, a)
+			}
+		}
+	}
+	return reports, nil
+}
+
+// newLines returns the whole lines that were not read yet.
+func (f *reportFile) newLines() ([]byte, error) {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil || size <= f.read {
+		return nil, err
+	}
+	if size-f.read > maxReports {
+		return nil, fmt.Errorf("they have %d bytes, must be at most %d: use constant names", size-f.read, maxReports)
+	}
+	text := make([]byte, size-f.read)
+	if _, err := f.ReadAt(text, f.read); err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	text = text[:bytes.LastIndexByte(text, '\n')+1]
+	f.read += int64(len(text))
+	return text, nil
+}
+
+// Close releases the files.
+func (l *Log) Close() {
+	if l == nil {
+		return
+	}
+	for _, file := range l.files {
+		file.Close()
+	}
+}

@@ -1,0 +1,85 @@
+package assertions
+
+import (
+	"bytes"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path"
+	"slices"
+	"strconv"
+)
+
+// Declared is an assertion in the source that must hold in some run.
+type Declared struct {
+	Kind     string
+	Name     string
+	Computed bool // Name is the expression for it, which is no literal
+	File     string
+	Line     int
+}
+
+// declaredIn returns the assertions of a source file.
+func declaredIn(name string, text []byte) []Declared {
+	if !slices.ContainsFunc(libraries, func(l library) bool { return bytes.Contains(text, []byte(l.path)) }) {
+		return nil
+	}
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, name, text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil // it was changed after the build
+	}
+	imported := importsOf(file)
+	var all []Declared
+	for node := range ast.Preorder(file) {
+		call, ok := node.(*ast.CallExpr)
+		if !ok {
+			continue
+		}
+		qualifier, function := called(call.Fun)
+		library, ok := imported[qualifier]
+		if !ok || !demanded(kindOf(function)) || len(call.Args) < library.fromEnd {
+			continue
+		}
+		argument := call.Args[len(call.Args)-library.fromEnd]
+		d := Declared{Kind: kindOf(function), File: name, Line: positions.Position(call.Lparen).Line}
+		d.Name = types.ExprString(argument)
+		if literal, ok := argument.(*ast.BasicLit); ok {
+			d.Name, _ = strconv.Unquote(literal.Value) // the compiler has accepted it
+		} else {
+			d.Computed = true
+		}
+		all = append(all, d)
+	}
+	return all
+}
+
+// importsOf returns the libraries that a file imports, by the names that it uses for them.
+func importsOf(file *ast.File) map[string]library {
+	imported := map[string]library{}
+	for _, spec := range file.Imports {
+		at := slices.IndexFunc(libraries, func(l library) bool { return strconv.Quote(l.path) == spec.Path.Value })
+		switch {
+		case at < 0:
+		case spec.Name != nil:
+			imported[spec.Name.Name] = libraries[at]
+		default:
+			imported[path.Base(libraries[at].path)] = libraries[at]
+		}
+	}
+	return imported
+}
+
+// called returns the package and the name of a function that is called. The package is "." if the call names none.
+func called(function ast.Expr) (qualifier, name string) {
+	switch f := function.(type) {
+	case *ast.IndexExpr: // with a type argument
+		return called(f.X)
+	case *ast.Ident:
+		return ".", f.Name
+	case *ast.SelectorExpr:
+		return types.ExprString(f.X), f.Sel.Name
+	}
+	return "", ""
+}
