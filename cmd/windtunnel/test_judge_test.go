@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -41,4 +43,37 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "identical")
 	require.Contains(t, out, "Always is false on node shop")
+}
+
+func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "testdata/checks")
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "1", "--for", "20m")
+	require.Zero(t, code, out)
+	require.Contains(t, out, "1 of 3 tests repeat exactly")
+	require.Regexp(t, `TestAlways: it fails .*: it answers: dial tcp .* connection refused\n`, out)
+	require.Regexp(t, `TestEventually: it fails .*: it "ends": not so within 1m0s: two\nlines\n`, out)
+}
+
+// The example is linearizable. It is not if two writes with one version count as the same.
+func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "../../examples/keyvalue")
+	search := []string{"test", ".", "--seed", "1", "--seeds", "20", "--for", "20m", "--shrink", "0"}
+	code, out := testCommandLine(t, search...)
+	require.Zero(t, code, out)
+	require.Contains(t, out, "1 of 1 tests repeat exactly")
+
+	source, err := os.ReadFile("store.go")
+	require.NoError(t, err)
+	source = bytes.Replace(source, []byte("e.Value > than.Value"), []byte("false"), 1)
+	require.NoError(t, os.WriteFile("store.go", source, 0o600))
+	code, out = testCommandLine(t, search...)
+	require.NotZero(t, code, out) // it may fail without any delay
+	require.Regexp(t, `the store is linearizable:?\s+no order of the \d+ operations .*\n`+
+		` *read by client \d returned \d+; .* correct\n +\+\d\.\d+s  to .* client \d  `, out)
 }

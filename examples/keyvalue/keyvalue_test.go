@@ -3,45 +3,63 @@ package main
 import (
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-const writes = 20
+var servers = []string{"a", "b", "c"}
 
-// One client writes numbers, and another reads. `windtunnel test ./examples/keyvalue` runs it.
-func TestReadsReturnWhatWasWritten(t *testing.T) {
+// Three clients write and read at the same time. `windtunnel test ./examples/keyvalue` runs it.
+func TestTheStoreIsLinearizable(t *testing.T) {
 	c := cluster.New(t)
-	names := []string{"a", "b", "c"}
-	for _, name := range names {
+	for _, name := range servers {
 		c.Start(name, ".", "-servers=http://a:8080,http://b:8080,http://c:8080", "-data=/var/lib/keyvalue")
 	}
 	time.Sleep(time.Second)
 	c.Disturb(cluster.PowerCuts, cluster.Partitions, cluster.Pauses, cluster.Clocks)
-	written := make(chan int, writes)
-	go func() {
-		defer close(written)
-		for i := 1; i <= writes; i++ {
-			for put(names[i%len(names)], i) != nil { // it may have been stored all the same
-				time.Sleep(50 * time.Millisecond)
+	history := c.NewHistory()
+	var clients sync.WaitGroup
+	for id := range 3 {
+		clients.Go(func() {
+			for i := range 6 {
+				write(history, id, servers[i%len(servers)], 100*(id+1)+i)
+				_ = read(history, id, servers[rand.IntN(len(servers))]) // it may fail while there are faults
 			}
-			written <- i
-		}
-	}()
-	for atLeast := range written {
-		for _, name := range names {
-			if got, err := get(name); err == nil {
-				require.GreaterOrEqual(t, got, atLeast, "read at %s", name)
-			}
-		}
+		})
 	}
+	clients.Wait()
+	c.Calm()
+	for _, server := range servers {
+		c.Eventually("every server answers", 10*time.Second, func() error { return read(history, 0, server) })
+	}
+	c.Linearizable("the store is linearizable", model.Register(0), history)
+}
+
+func write(history *check.History, id int, server string, value int) {
+	operation := history.Call(id, model.Write[int]{Value: value})
+	if put(server, value) == nil { // otherwise it stays open: it may have been stored all the same
+		operation.Return(nil)
+	}
+}
+
+func read(history *check.History, id int, server string) error {
+	operation := history.Call(id, model.Read{})
+	value, err := get(server)
+	if err != nil {
+		operation.Refuse() // a read without an answer says nothing
+		return err
+	}
+	operation.Return(value)
+	return nil
 }
 
 var client = http.Client{Timeout: 5 * time.Second}
@@ -57,7 +75,7 @@ func put(server string, value int) error {
 
 func get(server string) (int, error) {
 	text, err := answer(client.Get("http://" + server + ":8080/x"))
-	if err != nil {
+	if err != nil || text == "" {
 		return 0, err
 	}
 	return strconv.Atoi(text)

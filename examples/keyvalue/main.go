@@ -18,7 +18,6 @@ import (
 	"io"
 	"log"
 	"net/http"
-	"os"
 	"strings"
 )
 
@@ -27,21 +26,16 @@ func main() {
 	servers := flag.String("servers", "", "`URLs` of all servers, separated by commas")
 	data := flag.String("data", ".", "`folder` for the values")
 	flag.Parse()
-	name, err := os.Hostname()
-	if err != nil {
-		log.Fatal(err)
-	}
 	values, err := openStore(*data)
 	if err != nil {
 		log.Fatal(err)
 	}
-	s := server{name: name, values: values, all: strings.Split(*servers, ",")}
+	s := server{values: values, all: strings.Split(*servers, ",")}
 	log.Fatal(http.ListenAndServe(*listen, s.routes()))
 }
 
 // server is one of the machines.
 type server struct {
-	name   string
 	values *store
 	all    []string
 }
@@ -70,7 +64,7 @@ func (s server) routes() http.Handler {
 		}
 		latest, err := s.read(r.Context(), r.PathValue("key"))
 		if err == nil {
-			err = s.write(r.Context(), entry{latest.Key, string(value), latest.Version + 1, s.name})
+			err = s.write(r.Context(), entry{latest.Key, string(value), latest.Version + 1})
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -8,18 +8,20 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/windtunnel/windtunnel/sim/assert"
 )
 
-// entry is a value of a key. Of two, the one with the higher version is newer, and then the one of the later server.
+// entry is a value of a key. Of two, the one with the higher version is newer. Writes at the same time may get the
+// same version, also at one server: of these, the greater value is newer.
 type entry struct {
 	Key     string `json:"key"`
 	Value   string `json:"value"`
 	Version uint64 `json:"version"` // 0: there is none
-	Server  string `json:"server"`
 }
 
 func (e entry) newer(than entry) bool {
-	return e.Version > than.Version || e.Version == than.Version && e.Server > than.Server
+	return e.Version > than.Version || e.Version == than.Version && e.Value > than.Value
 }
 
 // store has the values of one server. Each change is a line of its file.
@@ -51,6 +53,7 @@ func openStore(folder string) (*store, error) {
 		if err != nil || json.Unmarshal(line, &e) != nil {
 			break
 		}
+		assert.Always(e.newer(s.latest[e.Key]), "the file has the values of a key in their order")
 		s.latest[e.Key] = e
 		end += int64(len(line))
 	}
@@ -73,6 +76,7 @@ func (s *store) get(key string) entry {
 func (s *store) put(e entry) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	assert.Sometimes(e.Version == s.latest[e.Key].Version && e != s.latest[e.Key], "two writes have one version")
 	if s.failed != nil || !e.newer(s.latest[e.Key]) {
 		return s.failed
 	}

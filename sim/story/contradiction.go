@@ -17,6 +17,13 @@ const (
 	maxOperations     = 8 // for each contradiction
 )
 
+// Contradictions returns the part of Text about a history that no order explains. It is empty for other failures.
+func (s Story) Contradictions() string {
+	var b strings.Builder
+	s.contradictions(&b)
+	return b.String()
+}
+
 // contradictions shows the answers that no order explains, if they are the failure, each with the operations
 // that cannot all be true with it. It returns the time of the first of these answers, or the maximum time if
 // there is none.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodes"
@@ -22,9 +23,23 @@ func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser
 		}
 	}
 	run.Env = append(run.Env, control.TestVariable+"=1")
-	return nodes.Run{
+	result, err := nodes.Run{
 		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
 	}.Start(ctx)
+	hideChecks(result.Events)
+	hideChecks(result.Delays)
+	return result, err
+}
+
+// hideChecks removes the functions of packages sim/cluster and sim/check from stacks: a report names the line of the
+// test that calls them.
+func hideChecks(points []overlay.Taken) {
+	const sim = "github.com/windtunnel/windtunnel/sim/"
+	for i := range points {
+		points[i].Stack = slices.DeleteFunc(points[i].Stack, func(frame overlay.Frame) bool {
+			return strings.HasPrefix(frame.Function, sim+"cluster.") || strings.HasPrefix(frame.Function, sim+"check.")
+		})
+	}
 }
 
 // clusterStrategy returns the strategy for the run of a seed. Each delay takes time for the other nodes, and a program
@@ -43,6 +58,16 @@ func clusterStrategy(seed uint64) overlay.Strategy {
 
 // startsNodes reports whether a test has asked for a cluster.
 func startsNodes(r overlay.Result) bool { return bytes.Contains(r.Output, []byte(control.Wanted)) }
+
+// brokenInvariant describes the first invariant that the test of a cluster has found broken. It is not ok if there is
+// none.
+func brokenInvariant(f *explore.Failure, r overlay.Result) bool {
+	broken, ok := control.FirstBroken(string(r.Output))
+	if ok {
+		f.Key, f.Invariant, f.Message, f.At, f.Who = broken.Name, true, broken.Message, broken.At, "test"
+	}
+	return ok
+}
 
 var endedNode = regexp.MustCompile(`\nnode (\S+)` + nodes.EndedByItself + `(.*):\n`)
 

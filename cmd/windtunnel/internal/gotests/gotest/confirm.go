@@ -127,10 +127,10 @@ func (t Test) cannotConfirm(a Account, cause *explore.Failure) error {
 		return fmt.Errorf("it wants connections to other machines: %s", strings.Join(a.Notes, ", "))
 	case strings.HasPrefix(cause.Message, "the test passes"):
 		return errors.New("it does not report goroutines that are left")
-	case a.virtual > nativeFor && !t.Programs: // programs have virtual time there, too
-		return fmt.Errorf("it waits for %v, in real time", a.virtual.Round(time.Second))
 	case a.nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
+	case a.virtual > nativeFor && !t.Programs: // programs have virtual time there, too
+		return fmt.Errorf("it waits for %v, in real time", a.virtual.Round(time.Second))
 	case cause.Invariant:
 		return errors.New("assertions fail only under `windtunnel test`")
 	case t.Package.cached:

@@ -40,7 +40,8 @@ func (t Test) failure(r overlay.Result) *explore.Failure {
 	if t.Programs {
 		output = program.WithoutInternals(output)
 	}
-	if !t.brokenAssertion(f, r) && !t.nodeFailure(f, output) && !t.programFailure(f, r, output) {
+	if !brokenInvariant(f, r) && !t.brokenAssertion(f, r) && !t.nodeFailure(f, output) &&
+		!t.programFailure(f, r, output) {
 		t.ordinaryFailure(f, r, output)
 	}
 	nameStoreFailure(f)

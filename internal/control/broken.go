@@ -1,0 +1,34 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Epoch is when a run begins, in ns since 1970: seededEpoch of package overlay.
+const Epoch = 1773224256 * int64(time.Second)
+
+// Broken is an invariant that a test has found broken. The test logs it, and `windtunnel test` finds it in the output.
+type Broken struct {
+	Name    string
+	Message string
+	At      time.Duration // virtual time since the run began
+}
+
+const (
+	brokenMark   = "windtunnel: broken invariant "
+	brokenFormat = "%q at %d: %q"
+)
+
+// String returns one line.
+func (b Broken) String() string {
+	return brokenMark + fmt.Sprintf(brokenFormat, b.Name, b.At, b.Message)
+}
+
+// FirstBroken returns the first invariant that is broken in the output of a test. It is not ok if there is none.
+func FirstBroken(output string) (b Broken, ok bool) {
+	_, rest, _ := strings.Cut(output, brokenMark)
+	_, err := fmt.Sscanf(rest, brokenFormat, &b.Name, &b.At, &b.Message)
+	return b, err == nil
+}

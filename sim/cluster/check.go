@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/story"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// pollInterval is the virtual time between two calls of a condition. A test sees nodes only by asking them, so it
+// cannot look after every step as package check does.
+const pollInterval = 50 * time.Millisecond
+
+// passed returns the virtual time since the run began.
+func passed() time.Duration { return time.Since(time.Unix(0, control.Epoch)) }
+
+// NewHistory returns an empty history for the operations of clients, with the times of the run. Leave an operation open
+// if its request fails without a definite answer: it may have taken effect.
+func (c *Cluster) NewHistory() *check.History {
+	return check.NewHistory(func() (uint64, time.Duration) { return 0, passed().Round(time.Microsecond) })
+}
+
+// Linearizable fails the test under a name, and ends it, if no order of the operations explains their answers. The
+// report has the first answer that is wrong, and the operations that contradict it. Package sim/check/model has models.
+//
+// The check has no limit of its own. Each open operation may double its time, and after 20 s the run is reported as one
+// that does not end.
+func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.History) {
+	c.t.Helper()
+	judged := make(chan story.Story)
+	go func() {
+		runtime.GOMAXPROCS(exempt)
+		judged <- story.Story{Outcome: check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
+			r.Linearizable(name, model, h, 0)
+		})}
+	}()
+	if s := <-judged; s.Outcome.Failure != nil {
+		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
+		c.t.FailNow()
+	}
+}
+
+// exempt is the argument of runtime.GOMAXPROCS by which a goroutine says that it is not part of what is tested: neither
+// it nor those that it starts are delayed.
+const exempt = -0x5eed0
+
+// Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails
+// the test under the name. holds may ask nodes, and must allow for those that do not answer.
+func (c *Cluster) Always(name string, holds func() error) {
+	ended := make(chan struct{})
+	c.t.Cleanup(func() { <-ended })
+	go func() {
+		defer close(ended)
+		for {
+			if err := holds(); err != nil {
+				c.broken(name, err.Error())
+				return
+			}
+			select {
+			case <-c.t.Context().Done():
+				return
+			case <-time.After(pollInterval):
+			}
+		}
+	}()
+}
+
+// Eventually calls holds every 50 ms of virtual time until it returns nil. If no call that begins within the time does,
+// it fails the test under the name, with the last error, and ends it. Call Calm first.
+func (c *Cluster) Eventually(name string, within time.Duration, holds func() error) {
+	c.t.Helper()
+	for deadline := time.Now().Add(within); ; time.Sleep(min(pollInterval, time.Until(deadline))) {
+		err := holds()
+		if err == nil {
+			return
+		}
+		if !time.Now().Before(deadline) {
+			c.broken(name, fmt.Sprintf("not so within %v: %v", within, err))
+			c.t.FailNow()
+		}
+	}
+}
+
+// broken fails the test under the name of an invariant.
+func (c *Cluster) broken(name, message string) {
+	c.t.Helper()
+	c.t.Error(control.Broken{Name: name, Message: strings.TrimSpace(message), At: passed()})
+}
