@@ -231,6 +231,18 @@ func TestServersOfOtherProcessesHaveTime(t *testing.T) {
 	require.True(t, result.Passed, "%s", result.Output)
 }
 
+// A slow disk or a busy machine must not change the order of goroutines.
+func TestOthersRunOnlyDuringSystemCallsThatWait(t *testing.T) {
+	run := buildPrograms(t)
+	for test, waits := range map[string]bool{"TestSlowSystemCall": false, "TestSystemCallWaitsForGoroutine": true} {
+		run.Test = "^" + test + "$"
+		result, err := run.Start(t.Context())
+		require.NoError(t, err)
+		require.True(t, result.Ran && result.Passed, "%s", result.Output)
+		require.Equal(t, waits, result.Blocked > 0, test)
+	}
+}
+
 // A goroutine is held back until no other can run. Those that poll can always run.
 func TestPollingKeepsNoTestFromItsEnd(t *testing.T) {
 	run := buildPrograms(t)

@@ -100,7 +100,7 @@ type Result struct {
 	// Left is the number of goroutines that the test has left behind. Their stacks are in the output, after the line
 	// "windtunnel: goroutines that the test has left behind:".
 	Left int
-	// Blocked is the number of system calls that took so long that other goroutines ran meanwhile. Such a run may be
+	// Blocked is the number of system calls that waited so long that other goroutines ran meanwhile. Such a run may be
 	// different the next time.
 	Blocked int
 	Delays  []Taken
