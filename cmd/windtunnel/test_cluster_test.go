@@ -30,13 +30,14 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Contains(t, out, "6 of 10 tests repeat exactly")
+	require.Contains(t, out, "7 of 12 tests repeat exactly")
 	require.Regexp(t, `TestProgramWithWrongFlag: .* node a has ended by itself, exit code 2\nflag provided`, out)
 	require.Regexp(t, `TestWaitsForEver: .* deadlock at store_test.go:\d+`, out)
 	require.Regexp(t, `TestNoSuchPackage: .* start a: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)
+	require.Contains(t, out, "TestTwoClustersAtOnce has a cluster already")
 	require.Contains(t, out, "start a: the function uses variables of the test")
 	require.Regexp(t, `--- FAIL: example\.com/store\.TestCopiesLinesInOneOrder: .*\nstore_test\.go:\d+\n  b has `, out)
-	for _, passes := range []string{"CopiesLines:", "UpgradesOneByOne", "MachinesHave", "ProgramsEnd", "Connections"} {
+	for _, passes := range []string{"CopiesLines:", "UpgradesOneByOne", "Machines", "ProgramsEnd", "Connections"} {
 		require.NotContains(t, out, "FAIL: example.com/store.Test"+passes)
 	}
 	files, err := filepath.Glob("testdata/failures/*.json")

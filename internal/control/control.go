@@ -22,7 +22,9 @@ type Action string
 
 // The actions. Those with a node need Request.Node.
 const (
-	Start     Action = "start"     // a new node: Program or Function, with Args and Env
+	Clear     Action = "clear"     // all nodes and faults are removed
+	Add       Action = "add"       // a new node without a program
+	Start     Action = "start"     // Program or Function, with Args and Env; a node that is new is added
 	PowerOff  Action = "power off" // of a node: nobody is notified
 	Kill      Action = "kill"      // its process; the machine closes its connections
 	Restart   Action = "restart"   // its program, after its end
@@ -42,6 +44,7 @@ const (
 	BreakDisk Action = "break disk" // of a node, as Disk says
 	CutPower  Action = "cut power"  // of a node, at an operation that is Disk.Operation away
 	ReadFile  Action = "read file"  // of a node: Disk.Name
+	WriteFile Action = "write file" // the same, with Disk.Data
 )
 
 // Request asks the host for an action.
@@ -71,8 +74,9 @@ type Disk struct {
 	Full      bool          `json:"full,omitempty"`
 	Slow      time.Duration `json:"slow,omitempty"`
 	FailSync  int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
-	Name      string        `json:"name,omitempty"`      // of a file that is read, or of which a sector is wrong
-	Offset    int64         `json:"offset,omitempty"`    // of that sector
+	Name      string        `json:"name,omitempty"`      // of a file
+	Data      []byte        `json:"data,omitempty"`      // of a file that is written
+	Offset    int64         `json:"offset,omitempty"`    // of a sector of it that is wrong
 	Operation int           `json:"operation,omitempty"`
 	After     bool          `json:"after,omitempty"` // the operation takes effect before the power fails
 }
@@ -81,9 +85,10 @@ type Disk struct {
 type Reply struct {
 	Error  string `json:"error,omitempty"`
 	Output []byte `json:"output,omitempty"`
-	Code   int    `json:"code,omitempty"`  // of the process that has ended; -1: by a signal
-	Off    bool   `json:"off,omitempty"`   // the power of its node has failed
-	Broke  bool   `json:"broke,omitempty"` // its disk had faults
+	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
+	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
+	Broke  bool   `json:"broke,omitempty"`  // its disk had faults
+	Absent bool   `json:"absent,omitempty"` // there is no such file
 }
 
 // TestVariable is set in the environment of a test that has a cluster.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,7 +15,8 @@ import (
 // Cluster is the network of a test: the test itself and the nodes that it starts.
 type Cluster struct{ t testing.TB }
 
-// New returns the cluster of a test. Plain go test skips the test.
+// New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
+// its own; parallel ones take turns.
 //
 // Call it first: a function that StartFunc runs as a node begins there, in a process of its own.
 func New(t testing.TB) *Cluster {
@@ -33,18 +33,28 @@ func New(t testing.TB) *Cluster {
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())
 	}
-	return &Cluster{t}
+	c := &Cluster{t}
+	if takeTurn(t) > 1 {
+		c.do(control.Request{Action: control.Clear})
+	}
+	return c
 }
 
-// Start starts a node that runs a program: a package with a main function, as go build names it, relative to the folder
-// of the test. With a version, as in "example.com/store/cmd/store@v1.4.0", it is that of another release. The name is
-// that of its machine: others reach it as "name:port". The node has the environment of the test.
-//
-// The test fails at once if the program ends by itself, and shows what it has printed.
+// Add adds a machine on which no program runs yet, for example to write files to its disk first. Others reach it as
+// "name:port".
+func (c *Cluster) Add(name string) *Node {
+	c.t.Helper()
+	n := &Node{c, name}
+	n.do(control.Request{Action: control.Add})
+	return n
+}
+
+// Start adds a machine and starts a program on it: see Add and Node.Start.
 func (c *Cluster) Start(name, program string, args ...string) *Node {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Start, Node: name, Program: program, Args: args, Env: os.Environ()})
-	return &Node{c, name}
+	n := c.Add(name)
+	n.Start(program, args...)
+	return n
 }
 
 // StartFunc starts a node that runs a function in a process of its own, with args in os.Args. It must be a declared
@@ -56,20 +66,15 @@ func (c *Cluster) StartFunc(name string, program func(), args ...string) *Node {
 		c.t.Fatalf("cluster: start %s: the function uses variables of the test, which another process does not have: "+
 			"declare it outside, and pass arguments", name)
 	}
-	c.do(control.Request{Action: control.Start, Node: name, Function: function, Args: args, Env: os.Environ()})
-	return &Node{c, name}
+	n := c.Add(name)
+	n.do(control.Request{Action: control.Start, Function: function, Args: args, Env: os.Environ()})
+	return n
 }
 
-// Run runs a program that ends, such as a client, on a machine of its own. It returns what the program has printed, and
-// its exit code: -1 if a signal has ended it.
+// Run adds a machine and runs a program on it to its end: see Add and Node.Run.
 func (c *Cluster) Run(name, program string, args ...string) (output string, code int) {
 	c.t.Helper()
-	c.do(control.Request{
-		Action: control.Start, Node: name, Program: program, Args: args, Env: os.Environ(), Ends: true,
-	})
-	n := &Node{c, name}
-	code = n.Wait()
-	return n.Output(), code
+	return c.Add(name).Run(program, args...)
 }
 
 // Partition separates nodes from all others, and from the test. They still reach each other. Connections stay, and what
@@ -94,62 +99,6 @@ func (c *Cluster) Heal() {
 func (c *Cluster) Latency(minimum, maximum time.Duration) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Latency, Min: minimum, Max: maximum})
-}
-
-// Node is a machine with a program. Its methods return when the action has taken effect.
-type Node struct {
-	c    *Cluster
-	name string
-}
-
-// PowerOff cuts the power of the machine: its program ends where it is, and what it has not synced may be lost. Others
-// notice it when nobody answers.
-func (n *Node) PowerOff() { n.c.t.Helper(); n.do(control.Request{Action: control.PowerOff}) }
-
-// Kill ends the program as SIGKILL does. The machine keeps its files and closes its connections.
-func (n *Node) Kill() { n.c.t.Helper(); n.do(control.Request{Action: control.Kill}) }
-
-// Restart starts the program again, after PowerOff, Kill, or its end. Without arguments, it has those that it had
-// before.
-func (n *Node) Restart(args ...string) {
-	n.c.t.Helper()
-	n.do(control.Request{Action: control.Restart, Args: args})
-}
-
-// Pause stops the program, as a virtual machine that is moved. Time passes.
-func (n *Node) Pause() { n.c.t.Helper(); n.do(control.Request{Action: control.Pause}) }
-
-// Resume lets a paused program continue.
-func (n *Node) Resume() { n.c.t.Helper(); n.do(control.Request{Action: control.Resume}) }
-
-// Signal sends the program a signal. It may end after that.
-func (n *Node) Signal(s syscall.Signal) {
-	n.c.t.Helper()
-	n.do(control.Request{Action: control.Signal, Signal: int(s)})
-}
-
-// SetClock makes the wall clock of the machine wrong: it is ahead of the right time, or behind if by is negative.
-func (n *Node) SetClock(by time.Duration) {
-	n.c.t.Helper()
-	n.do(control.Request{Action: control.SetClock, By: by})
-}
-
-// Output returns what the program has printed, also before it was started again.
-func (n *Node) Output() string {
-	n.c.t.Helper()
-	return string(n.do(control.Request{Action: control.Output}).Output)
-}
-
-// Wait waits until the program has ended, and returns its exit code: -1 if a signal has ended it.
-func (n *Node) Wait() int {
-	n.c.t.Helper()
-	return n.do(control.Request{Action: control.Wait}).Code
-}
-
-func (n *Node) do(r control.Request) control.Reply {
-	n.c.t.Helper()
-	r.Node = n.name
-	return n.c.do(r)
 }
 
 // do asks the host for an action and waits until it has taken effect.

@@ -59,10 +59,18 @@ func (d *Disk) Corrupt(name string, offset int64) {
 	d.do(control.BreakDisk, control.Disk{Name: name, Offset: offset})
 }
 
-// ReadFile returns the content of a file as programs of the node see it.
-func (d *Disk) ReadFile(name string) []byte {
+// ReadFile returns the content of a file as programs of the node see it, if there is one.
+func (d *Disk) ReadFile(name string) (data []byte, found bool) {
 	d.n.c.t.Helper()
-	return d.do(control.ReadFile, control.Disk{Name: name}).Output
+	reply := d.do(control.ReadFile, control.Disk{Name: name})
+	return reply.Output, !reply.Absent
+}
+
+// WriteFile puts a file on the disk, such as the configuration of a program, with the folders that it needs. No power
+// cut takes it.
+func (d *Disk) WriteFile(name string, data []byte) {
+	d.n.c.t.Helper()
+	d.do(control.WriteFile, control.Disk{Name: name, Data: data})
 }
 
 // CutPowerAt makes the power of the node fail at an operation of its program, the next of which has the number 1: a

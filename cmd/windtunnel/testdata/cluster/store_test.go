@@ -271,3 +271,38 @@ func TestFunctionWithVariables(t *testing.T) {
 	c := cluster.New(t)
 	c.StartFunc("a", func() { t.Log("in another process") })
 }
+
+// Each subtest has machines of its own, on which programs follow one another and find the files that are there.
+func TestMachinesRunSeveralPrograms(t *testing.T) {
+	for _, first := range []string{"one\n", "two\n"} {
+		t.Run(first, func(t *testing.T) {
+			t.Parallel()
+			c := cluster.New(t)
+			a := c.Add("a")
+			if data, found := a.Disk().ReadFile("lines"); found {
+				t.Fatalf("a new machine has %q", data)
+			}
+			a.Disk().WriteFile("lines", []byte(first))
+			a.Start("example.com/store/cmd/store@v1.0.0")
+			time.Sleep(time.Second)
+			a.PowerOff()
+			for range 2 {
+				if out, code := a.Run("./cmd/store", "-wrong"); code != 2 || strings.Count(out, "Usage of") != 1 {
+					t.Fatal(code, out)
+				}
+			}
+			a.Start("./cmd/store")
+			time.Sleep(time.Second)
+			post(t, "http://a:8080", "new")
+			if got := get(t, "http://a:8080"); got != first+"new\n" {
+				t.Fatalf("a has %q", got)
+			}
+			c.Partition(a) // the next subtest has none
+		})
+	}
+}
+
+func TestTwoClustersAtOnce(t *testing.T) {
+	cluster.New(t)
+	t.Run("inner", func(t *testing.T) { cluster.New(t) })
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodedisk"
@@ -86,6 +87,11 @@ func (c *cluster) named(name string) *node {
 func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 	n := c.named(r.Node)
 	switch r.Action {
+	case control.Clear:
+		c.clear()
+		return reply, nil
+	case control.Add:
+		return reply, c.addNamed(r.Node)
 	case control.Start:
 		return reply, c.start(r)
 	case control.Partition:
@@ -145,6 +151,9 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 		if runs {
 			return reply, fmt.Errorf("node %s runs already: use PowerOff, Kill or Signal before Restart", n.name)
 		}
+		if !n.hasProgram() {
+			return reply, fmt.Errorf("node %s has had no program: use Start", n.name)
+		}
 		if len(r.Args) > 0 {
 			n.program.Args = r.Args
 		}
@@ -153,14 +162,13 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 		n.paused = runs
 	case control.Resume:
 		c.resume(n)
-	case control.BreakDisk, control.CutPower, control.ReadFile:
+	case control.BreakDisk, control.CutPower, control.ReadFile, control.WriteFile:
 		return c.useDisk(n, r)
 	case control.Signal:
-		if !runs {
-			return reply, fmt.Errorf("node %s does not run", n.name)
+		if runs {
+			n.ending = true
+			c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(r.Signal)})
 		}
-		n.ending = true
-		c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(r.Signal)})
 	default:
 		err = fmt.Errorf("this version of windtunnel does not know the action %q: install it again", r.Action)
 	}
@@ -169,7 +177,7 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 
 // restart starts the program of a node again if it does not run.
 func (c *cluster) restart(n *node) {
-	if n.process != nil {
+	if n.process != nil || !n.hasProgram() {
 		return
 	}
 	for i := range n.pending { // whoever has sent it sends it again
@@ -199,15 +207,28 @@ func (c *cluster) end(n *node) {
 // validName is what a host name may be. Those of the network itself have a dot.
 var validName = regexp.MustCompile(`^[a-z0-9_-]*[a-z][a-z0-9_-]*$`)
 
-// start adds a node and starts its program.
+// addNamed adds a node without a program.
+func (c *cluster) addNamed(name string) error {
+	if !validName.MatchString(name) || len(name) > maxName || name == c.test.name || name == "localhost" {
+		return fmt.Errorf("a node cannot have the name %q: use lower-case letters, digits and hyphens", name)
+	}
+	if c.named(name) != nil {
+		return fmt.Errorf("there is a node %s already: use its methods Start or Restart, or another name", name)
+	}
+	return c.add(&node{name: name})
+}
+
+// start starts a program on a node, which may be a new one.
 func (c *cluster) start(r control.Request) error {
-	if !validName.MatchString(r.Node) || len(r.Node) > maxName || r.Node == c.test.name || r.Node == "localhost" {
-		return fmt.Errorf("a node cannot have the name %q: use lower-case letters, digits and hyphens", r.Node)
+	if c.named(r.Node) == nil {
+		if err := c.addNamed(r.Node); err != nil {
+			return err
+		}
 	}
-	if c.named(r.Node) != nil {
-		return fmt.Errorf("there is a node %s already: use Restart, or another name", r.Node)
+	n := c.named(r.Node)
+	if n.process != nil {
+		return fmt.Errorf("node %s runs a program already: use PowerOff, Kill or Signal and Wait first", n.name)
 	}
-	n := &node{name: r.Node, program: r}
 	if r.Function == 0 {
 		began := time.Now()
 		var err error
@@ -217,11 +238,33 @@ func (c *cluster) start(r control.Request) error {
 			return err
 		}
 	}
-	if err := c.add(n); err != nil {
+	n.program = r
+	if err := n.output.Truncate(0); err != nil {
 		return err
 	}
 	if r.Doomed {
 		c.doom(n)
 	}
-	return c.boot(n)
+	c.restart(n)
+	return nil
+}
+
+// clear removes all nodes but the test, and all faults: the next subtest begins.
+func (c *cluster) clear() {
+	if c.countEffects(); c.disturbed != nil {
+		c.disturbed.ended, c.disturbed = true, nil
+	}
+	c.heal()
+	removed := slices.Clone(c.nodes[1:])
+	for _, n := range removed {
+		c.end(n)
+	}
+	for _, n := range removed {
+		n.program = control.Request{} // no event that is left starts it again
+		delete(c.byAddress, n.address)
+		c.free(n)
+	}
+	c.nodes = c.nodes[:1]
+	c.minimum, c.maximum, c.disks = defaultMinimum, defaultMaximum, nodedisk.Options{}
+	c.cleared++
 }

@@ -25,6 +25,7 @@ type disturbance struct {
 	*cluster
 	ended bool
 	undo  map[*overlay.Fault]func() // of episodes that last
+	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
 }
 
 const (
@@ -89,7 +90,7 @@ func (c *cluster) disturb(names []string) error {
 	if c.disturbed != nil {
 		return errors.New("the cluster is disturbed already: use Calm first")
 	}
-	d := &disturbance{cluster: c, undo: map[*overlay.Fault]func(){}}
+	d := &disturbance{cluster: c, undo: map[*overlay.Fault]func(){}, count: map[*overlay.Fault]func(){}}
 	c.disturbed = d
 	for _, name := range names {
 		if len(names) == 1 || c.choose(choice.Config, "disturb/"+name+"/on", 2) == 1 {
@@ -113,6 +114,18 @@ func (c *cluster) calm() {
 	c.disturbed = nil
 	for _, n := range c.servers() {
 		c.restart(n)
+	}
+}
+
+// countEffects sets the effects of the faults that have not ended, when the run or the subtest has.
+func (c *cluster) countEffects() {
+	if c.disturbed == nil {
+		return
+	}
+	for _, fault := range c.faults {
+		if count := c.disturbed.count[fault]; count != nil && c.disturbed.undo[fault] != nil {
+			count()
+		}
 	}
 }
 
@@ -200,7 +213,7 @@ func (d *disturbance) target(e *episode) *node {
 
 // servers returns the nodes that run until the test ends.
 func (c *cluster) servers() []*node {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == c.test || n.program.Ends })
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.hasProgram() || n.program.Ends })
 }
 
 func (d *disturbance) failPower(e *episode) func() {
@@ -278,14 +291,16 @@ func (d *disturbance) partition(e *episode) func() {
 	}
 	e.fault.Text = fmt.Sprintf("%s cut off for %v", strings.Join(names, ", "), e.lasts)
 	d.sides = append(d.sides, side)
+	d.count[e.fault] = func() { e.fault.Effects = d.held(side) }
 	return func() {
+		d.count[e.fault]()
 		at := slices.IndexFunc(d.sides, func(other []*node) bool {
 			return len(other) > 0 && &other[0] == &side[0]
 		})
 		if at >= 0 { // the test has not healed it
 			d.sides = slices.Delete(d.sides, at, at+1)
 		}
-		e.fault.Effects = d.release()
+		d.release()
 	}
 }
 
@@ -317,8 +332,9 @@ func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults)
 	before := affected()
 	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
 	d.fail(n.disk.SetFaults(faults))
+	d.count[e.fault] = func() { e.fault.Effects = affected() - before }
 	return func() {
-		e.fault.Effects = affected() - before
+		d.count[e.fault]()
 		d.fail(n.disk.SetFaults(nodedisk.Faults{}))
 		d.restart(n)
 	}

@@ -75,7 +75,7 @@ func (c *cluster) route(n *node) {
 func (c *cluster) send(from, to *node, f frame) {
 	w := c.wires[[2]*node{from, to}]
 	if w == nil {
-		w = &wire{delays: choice.NewStream(choice.Delay, from.name+">"+to.name), window: -1}
+		w = &wire{delays: choice.NewStream(choice.Delay, c.label(from)+">"+c.label(to)), window: -1}
 		c.wires[[2]*node{from, to}] = w
 	}
 	if w.window != from.ran {
@@ -184,9 +184,8 @@ func (c *cluster) heal() {
 	c.release()
 }
 
-// release lets what was held by partitions that have ended arrive, as when it is sent again, and returns how much that
-// is.
-func (c *cluster) release() (released uint64) {
+// release lets what was held by partitions that have ended arrive, as when it is sent again.
+func (c *cluster) release() {
 	for _, from := range c.nodes {
 		for _, to := range c.nodes {
 			w := c.wires[[2]*node{from, to}]
@@ -194,7 +193,6 @@ func (c *cluster) release() (released uint64) {
 				continue
 			}
 			held := w.held
-			released += uint64(len(held))
 			w.held = nil
 			for _, f := range held {
 				f.at = max(f.at, w.latest, c.now+int64(restartDelay))
@@ -203,7 +201,16 @@ func (c *cluster) release() (released uint64) {
 			}
 		}
 	}
-	return released
+}
+
+// held returns how many frames wait between some nodes and all others.
+func (c *cluster) held(side []*node) (frames uint64) {
+	for ends, w := range c.wires {
+		if slices.Contains(side, ends[0]) != slices.Contains(side, ends[1]) {
+			frames += uint64(len(w.held))
+		}
+	}
+	return frames
 }
 
 // addressOf returns the address of a machine in the network of the nodes: nodeLookup of net.node.go.txt in package

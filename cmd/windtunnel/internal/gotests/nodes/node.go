@@ -28,10 +28,9 @@ type node struct {
 	program control.Request // how the program is started
 	binary  string
 	disk    *nodedisk.Disk
-	output  *os.File // what all its processes have printed
+	output  *os.File // what the processes of its program have printed
 
 	process *process        // nil: none runs
-	lives   uint64          // how many processes it has had
 	result  *overlay.Result // of the latest process, when it has ended
 	code    int             // its exit code
 	off     bool            // without power
@@ -79,17 +78,36 @@ func (c *cluster) add(n *node) error {
 	if n == c.test {
 		return nil
 	}
-	folder := filepath.Join(c.folder, n.name)
+	label := c.label(n)
+	folder := filepath.Join(c.folder, label)
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err
 	}
 	var err error
-	if n.disk, err = nodedisk.New(folder, n.name, c.disks); err != nil {
+	if n.disk, err = nodedisk.New(folder, label, c.disks); err != nil {
 		return err
 	}
 	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	return errors.Join(err, n.disk.SetDescribe(c.Test.Describe))
 }
+
+// label returns the name of a node for choices and files: nodes of several subtests may have one name.
+func (c *cluster) label(n *node) string {
+	if c.cleared == 0 {
+		return n.name
+	}
+	return fmt.Sprintf("%s#%d", n.name, c.cleared+1)
+}
+
+// free removes the files of a node whose process has ended.
+func (c *cluster) free(n *node) {
+	if n.disk != nil {
+		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
+		n.output.Close()
+	}
+}
+
+func (n *node) hasProgram() bool { return n.program.Action != "" }
 
 // boot starts the program of a node, and lets it run until it has initialised its packages.
 func (c *cluster) boot(n *node) error {
@@ -103,10 +121,10 @@ func (c *cluster) boot(n *node) error {
 		return err
 	}
 	p := &process{began: c.now, link: link, memory: memory, ended: make(chan struct{})}
-	n.lives++
+	c.lives[n.name]++
 	run := c.Test
 	if n != c.test {
-		run.Seed = choice.Mix(choice.HashString(run.Seed, n.name), n.lives)
+		run.Seed = choice.Mix(choice.HashString(run.Seed, n.name), c.lives[n.name])
 		run.Folder, run.MaxSteps = n.disk.Folder, 0
 		memory.set(fieldTag, run.Seed>>32%255+1)
 		if n.program.Function == 0 {
@@ -116,7 +134,7 @@ func (c *cluster) boot(n *node) error {
 	}
 	c.openLog(p, run.Binary)
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
-	memory.set(fieldPid, firstPid+n.lives)
+	memory.set(fieldPid, firstPid+c.lives[n.name])
 	memory.set(fieldAddress, n.address)
 	memory.set(fieldNow, uint64(c.now))
 	memory.set(fieldUntil, uint64(c.now))
@@ -143,7 +161,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 		command.Env = append(command.Env, inherited(n.program.Env)...)
 		command.Stdout, command.Stderr = n.output, n.output
 		if n.program.Function == 0 {
-			name, _, _ := strings.Cut(path.Base(n.program.Program), "@")
+			name, _, _ := strings.Cut(path.Base(path.Join(c.Test.Folder, n.program.Program)), "@")
 			command.Args = append([]string{name}, n.program.Args...)
 		} else {
 			function := control.Request{Node: n.name, Function: n.program.Function, Args: n.program.Args}

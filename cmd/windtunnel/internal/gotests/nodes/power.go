@@ -1,8 +1,11 @@
 package nodes
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
@@ -122,8 +125,12 @@ func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err 
 	case r.Action == control.CutPower:
 		return reply, n.disk.CutPower(uint64(r.Disk.Operation), r.Disk.After)
 	case r.Action == control.ReadFile:
-		reply.Output, err = n.disk.ReadFile(r.Disk.Name)
+		if reply.Output, err = n.disk.ReadFile(r.Disk.Name); errors.Is(err, fs.ErrNotExist) {
+			return control.Reply{Absent: true}, nil
+		}
 		return reply, err
+	case r.Action == control.WriteFile:
+		return reply, n.disk.WriteFile(r.Disk.Name, r.Disk.Data, time.Unix(0, c.now))
 	case r.Disk.Name != "":
 		return reply, n.disk.Corrupt(r.Disk.Name, r.Disk.Offset)
 	case r.Disk.FailSync > 0:

@@ -68,12 +68,17 @@ func (p *Programs) Took() time.Duration {
 }
 
 func (p *Programs) build(ctx context.Context, folder, program, binary string) error {
-	released := strings.Contains(program, "@")
+	dir, local := folderOf(program, folder)
+	released := !local && strings.Contains(program, "@")
 	args := []string{"build", "-trimpath=false", "-overlay", p.Overlay.File, "-o", binary}
 	if released {
 		args = []string{"install", "-trimpath=false", "-overlay", p.Overlay.File}
 	}
-	command := p.Overlay.Command(ctx, folder, append(append(args, p.Flags...), "--", program)...)
+	in, target := folder, program
+	if local { // it may belong to another module
+		in, target = dir, "."
+	}
+	command := p.Overlay.Command(ctx, in, append(append(args, p.Flags...), "--", target)...)
 	command.Env = append(command.Env, "GOBIN="+binary+".installed")
 	var messages bytes.Buffer
 	command.Stderr = &messages
@@ -88,4 +93,14 @@ func (p *Programs) build(ctx context.Context, folder, program, binary string) er
 		return fmt.Errorf("build %s: it has %d programs, must be one", program, len(installed))
 	}
 	return os.Rename(installed[0], binary)
+}
+
+// folderOf returns the folder that a program names, if it is a path and there is one.
+func folderOf(program, from string) (folder string, ok bool) {
+	folder = program
+	if strings.HasPrefix(program, ".") {
+		folder = filepath.Join(from, program)
+	}
+	info, err := os.Stat(folder)
+	return folder, filepath.IsAbs(folder) && err == nil && info.IsDir()
 }

@@ -52,7 +52,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	defer cancel()
 	c := &cluster{
 		Run: r, ctx: ctx, folder: folder, now: epoch, byAddress: map[uint64]*node{}, talks: map[uint64]*conversation{},
-		streams:  map[string]*choice.Stream{},
+		streams: map[string]*choice.Stream{}, lives: map[string]uint64{},
 		deadline: time.Now().Add(cmp.Or(r.Test.Timeout, time.Minute)),
 		network: network{
 			minimum: defaultMinimum, maximum: defaultMaximum,
@@ -69,6 +69,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 		return overlay.Result{}, err
 	}
 	c.play()
+	c.countEffects()
 	c.stop()
 	if ctx.Err() != nil {
 		return overlay.Result{}, ctx.Err()
@@ -94,6 +95,8 @@ type cluster struct {
 	results   []overlay.Result         // of all processes, in the order in which they ended
 	asserted  []overlay.Assertion
 	err       error
+	lives     map[string]uint64 // how many processes the nodes of a name have had
+	cleared   int               // how many clusters the test has had before this one
 
 	disks     nodedisk.Options // of nodes that are added later
 	disturbed *disturbance
@@ -160,17 +163,19 @@ func (c *cluster) first() int64 {
 // window lets each node run for as long as it cannot hear from another one. That takes the latency, and an answer to
 // what the node itself sends takes twice as long. No node runs beyond the next event.
 func (c *cluster) window(next int64) {
+	first, second := int64(never), int64(never) // the two earliest moments at which a node is due
+	for _, n := range c.nodes {
+		due := n.due()
+		first, second = min(first, due), min(second, max(first, due))
+	}
 	latency := int64(c.minimum)
 	var running []*node
 	for _, n := range c.nodes {
-		until := min(next, n.due()+2*latency)
-		for _, other := range c.nodes {
-			if other != n && other.due() != never {
-				until = min(until, other.due()+latency)
-			}
+		due, others := n.due(), first
+		if due == first {
+			others = min(second, first+latency) // it may wake one itself
 		}
-		if n.due() < until {
-			n.until = until
+		if n.until = min(next, others+latency); due < n.until {
 			running = append(running, n)
 		}
 	}
@@ -197,10 +202,7 @@ func (c *cluster) stop() {
 			n.process.close()
 			n.process = nil
 		}
-		if n != c.test && n.disk != nil {
-			c.fail(n.disk.Close())
-			n.output.Close()
-		}
+		c.free(n)
 	}
 	c.nodes = nil
 }
