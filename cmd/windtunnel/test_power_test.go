@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -58,7 +59,7 @@ func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 		read := exec.CommandContext(t.Context(), program, "read")
 		read.Dir = disk
 		printed, err := read.CombinedOutput()
-		require.True(t, err != nil || len(printed) < len("has 0\n")*20, "%s", printed)
+		require.True(t, err != nil || !strings.Contains(string(printed), "has 0\n"), "%s", printed)
 	}
 }
 

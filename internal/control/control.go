@@ -87,7 +87,6 @@ type Reply struct {
 	Output []byte `json:"output,omitempty"`
 	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
 	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
-	Broke  bool   `json:"broke,omitempty"`  // its disk had faults
 	Absent bool   `json:"absent,omitempty"` // there is no such file
 }
 

@@ -28,92 +28,84 @@ import (
 // Other lines say something to people only. An exit code other than 0 says that the store is broken: the program should
 // print why.
 //
-// The check has it write, cuts the power, and reads: each record that was stored must be there. Then it has it write
-// on and reads again, because many a store opens after a power cut, and breaks later. The run decides at which
-// operation of the program the power fails, if at all, what the disk loses, and whether a sync fails before that. A
-// program whose sync has failed may end with any code, as long as it has not printed that the record is stored.
+// The check has it write, cuts the power, and reads: each record that was stored must be there. It does that twice,
+// because a store does other things when it opens files than when it creates them. Then it has it write on and reads
+// again, because many a store opens after a power cut, and breaks later. The run decides at which operation of the
+// program the power fails, if at all, what the disk loses, and whether a sync fails before that. A program whose sync
+// has failed may end with any code, as long as it has not printed that the record is stored.
 func Store(t testing.TB, program string, args ...string) {
 	t.Helper()
-	s := &storeCheck{t: t, c: New(t), args: args, stored: map[int]bool{}}
-	request := control.Request{
-		Action: control.Start, Node: "store", Program: program, Args: s.command("write", "0"), Env: os.Environ(),
-		Ends: true, Doomed: true,
+	s := &storeCheck{t: t, n: New(t).Add("store"), program: program, args: args, stored: map[int]bool{}}
+	for _, doomed := range []bool{true, true, false} {
+		s.write(doomed)
+		s.compare()
 	}
-	s.c.do(request)
-	s.n = &Node{s.c, request.Node}
-	s.wait("write 0")
-	if s.code != 0 && !s.off && !s.broke {
-		s.fail("fails", "write 0 ends with exit code %d, though nothing has gone wrong:\n%s", s.code, s.printed)
-	}
-	s.compare("the power cut")
-	next := 0
-	for n := range s.stored {
-		next = max(next, n+1)
-	}
-	s.run("write", strconv.Itoa(next))
-	if s.code != 0 {
-		s.fail("is broken", "after the power cut it can be read, but write %d ends with exit code %d:\n%s",
-			next, s.code, s.printed)
-	}
-	s.compare("a second start")
 }
 
 // storeCheck is one run of Store.
 type storeCheck struct {
-	t      testing.TB
-	c      *Cluster
-	n      *Node
-	args   []string
-	stored map[int]bool // the records that must be there
-	seen   int          // bytes of the output that were read
-
-	// The latest call of the program.
-	printed    string
-	code       int
-	off, broke bool // the power has failed, or a sync
+	t       testing.TB
+	n       *Node
+	program string
+	args    []string
+	stored  map[int]bool // the records that must be there
+	after   string       // what has happened to the store last: "the power cut"; empty at first
 }
 
 // maxStoreTime is how long a call may take, in virtual time.
 const maxStoreTime = 10 * time.Minute
 
-func (s *storeCheck) command(words ...string) []string { return append(slices.Clone(s.args), words...) }
-
-func (s *storeCheck) run(words ...string) {
+// write has the program store the next records. If it is doomed, the power may fail meanwhile.
+func (s *storeCheck) write(doomed bool) {
 	s.t.Helper()
-	s.n.do(control.Request{Action: control.Restart, Args: s.command(words...)})
-	s.wait(strings.Join(words, " "))
+	next := 0
+	for n := range s.stored {
+		next = max(next, n+1)
+	}
+	end := s.call(doomed, "write", strconv.Itoa(next))
+	maps.Copy(s.stored, numbers(string(end.Output), "stored"))
+	switch {
+	case end.Off:
+		s.after = "the power cut"
+	case end.Code == 0:
+		s.after = "another start"
+	case s.after == "":
+		s.fail("fails", "write 0 ends with exit code %d, though nothing has gone wrong:\n%s", end.Code, end.Output)
+	default:
+		s.fail("is broken", "after %s it can be read, but write %d ends with exit code %d:\n%s",
+			s.after, next, end.Code, end.Output)
+	}
 }
 
-// wait waits for the end of the program, and notes the records that it has stored.
-func (s *storeCheck) wait(command string) {
+// call runs the program to its end.
+func (s *storeCheck) call(doomed bool, words ...string) (end control.Reply) {
 	s.t.Helper()
+	s.n.do(control.Request{
+		Action: control.Start, Program: s.program, Args: slices.Concat(s.args, words), Env: os.Environ(),
+		Ends: true, Doomed: doomed,
+	})
 	ended := make(chan control.Reply, 1)
 	go func() {
 		reply, _ := request(control.Request{Action: control.Wait, Node: s.n.name})
 		ended <- reply
 	}()
 	select {
-	case reply := <-ended:
-		s.code, s.off, s.broke = reply.Code, reply.Off, reply.Broke
-		s.printed = string(reply.Output[s.seen:])
-		s.seen = len(reply.Output)
+	case end = <-ended:
 	case <-time.After(maxStoreTime):
-		s.fail("never ends", "%s has not ended after %v; it has printed:\n%s", command, maxStoreTime,
-			s.n.Output()[s.seen:])
+		s.fail("never ends", "%s has not ended after %v; it has printed:\n%s", strings.Join(words, " "), maxStoreTime,
+			s.n.Output())
 	}
-	for n := range numbers(s.printed, "stored") {
-		s.stored[n] = true
-	}
+	return end
 }
 
 // compare reads the store. What it has must be there from now on.
-func (s *storeCheck) compare(after string) {
+func (s *storeCheck) compare() {
 	s.t.Helper()
-	s.run("read")
-	if s.code != 0 {
-		s.fail("is broken", "after %s, read ends with exit code %d:\n%s", after, s.code, s.printed)
+	end := s.call(false, "read")
+	if end.Code != 0 {
+		s.fail("is broken", "after %s, read ends with exit code %d:\n%s", s.after, end.Code, end.Output)
 	}
-	has := numbers(s.printed, "has")
+	has := numbers(string(end.Output), "has")
 	var lost []int
 	for _, n := range slices.Sorted(maps.Keys(s.stored)) {
 		if !has[n] {
@@ -122,7 +114,7 @@ func (s *storeCheck) compare(after string) {
 	}
 	if len(lost) > 0 {
 		s.fail("loses data", "after %s, it lacks %s of the records that it had stored; it has %s",
-			after, list(lost), list(slices.Sorted(maps.Keys(has))))
+			s.after, list(lost), list(slices.Sorted(maps.Keys(has))))
 	}
 	s.stored = has
 }

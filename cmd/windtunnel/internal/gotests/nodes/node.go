@@ -277,7 +277,7 @@ func (p *process) used() int {
 
 // endOf returns what is known of a program that has ended.
 func (c *cluster) endOf(n *node) control.Reply {
-	return control.Reply{Code: n.code, Output: n.printed(), Off: n.off, Broke: c.diskErrors(n) > n.diskErrors}
+	return control.Reply{Code: n.code, Output: n.printed(), Off: n.off}
 }
 
 // printed returns what the processes of the node have printed.
