@@ -17,7 +17,7 @@ import (
 // replayCommand reproduces a recorded failure.
 type replayCommand struct {
 	Failure string `arg:"" help:"Failure file of a campaign or a Go test."`
-	Explain bool   `help:"Also show the closest run that passes; takes seconds."`
+	Explain bool   `help:"Also show the closest run that passes, and when the failure became likely."`
 	Until   uint64 `help:"Stop after this step and print the state of every node." placeholder:"STEP"`
 	Break   string `help:"The same after the first event with this text: 'g1 pushed'." placeholder:"TEXT"`
 	pictures

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -39,10 +40,22 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	files, err := filepath.Glob("testdata/failures/*TestOurs*.json")
 	require.NoError(t, err)
 	require.Len(t, files, 1)
+	page := strings.TrimSuffix(files[0], ".json") + ".html"
+	require.Contains(t, out, "\nsee: "+page+"\n")
+	require.NoError(t, os.Remove(page))
 	code, out = testCommandLine(t, "test", "--replay", files[0])
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "identical")
 	require.Contains(t, out, "Always is false on node shop")
+	drawn, err := os.ReadFile(page)
+	require.NoError(t, err)
+	for _, text := range []string{
+		`"nodes":\["test","shop","world"\]`, `"test → shop GET /0"`, `"200 OK: 1 from shop"`, `"the power fails`,
+		`"spans":\[{"kind":"down","nodes":\[1\]`, `"messages":\[\[\d+,\d+,0\]`, `"failed":\d+`,
+		`"fault disturb/power cut/episode \d+=1"`,
+	} {
+		require.Regexp(t, text, string(drawn))
+	}
 }
 
 func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
@@ -50,7 +63,7 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 		t.Skip("compiles the standard library; .ci/run power plays it")
 	}
 	enterModule(t, "testdata/checks")
-	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "1", "--for", "20m")
+	code, out := testCommandLine(t, "test", ".", "--skip", "Race", "--seed", "1", "--seeds", "1", "--for", "20m")
 	require.Zero(t, code, out)
 	require.Contains(t, out, "1 of 3 tests repeat exactly")
 	require.Regexp(t, `TestAlways: it fails .*: it answers: dial tcp .* connection refused\n`, out)
@@ -75,5 +88,23 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 	code, out = testCommandLine(t, search...)
 	require.NotZero(t, code, out) // it may fail without any delay
 	require.Regexp(t, `the store is linearizable:?\s+no order of the \d+ operations .*\n`+
-		` *read by client \d returned \d+; .* correct\n +\+\d\.\d+s  to .* client \d  `, out)
+		` *read by client \d returned \d+; .* correct\n +\+[\d.]+s +to .* client \d  `, out)
+}
+
+// Runs that continue from before the delay of a goroutine have other delays, so that few of them fail.
+func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "testdata/checks")
+	code, out := testCommandLine(t, "test", ".", "--run", "Race", "--seed", "1", "--seeds", "100", "--for", "20m")
+	require.Equal(t, exitcode.Failed, code, out)
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	code, out = testCommandLine(t, "replay", files[0], "--explain")
+	t.Log(out)
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Regexp(t, `when it was decided .*\n  \+2\.\d+s  before \d+ of 20, after 20  `+
+		`step \d+, a/race.func1\S*: is held back`, out)
 }

@@ -44,7 +44,7 @@ func (s *testSearch) replay(binaries string) error {
 	if answer.Verdict == explore.Gone {
 		return nil
 	}
-	finding := s.replayed(test, s.Replay, answer)
+	finding := s.replayed(test, s.Replay, file, answer)
 	s.result.Findings = []gotest.Finding{finding}
 	s.c.printf("%s", finding.Text())
 	if s.Debug {
@@ -151,7 +151,7 @@ func (s *testSearch) replayKept(all []gotest.Test) map[string][]knownFailure {
 				continue
 			}
 			s.c.printf("replayed %s: it still fails\n", shortPath(k.Path))
-			f := s.replayed(test, k.Path, answer)
+			f := s.replayed(test, k.Path, k.File, answer)
 			f.Accepted = reason
 			known[name] = append(known[name], knownFailure{cause: answer.Outcome.Failure, finding: f})
 		}
@@ -160,11 +160,15 @@ func (s *testSearch) replayKept(all []gotest.Test) map[string][]knownFailure {
 }
 
 // replayed returns the finding of a failure file that still fails.
-func (s *testSearch) replayed(test gotest.Test, path string, answer explore.Answer) gotest.Finding {
+func (s *testSearch) replayed(test gotest.Test, path string, file explore.File, answer explore.Answer) gotest.Finding {
 	f := s.finding(test, answer.Outcome.Failure, answer.Choices)
 	f.Known, f.File, f.Replay = true, path, s.replayCommand(path)
 	if account, err := test.Describe(s.c.ctx, answer.Choices); err == nil {
 		f.Held, f.Machines, f.Steps = account.Held, account.Machines, account.Steps
+		if answer.Verdict != explore.Identical { // which choices matter is not known any more
+			file.Choices, file.ShrunkFrom = answer.Choices, 0
+		}
+		s.drawCluster(&f, file, account)
 	}
 	return f
 }

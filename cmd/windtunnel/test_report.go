@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/story"
 )
 
 // foundFailure is a failure of the search before it is reduced.
@@ -180,6 +181,7 @@ func (s *testSearch) report(found *foundFailure, limit time.Duration) gotest.Fin
 	} else {
 		f.File, f.Replay = path, s.replayCommand(path)
 		s.keepDisks(&f, e)
+		s.drawCluster(&f, e.File, e.Account)
 	}
 	if reduced && gotest.OfProgram(e.Cause) && e.NotTried == nil {
 		s.confirmProgram(&f, e)
@@ -205,6 +207,19 @@ func (s *testSearch) keepDisks(f *gotest.Finding, e gotest.Explanation) {
 		s.problem(err) // they may be large, and follow from the failure's file
 	}
 	f.Disks = shortPath(folder)
+}
+
+// drawCluster writes the space-time diagram of a cluster's failure beside its file.
+func (s *testSearch) drawCluster(f *gotest.Finding, file explore.File, account gotest.Account) {
+	if account.Cluster == nil || account.Cluster.Outcome.Failure == nil {
+		return
+	}
+	page := pendingFile{path: strings.TrimSuffix(f.File, ".json") + ".html"}
+	if err := page.write(story.OfReplay(file, *account.Cluster, f.Replay), file); err != nil {
+		s.c.problem(fmt.Errorf("picture: %w", err))
+		return
+	}
+	f.Page = shortPath(page.path)
 }
 
 // unreduced describes a failing run as it was found.

@@ -17,6 +17,7 @@ type Broken struct {
 }
 
 const (
+	failedMark   = "windtunnel: the test has failed after "
 	brokenMark   = "windtunnel: broken invariant "
 	brokenFormat = "%q at %d: %q"
 )
@@ -31,4 +32,22 @@ func FirstBroken(output string) (b Broken, ok bool) {
 	_, rest, _ := strings.Cut(output, brokenMark)
 	_, err := fmt.Sscanf(rest, brokenFormat, &b.Name, &b.At, &b.Message)
 	return b, err == nil
+}
+
+// Failed returns the line that a test prints when it has failed. Its process continues for some time.
+func Failed(at time.Duration) string { return failedMark + at.String() + "\n" }
+
+// CutFailed returns when a test has failed first, or 0, and its output without these lines.
+func CutFailed(output string) (at time.Duration, rest string) {
+	for {
+		before, line, found := strings.Cut(output, failedMark)
+		if !found {
+			return at, output
+		}
+		text, after, _ := strings.Cut(line, "\n")
+		if at == 0 {
+			at, _ = time.ParseDuration(text) // otherwise it is not known
+		}
+		output = before + after
+	}
 }

@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -92,4 +94,13 @@ func (c *Cluster) Eventually(name string, within time.Duration, holds func() err
 func (c *Cluster) broken(name, message string) {
 	c.t.Helper()
 	c.t.Error(control.Broken{Name: name, Message: strings.TrimSpace(message), At: passed()})
+}
+
+// noteFailure makes a test say when it has ended, if it has failed.
+func noteFailure(t testing.TB) {
+	t.Cleanup(func() {
+		if t.Failed() {
+			fmt.Fprint(os.Stderr, control.Failed(passed()))
+		}
+	})
 }

@@ -26,6 +26,7 @@ func New(t testing.TB) *Cluster {
 		functionOf(assigned.Function)()
 		os.Exit(0)
 	}
+	noteFailure(t)
 	_, hosted := os.LookupEnv(control.TestVariable)
 	if work, searched := program.AssignedWork(); searched && work.Seeded && !hosted {
 		fmt.Fprint(os.Stderr, control.Wanted) // `windtunnel test` runs the test again, as a node

@@ -19,14 +19,20 @@ type Moments struct {
 	Continuations int // from each step; zero: 20
 	Runs          int // maximum for the whole search; zero: 600
 	Parallel      int // number of concurrent runs; zero: one per core
+	// For is the real time after which no further step is tried; zero: no limit.
+	For time.Duration
 }
 
-// Moment is a step that decided the outcome.
+// Moment is a step that decided the outcome, or the last of several that did so together.
 type Moment struct {
 	Step          uint64        // as in the trace
 	At            time.Duration // when it happened
 	Before, After int           // continuations that fail, from just before the step and from just after it
 	Of            int           // continuations from each of the two positions
+	// Steps is 0 for a single step. Otherwise the share rises over this number of steps, from the time Since on, and
+	// Before is from before the first of them.
+	Steps uint64
+	Since time.Duration
 }
 
 // A jump is at least minJump of every jumpOf continuations. A smaller rise in one step is chance, or a
@@ -37,8 +43,8 @@ const (
 )
 
 // Decided returns, in order, the steps at which the share of failing continuations rises by two fifths or more.
-// It returns none if the run always fails, if it had more than one World (their steps have no common count), or
-// if ctx or a limit ended the search first.
+// Where it rises gradually, or a limit ends the search, a moment has several steps. It returns none if the run always
+// fails, or if it had more than one World (their steps have no common count).
 func (m Moments) Decided(ctx context.Context, body Body, file File, outcome Outcome) []Moment {
 	if m.Continuations <= 0 {
 		m.Continuations = 20
@@ -53,41 +59,48 @@ func (m Moments) Decided(ctx context.Context, body Body, file File, outcome Outc
 	if times == nil {
 		return nil
 	}
-	s := &momentSearch{Moments: m, ctx: ctx, body: body, file: file, times: times, known: map[uint64]int{}}
-	last := uint64(len(times) - 1)
-	s.between(0, last)
-	slices.SortFunc(s.found, func(a, b Moment) int { return int(a.Step) - int(b.Step) })
-	return s.found
+	s := &momentSearch{Moments: m, ctx: ctx, body: body, file: file, known: map[uint64]int{}}
+	if m.For > 0 {
+		s.until = time.Now().Add(m.For)
+	}
+	moments := rises(0, uint64(len(times)-1), m.Continuations, s.failing)
+	for i, moment := range moments {
+		if moments[i].At = times[moment.Step]; moment.Steps > 0 {
+			moments[i].Since = times[moment.Step-moment.Steps+1]
+		}
+	}
+	return moments
 }
 
-// momentSearch bisects the steps of a run.
+// rises bisects the steps after low, up to and including high, for those at which the number of failing continuations
+// jumps. failing returns that number, of all, from after a step; it is not ok if that is not known.
+func rises(low, high uint64, all int, failing func(step uint64) (count int, ok bool)) []Moment {
+	before, okBefore := failing(low)
+	after, okAfter := failing(high)
+	if !okBefore || !okAfter || (after-before)*jumpOf < all*minJump {
+		return nil
+	}
+	whole := Moment{Step: high, Before: before, After: after, Of: all}
+	if high-low <= 1 {
+		return []Moment{whole}
+	}
+	middle := low + (high-low)/2
+	if parts := slices.Concat(rises(low, middle, all, failing), rises(middle, high, all, failing)); len(parts) > 0 {
+		return parts
+	}
+	whole.Steps = high - low
+	return []Moment{whole}
+}
+
+// momentSearch runs the continuations of a run.
 type momentSearch struct {
 	Moments
 	ctx   context.Context
 	body  Body
 	file  File
-	times []time.Duration // by step
-	known map[uint64]int  // continuations that fail, by the step after which they start
+	until time.Time      // zero: no limit
+	known map[uint64]int // continuations that fail, by the step after which they start
 	runs  int
-	found []Moment
-}
-
-// between searches for jumps after step low, up to and including step high.
-func (s *momentSearch) between(low, high uint64) {
-	before, okBefore := s.failing(low)
-	after, okAfter := s.failing(high)
-	if !okBefore || !okAfter || (after-before)*jumpOf < s.Continuations*minJump {
-		return
-	}
-	if high-low <= 1 {
-		s.found = append(s.found, Moment{
-			Step: high, At: s.times[high], Before: before, After: after, Of: s.Continuations,
-		})
-		return
-	}
-	middle := low + (high-low)/2
-	s.between(low, middle)
-	s.between(middle, high)
 }
 
 // failing counts the continuations from after a step that fail. It returns false if a limit is reached.
@@ -95,7 +108,7 @@ func (s *momentSearch) failing(step uint64) (count int, ok bool) {
 	if count, ok := s.known[step]; ok {
 		return count, true
 	}
-	if s.runs+s.Continuations > s.Runs || s.ctx.Err() != nil {
+	if s.runs+s.Continuations > s.Runs || s.ctx.Err() != nil || !s.until.IsZero() && time.Now().After(s.until) {
 		return 0, false
 	}
 	s.runs += s.Continuations
@@ -114,6 +127,9 @@ func (s *momentSearch) failing(step uint64) (count int, ok bool) {
 		})
 	}
 	running.Wait()
+	if s.ctx.Err() != nil { // it may have ended some of the runs
+		return 0, false
+	}
 	s.known[step] = int(failed.Load())
 	return s.known[step], true
 }

@@ -66,6 +66,16 @@ func TestStepsAtWhichTheShareOfFailuresJumpsAreTheMoments(t *testing.T) {
 	assert.Equal(t, 200, second.After)
 }
 
+func TestAMomentHasSeveralStepsWhereTheSearchEndsEarly(t *testing.T) {
+	file, outcome := wentOff(t)
+	moments := explore.Moments{Runs: 40}.Decided(context.Background(), armed, file, outcome)
+	require.Len(t, moments, 1)
+	require.Equal(t, explore.Moment{
+		Step: 40, At: 40 * time.Second, Steps: 40, Since: time.Second, Before: moments[0].Before, After: 20, Of: 20,
+	}, moments[0])
+	require.Empty(t, explore.Moments{For: time.Nanosecond}.Decided(context.Background(), armed, file, outcome))
+}
+
 func TestMomentsAreNotSearchedBeyondTheirBound(t *testing.T) {
 	file, outcome := wentOff(t)
 	assert.Empty(t, explore.Moments{Runs: 39}.Decided(context.Background(), armed, file, outcome))

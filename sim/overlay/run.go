@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // A Delay holds a goroutine back at one of its points, or at all of them.
@@ -109,6 +110,10 @@ type Result struct {
 	// Whoever runs the test as one of several nodes sets these.
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
+	// Trace has what happened between the nodes of a run that was described, and Choices what was not the default
+	// about their network, their disks and their faults.
+	Trace   []trace.Event
+	Choices []trace.Choice
 	// Assertions is set by whoever reads the reports of the program, in their order.
 	Assertions []Assertion
 }
@@ -150,6 +155,7 @@ type Taken struct {
 	Stack    []Frame       // where it was held back, innermost first; for point 0, where it was started
 	Cut      bool          // outer frames are missing from Stack, because their names are too long
 	Node     string        // on which the goroutine runs; set by whoever runs several, and empty for the test itself
+	Step     uint64        // of their trace, if the run was described
 }
 
 // Frame is a line of a stack.

@@ -174,32 +174,61 @@ func (s Story) moments(b *strings.Builder) {
 	b.WriteString("when it was decided (how many of the runs fail that continue with other schedules):\n")
 	table := newTable()
 	for _, m := range s.Moments {
-		table.row(when(m.At), fmt.Sprintf("before %d of %d, after %d", m.Before, m.Of, m.After), s.inStep(m))
+		at := when(m.At)
+		if m.Steps > 0 {
+			at = when(m.Since) + " to " + at
+		}
+		table.row(at, fmt.Sprintf("before %d of %d, after %d", m.Before, m.Of, m.After), s.inMoment(m))
 	}
 	table.write(b)
 }
 
-// inStep describes what happened in a step.
-func (s Story) inStep(m explore.Moment) string {
-	var texts []string
-	who := ""
-	for _, e := range s.Outcome.Trace {
-		if e.Step != m.Step || e.Kind == trace.Log {
-			continue
-		}
-		if who == "" {
-			who = e.Lane
-		}
-		if e.Text != "" && len(texts) < 3 {
-			texts = append(texts, e.Text)
-		}
-	}
+// maxInMoment is the number of choices or events that describe a moment.
+const maxInMoment = 3
+
+// inMoment describes a moment by the remaining choices that were made in it, or else by what happened.
+func (s Story) inMoment(m explore.Moment) string {
 	if m.Step == 1 {
 		return "settings that were chosen before the first step"
 	}
-	text := fmt.Sprintf("step %d, %s", m.Step, who)
-	if len(texts) > 0 {
-		text += ": " + strings.Join(texts, "; ")
+	first, text := m.Step, fmt.Sprintf("step %d", m.Step)
+	if m.Steps > 0 {
+		first = m.Step - m.Steps + 1
+		text = fmt.Sprintf("steps %d to %d", first, m.Step)
 	}
-	return text
+	var texts []string
+	for _, c := range slices.CompactFunc(s.decisive(), trace.Choice.Alike) {
+		if first <= c.Step && c.Step <= m.Step {
+			texts = append(texts, fmt.Sprintf("%s: %s, at %s", c.Lane, c.Text, when(c.At)))
+		}
+	}
+	if len(texts) == 0 {
+		texts = s.inSteps(first, m.Step)
+	}
+	switch {
+	case len(texts) == 0:
+		return text
+	case len(texts) > maxInMoment:
+		texts = append(texts[:maxInMoment], fmt.Sprintf("and %d more", len(texts)-maxInMoment))
+	}
+	return text + ", " + strings.Join(texts, "; ")
+}
+
+// inSteps describes the events of some steps. A step of a task is one only if it has no other.
+func (s Story) inSteps(first, last uint64) []string {
+	var texts []string
+	ran := ""
+	for _, e := range s.Outcome.Trace {
+		switch {
+		case e.Step < first || e.Step > last || e.Kind == trace.Log:
+		case e.Kind == trace.Step || e.Text == "":
+			ran = cmp.Or(ran, e.Lane)
+		default:
+			texts = append(texts, e.Lane+": "+e.Text)
+		}
+	}
+	if len(texts) == 0 && ran != "" {
+		return []string{ran}
+	}
+	return texts
 }

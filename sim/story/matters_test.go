@@ -46,6 +46,18 @@ func reduced() story.Story {
 	return s
 }
 
+func TestAMomentOfSeveralStepsHasTheChoicesThatWereMadeInThem(t *testing.T) {
+	s := reduced()
+	for i, c := range s.Outcome.Choices {
+		if c.Key == "stall g1#0/push 7" {
+			s.Outcome.Choices[i].Step = 1100
+		}
+	}
+	s.Moments[0].Steps, s.Moments[0].Since = 81, at(13000)
+	assert.Contains(t, s.Text(), "  +13.000s to +14.050s  before 3 of 20, after 20  "+
+		"steps 1100 to 1180, g1/push: is late by 100ms, at +14.100s\n")
+}
+
 func TestStoryLeadsWithTheChoicesThatMatter(t *testing.T) {
 	text := reduced().Text()
 	golden(t, "shrunk", text)

@@ -3,6 +3,7 @@ package story
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -26,6 +27,9 @@ func Reduce(
 	return shrunk.File, s
 }
 
+// maxMoments limits the search for the decisive moments where runs are slow, as those of real programs are.
+const maxMoments = 2 * time.Minute
+
 // Explain returns the most detailed story of a failure that was replayed and still fails. It verifies the
 // remaining choices, or shrinks the failure first if its file was not shrunk, and finds the closest passing run
 // and the decisive moments. That takes some hundred runs. When ctx ends, the story contains what is known by
@@ -38,7 +42,7 @@ func Explain(ctx context.Context, body explore.Body, file explore.File, answer e
 	s.Run = 0 // not part of a campaign
 	if s.Shrunk > 0 {
 		s.Shrunk = max(s.Shrunk, file.ShrunkFrom)
-		s.Moments = explore.Moments{}.Decided(ctx, body, reduced, s.Outcome)
+		s.Moments = explore.Moments{For: maxMoments}.Decided(ctx, body, reduced, s.Outcome)
 	}
 	return s
 }

@@ -23,8 +23,8 @@
 //
 // A timeline depends only on traces, lanes, causes and choices. All it knows about a World is the wording of
 // its trace: "a → b ..." for a message, "begins: ..." and "ends: ..." for a fault, "boot", "crash", "stop",
-// "pause" and "resume" for a node, and the text of a clock change. Any other text is an event without shading.
-// The same failure always produces the same bytes.
+// "exit 1", "pause" and "resume" for a node, and the text of a clock change. Any other text is an event without
+// shading. The same failure always produces the same bytes.
 //
 // A page contains only the last 200,000 events of a longer run, and the last 50,000 operations of its
 // histories, and says how many it omits. Exports are complete.

@@ -41,17 +41,17 @@ func (s *scene) nodeChanged(at, node int, text string) {
 	affects := func(kinds ...spanKind) func(span) bool {
 		return func(p span) bool { return slices.Contains(kinds, p.kind) && p.nodes[0] == node }
 	}
-	switch text {
-	case "boot":
+	switch verb, _, _ := strings.Cut(text, " "); {
+	case text == "boot":
 		s.closeSpans(at, affects(down, stopping, paused))
-	case "crash":
+	case text == "crash", verb == "exit":
 		s.closeSpans(at, affects(stopping, paused))
 		s.openSpan(down, at, text, node)
-	case "stop":
+	case text == "stop":
 		s.openSpan(stopping, at, text, node)
-	case "pause":
+	case text == "pause":
 		s.openSpan(paused, at, text, node)
-	case "resume":
+	case text == "resume":
 		s.closeSpans(at, affects(paused))
 	}
 }

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -59,4 +61,24 @@ func TestEventually(t *testing.T) {
 	c, _ := start(t)
 	c.Eventually("it \"ends\"", time.Minute, func() error { return fmt.Errorf("two\nlines") })
 	panic("the test continues")
+}
+
+// race has one moment at which a late goroutine matters.
+func race() {
+	for second := range 5 {
+		var sold atomic.Int32
+		for range 2 {
+			go func() {
+				if sold.Load() == 0 && sold.Add(1) > 1 && second == 2 {
+					assert.Unreachable("it is sold twice")
+				}
+			}()
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+func TestRace(t *testing.T) {
+	cluster.New(t).StartFunc("a", race)
+	time.Sleep(4 * time.Second)
 }

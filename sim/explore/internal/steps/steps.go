@@ -15,7 +15,10 @@ type Switch struct {
 	until, done   uint64
 }
 
-var _ choice.Follower = (*Switch)(nil)
+var (
+	_ choice.Follower  = (*Switch)(nil)
+	_ choice.Scheduled = (*Switch)(nil)
+)
 
 // NewSwitch returns a chooser that switches from first to second after the given number of steps.
 func NewSwitch(first choice.Chooser, until uint64, second choice.Chooser) *Switch {
@@ -26,11 +29,22 @@ func NewSwitch(first choice.Chooser, until uint64, second choice.Chooser) *Switc
 func (s *Switch) StepDone() { s.done++ }
 
 // Choose implements choice.Chooser.
-func (s *Switch) Choose(c choice.Choice) int {
+func (s *Switch) Choose(c choice.Choice) int { return s.current().Choose(c) }
+
+// Schedule implements choice.Scheduled. It is that of the chooser that answers now.
+func (s *Switch) Schedule() (choice.Schedule, bool) {
+	schedule, _, ok := choice.ScheduleOf(s.current())
+	return schedule, ok
+}
+
+// Answered implements choice.Scheduled. Nobody reads the answers of a run that switches.
+func (s *Switch) Answered(choice.Choice, int) {}
+
+func (s *Switch) current() choice.Chooser {
 	if s.done < s.until {
-		return s.first.Choose(c)
+		return s.first
 	}
-	return s.second.Choose(c)
+	return s.second
 }
 
 // recordedFollower records the answers of a Follower, and notifies it of steps.

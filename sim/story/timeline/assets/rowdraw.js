@@ -60,8 +60,9 @@ function labelOf(m, i, place) {
   return task && !place.nodes[m.lanes[lane].node].isWide ? task + ": " + text : text;
 }
 
-// stepText says why a task continues. Steps that only repeat the one before are skipped.
+// stepText says where a goroutine is, or why a task continues. Steps that only repeat the one before are skipped.
 function stepText(m, i) {
+  if (textOf(m, i)) return textOf(m, i);
   while (isRepeatedStep(m, i)) i = m.cause[i];
   const cause = m.cause[i];
   if (cause < 0) return "continues";

@@ -30,7 +30,7 @@ func TestReportsOfAntithesisAreRead(t *testing.T) {
 		report("Always", "declared by the instrumentor", `"hit":false,"condition":false`): nil,
 		report("Always", withoutCgo, `"hit":true,"condition":false`):                      nil,
 		`{"antithesis_sdk":{"sdk_version":"0.9.0"}}`:                                      nil,
-		`{"antithesis_assert":`:                                                           nil,
+		`{"antithesis_assert":`: nil,
 	} {
 		got, ok := parseAntithesis([]byte(line))
 		require.Equal(t, want != nil, ok, line)

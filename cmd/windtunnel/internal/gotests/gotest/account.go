@@ -21,6 +21,8 @@ type Account struct {
 	Machines []MachineFault
 	Steps    []Step   // where goroutines synchronised, from the first delay
 	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
+	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
+	Cluster *explore.Answer
 
 	delays  []overlay.Taken
 	events  []overlay.Taken // all operations by which goroutines synchronised, in the order in which they began
@@ -55,13 +57,20 @@ type Step struct {
 
 // Describe repeats a run with its choices.
 func (t Test) Describe(ctx context.Context, choices explore.Choices) (Account, error) {
-	chooser := choice.NewReplayer(choices, nil)
+	chooser := choice.NewRecorder(choice.NewReplayer(choices, nil))
 	schedule, _, _ := choice.ScheduleOf(chooser)
 	result, err := t.run(ctx, chooser, schedule, true)
 	if err != nil {
 		return Account{}, err
 	}
-	return t.account(result), nil
+	a := t.account(result)
+	if result.Nodes > 0 {
+		a.Cluster = &explore.Answer{
+			Outcome: t.outcome(result, true), Verdict: explore.Identical, Choices: choices,
+			Asked: chooser.Asked() + uint64(len(result.Delays)),
+		}
+	}
+	return a, nil
 }
 
 // account describes a run that had Run.Describe set.

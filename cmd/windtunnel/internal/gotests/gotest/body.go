@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
@@ -63,14 +64,18 @@ const seeds = 1 << 31
 
 // body returns the function that runs the test once.
 func (t Test) body(ctx context.Context) explore.Body {
+	var hasNodes atomic.Bool // only between their windows can a run change its schedule
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		schedule, answered, ok := choice.ScheduleOf(chooser)
-		if !ok {
+		if _, changes := chooser.(choice.Follower); !ok || changes && !hasNodes.Load() {
 			return explore.Outcome{Unknown: []string{"this schedule cannot be passed to another process"}}
 		}
 		result, err := t.run(ctx, chooser, schedule, keep)
 		if err != nil {
 			return explore.Outcome{Unknown: []string{err.Error()}}
+		}
+		if result.Nodes > 0 {
+			hasNodes.Store(true)
 		}
 		for _, taken := range result.Delays {
 			answered(choiceOf(taken.Delay), int(taken.Kind))
@@ -132,6 +137,10 @@ func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 		return o
 	}
 	names := t.goroutines(r)
+	if r.Nodes > 0 {
+		t.traceCluster(&o, r, names)
+		return o
+	}
 	for _, taken := range r.Delays {
 		o.Choices = append(o.Choices, trace.Choice{
 			Key:    choiceOf(taken.Delay).Key(),
@@ -147,18 +156,9 @@ func (t Test) events(points []overlay.Taken, names map[uint32]string) []trace.Ev
 	var events []trace.Event
 	last := trace.Event{}
 	for _, point := range points {
-		operation, at := t.place(point)
-		if at.File == "" || strings.HasPrefix(operation, "testing.") {
-			continue
-		}
-		e := trace.Event{
-			At: point.At, Lane: names[point.Goroutine], Kind: trace.Note,
-			Text: fmt.Sprintf("%s:%d", t.Package.relative(at.File), at.Line),
-		}
-		if operation != "" {
-			e.Text = operation + " at " + e.Text
-		}
-		if e.Lane == last.Lane && e.Text == last.Text {
+		text, ok := t.pointText(point)
+		e := trace.Event{At: point.At, Lane: names[point.Goroutine], Kind: trace.Note, Text: text}
+		if !ok || e.Lane == last.Lane && e.Text == last.Text {
 			continue
 		}
 		e.ID = uint64(len(events) + 1)
@@ -168,6 +168,19 @@ func (t Test) events(points []overlay.Taken, names map[uint32]string) []trace.Ev
 		last = e
 	}
 	return events
+}
+
+// pointText says where a goroutine synchronised. It is not ok if that is no line of the program.
+func (t Test) pointText(point overlay.Taken) (text string, ok bool) {
+	operation, at := t.place(point)
+	if at.File == "" || strings.HasPrefix(operation, "testing.") {
+		return "", false
+	}
+	text = fmt.Sprintf("%s:%d", t.Package.relative(at.File), at.Line)
+	if operation != "" {
+		text = operation + " at " + text
+	}
+	return text, true
 }
 
 // goroutines names the goroutines of a run by the functions that they run. If that is one of the standard library, such

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -35,8 +36,8 @@ const (
 
 // failure finds out from a test's output why it failed.
 func (t Test) failure(r overlay.Result) *explore.Failure {
-	f := &explore.Failure{Step: r.Steps, At: r.Virtual}
-	output := string(r.Output)
+	at, output := control.CutFailed(string(r.Output))
+	f := &explore.Failure{Step: r.Steps, At: cmp.Or(at, r.Virtual)}
 	if t.Programs {
 		output = program.WithoutInternals(output)
 	}

@@ -108,6 +108,7 @@ type Finding struct {
 	NotWritten string     `json:"not_written,omitempty"`
 	File       string     `json:"file,omitempty"`
 	Replay     string     `json:"replay,omitempty"` // the command
+	Page       string     `json:"page,omitempty"`   // the file with the space-time diagram of a cluster
 
 	Steps []Step `json:"-"`
 	Stack string `json:"-"`
@@ -167,6 +168,9 @@ func (f Finding) Text() string {
 		fmt.Fprintf(&b, "%s\n", f.Plain)
 	case f.NotWritten != "":
 		fmt.Fprintf(&b, "no plain Go test was written: %s\n", f.NotWritten)
+	}
+	if f.Page != "" {
+		fmt.Fprintf(&b, "see: %s\n", f.Page)
 	}
 	if f.Replay != "" {
 		fmt.Fprintf(&b, "replay: %s\n", f.Replay)

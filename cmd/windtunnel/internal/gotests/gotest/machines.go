@@ -55,6 +55,7 @@ func (t Test) machineFaults(r overlay.Result, source sourceFiles) []MachineFault
 		}
 		faults = append(faults, f)
 	}
+	slices.SortStableFunc(faults, func(a, b MachineFault) int { return cmp.Compare(a.At, b.At) })
 	return faults
 }
 

@@ -20,6 +20,7 @@ func (c *cluster) readLog(n *node) {
 	for _, a := range reports {
 		a.Node, a.At = n.name, time.Duration(max(n.ran, n.process.began)-epoch)
 		c.asserted = append(c.asserted, a)
+		c.record.asserted(a)
 		if assertions.Broken(a) && c.failed == nil {
 			c.failed = []byte{} // the report says it all
 		}

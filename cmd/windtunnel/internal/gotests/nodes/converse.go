@@ -66,6 +66,7 @@ func (t *conversation) do(line []byte) {
 			return
 		}
 	}
+	t.c.record.requested(r)
 	reply, err := t.c.act(r)
 	if err != nil {
 		reply.Error = err.Error()
@@ -199,6 +200,7 @@ func (c *cluster) end(n *node) {
 		return
 	}
 	n.ending = true
+	c.record.ended(n, true)
 	n.process.link.stop()
 	c.await(n)
 	c.route(n)

@@ -148,6 +148,7 @@ func (d *disturbance) slot(kind string, length time.Duration) {
 		return
 	}
 	if e := d.drawEpisode(kind, length); e != nil {
+		d.record.drawn(e)
 		d.after(e.when, func() { d.begin(e) })
 	}
 	d.after(length, func() { d.slot(kind, min(2*length, maxSlot)) })

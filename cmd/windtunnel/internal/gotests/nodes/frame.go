@@ -27,6 +27,8 @@ type frame struct {
 	port uint64
 	from uint64
 	data []byte
+
+	event uint64 // the ID of its sending, in a run that is recorded
 }
 
 const frameHead = 7 * 8

@@ -83,10 +83,13 @@ func (c *cluster) send(from, to *node, f frame) {
 		level := w.delays.Ask(c.Chooser, latencyLevels, nil)
 		w.extra = (c.maximum - c.minimum) * time.Duration(level) / (latencyLevels - 1)
 	}
+	f.event = c.record.sent(from, to, f)
 	f.at += int64(c.minimum + w.extra)
 	if f.kind == frameDatagram {
 		if !c.separated(from, to) && to.process != nil {
 			c.arrive(to, f)
+		} else {
+			c.record.dropped(f, "it is cut off or down")
 		}
 		return
 	}
@@ -126,6 +129,7 @@ func (c *cluster) arrive(n *node, f frame) {
 
 // answer is what a machine does with a frame for a process that has ended.
 func (c *cluster) answer(n *node, f frame) {
+	c.record.dropped(f, "no program runs")
 	from, kind := c.byAddress[f.peer], uint64(0)
 	switch f.kind {
 	case frameDial:

@@ -142,6 +142,7 @@ func (c *cluster) boot(n *node) error {
 	memory.setName(n.name)
 	n.process, n.off, n.paused, n.ending, n.result = p, false, false, n.program.Ends, nil
 	n.diskErrors = c.diskErrors(n)
+	c.record.booted(n)
 	go func() {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
@@ -207,13 +208,15 @@ func (n *node) due() int64 {
 // grant lets the node run until a moment.
 func (c *cluster) grant(n *node, until int64) {
 	memory := n.process.memory
-	n.pending = memory.receive(n.pending, until)
+	pending := n.pending
+	n.pending = memory.receive(pending, until)
 	if len(n.pending) > 0 {
 		until = min(until, n.pending[0].at) // there was no room for more
 	}
 	memory.set(fieldNow, uint64(n.resumed))
 	memory.set(fieldUntil, uint64(until))
 	memory.set(fieldSkew, uint64(n.skew))
+	c.record.granted(n, pending[:len(pending)-len(n.pending)], until)
 	n.ran = until
 	n.process.link.run()
 }
@@ -300,6 +303,7 @@ func (c *cluster) gone(n *node) {
 		c.closed(n)
 	}
 	n.code = command.ProcessState.ExitCode()
+	c.record.ended(n, false)
 	if fails {
 		c.powerFailed(n)
 	} else if !n.ending && c.diskErrors(n) > n.diskErrors { // a program may end for that

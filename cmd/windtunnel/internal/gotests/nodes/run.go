@@ -24,6 +24,8 @@ type Run struct {
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
 	// Assertions knows the binaries that have some; nil: they are not judged.
 	Assertions *assertions.Binaries
+	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
+	Strategy func(seed uint64) overlay.Strategy
 }
 
 // EndedByItself is in the output of a test that has failed because a node ended, between the name of the node and what
@@ -59,6 +61,8 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 			wires: map[[2]*node]*wire{}, conns: map[uint64]*connection{},
 		},
 	}
+	c.follower, _ = r.Chooser.(choice.Follower)
+	c.startRecord()
 	c.Test.Timeout = processTime
 	c.test = &node{name: "test"}
 	if err := c.add(c.test); err != nil {
@@ -94,6 +98,9 @@ type cluster struct {
 	talks     map[uint64]*conversation // with tests, by their connections
 	results   []overlay.Result         // of all processes, in the order in which they ended
 	asserted  []overlay.Assertion
+	step      uint64
+	follower  choice.Follower // the Chooser, if it is one
+	record    *record
 	err       error
 	lives     map[string]uint64 // how many processes the nodes of a name have had
 	cleared   int               // how many clusters the test has had before this one
@@ -128,6 +135,7 @@ func (c *cluster) play() {
 			c.timedOut = true
 			return
 		}
+		c.nextStep()
 		next, first := int64(never), c.first()
 		if len(c.later) > 0 {
 			next = c.later[0].at
@@ -239,6 +247,7 @@ func (c *cluster) result() (overlay.Result, error) {
 	for _, taken := range [][]overlay.Taken{all.Delays, all.Events} {
 		slices.SortStableFunc(taken, func(a, b overlay.Taken) int { return cmp.Compare(a.At, b.At) })
 	}
+	c.record.complete(&all)
 	return all, nil
 }
 

@@ -1,0 +1,91 @@
+package gotest
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// testNode is the node of the test itself.
+const testNode = "test"
+
+// traceCluster gives the outcome of a described run with nodes its trace and its choices: what the host has seen, the
+// goroutines of all nodes, and the failure.
+func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint32]string) {
+	laneOf := func(point overlay.Taken) string {
+		if point.Node == "" {
+			return testNode + "/" + names[point.Goroutine]
+		}
+		return names[point.Goroutine]
+	}
+	o.Choices = slices.Clone(r.Choices)
+	for _, d := range r.Delays {
+		o.Choices = append(o.Choices, trace.Choice{
+			Key: choiceOf(d.Delay).Key(), Answer: int(d.Kind), Step: d.Step, At: d.At, Lane: laneOf(d),
+			Text: t.describe(d),
+		})
+	}
+	events := slices.Clone(r.Trace)
+	for _, point := range r.Events {
+		if text, ok := t.pointText(point); ok {
+			events = append(events, trace.Event{
+				Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text,
+			})
+		}
+	}
+	if f := o.Failure; f != nil {
+		f.Who = cmp.Or(f.Who, testNode)
+		for _, e := range r.Trace {
+			if e.Lane == f.Who && strings.HasPrefix(e.Text, "exit ") && !f.Invariant { // it has ended by itself
+				f.At = e.At
+			}
+		}
+		events = append(events, trace.Event{At: f.At, Lane: f.Who, Kind: trace.Fail, Text: f.Key})
+	}
+	o.Trace = inOrder(events)
+	if at := slices.IndexFunc(o.Trace, func(e trace.Event) bool { return e.Kind == trace.Fail }); at >= 0 {
+		o.Failure.Step = o.Trace[at].Step
+	}
+}
+
+// inOrder sorts the events of several nodes by time, and numbers them again. The windows of nodes overlap, so an event
+// gets the latest step so far. One that is not the end of a message has what its node received last as its cause.
+func inOrder(events []trace.Event) []trace.Event {
+	rank := func(e trace.Event) int { // a fault precedes what it does
+		if e.Kind == trace.Fault {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(events, func(a, b trace.Event) int {
+		return cmp.Or(cmp.Compare(a.At, b.At), rank(a)-rank(b))
+	})
+	renumbered, received := map[uint64]uint64{}, map[string]uint64{}
+	last := trace.Event{Step: 1}
+	for i := range events {
+		e := &events[i]
+		if e.ID != 0 {
+			renumbered[e.ID] = uint64(i + 1)
+		}
+		e.ID, e.Step = uint64(i+1), max(e.Step, last.Step)
+		e.Hash = choice.HashString(last.Hash, e.Lane+" "+e.Text)
+		node, _, _ := strings.Cut(e.Lane, "/")
+		switch e.Kind {
+		case trace.Deliver:
+			e.Cause, received[node] = renumbered[e.Cause], e.ID
+		case trace.Drop:
+			e.Cause = renumbered[e.Cause]
+		case trace.Node:
+			received[node] = e.ID
+		case trace.Send, trace.Step, trace.Note, trace.Fail:
+			e.Cause = received[node]
+		}
+		last = *e
+	}
+	return events
+}

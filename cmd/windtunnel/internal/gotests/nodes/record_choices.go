@@ -1,0 +1,118 @@
+package nodes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// startRecord makes a run that is described record its events and its choices.
+func (c *cluster) startRecord() {
+	if !c.Test.Describe {
+		return
+	}
+	c.record = &record{c: c, windows: map[string][]window{}, down: map[*node]bool{}, latest: map[*node]int64{}}
+	c.Chooser = recordedChooser{c.Chooser, c.record}
+}
+
+// recordedChooser describes the answers of another one that are not the default.
+type recordedChooser struct {
+	choice.Chooser
+	*record
+}
+
+func (r recordedChooser) Choose(question choice.Choice) int {
+	answer := r.Chooser.Choose(question)
+	if answer != 0 {
+		lane, text := r.describe(question, answer)
+		r.choices = append(r.choices, trace.Choice{
+			Key: question.Key(), Answer: answer, Step: r.c.step, At: r.c.passed(), Lane: lane, Text: text,
+		})
+	}
+	return answer
+}
+
+// describe returns what a choice affects, and how.
+func (r *record) describe(question choice.Choice, answer int) (lane, text string) {
+	label := question.Stream.Label()
+	subject, rest, _ := strings.Cut(label, "/")
+	switch {
+	case question.Kind == choice.Delay:
+		by := (r.c.maximum - r.c.minimum) * time.Duration(answer) / (latencyLevels - 1)
+		return strings.Replace(label, ">", " → ", 1), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
+	case question.Kind == choice.Config:
+		return world, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
+	case strings.HasPrefix(rest, "disk/"):
+		return subject, "its disk loses something that is not synced"
+	case strings.HasPrefix(rest, "doom/"):
+		return subject, "its power will fail"
+	}
+	return world, "a fault is drawn that does not begin" // addFaults describes the others
+}
+
+// drawnEpisode is an episode with the choices that have made it.
+type drawnEpisode struct {
+	*episode
+	choices []int // their indexes
+	calm    int64 // when the test ended all faults; 0: it did not
+}
+
+// drawn records that the latest choices have made an episode.
+func (r *record) drawn(e *episode) {
+	if r == nil {
+		return
+	}
+	d := drawnEpisode{episode: e}
+	for i := len(r.choices) - 1; i >= 0 && r.choices[i].Step == r.c.step; i-- {
+		if strings.HasPrefix(r.choices[i].Key, "fault disturb/"+e.kind+"/") {
+			d.choices = append(d.choices, i)
+		}
+	}
+	r.episodes = append(r.episodes, d)
+}
+
+// addFaults records the faults when the run has ended: only then it is known where the power has failed.
+func (r *record) addFaults() {
+	for _, fault := range r.c.faults {
+		if fault.Text == "" { // it has found no program
+			continue
+		}
+		lane, text := cmp.Or(fault.Node, world), faultText(fault)
+		at := slices.IndexFunc(r.episodes, func(e drawnEpisode) bool { return e.fault == fault })
+		if at >= 0 {
+			for _, i := range r.episodes[at].choices {
+				r.choices[i].At, r.choices[i].Lane, r.choices[i].Text = fault.At, lane, text
+			}
+		}
+		add := func(at int64, kind trace.Kind, text string) {
+			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // that of the event before it
+		}
+		began := epoch + int64(fault.At)
+		if at < 0 || fault.Kind == PowerCut || fault.Kind == "crash" { // the node is down until it boots
+			add(began, trace.Fault, text)
+			for _, loss := range fault.Lost {
+				add(began, trace.Disk, loss.What)
+			}
+			continue
+		}
+		text = strings.TrimPrefix(fault.Node+": "+text, ": ")
+		add(began, trace.Fault, "begins: "+text)
+		if end := min(began+int64(r.episodes[at].lasts), cmp.Or(r.episodes[at].calm, never)); end <= r.c.now {
+			add(end, trace.Fault, "ends: "+text)
+		}
+	}
+}
+
+// faultText returns what a fault does. The report of the failure has the line of the program.
+func faultText(fault *overlay.Fault) string {
+	if len(fault.Stack) > 0 {
+		return fault.Text + " an operation on its disk"
+	}
+	return fault.Text
+}
