@@ -69,12 +69,3 @@ func (m *memory) sent() []frame {
 	m.set(fieldSent, 0)
 	return frames
 }
-
-// The results of wait.
-type state int
-
-const (
-	waits state = iota // for its next window
-	ended
-	stuck // in real time
-)

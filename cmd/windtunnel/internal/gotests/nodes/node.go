@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -9,9 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
@@ -52,7 +49,7 @@ type node struct {
 
 // process is one life of a node.
 type process struct {
-	link    link
+	link    *link
 	memory  *memory
 	log     *assertions.Log
 	command *exec.Cmd
@@ -62,10 +59,7 @@ type process struct {
 	err     error
 }
 
-const (
-	firstPid = 5_000_000 // more than the machine has: a stray signal hits nobody
-	patience = 20        // seconds in which a node does not come to the end of its window, until it is ended
-)
+const firstPid = 5_000_000 // more than the machine has: a stray signal hits nobody
 
 // add makes a node whose program does not run yet.
 func (c *cluster) add(n *node) error {
@@ -115,7 +109,7 @@ func (c *cluster) boot(n *node) error {
 	if err != nil {
 		return err
 	}
-	link, err := newLink(patience)
+	link, err := newLink()
 	if err != nil {
 		memory.close()
 		return err
@@ -146,7 +140,9 @@ func (c *cluster) boot(n *node) error {
 	go func() {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
-		p.link.other.Close() // whoever waits for the node finds its end
+		for _, end := range p.link.others {
+			end.Close() // whoever waits for the node finds its end
+		}
 	}()
 	c.await(n)
 	c.route(n)
@@ -174,7 +170,8 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 		command.ExtraFiles = append(command.ExtraFiles, file)
 		return uint64(len(command.ExtraFiles) + 2)
 	}
-	p.memory.set(fieldLink, descriptor(p.link.other))
+	p.memory.set(fieldLink, descriptor(p.link.others[0]))
+	descriptor(p.link.others[1])
 	command.Env = append(command.Env, fmt.Sprintf("WINDTUNNEL_NODE=%d", descriptor(p.memory.file)))
 	if n != c.test {
 		c.fail(n.disk.Prepare(command))
@@ -224,14 +221,10 @@ func (c *cluster) grant(n *node, until int64) {
 // await waits until the node has run to the end of its window, or has ended.
 func (c *cluster) await(n *node) {
 	p := n.process
-	state := p.link.wait()
-	for used := 0; state == stuck; state = p.link.wait() {
-		before := used
-		if used = p.used(); used-before < busyTicks {
-			n.dump() // it waits for something in real time: show where
-		}
-	}
-	if state == waits {
+	c.watchdog.begin(p)
+	waits := p.link.wait()
+	c.watchdog.end()
+	if waits {
 		n.next = int64(min(p.memory.get(fieldNext), never))
 		return
 	}
@@ -249,33 +242,6 @@ func (c *cluster) await(n *node) {
 		}
 	}
 	c.results = append(c.results, p.result)
-}
-
-// dump ends the process after it has printed the stacks of its goroutines.
-func (n *node) dump() {
-	if process := n.process.command.Process; process != nil {
-		_ = process.Signal(syscall.SIGQUIT)
-	}
-}
-
-// busyTicks is the processor time, in hundredths of a second, that a program needs within patience to count as one that
-// computes. The Go runtime itself uses a little while all goroutines wait.
-const busyTicks = patience * 100 / 20
-
-// used returns the processor time that the process has used, in hundredths of a second. It is 0 if that is not known.
-func (p *process) used() int {
-	if p.command == nil || p.command.Process == nil {
-		return 0
-	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.command.Process.Pid))
-	if err != nil {
-		return 0
-	}
-	const user, system = 11, 12 // after the name, which may have spaces
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	inUser, _ := strconv.Atoi(fields[user])
-	inSystem, _ := strconv.Atoi(fields[system])
-	return inUser + inSystem
 }
 
 // endOf returns what is known of a program that has ended.

@@ -63,6 +63,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	}
 	c.follower, _ = r.Chooser.(choice.Follower)
 	c.startRecord()
+	go c.watchdog.watch(ctx)
 	c.Test.Timeout = processTime
 	c.test = &node{name: "test"}
 	if err := c.add(c.test); err != nil {
@@ -89,6 +90,7 @@ type cluster struct {
 	folder    string // for the files of its nodes
 	deadline  time.Time
 	timedOut  bool
+	watchdog  watchdog
 	now       int64   // virtual time, in ns since 1970
 	test      *node   // the first of the nodes
 	nodes     []*node // in the order in which they were added
@@ -203,7 +205,7 @@ func (c *cluster) stop() {
 	for _, n := range c.nodes {
 		if n.process != nil {
 			if n == c.test && c.timedOut {
-				n.dump()
+				n.process.dump()
 			}
 			n.process.link.stop()
 			c.await(n)

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"errors"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -32,44 +33,47 @@ func (m *memory) close() {
 	m.file.Close()
 }
 
-// link is the host's end of a connection to a node. Each byte that it sends lets the node run, and each that it
-// receives says that the node has reached the end of its window.
+// link connects the host with a node by two pipes. Each byte that the host sends lets the node run, and each that it
+// receives says that the node has reached the end of its window. With a socket, each read would wake the writer, too.
 type link struct {
-	fd    int
-	other *os.File // the node's end
+	to, from int         // to is -1 when it is closed
+	others   [2]*os.File // the node's ends: it reads the first, and writes the second
 }
 
-// newLink returns a link whose wait lasts for at most patience seconds.
-func newLink(patience int64) (link, error) {
-	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return link{}, os.NewSyscallError("socketpair", err)
+func newLink() (*link, error) {
+	var to, from [2]int
+	if err := unix.Pipe2(to[:], unix.O_CLOEXEC); err != nil {
+		return nil, os.NewSyscallError("pipe2", err)
 	}
-	l := link{pair[0], os.NewFile(uintptr(pair[1]), "link")}
-	err = unix.SetsockoptTimeval(l.fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Sec: patience})
-	return l, os.NewSyscallError("setsockopt", err)
+	if err := unix.Pipe2(from[:], unix.O_CLOEXEC); err != nil {
+		return nil, errors.Join(os.NewSyscallError("pipe2", err), unix.Close(to[0]), unix.Close(to[1]))
+	}
+	others := [2]*os.File{os.NewFile(uintptr(to[0]), "link"), os.NewFile(uintptr(from[1]), "link")}
+	return &link{to[1], from[0], others}, nil
 }
 
 // run lets the node run. A node that has ended does not matter: wait notices it.
-func (l link) run() { _, _ = unix.SendmsgN(l.fd, []byte{1}, nil, nil, unix.MSG_NOSIGNAL) }
+func (l *link) run() { _, _ = unix.Write(l.to, []byte{1}) }
 
-// wait returns when the node has reached the end of its window, has ended, or does neither for too long.
-func (l link) wait() state {
+// wait returns when the node has reached the end of its window, and false if it has ended instead.
+func (l *link) wait() bool {
 	var signal [1]byte
 	for {
-		switch n, err := unix.Read(l.fd, signal[:]); {
-		case n == 1:
-			return waits
-		case err == unix.EINTR:
-		case err == unix.EAGAIN:
-			return stuck
-		default:
-			return ended
+		if n, err := unix.Read(l.from, signal[:]); err != unix.EINTR {
+			return n == 1
 		}
 	}
 }
 
 // stop makes the node exit where it waits.
-func (l link) stop() { _ = unix.Shutdown(l.fd, unix.SHUT_WR) }
+func (l *link) stop() {
+	if l.to >= 0 {
+		_ = unix.Close(l.to)
+		l.to = -1
+	}
+}
 
-func (l link) close() { _ = unix.Close(l.fd) }
+func (l *link) close() {
+	l.stop()
+	_ = unix.Close(l.from)
+}

@@ -13,11 +13,11 @@ func newMemory() (*memory, error) { return nil, errNoLinux }
 
 func (m *memory) close() {}
 
-type link struct{ other *os.File }
+type link struct{ others [2]*os.File }
 
-func newLink(int64) (link, error) { return link{}, errNoLinux }
+func newLink() (*link, error) { return nil, errNoLinux }
 
-func (link) run()        {}
-func (link) wait() state { return ended }
-func (link) stop()       {}
-func (link) close()      {}
+func (*link) run()       {}
+func (*link) wait() bool { return false }
+func (*link) stop()      {}
+func (*link) close()     {}
