@@ -72,7 +72,7 @@ type testSearch struct {
 	cache    string                   // the folder for what calls share
 	memory   map[string]gotest.Memory // of earlier calls, by package
 	failing  failingRuns
-	races    []explore.Report // of tests with a data race that needs no delay
+	atOnce   []explore.Report // of tests whose failure needs no delay
 	spent    time.Duration    // of For, to examine the tests
 	result   gotest.Result
 }
@@ -176,7 +176,7 @@ func (s *testSearch) searchAll(binaries string) error {
 	s.recall()
 	known := s.replayKept(all)
 	searched := s.examine(all)
-	if len(searched)+len(known)+len(s.races) == 0 && s.c.ctx.Err() == nil {
+	if len(searched)+len(known)+len(s.atOnce) == 0 && s.c.ctx.Err() == nil {
 		return &exit{exitcode.NotStarted, errors.New("none of these tests can be searched")}
 	}
 	if err := s.search(searched, known); err != nil {

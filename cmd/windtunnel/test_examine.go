@@ -165,8 +165,8 @@ func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) 
 		test.Programs, test.Cluster, test.MaxSteps = e.Programs, e.Cluster, e.MaxSteps()
 		name := test.ScenarioName()
 		s.tests[name], s.examined[name] = test, *e
-		if e.Race != nil {
-			s.races = append(s.races, explore.Report{Scenario: name, Runs: 1, Found: []explore.Found{*e.Race}})
+		if e.Found != nil {
+			s.atOnce = append(s.atOnce, explore.Report{Scenario: name, Runs: 1, Found: []explore.Found{*e.Found}})
 			continue
 		}
 		searched = append(searched, gotest.Searched{

@@ -64,10 +64,10 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 	}
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--skip", "Race", "--seed", "1", "--seeds", "1", "--for", "20m")
-	require.Zero(t, code, out)
+	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "1 of 3 tests repeat exactly")
-	require.Regexp(t, `TestAlways: it fails .*: it answers: dial tcp .* connection refused\n`, out)
-	require.Regexp(t, `TestEventually: it fails .*: it "ends": not so within 1m0s: two\nlines\n`, out)
+	require.Regexp(t, `FAIL: \S+TestAlways: .*\nit answers\n +dial tcp .* connection refused\n`, out)
+	require.Regexp(t, `FAIL: \S+TestEventually: .*\nit "ends"\n +not so within 1m0s: two\n +lines\n`, out)
 }
 
 // The example is linearizable. It is not if two writes with one version count as the same.
@@ -86,7 +86,7 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 	source = bytes.Replace(source, []byte("e.Value > than.Value"), []byte("false"), 1)
 	require.NoError(t, os.WriteFile("store.go", source, 0o600))
 	code, out = testCommandLine(t, search...)
-	require.NotZero(t, code, out) // it may fail without any delay
+	require.Equal(t, exitcode.Failed, code, out)
 	require.Regexp(t, `the store is linearizable:?\s+no order of the \d+ operations .*\n`+
 		` *read by client \d returned \d+; .* correct\n +\+[\d.]+s +to .* client \d  `, out)
 }

@@ -42,7 +42,7 @@ func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFai
 	}
 	s.result.Base, s.result.Took = s.base, time.Since(started)
 	s.remember(reports, known)
-	all := slices.Clone(s.races)
+	all := slices.Clone(s.atOnce)
 	for _, report := range reports {
 		all = append(all, report.Report)
 	}

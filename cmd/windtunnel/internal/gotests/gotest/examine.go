@@ -24,8 +24,9 @@ type Examined struct {
 	EndsAll bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
-	// Race is a data race that needs no delay. Plain go test may never have the order in which it happens.
-	Race *explore.Found `json:"-"`
+	// Found is a failure that needs no delay, and that plain go test does not report: a data race, whose order it may
+	// never have, or any failure of a cluster, which it skips.
+	Found *explore.Found `json:"-"`
 	// Programs reports that the test makes up programs by package sim/ops.
 	Programs bool `json:"programs,omitempty"`
 	// Cluster reports that it starts nodes by package sim/cluster.
@@ -64,8 +65,10 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) (e Examined) {
 		case !r.Passed:
 			outcome := t.outcome(r, false)
 			f, name := outcome.Failure, t.Package.Path+"."+t.Name
-			if file := explore.NewFile(name, explore.Random.Name, 0, outcome, explore.Choices{}); IsRace(file) {
-				return Examined{Notes: r.Notes, Race: &explore.Found{Times: 1, Outcome: outcome, File: file}}
+			file := explore.NewFile(name, explore.Random.Name, 0, outcome, explore.Choices{})
+			if IsRace(file) || r.Nodes > 0 {
+				found := &explore.Found{Times: 1, Outcome: outcome, File: file}
+				return Examined{Notes: r.Notes, Found: found, Cluster: r.Nodes > 0, Assertions: r.Assertions}
 			}
 			problem := fmt.Sprintf("it fails when it runs alone, without any delay: %s: %s", f.Key, f.Message)
 			return Examined{Problem: problem, Notes: r.Notes, Assertions: r.Assertions}

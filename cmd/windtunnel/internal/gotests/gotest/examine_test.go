@@ -21,7 +21,7 @@ func TestADataRaceWithoutDelaysIsAFailure(t *testing.T) {
 		}
 		e := test.Examine(t.Context(), time.Minute)
 		require.Empty(t, e.Problem)
-		require.NotNil(t, e.Race)
-		require.Equal(t, "data race at "+file+":12", e.Race.Outcome.Failure.Key)
+		require.NotNil(t, e.Found)
+		require.Equal(t, "data race at "+file+":12", e.Found.Outcome.Failure.Key)
 	}
 }
