@@ -116,16 +116,18 @@ func (c *cluster) boot(n *node) error {
 	}
 	p := &process{began: c.now, link: link, memory: memory, ended: make(chan struct{})}
 	c.lives[n.name]++
-	run := c.Test
+	run, tag := c.Test, uint64(maxTag)
 	if n != c.test {
 		run.Seed = choice.Mix(choice.HashString(run.Seed, n.name), c.lives[n.name])
 		run.Folder, run.MaxSteps = n.disk.Folder, 0
-		memory.set(fieldTag, run.Seed>>32%255+1)
+		tag = run.Seed>>32%maxTag + 1
 		if n.program.Function == 0 {
 			run.Binary = n.binary
 			memory.set(fieldProgram, 1)
 		}
 	}
+	memory.set(fieldTag, tag)
+	run.Delays = tagged(run.Delays, tag)
 	c.openLog(p, run.Binary)
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
 	memory.set(fieldPid, firstPid+c.lives[n.name])
@@ -147,6 +149,14 @@ func (c *cluster) boot(n *node) error {
 	c.await(n)
 	c.route(n)
 	return nil
+}
+
+// maxTag is the largest tag. That is the highest byte of the numbers of a process's goroutines, from 1 on.
+const maxTag = 255
+
+// tagged returns the delays of the process with a tag. Those of all processes may be more than one can be given.
+func tagged(delays []overlay.Delay, tag uint64) []overlay.Delay {
+	return slices.DeleteFunc(slices.Clone(delays), func(d overlay.Delay) bool { return uint64(d.Goroutine>>24) != tag })
 }
 
 // prepare changes the command of a test's process to that of a node.
