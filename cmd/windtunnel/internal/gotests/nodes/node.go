@@ -98,6 +98,7 @@ func (c *cluster) free(n *node) {
 	if n.disk != nil {
 		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
 		n.output.Close()
+		_ = os.Remove(n.output.Name()) // the folder of the run is removed in any case
 	}
 }
 

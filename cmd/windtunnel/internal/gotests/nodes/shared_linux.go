@@ -3,6 +3,7 @@ package nodes
 import (
 	"errors"
 	"os"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,6 +39,7 @@ func (m *memory) close() {
 type link struct {
 	to, from int         // to is -1 when it is closed
 	others   [2]*os.File // the node's ends: it reads the first, and writes the second
+	running  bool        // in a window
 }
 
 func newLink() (*link, error) {
@@ -49,15 +51,33 @@ func newLink() (*link, error) {
 		return nil, errors.Join(os.NewSyscallError("pipe2", err), unix.Close(to[0]), unix.Close(to[1]))
 	}
 	others := [2]*os.File{os.NewFile(uintptr(to[0]), "link"), os.NewFile(uintptr(from[1]), "link")}
-	return &link{to[1], from[0], others}, nil
+	return &link{to: to[1], from: from[0], others: others}, nil
 }
 
 // run lets the node run. A node that has ended does not matter: wait notices it.
-func (l *link) run() { _, _ = unix.Write(l.to, []byte{1}) }
+func (l *link) run() {
+	signal := [1]byte{1}
+	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(l.to), uintptr(unsafe.Pointer(&signal)), 1)
+	l.running = true
+}
 
 // wait returns when the node has reached the end of its window, and false if it has ended instead.
+//
+// Most windows take microseconds. For so long this goroutine keeps its processor, by calls of which the scheduler does
+// not learn: handing it over and back would cost more than the window. The wait is bounded, and a signal ends it, so
+// that a garbage collection or another goroutine is not held up.
 func (l *link) wait() bool {
 	var signal [1]byte
+	if l.running {
+		l.running = false
+		poll, limit := unix.PollFd{Fd: int32(l.from), Events: unix.POLLIN}, unix.NsecToTimespec(5e6)
+		ready, _, _ := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&poll)), 1,
+			uintptr(unsafe.Pointer(&limit)), 0, 0, 0)
+		if ready == 1 {
+			n, _, _ := unix.RawSyscall(unix.SYS_READ, uintptr(l.from), uintptr(unsafe.Pointer(&signal)), 1)
+			return n == 1
+		}
+	}
 	for {
 		if n, err := unix.Read(l.from, signal[:]); err != unix.EINTR {
 			return n == 1
