@@ -6,14 +6,16 @@ COMMIT    ?= $(shell git rev-parse HEAD)
 NIGHT     ?= 5h
 RUNS      ?= 1000
 MINUTES   ?= 30
-CHAOS     ?= 1
-GATES     ?= 3
+LASTS     ?= 5m
+SPEED     ?= 20
+BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 
+NODES        = ./cmd/windtunnel/internal/gotests/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp matrix chaos takeovers mixed guide recipes rates gotests power planted one-seed suites goker types hour sim sim-commit sim-night generate ci clusters
+.PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites goker types hour sim sim-commit sim-night generate ci clusters
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -33,8 +35,12 @@ pictures: ## the report, the live pages and the terminal view in out/pictures, b
 bench: ## the figures of benchmarks/README.md
 	cd benchmarks && go run .
 
-clusters: ## how fast clusters of ordinary programs run, RUNS runs of one seed (1000); for benchmarks/README.md
-	go test -count=1 -timeout=0 -v -run '^TestFigures$$' ./cmd/windtunnel/internal/gotests/nodes -figures -runs $(RUNS)
+clusters: ## how fast clusters of ordinary programs run, in SPEED (20) runs each; for benchmarks/README.md
+	go test -count=1 -timeout=0 -v -run '^TestFigures' $(NODES) -runs $(SPEED)
+
+one-hash: ## one seed of three raft servers with power cuts gives one hash: RUNS runs (1000), half of them in BESIDE (/dev/shm)
+	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/raft" \
+		-repeat.test TestEntriesAreKept -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
 
 fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
 	FUZZ_RUNS=$(FUZZ_RUNS) .ci/run fuzz
@@ -60,17 +66,14 @@ mutants-shrink: ## how small the failures of the scenarios' mutants become; for 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback
 	go test -count=1 -parallel=8 -run '^TestScenariosOverTCP$$' ./scenarios -tcp=all
 
-matrix: ## every process of a cluster killed, paused, stopped and restarted in the middle of a job
-	.ci/run matrix
+deployed: ## the binary on simulated machines: every failure of every role, takeovers, upgrades from the released versions
+	.ci/run deployed
 
-chaos: ## five teams share real processes that are killed and paused, and whose connections are disturbed, for MINUTES (30), as the seed CHAOS (1) says; GATES (3) need etcd, 1 does not
-	go test -count=1 -v -timeout=0 -run '^TestChaos$$' ./cmd/windtunnel -chaos $(MINUTES)m -chaos.seed $(CHAOS) -chaos.gates $(GATES)
+chaos: ## five teams share simulated machines to which anything may happen, for LASTS (5m) a run; a search of MINUTES (30)
+	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./cmd/windtunnel/internal/deployed --run '^TestChaos' --for $(MINUTES)m
 
 takeovers: ## how long results stand still when a gate, manager or worker dies, what the ledger and a flood of jobs cost: ROUNDS (3) times
 	go test -count=1 -v -timeout=0 -run '^TestFigures' ./cmd/windtunnel -figures $(ROUNDS)
-
-mixed: ## clusters of this version and the released one, each role old and new in turn
-	.ci/run mixed
 
 guide: ## every command and file of the guides in docs/, in empty modules
 	.ci/run guide

@@ -16,10 +16,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/audit"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/link"
 )
 
 const shortJob = `
@@ -153,7 +153,8 @@ func TestInterruptedRunCancelsItsJobAndLeavesNothingBehind(t *testing.T) {
 	require.Equal(t, "CANCELLED", r.State)
 	require.Equal(t, 130, r.ExitCode)
 	require.True(t, got.Complete, "the target was not stopped in order")
-	explained(t, r, got)
+	require.NoError(t, audit.AddsUp(r))
+	require.NoError(t, audit.Explains(r, got.Received))
 }
 
 func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
@@ -163,9 +164,6 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 	}
 	elsewhere := job("builtin", "http://127.0.0.1:1")
 	taken := start(t, "gate", "--listen", "127.0.0.1:0").address
-	nobody, err := link.Open() // keeps its port from others
-	require.NoError(t, err)
-	t.Cleanup(nobody.Close)
 	config := jobFile(t, "listne: 127.0.0.1:0\n")
 	for name, mistake := range map[string]struct {
 		args []string
@@ -183,7 +181,7 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 		"no unit":          {[]string{"run", job("duration: 2s", "duration: 2")}, 2, "unit"},
 		"report of nobody": {[]string{"run", elsewhere, "--report", "x"}, 2, "builtin"},
 		"nobody at the gate": {[]string{"run", elsewhere,
-			"--gate", nobody.Address(), "--connect", "300ms"}, 3, nobody.Address()},
+			"--gate", "127.0.0.1:1", "--connect", "300ms"}, 3, "127.0.0.1:1"},
 		"address in use":   {[]string{"gate", "--listen", taken}, 3, "in use"},
 		"cluster in use":   {[]string{"up", "--listen", taken}, 3, "in use"},
 		"no cores":         {[]string{"worker", "--name", "w", "--cores", "0"}, 2, "must be 1 to 65536"},

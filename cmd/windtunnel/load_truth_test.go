@@ -304,30 +304,3 @@ func agreesWithSamples(t *testing.T, r *results.Document, path string) {
 	require.Equal(t, []uint64{r.OK, r.Failed, r.Unknown, r.Interrupted},
 		[]uint64{outcomes["ok"], outcomes["failed"], outcomes["unknown"], outcomes["interrupted"]})
 }
-
-// addsUp checks that the parts of a result add up to the whole, whatever has happened to its job.
-func addsUp(t *testing.T, r *results.Document) {
-	t.Helper()
-	sum := r.Reconciliation[len(r.Reconciliation)-1]
-	require.Equal(t, r.Requests, r.OK+r.Failed+r.Unknown+r.Interrupted)
-	planned, workflows := r.Requests+sum.RefusedSent+sum.UnknownAtMost+sum.Missing, uint64(0)
-	for _, n := range r.NotSent {
-		planned += n
-	}
-	if r.Complete {
-		require.Equal(t, r.Planned, planned)
-	}
-	for _, w := range r.Workflows {
-		workflows += w.Requests
-	}
-	require.Equal(t, r.Requests, workflows)
-	require.Equal(t, r.OK+r.Failed+r.Unknown, r.Latency.Count)
-	if r.Series == nil {
-		return
-	}
-	ended := uint64(0)
-	for i := range r.Series.Points {
-		ended += r.Series.Points[i].Ended()
-	}
-	require.Equal(t, r.Requests, ended+r.Unwindowed)
-}

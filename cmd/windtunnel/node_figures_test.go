@@ -4,6 +4,7 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"io"
 	"log/slog"
 	"slices"
@@ -167,7 +168,8 @@ func processorTimes(t *testing.T, place []string) (gate, others time.Duration) {
 	f.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0"}, place...)...)
 	f.start("dc-a", "manager", "--datacenter", "dc-a", "--listen", "127.0.0.1:0", "--gate", f.nodes["gate"].address)
 	f.start("worker", "worker", "--name", "w", "--cores", "2", "--manager", f.nodes["dc-a"].address)
-	run := f.run("run", f.jobFile(costJob), "--gate", f.nodes["gate"].address, "--out", "results.json")
+	job := jobFile(t, fmt.Sprintf(costJob, f.target.URL))
+	run := f.run("run", job, "--gate", f.nodes["gate"].address, "--out", "results.json")
 	run.end()
 	require.Equal(t, "COMPLETED", run.resultsOf(t).State, run.output)
 	others = run.ProcessState.UserTime() + run.ProcessState.SystemTime()

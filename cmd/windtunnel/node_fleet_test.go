@@ -5,7 +5,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -13,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -24,14 +22,11 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
 )
 
-// fleet is a cluster whose nodes are separate processes: a gate and, in each of two datacenters, a manager and two
-// workers with one core. The target runs in this process.
+// fleet is a cluster whose nodes are real processes. The target runs in this process.
 type fleet struct {
-	t        *testing.T
-	programs map[string]string // by command, if it is not this version's
-	hasty    string            // the datacenter that soon gives up a silent process, if any
-	target   *countingTarget
-	nodes    map[string]*process // "gate", "dc-a", "dc-a-w1"
+	t      *testing.T
+	target *countingTarget
+	nodes  map[string]*process // "gate", "dc-a", "dc-a-w1"
 }
 
 // process is a started command, with its output so far.
@@ -46,40 +41,13 @@ type process struct {
 // bound is when a process that should have ended is killed. It is far longer than any test takes.
 const bound = 5 * time.Minute
 
-// startFleet starts a cluster. programs are those of other versions, by command. hasty is the datacenter that soon
-// gives up a silent process; "" for none. gate has further arguments of the gate.
-func startFleet(t *testing.T, programs map[string]string, hasty string, gate ...string) *fleet {
-	f := &fleet{t: t, programs: programs, hasty: hasty, target: newCountingTarget(t), nodes: map[string]*process{}}
-	f.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0"}, gate...)...)
-	for _, dc := range []string{"dc-a", "dc-b"} {
-		f.startManager(dc, "127.0.0.1:0")
-		f.startWorker(dc, dc+"-w1")
-		f.startWorker(dc, dc+"-w2")
-	}
-	return f
-}
-
-// jobFile writes a job file for the fleet's target; the only %s in text is replaced by its address.
-func (f *fleet) jobFile(text string) string {
-	f.t.Helper()
-	return jobFile(f.t, strings.TrimSpace(fmt.Sprintf(text, f.target.URL)))
-}
-
-// timeouts adds those of a datacenter, on which its nodes must agree.
-func (f *fleet) timeouts(dc string, args ...string) []string {
-	if dc == f.hasty {
-		return silences(args...)
-	}
-	return patience(args...)
-}
-
 func (f *fleet) startManager(dc, listen string) {
-	f.start(dc, f.timeouts(dc, "manager", "--datacenter", dc, "--listen", listen,
+	f.start(dc, patience("manager", "--datacenter", dc, "--listen", listen,
 		"--gate", f.nodes["gate"].address)...)
 }
 
 func (f *fleet) startWorker(dc, name string) {
-	f.start(name, f.timeouts(dc, "worker", "--name", name, "--manager", f.nodes[dc].address)...)
+	f.start(name, patience("worker", "--name", name, "--manager", f.nodes[dc].address)...)
 }
 
 // start starts a node, and returns when it listens.
@@ -102,9 +70,6 @@ func (f *fleet) start(name string, args ...string) {
 func (f *fleet) run(args ...string) *process {
 	f.t.Helper()
 	p := &process{Cmd: command(f.t, args...), output: newTranscript(), ended: make(chan struct{})}
-	if program := f.programs[args[0]]; program != "" {
-		p.Path = program
-	}
 	p.Stdout, p.Stderr = p.output, p.output.log()
 	require.NoError(f.t, p.Start())
 	p.started = time.Now()

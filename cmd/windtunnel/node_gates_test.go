@@ -4,9 +4,7 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -27,40 +25,6 @@ func startEtcd(t *testing.T, members int, flags ...string) *etcdcluster.Cluster 
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c
-}
-
-// The gate that leads is killed while a job runs: another one takes over, and every request counts once.
-func TestAnotherGateContinuesTheJobsOfAKilledOne(t *testing.T) {
-	t.Parallel()
-	ledger := "etcd://" + startEtcd(t, 1).Endpoints()[0] + "/test"
-	gates, addresses := map[string]*node{}, []string{}
-	for i := range 3 {
-		gate := start(t, "gate", "--name", fmt.Sprintf("gate-%d", i), "--listen", "127.0.0.1:0", "--ledger", ledger,
-			"--lease", "5s")
-		gates[gate.address] = gate
-		addresses = append(addresses, gate.address)
-	}
-	at := strings.Join(addresses, ",")
-	manager := start(t, "manager", "--datacenter", "dc-a", "--listen", "127.0.0.1:0", "--gate", at)
-	start(t, "worker", "--name", "w", "--manager", manager.address, "--cores", "3")
-	report := filepath.Join(t.TempDir(), "report.json")
-	target := start(t, "target", "--listen", "127.0.0.1:0", "--report", report)
-	// What was measured while no gate led is older than the lease, and must still count in its window.
-	text := strings.NewReplacer(", dc-b", "", "maximum_age: 2s", "maximum_age: 1m").Replace(steady(10))
-	job := jobFile(t, text+"target: http://"+target.address+"\n")
-	out := filepath.Join(t.TempDir(), "results.json")
-	running := show(t, "run", job, "--gate", at, "--out", out)
-	id := running.job()
-	running.elapsed(1)
-	leader := leaderOf(t, addresses, id)
-	gates[leader].kill(t)
-	code, output := running.end()
-	require.Equal(t, exitcode.Held, code, output)
-	r := readResults(t, out)
-	require.Equal(t, "COMPLETED", r.State)
-	require.Empty(t, r.Lost)
-	require.Zero(t, target.stop())
-	require.Equal(t, r.Requests, received(t, report).Received, "each request was sent once, and counted once")
 }
 
 // leaderOf returns the only gate that knows a job. The others name it. On a busy machine, one may not answer in time,

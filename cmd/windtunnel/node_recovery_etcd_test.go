@@ -66,7 +66,7 @@ func recoverFromNoMajority(r *trial) {
 	health, _ := r.try(r.command(), "ETCDCTL_DIAL_TIMEOUT=2s")
 	unhealthy := r.message().String()
 	for _, m := range lost {
-		require.Regexp(r.t, m.Clients.Address()+".* "+unhealthy, health)
+		require.Regexp(r.t, m.Endpoint()+".* "+unhealthy, health)
 	}
 	r.startMembers(lost)
 	r.losesNothing(id, 0)

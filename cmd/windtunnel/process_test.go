@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/jsonschema-go/jsonschema"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/audit"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/target"
 	"github.com/windtunnel/windtunnel/internal/group"
@@ -123,12 +123,6 @@ func isPortTaken(output string, tries int) bool {
 	return true
 }
 
-// silences shortens the timeouts, so that a failure is detected soon. If the machine is so busy that a healthy worker
-// gets no processor for a while, that one is given up, too: what a test checks must allow for it (see lostIn).
-func silences(args ...string) []string {
-	return append(patience(args...), "--dead", "2s", "--grace", "1s")
-}
-
 // patience leaves the timeouts as they are, so that no process is given up because the machine is busy.
 func patience(args ...string) []string {
 	return append(args, "--heartbeat", "250ms", "--stop-within", "8s") // a worker waits for half of it
@@ -178,16 +172,9 @@ func readResults(t *testing.T, path string) *results.Document {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)
-	text, err := os.ReadFile("../../docs/results.schema.json")
+	schema, err := audit.ReadSchema("../../docs/results.schema.json")
 	require.NoError(t, err)
-	var schema jsonschema.Schema
-	require.NoError(t, json.Unmarshal(text, &schema))
-	rules, err := schema.Resolve(nil)
-	require.NoError(t, err)
-	var document any
-	require.NoError(t, json.Unmarshal(data, &document))
-	require.NoError(t, rules.Validate(document))
-	r, err := results.Read(path)
+	r, err := schema.Parse(data)
 	require.NoError(t, err)
 	return r
 }
@@ -198,17 +185,4 @@ func jobFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "job.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
-}
-
-// explained checks that the target's count lies within the bounds of the reconciliation. Requests without an answer
-// may or may not have reached the target.
-func explained(t *testing.T, r *results.Document, got target.Report) {
-	t.Helper()
-	require.True(t, got.Complete)
-	addsUp(t, r)
-	sum := r.Reconciliation[len(r.Reconciliation)-1]
-	require.Equal(t, r.Requests, sum.Sent)
-	certain := sum.Sent + sum.RefusedSent
-	require.GreaterOrEqual(t, got.Received+r.Unknown, certain)
-	require.LessOrEqual(t, got.Received, certain+sum.UnknownAtMost)
 }

@@ -1,8 +1,8 @@
 // Package etcdcluster runs an etcd cluster on this machine, for tests and measurements of what depends on one.
 //
-// It needs the program etcd in PATH. Each member listens on Unix sockets, and is reached through links on loopback
-// ([github.com/windtunnel/windtunnel/internal/link]), by clients and by the other members. So no port can be taken by
-// somebody else while a member is down, and its connections can be disturbed.
+// It needs the program etcd in PATH. Each member listens on Unix sockets, and is reached through ports of loopback
+// that lead there, by clients and by the other members. So no port can be taken by somebody else
+// while a member is down.
 //
 //simvet:outside it runs other processes
 package etcdcluster
@@ -22,7 +22,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/group"
-	"github.com/windtunnel/windtunnel/internal/link"
 )
 
 // Cluster is a running cluster.
@@ -33,14 +32,13 @@ type Cluster struct {
 
 // Member is one member. It is killed and started by one goroutine at a time.
 type Member struct {
-	Name    string
-	Clients *link.Link // through which clients reach it
-	Peers   *link.Link // through which the other members reach it
+	Name string
 
-	folder  string
-	args    []string
-	process *exec.Cmd // nil while it is down
-	ended   chan struct{}
+	clients, peers link // through which clients and the other members reach it
+	folder         string
+	args           []string
+	process        *exec.Cmd // nil while it is down
+	ended          chan struct{}
 }
 
 // Start starts a cluster of n members, and returns when each of them answers. Each gets the further flags. The error
@@ -69,15 +67,15 @@ func (c *Cluster) start(ctx context.Context, n int, flags []string) error {
 		c.Members = append(c.Members, m)
 		var errs [3]error
 		errs[0] = os.Mkdir(m.folder, 0o700)
-		m.Clients, errs[1] = link.Open()
-		m.Peers, errs[2] = link.Open()
+		m.clients, errs[1] = openLink(filepath.Join(m.folder, clientSocket))
+		m.peers, errs[2] = openLink(filepath.Join(m.folder, peerSocket))
 		if err := errors.Join(errs[:]...); err != nil {
 			return fmt.Errorf("etcd cluster: %w", err)
 		}
-		peers = append(peers, m.Name+"=http://"+m.Peers.Address())
+		peers = append(peers, m.Name+"=http://"+m.peers.address())
 	}
 	for _, m := range c.Members {
-		clients, members := "http://"+m.Clients.Address(), "http://"+m.Peers.Address()
+		clients, members := "http://"+m.Endpoint(), "http://"+m.peers.address()
 		m.args = append([]string{
 			"--name", m.Name, "--data-dir", "data", "--initial-cluster", strings.Join(peers, ","),
 			"--listen-client-urls", "unix://" + clientSocket, "--advertise-client-urls", clients,
@@ -102,7 +100,7 @@ const clientSocket, peerSocket = "clients:1", "peers:1"
 // Endpoints returns the addresses for clients, "127.0.0.1:PORT" of each member.
 func (c *Cluster) Endpoints() (addresses []string) {
 	for _, m := range c.Members {
-		addresses = append(addresses, m.Clients.Address())
+		addresses = append(addresses, m.Endpoint())
 	}
 	return addresses
 }
@@ -111,9 +109,9 @@ func (c *Cluster) Endpoints() (addresses []string) {
 func (c *Cluster) Close() {
 	for _, m := range c.Members {
 		m.Kill()
-		for _, l := range []*link.Link{m.Clients, m.Peers} {
-			if l != nil {
-				l.Close()
+		for _, l := range []link{m.clients, m.peers} {
+			if l.Listener != nil {
+				_ = l.Close()
 			}
 		}
 	}
@@ -146,8 +144,6 @@ func (m *Member) Start() error {
 		close(ended)
 	}()
 	m.process, m.ended = process, ended
-	m.Clients.Lead(filepath.Join(m.folder, clientSocket))
-	m.Peers.Lead(filepath.Join(m.folder, peerSocket))
 	return nil
 }
 
@@ -161,6 +157,9 @@ func (m *Member) Variables() []string {
 	}
 }
 
+// Endpoint returns its address for clients, "127.0.0.1:PORT".
+func (m *Member) Endpoint() string { return m.clients.address() }
+
 // DataDir returns the directory with the member's data.
 func (m *Member) DataDir() string { return filepath.Join(m.folder, "data") }
 
@@ -169,16 +168,9 @@ func (m *Member) Kill() {
 	if m.process == nil {
 		return
 	}
-	m.Clients.Lead("")
-	m.Peers.Lead("")
 	_ = m.process.Process.Kill()
 	<-m.ended
 	m.process = nil
-}
-
-// Signal sends a signal to a member that is running.
-func (m *Member) Signal(s os.Signal) error {
-	return m.process.Process.Signal(s) //nolint:wrapcheck // nothing to add
 }
 
 // Wait returns when a member that was started answers, for which it needs a majority of the cluster. It gives up after
@@ -206,7 +198,7 @@ func (m *Member) Wait(ctx context.Context) error {
 func (m *Member) healthy(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.Clients.Address()+"/health", nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.Endpoint()+"/health", nil)
 	if err != nil {
 		return false
 	}

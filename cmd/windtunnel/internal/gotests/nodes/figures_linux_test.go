@@ -13,98 +13,122 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-var (
-	figures = flag.Bool("figures", false, "measure clusters for benchmarks/README.md; compiles the standard library")
-	runs    = flag.Int("runs", 10, "how often one seed is run")
+var runs = flag.Int("runs", 0, "how often each cluster is run, for benchmarks/README.md")
+
+// The packages with the clusters that are measured.
+const (
+	raft     = "../../../../../examples/raft"
+	deployed = "../../deployed"
+	starts   = "testdata/starts"
 )
 
-// beats returns a run of testdata/beats.
-func beats(t *testing.T) overlay.Run {
+// built returns a run of a test without delays and without faults.
+func built(t *testing.T, folder, test string) Run {
 	t.Helper()
-	if !*figures {
-		t.Skip("compiles the standard library; make clusters runs it")
-	}
-	root, err := filepath.Abs("../../../../..")
+	folder, err := filepath.Abs(folder)
 	require.NoError(t, err)
-	folder := t.TempDir()
-	require.NoError(t, os.CopyFS(folder, os.DirFS("testdata/beats")))
-	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
-	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.work"), []byte(workspace), 0o600))
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	toolchain, err := overlay.FindToolchain(t.Context(), folder)
 	require.NoError(t, err)
 	o, err := overlay.Prepare(toolchain, filepath.Join(cache, "windtunnel"))
 	require.NoError(t, err)
-	binary := filepath.Join(t.TempDir(), "beats.test")
+	binary := filepath.Join(t.TempDir(), "cluster.test")
 	require.NoError(t, o.Build(t.Context(), folder, ".", binary))
-	return overlay.Run{Binary: binary, Folder: folder, Test: "^TestBeats$", Seed: 1, Timeout: time.Minute}
+	run := Run{
+		Test: overlay.Run{
+			Binary: binary, Folder: folder, Test: "^" + test + "$", Seed: 1, Timeout: 10 * time.Minute,
+			Env: []string{control.TestVariable + "=1"},
+		},
+		Chooser: choice.NewReplayer(nil, nil), Programs: &Programs{Overlay: o, Folder: t.TempDir()},
+	}
+	return run
 }
 
-// TestFigures logs how fast clusters run, and requires that one seed gives one run.
-func TestFigures(t *testing.T) {
-	test := beats(t)
-	process := cost{}
-	for range *runs {
-		process.measure(t, func() { require.NoError(t, exec.Command(test.Binary, "-test.run=^$").Run()) })
-	}
-	none := clusters(t, test, 0, 0)
-	three := clusters(t, test, 3, 0)
-	t.Logf("processor time of a node from start to end: %v; of an ordinary process of the same program: %v",
-		(three.median()-none.median())/3, process.median())
-	for _, c := range []struct{ nodes, seconds int }{{1, 300}, {3, 300}, {12, 60}} {
-		ran := clusters(t, test, c.nodes, c.seconds)
-		per := func(used time.Duration) float64 { return float64(c.seconds) / used.Seconds() }
-		t.Logf("%d nodes: %.0f virtual seconds a second of processor time, %.0f a second; one hash in %d runs",
-			c.nodes, per(ran.median()), per(ran.real[len(ran.real)/2]), *runs)
-	}
-}
-
-// clusters runs nodes for some seconds of virtual time, several times with one seed.
-func clusters(t *testing.T, test overlay.Run, nodes, seconds int) (c cost) {
+// measured returns such a run, whose programs are built.
+func measured(t *testing.T, folder, test string) Run {
 	t.Helper()
-	test.Env = []string{"WINDTUNNEL_CLUSTER=1", fmt.Sprint("NODES=", nodes), fmt.Sprint("SECONDS=", seconds)}
-	hash := uint64(0)
-	for i := range *runs {
-		c.measure(t, func() {
-			result, err := Run{Test: test, Chooser: choice.NewSeeded(1)}.Start(t.Context())
-			require.NoError(t, err)
-			require.True(t, result.Passed, "%s", result.Output)
-			if i == 0 {
-				hash = result.Hash
-			}
-			require.Equal(t, hash, result.Hash, "run %d", i)
+	if *runs == 0 {
+		t.Skip("compiles for minutes; make clusters runs it")
+	}
+	run := built(t, folder, test)
+	passes(t, run)
+	return run
+}
+
+func passes(t *testing.T, run Run) overlay.Result {
+	t.Helper()
+	result, err := run.Start(t.Context())
+	require.NoError(t, err)
+	require.True(t, result.Passed, "%s", result.Output)
+	return result
+}
+
+// TestFiguresOfSpeed logs how fast clusters run, each run under the faults of another seed.
+func TestFiguresOfSpeed(t *testing.T) {
+	for _, c := range []struct{ name, folder, test string }{
+		{"1", starts, "TestOneServer"},
+		{"3", raft, "TestEntriesAreKept"},
+		{"12", deployed, "TestTwelveNodesLosePower"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			run := measured(t, c.folder, c.test)
+			var virtual time.Duration
+			used := measure(t, func() {
+				for seed := range uint64(*runs) {
+					run.Chooser = choice.NewSeeded(seed + 1)
+					virtual += passes(t, run).Virtual
+				}
+			})
+			t.Logf("runs of %v: %.0f virtual seconds a second, %.0f a second of processor time; %.0f runs a minute; "+
+				"the host has %.0f %% of the processor time",
+				(virtual / time.Duration(*runs)).Round(time.Second), virtual.Seconds()/used.real.Seconds(),
+				virtual.Seconds()/used.all().Seconds(), float64(*runs)/used.real.Minutes(),
+				100*used.host.Seconds()/used.all().Seconds())
 		})
 	}
-	return c
 }
 
-// cost has what something took, several times: sorted.
-type cost struct{ real, processor []time.Duration }
-
-func (c *cost) measure(t *testing.T, do func()) {
-	t.Helper()
-	began, used := time.Now(), usedByAll(t)
-	do()
-	c.real = append(c.real, time.Since(began))
-	c.processor = append(c.processor, usedByAll(t)-used)
-	slices.Sort(c.real)
-	slices.Sort(c.processor)
+// TestFiguresOfAStart logs the processor time of a node from start to end, and of an ordinary process of its program.
+func TestFiguresOfAStart(t *testing.T) {
+	const nodes = 20
+	run := measured(t, starts, "TestStarts")
+	ordinary := filepath.Join(t.TempDir(), "server")
+	require.NoError(t, exec.CommandContext(t.Context(), "go", "build", "-o", ordinary, "./"+starts).Run())
+	median := func(do func()) time.Duration {
+		var times []time.Duration
+		for range *runs {
+			times = append(times, measure(t, do).all())
+		}
+		slices.Sort(times)
+		return times[len(times)/2]
+	}
+	withNodes := func(n int) time.Duration {
+		t.Setenv("NODES", fmt.Sprint(n))
+		return median(func() { passes(t, run) })
+	}
+	t.Logf("a node: %v; an ordinary process: %v", (withNodes(nodes)-withNodes(0))/nodes,
+		median(func() { require.NoError(t, exec.CommandContext(t.Context(), ordinary, "-version").Run()) }))
 }
 
-func (c *cost) median() time.Duration { return c.processor[len(c.processor)/2] }
+// cost is what something has taken: real time, and processor time of this process and of those that it has started.
+type cost struct{ real, host, nodes time.Duration }
 
-// usedByAll returns the processor time of this process and of those that it has started and that have ended.
-func usedByAll(t *testing.T) (used time.Duration) {
+func (c cost) all() time.Duration { return c.host + c.nodes }
+
+func measure(t *testing.T, do func()) cost {
 	t.Helper()
-	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+	used := func(who int) time.Duration {
 		var usage syscall.Rusage
 		require.NoError(t, syscall.Getrusage(who, &usage))
-		used += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+		return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 	}
-	return used
+	began, host, nodes := time.Now(), used(syscall.RUSAGE_SELF), used(syscall.RUSAGE_CHILDREN)
+	do()
+	return cost{time.Since(began), used(syscall.RUSAGE_SELF) - host, used(syscall.RUSAGE_CHILDREN) - nodes}
 }

@@ -1,18 +1,19 @@
 package nodes
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
+	"runtime"
 	"slices"
+	"sync"
+	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -22,45 +23,71 @@ var (
 	repeatTest   = flag.String("repeat.test", "", "the name of that test")
 	repeatRuns   = flag.Int("repeat.runs", 10, "how often")
 	repeatSeed   = flag.Uint64("repeat.seed", 1, "of the faults, the delays and the random numbers")
+	repeatBeside = flag.String("repeat.beside", "", "a folder on another kind of file system, for half of the runs; "+
+		"half of those in each place run several at a time, more than there are processors")
 )
 
 // One seed, with its faults and delays, gives one run of any cluster test. benchmarks/clusters reads the line that this
 // prints.
 func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 	if *repeatFolder == "" {
-		t.Skip("compiles the standard library; make servers runs it")
+		t.Skip("compiles the standard library; make one-hash and make servers run it")
 	}
-	cache, err := os.UserCacheDir()
-	require.NoError(t, err)
-	toolchain, err := overlay.FindToolchain(t.Context(), *repeatFolder)
-	require.NoError(t, err)
-	o, err := overlay.Prepare(toolchain, filepath.Join(cache, "windtunnel"))
-	require.NoError(t, err)
-	run := Run{
-		Programs: &Programs{Overlay: o, Folder: t.TempDir()},
-		Test: overlay.Run{
-			Binary: filepath.Join(t.TempDir(), "test"), Folder: *repeatFolder, Test: "^" + *repeatTest + "$",
-			Env: []string{control.TestVariable + "=1"}, Timeout: 10 * time.Minute,
-			Seed: *repeatSeed, DelaySeed: *repeatSeed, Strategy: overlay.Strategy{Every: 1000, Ranked: 16},
-		},
+	run := built(t, *repeatFolder, *repeatTest)
+	run.Test.Seed, run.Test.DelaySeed = *repeatSeed, *repeatSeed
+	run.Test.Strategy = overlay.Strategy{Every: 1000, Ranked: 16}
+	folders, atOnce := []string{os.TempDir()}, []int{1}
+	if *repeatBeside != "" {
+		folders, atOnce = append(folders, *repeatBeside), append(atOnce, 2*runtime.NumCPU())
+		require.NotEqual(t, fileSystem(t, folders[0]), fileSystem(t, folders[1]), "the kinds of file systems")
 	}
-	require.NoError(t, o.Build(t.Context(), *repeatFolder, ".", run.Test.Binary))
 	times, cuts := map[uint64]int{}, 0
-	for range *repeatRuns {
-		run.Chooser = choice.NewSeeded(*repeatSeed)
-		result, err := run.Start(t.Context())
-		require.NoError(t, err)
-		require.True(t, result.Ran && !result.TimedOut, "%s", result.Output)
-		t.Logf("hash %016x, %d steps, %d blocked system calls", result.Hash, result.Steps, result.Blocked)
-		times[result.Hash]++
-		cuts = 0
-		for _, fault := range result.Faults {
-			if fault.Kind == PowerCut && fault.Effects > 0 {
-				cuts++
+	for _, folder := range folders {
+		t.Setenv("TMPDIR", folder)
+		for _, n := range atOnce {
+			for _, result := range repeat(t, run, *repeatRuns/len(folders)/len(atOnce), n) {
+				require.True(t, result.Ran && !result.TimedOut, "%s", result.Output)
+				if times[result.Hash]++; times[result.Hash] == 1 {
+					t.Logf("hash %016x, %d steps, %d blocked system calls", result.Hash, result.Steps, result.Blocked)
+				}
+				cuts = powerCuts(result)
 			}
+			t.Logf("after the runs in %s, %d at a time: %v", folder, n, slices.Collect(maps.Values(times)))
 		}
 	}
 	fmt.Printf("the same: %d of %d runs with %d power cuts\n",
 		slices.Max(slices.Collect(maps.Values(times))), *repeatRuns, cuts)
 	require.Len(t, times, 1, "runs by their hash")
+}
+
+// repeat returns the results of runs with the faults of one seed, some of them at a time.
+func repeat(t *testing.T, run Run, times, atOnce int) []overlay.Result {
+	results, errs := make([]overlay.Result, times), make([]error, times)
+	var lanes sync.WaitGroup
+	for lane := range atOnce {
+		lanes.Go(func() {
+			for i, own := lane, run; i < times; i += atOnce {
+				own.Chooser = choice.NewSeeded(*repeatSeed)
+				results[i], errs[i] = own.Start(t.Context())
+			}
+		})
+	}
+	lanes.Wait()
+	require.NoError(t, errors.Join(errs...))
+	return results
+}
+
+func powerCuts(r overlay.Result) (cuts int) {
+	for _, fault := range r.Faults {
+		if fault.Kind == PowerCut && fault.Effects > 0 {
+			cuts++
+		}
+	}
+	return cuts
+}
+
+func fileSystem(t *testing.T, folder string) int64 {
+	var status syscall.Statfs_t
+	require.NoError(t, syscall.Statfs(folder, &status))
+	return int64(status.Type) //nolint:unconvert // its type depends on the processor
 }

@@ -1,6 +1,4 @@
-//go:build unix
-
-package main
+package deployed
 
 import (
 	"fmt"
@@ -17,7 +15,7 @@ import (
 // team is a team of the policy. The names of its clients and jobs begin with its own.
 type team struct {
 	name    string
-	clients []string // their tokens
+	clients []string // the flags with their tokens
 }
 
 // newTeams returns five teams with twenty clients. Their sizes differ, so that the shares would, too, if jobs started
@@ -36,7 +34,7 @@ func newTeams(token func(client string) string) (teams []*team) {
 func policyOf(teams []*team) string {
 	text := "teams:\n"
 	for _, t := range teams {
-		text += fmt.Sprintf("  %[1]s: {clients: [%[1]s-*], targets: [127.0.0.1]}\n", t.name)
+		text += fmt.Sprintf("  %[1]s: {clients: [%[1]s-*], targets: [test]}\n", t.name)
 	}
 	return text
 }
@@ -52,7 +50,10 @@ var (
 
 // tryAsStranger lets another team try one command while a job runs. All teams and commands have their turn.
 func (c *chaos) tryAsStranger(job *chaosJob) {
-	n := int(c.attempts.Add(1))
+	c.mu.Lock()
+	c.attempts++
+	n := c.attempts
+	c.mu.Unlock()
 	others := slices.DeleteFunc(slices.Clone(c.teams), func(t *team) bool { return t == job.team })
 	commands := len(jobCommands) + len(listCommands)
 	if stranger, i := others[n/commands%len(others)], n%commands; i < len(jobCommands) {
@@ -65,86 +66,66 @@ func (c *chaos) tryAsStranger(job *chaosJob) {
 // isRefused fails the test if a team can use the job of another one. It returns false if no gate has answered, or none
 // has the job's result yet.
 func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
-	p := c.runAs(stranger.clients[0], command, job.id)
-	output := p.output.String()
-	if p.end() == 0 || jobName.MatchString(output) || strings.Contains(output, "had ended before") {
+	output, code := c.launch(command, job.id, stranger.clients[0]).end()
+	if code == 0 || jobName.MatchString(output) || strings.Contains(output, "had ended before") {
 		c.t.Errorf("%s could use %s with %s: %s", stranger.name, job.name, command, output)
 	}
-	return c.countHidden(command+" JOB", strings.Contains(output, "neither of the same team nor an operator"))
+	return strings.Contains(output, "neither of the same team nor an operator")
 }
 
 // listsOwnJobs fails the test if a team's list has a job of another one. It returns false if it has no job at all.
 func (c *chaos) listsOwnJobs(of *team, command string) bool {
-	output := c.runAs(of.clients[0], command, "--limit", "1000").output.String()
+	output, _ := c.launch(command, "--limit", "1000", of.clients[0]).end()
 	names := jobName.FindAllStringSubmatch(output, -1)
 	if i := slices.IndexFunc(names, func(name []string) bool { return name[1] != of.name }); i >= 0 {
 		c.t.Errorf("%s sees %s with %s: %s", of.name, names[i][0], command, output)
 	}
-	return c.countHidden(command, len(names) > 0)
-}
-
-func (c *chaos) countHidden(command string, hidden bool) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if hidden {
-		c.hidden[command]++
-	}
-	return hidden
+	return len(names) > 0
 }
 
 // judgePrivacy repeats the attempts when the faults have ended: now a gate must answer each of them. They are on a job
-// whose result its own team can fetch.
+// whose result its own team can fetch, if it has one.
 func (c *chaos) judgePrivacy() {
-	jobs := c.allJobs()
+	time.Sleep(time.Minute) // until one gate leads, and has written the results
+	judged := 0
 	for i, of := range c.teams {
-		at := -1
-		c.repeat("results JOB of "+of.name, func() bool {
-			at = slices.IndexFunc(jobs, func(job chaosJob) bool {
-				return job.team == of && job.id != "" && c.runAs(of.clients[0], "results", job.id).end() == 0
-			})
-			return at >= 0
+		at := slices.IndexFunc(c.jobs, func(job *chaosJob) bool {
+			if job.team != of || job.id == "" {
+				return false
+			}
+			_, code := c.launch("results", job.id, of.clients[0]).end()
+			return code == 0
 		})
 		if at < 0 {
 			continue
 		}
-		stranger := c.teams[(i+1)%len(c.teams)]
+		judged++
 		for _, command := range jobCommands {
-			c.repeat(command+" JOB of "+stranger.name, func() bool { return c.isRefused(stranger, command, &jobs[at]) })
+			require.True(c.t, c.isRefused(c.teams[(i+1)%len(c.teams)], command, c.jobs[at]), command)
 		}
 		for _, command := range listCommands {
-			c.repeat(command+" of "+of.name, func() bool { return c.listsOwnJobs(of, command) })
+			require.True(c.t, c.listsOwnJobs(of, command), command)
 		}
 	}
-	c.log("jobs were hidden from other teams, by command: %v", c.hidden)
-}
-
-// repeat tries until a gate answers: on a busy machine, another one may take over at any time.
-func (c *chaos) repeat(what string, answered func() bool) {
-	for range maxTries {
-		if answered() || c.t.Failed() {
-			return
-		}
-		time.Sleep(time.Second)
-	}
-	c.t.Errorf("%s never got the answer that is expected", what)
+	require.Positive(c.t, judged)
 }
 
 const (
 	// maxUnfairness is by how much a team's share may differ from an equal one, as a part of that.
 	maxUnfairness = 0.1
-	// minTurns is how many jobs of each team must start, on average, to judge shares. A gate that begins to lead does
-	// not know whose turn it is, so a few jobs more or less mean nothing.
+	// minTurns is how many jobs of each team must start, on average, to judge shares: a few jobs more or less mean
+	// nothing.
 	minTurns = 40
 )
 
 // judgeShares compares the shares of the teams. The share of a team is its part of the jobs that have sent their first
 // request while all teams competed: from when each had submitted a job until the end of the faults.
 func (c *chaos) judgeShares() {
-	jobs, from := c.allJobs(), c.began
+	var from time.Time
 	for _, of := range c.teams {
 		first := c.end
-		for i := range jobs {
-			if job := &jobs[i]; job.team == of && job.id != "" && job.submitted.Before(first) {
+		for _, job := range c.jobs {
+			if job.team == of && job.id != "" && job.submitted.Before(first) {
 				first = job.submitted
 			}
 		}
@@ -153,15 +134,15 @@ func (c *chaos) judgeShares() {
 		}
 	}
 	started := make([]int, len(c.teams))
-	for i := range jobs {
-		if job := &jobs[i]; job.started.After(from) && job.started.Before(c.end) {
+	for _, job := range c.jobs {
+		if began := c.target.began("/" + job.name); began.After(from) && began.Before(c.end) {
 			started[slices.Index(c.teams, job.team)]++
 		}
 	}
 	worst, judged := unfairness(started)
-	c.log("jobs started, by team: %v; at most %.1f %% from an equal share", started, 100*worst)
+	c.t.Logf("jobs started, by team: %v; at most %.1f %% from an equal share", started, 100*worst)
 	if !judged {
-		c.log("shares are NOT judged: that needs %d jobs of each team, so run longer", minTurns)
+		c.t.Logf("shares are NOT judged: that needs %d jobs of each team, so run longer", minTurns)
 	} else if worst > maxUnfairness {
 		c.t.Errorf("a share is %.1f %% from an equal one, and may be %v %%", 100*worst, 100*maxUnfairness)
 	}

@@ -8,66 +8,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 )
-
-// restartGate kills the gate and starts it again, with the same address and data. It returns what the gate found.
-func (p *processes) restartGate(t *testing.T, data string) string {
-	t.Helper()
-	p.gate.kill(t)
-	p.gate = start(t, "gate", "--listen", p.gate.address, "--data", data)
-	return p.gate.next(t, `^found in .*: (.*)`)
-}
-
-// A gate that keeps its jobs is killed while one runs and another waits, and when both have ended.
-func TestAGateThatWasKilledContinuesItsJobs(t *testing.T) {
-	t.Parallel()
-	data := filepath.Join(t.TempDir(), "new", "data")
-	p := boot(t, 2, "--data", data)
-	job := func(seconds float64) string {
-		text := strings.Replace(steady(seconds), "maximum_age: 2s", "maximum_age: 1m", 1)
-		return p.job(t, strings.TrimSpace(text)+"\ndeadline: 30m")
-	}
-	at := []string{"--gate", p.gate.address}
-	first := filepath.Join(t.TempDir(), "first.json")
-	running := show(t, append([]string{"run", job(12), "--out", first}, at...)...)
-	id := running.job()
-	waiting := show(t, append([]string{"run", job(1), "--detach"}, at...)...)
-	second := waiting.job()
-	code, output := waiting.end()
-	require.Zero(t, code, output)
-	require.Equal(t, []string{second}, waiting.said[:1], "a script can use it as it is")
-	running.elapsed(1)
-
-	require.Contains(t, []string{
-		"2 jobs that continue, 0 that have ended",
-		"1 jobs that continue, 1 that have ended", // a busy machine took too long to submit the second one
-	}, p.restartGate(t, data))
-	running.elapsed(2)
-	p.restartGate(t, data)
-	code, output = running.end()
-	require.Equal(t, exitcode.Held, code, output)
-	r := readResults(t, first)
-	require.Equal(t, "COMPLETED", r.State)
-	require.EqualValues(t, 720, r.Requests)
-	require.Empty(t, r.Lost)
-
-	code, output, problems := windtunnel(t, append([]string{"follow", second}, at...)...)
-	require.Equal(t, exitcode.Held, code, output+problems)
-	require.Equal(t, "0 jobs that continue, 2 that have ended", p.restartGate(t, data))
-	for _, id := range []string{id, second} {
-		code, output, problems = windtunnel(t, append([]string{"status", id}, at...)...)
-		require.Zero(t, code, problems)
-		require.Contains(t, output, "COMPLETED")
-	}
-	require.Zero(t, p.target.stop())
-	require.EqualValues(t, 780, received(t, p.report).Received, "each request was sent once, and counted once")
-}
 
 // keptLedger returns a copy of the ledger of the released version, with a job in every state: j5sbghsx is COMPLETED,
 // j1a710yo PARTIAL, j4cyjdkq was RUNNING when the gate was killed, and j4d665xq QUEUED.

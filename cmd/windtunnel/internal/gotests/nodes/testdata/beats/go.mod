@@ -1,3 +1,0 @@
-module example.com/beats
-
-go 1.26.0
