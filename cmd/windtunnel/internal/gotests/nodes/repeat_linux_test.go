@@ -89,5 +89,5 @@ func powerCuts(r overlay.Result) (cuts int) {
 func fileSystem(t *testing.T, folder string) int64 {
 	var status syscall.Statfs_t
 	require.NoError(t, syscall.Statfs(folder, &status))
-	return int64(status.Type) //nolint:unconvert // its type depends on the processor
+	return int64(status.Type)
 }
