@@ -30,12 +30,12 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 			Text: t.describe(d),
 		})
 	}
-	events := slices.Clone(r.Trace)
+	events, last := slices.Clone(r.Trace), trace.Event{}
 	for _, point := range r.Events {
-		if text, ok := t.pointText(point); ok {
-			events = append(events, trace.Event{
-				Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text,
-			})
+		text, ok := t.pointText(point)
+		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}
+		if ok && (e.Lane != last.Lane || e.Text != last.Text || e.Step != last.Step) { // a line may have several
+			events, last = append(events, e), e
 		}
 	}
 	if f := o.Failure; f != nil {
@@ -50,6 +50,8 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 	o.Trace = inOrder(events)
 	if at := slices.IndexFunc(o.Trace, func(e trace.Event) bool { return e.Kind == trace.Fail }); at >= 0 {
 		o.Failure.Step = o.Trace[at].Step
+		// Nodes continue while the test ends. Only the last event is kept of that: it has the last step.
+		o.Trace = slices.Delete(o.Trace, at+1, max(at+1, len(o.Trace)-1))
 	}
 }
 

@@ -30,8 +30,23 @@ type record struct {
 
 // window is a step in which a node ran.
 type window struct {
-	step  uint64
-	until time.Duration
+	step        uint64
+	from, until time.Duration
+}
+
+// stepAt returns the step of the window that is nearest to a time. A process counts from the end of its
+// initialisation, and may run a little beyond its window.
+func stepAt(windows []window, at time.Duration) uint64 {
+	next, _ := slices.BinarySearchFunc(windows, at, func(w window, at time.Duration) int {
+		return cmp.Compare(w.until, at)
+	})
+	switch {
+	case len(windows) == 0:
+		return 0
+	case next == len(windows), next > 0 && at-windows[next-1].until < windows[next].from-at:
+		return windows[next-1].step
+	}
+	return windows[next].step
 }
 
 // world is the lane of what happens to no single node.
@@ -62,7 +77,12 @@ func (r *record) granted(n *node, frames []frame, until int64) {
 	if r == nil {
 		return
 	}
-	r.windows[n.name] = append(r.windows[n.name], window{r.c.step, sinceEpoch(until)})
+	from := min(n.next, until)
+	if len(frames) > 0 {
+		from = min(from, frames[0].at)
+	}
+	w := window{r.c.step, sinceEpoch(max(from, n.resumed)), sinceEpoch(max(until, n.resumed))}
+	r.windows[n.name] = append(r.windows[n.name], w)
 	for _, f := range frames {
 		text := f.text()
 		if from := r.c.byAddress[f.peer]; from != nil {
@@ -83,10 +103,11 @@ func (r *record) dropped(f frame, why string) {
 	}
 }
 
-// booted records that the program of a node starts.
+// booted records that the program of a node starts, and runs until it waits.
 func (r *record) booted(n *node) {
 	if r != nil {
 		r.down[n] = false
+		r.windows[n.name] = append(r.windows[n.name], window{r.c.step, r.c.passed(), r.c.passed()})
 		r.add(r.c.now, n.name, trace.Node, 0, "boot")
 	}
 }
@@ -156,13 +177,7 @@ func (r *record) complete(all *overlay.Result) {
 	all.Trace, all.Choices = r.events, r.choices
 	for _, taken := range [][]overlay.Taken{all.Delays, all.Events} {
 		for i, t := range taken {
-			windows := r.windows[cmp.Or(t.Node, r.c.test.name)]
-			at, _ := slices.BinarySearchFunc(windows, t.At, func(w window, at time.Duration) int {
-				return cmp.Compare(w.until, at)
-			})
-			if len(windows) > 0 {
-				taken[i].Step = windows[min(at, len(windows)-1)].step
-			}
+			taken[i].Step = stepAt(r.windows[cmp.Or(t.Node, r.c.test.name)], t.At)
 		}
 	}
 }

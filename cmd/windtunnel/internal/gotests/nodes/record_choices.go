@@ -30,6 +30,9 @@ type recordedChooser struct {
 func (r recordedChooser) Choose(question choice.Choice) int {
 	answer := r.Chooser.Choose(question)
 	if answer != 0 {
+		if question.Kind != choice.Delay && (len(r.events) == 0 || r.events[len(r.events)-1].Step != r.c.step) {
+			r.add(r.c.now, world, trace.Step, 0, "draws faults") // a trace has the time of a step by its events
+		}
 		lane, text := r.describe(question, answer)
 		r.choices = append(r.choices, trace.Choice{
 			Key: question.Key(), Answer: answer, Step: r.c.step, At: r.c.passed(), Lane: lane, Text: text,

@@ -3,6 +3,7 @@ package nodes
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -19,4 +20,12 @@ func TestAnExcerptIsTheFirstLineOfTextOrASize(t *testing.T) {
 	} {
 		require.Equal(t, want, excerpt([]byte(data)))
 	}
+}
+
+func TestAPointBelongsToTheNearestWindow(t *testing.T) {
+	windows := []window{{3, 10, 20}, {70, 1000, 1010}}
+	for at, want := range map[time.Duration]uint64{0: 3, 15: 3, 22: 3, 998: 70, 1005: 70, 1012: 70} {
+		require.Equal(t, want, stepAt(windows, at), at)
+	}
+	require.Zero(t, stepAt(nil, 1))
 }
