@@ -30,6 +30,7 @@ const (
 	checkTogether          = "together"
 	checkBounded           = "bounded"
 	checkAsSubmitted       = "as submitted"
+	checkAsChanged         = "as changed"
 	checkJobRegistry       = "job registry"
 	checkSingleOwner       = "single owner"
 )
@@ -53,6 +54,7 @@ func All() []*Scenario {
 		submission(),
 		dependencies(),
 		cancellation(),
+		[]*Scenario{rateChanges()},
 		deadlines(),
 		scheduling(),
 		fewCores(),

@@ -91,8 +91,8 @@ func (c *honestQuantiles) Observe(o check.Observation) error {
 // end compares an attempt that has ended with its plan. If it leaves a remainder, it accounts for fewer arrivals.
 func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	planned, n := c.streams.get(f.Stream).planned, f.Cumulative.NotSent
-	if plan, known := c.stage.plan(f.Stream); known && plan.Uncounted() {
-		planned = f.Cumulative.Planned() // users start as many iterations as the target allows
+	if plan, known := c.stage.plan(f.Stream); known && plan.Uncounted() || c.stage.mayChange(f.Stream.Job) {
+		planned = f.Cumulative.Planned() // users start as many iterations as the target allows; see also asChanged
 		if f.Rest {
 			planned++
 		}
@@ -149,6 +149,10 @@ func (w *witness) arrivals(planned uint64) error {
 	want := uint64(0)
 	for i := range w.spec.Workflows {
 		want += w.spec.Workflows[i].Plan.Arrivals()
+		if w.spec.Workflows[i].Plan.Uncounted() {
+			want = 0 // not known
+			break
+		}
 	}
 	if planned != want {
 		return fmt.Errorf("%s plans %d arrivals, its client requested %d", w.session.Job(), planned, want)

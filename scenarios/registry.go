@@ -30,6 +30,7 @@ func Invariants(s *Stage) []check.Invariant {
 		newTogether(s),
 		newBounded(s),
 		newAsSubmitted(s),
+		newAsChanged(s),
 		newJobRegistry(s),
 		newNoResidue(s),
 		newLiveness(s),

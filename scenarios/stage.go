@@ -40,6 +40,7 @@ type Stage struct {
 	reads          *wholeSnapshots
 	registry       *jobRegistry
 	submissions    submissions
+	changes        asChanged
 	pressures      orderedMap[string, reading] // by datacenter
 	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
 	lives          *liveness

@@ -41,11 +41,12 @@ func (s *Stage) witness(session *client.Session, spec protocol.JobSpec) {
 	}
 }
 
-// plan returns the plan of a stream's workflow, or false if no witness knows it.
+// plan returns the plan of a stream's workflow, or false if no witness knows it, or it may have been changed.
 func (s *Stage) plan(stream stats.Stream) (load.Plan, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if plan := s.plans.find(workflowKey{stream.Job, stream.Workflow}); plan != nil {
+	plan := s.plans.find(workflowKey{stream.Job, stream.Workflow})
+	if plan != nil && s.changes.jobs.find(stream.Job) == nil {
 		return *plan, true
 	}
 	return load.Plan{}, false

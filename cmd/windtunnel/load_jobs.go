@@ -98,6 +98,7 @@ func (statusCommand) Help() string {
 
 // Run executes the command.
 func (s *statusCommand) Run(c *console) error {
+	s.findGate()
 	return s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		status, err := gateClient.Status(ctx, s.Job)
 		if err != nil {
@@ -133,6 +134,7 @@ func (k *cancelCommand) Run(c *console) error {
 		return &exit{exitcode.Usage,
 			fmt.Errorf("--reason has %d bytes, must have at most %d", len(k.Reason), maxReason)}
 	}
+	k.findGate()
 	return k.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		answer, err := gateClient.Cancel(ctx, k.Job, k.Reason)
 		switch {
@@ -164,6 +166,7 @@ func (followCommand) Help() string {
 // Run executes the command.
 func (f *followCommand) Run(c *console) error {
 	c.folds = true
+	f.findGate()
 	err := f.check()
 	if err == nil && f.WarmUp < 0 {
 		err = fmt.Errorf("--warm-up is %v, must be 0s or longer", f.WarmUp)
@@ -231,7 +234,7 @@ func (f *followCommand) follow(c *console, judged criteria) (end ending, err err
 		follow: func(begin func(*client.Session)) *client.Session {
 			return gateClient.AttachWith(f.Job, f.After, begin)
 		},
-		criteria: judged,
+		criteria: judged, control: controlOf(gate, gateClient, f.Job),
 		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
 			if why != "" {
 				return cancelled(c, gate, gateClient, session, why)

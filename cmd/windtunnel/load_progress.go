@@ -132,6 +132,9 @@ func (p *progress) update(s protocol.JobStatus, now time.Time) {
 	for _, text := range s.Degraded[min(p.lost, len(s.Degraded)):] {
 		p.console.sayf("%s\n", text)
 	}
+	for _, line := range outcome.ChangeLines(s.Changes[min(len(p.status.Changes), len(s.Changes)):]) {
+		p.console.sayf("%s\n", line)
+	}
 	for _, w := range s.Workflows {
 		if len(s.Workflows) > 1 && w.State.Ended() && w.State != p.workflows[w.Name] {
 			p.console.sayf("%s\n", outcome.Workflow(w))

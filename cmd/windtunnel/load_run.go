@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/web"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/jobspec"
@@ -291,11 +292,17 @@ func (r *runCommand) runAt(
 		fmt.Fprintf(c.err, "the job is submitted: windtunnel follow %s --gate %s\n", submitted.Job, gate)
 		return end, nil
 	}
+	var control web.Control
+	if step == nil { // a search chooses its rates itself
+		if control = controlOf(gate, submitter, submitted.Job); p.group != nil {
+			defer announce(submitted.Job, gate)()
+		}
+	}
 	end, err = r.watch(c, gate, watchConfig{
 		follow: func(begin func(*client.Session)) *client.Session {
 			return submitter.FollowWith(submitted, begin)
 		},
-		criteria: judged, step: step,
+		criteria: judged, step: step, control: control,
 		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
 			return cancelled(c, gate, submitter, session, why)
 		},

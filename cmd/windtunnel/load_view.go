@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	secure "crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,7 +36,8 @@ type watchConfig struct {
 	// interrupt. It may also wait for the result.
 	cancelled func(s *client.Session, why string) (protocol.JobResult, error)
 
-	step *stepView // nil unless the job is a step of a search
+	step    *stepView   // nil unless the job is a step of a search
+	control web.Control // of the page's buttons; nil: it has none
 }
 
 // viewFlags are the flags of the commands that show a job until its end.
@@ -120,7 +122,19 @@ func (v *viewFlags) openWeb(c *console, name string) (close func(), err error) {
 	}
 	warnIfOpen(c, web.Address(v.Web))
 	c.printf("see %s\n", server.URL())
+	c.site = server
 	return server.Stop, nil
+}
+
+// allowChanges gives the page its buttons. They act in the name of this client, so they need a key, unless all who
+// reach the page could send the gate the same request.
+func (c *console) allowChanges(control web.Control) {
+	key := ""
+	if control != nil && (c.tls != nil || !c.site.IsLoopback()) {
+		key = secure.Text()
+		c.printf("with buttons that change the load: %s#%s\n", c.site.URL(), key)
+	}
+	c.page.Allow(control, key)
 }
 
 func (c *console) closeScreen() {
@@ -155,6 +169,7 @@ func (v *viewFlags) watch(c *console, gate core.Address, w watchConfig) (end end
 	}
 	defer v.export(c, s, recorder, w.plan)()
 	if c.page != nil {
+		c.allowChanges(w.control)
 		c.page.Follow(w.step.on(stateOf(s, c.title, protocol.JobStatus{}, w.plan, recorder)))
 	}
 	view.refusal = s.Refusal

@@ -4,6 +4,7 @@
 //	windtunnel init [JOB.yaml]             write a job file to start from
 //	windtunnel report RESULTS.json         make an HTML page of a result
 //	windtunnel follow|status|cancel JOB    watch, query or end a job that a gate runs
+//	windtunnel set JOB --rate 200/s        change the rate of a running job, or pause it
 //	windtunnel list                        list the jobs of a gate
 //	windtunnel compare A.json B.json       compare the results of two runs
 //	windtunnel up                          run a local cluster until it is interrupted
@@ -62,6 +63,7 @@ type commands struct {
 	Report    reportCommand    `cmd:"" help:"Make an HTML page of a result."`
 	Follow    followCommand    `cmd:"" help:"Watch a job that a gate runs, until it has ended."`
 	Status    statusCommand    `cmd:"" help:"Show the state of a job."`
+	Set       setCommand       `cmd:"" help:"Change the rate of a running job, or pause it."`
 	Cancel    cancelCommand    `cmd:"" help:"Cancel a job."`
 	List      listCommand      `cmd:"" help:"List the jobs of a gate, the newest first."`
 	Results   resultsCommand   `cmd:"" help:"List the results that a gate keeps, or fetch one."`
@@ -117,6 +119,7 @@ type console struct {
 	tls       *transport.TLS       // of connections to the gate; nil: they are plain
 	member    *certificates.Member // provides tls; nil without certificates
 	page      *web.Page            // shows the job in a browser; nil: nobody asked for it
+	site      *web.Server          // of the page
 	folds     bool                 // errors are folded to the terminal's width, like what sayf prints
 	local     bool                 // the job runs on this machine, and names no datacenter
 

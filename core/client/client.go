@@ -200,6 +200,26 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 	return answer, nil
 }
 
+// Change asks the gate to change the load of a running job, and retries like Cancel; it is made at most once. Without a
+// Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted;
+// rpc.UnknownMethod from a gate of an earlier version), or that of the last try.
+func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.Changed, error) {
+	var answer protocol.Changed
+	if change.Key == 0 {
+		change.Key = c.env.Rand().Uint64() | 1
+	}
+	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
+		gate := c.gates.Current()
+		answer, err = rpc.Call[protocol.Changed](ctx, c.node, gate, core.High, protocol.MethodChange, &change)
+		c.gates.Called(gate, err)
+		return err
+	}, c.mayRetry)
+	if err != nil {
+		return answer, fmt.Errorf("client: change %s: %w", change.Job, err)
+	}
+	return answer, nil
+}
+
 // Follow opens the session of a submitted job, or returns the one that is open. From then on the session receives
 // the job's pushes, and reconnects when the connection breaks.
 func (c *Client) Follow(job protocol.Submitted) *Session { return c.FollowWith(job, nil) }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -17,6 +18,18 @@ type Accepted struct {
 // AppendText implements core.Event.
 func (f Accepted) AppendText(b []byte) []byte {
 	return line(b).s("accepted ", f.Job, " for key ", f.Key).textIf(f.Known, ", known")
+}
+
+// PlanChanged: a client has changed the plan of a workflow that runs.
+type PlanChanged struct {
+	Job, Workflow string
+	Change        load.Change
+}
+
+// AppendText implements core.Event.
+func (f PlanChanged) AppendText(b []byte) []byte {
+	l := line(b).s("job ", f.Job, " changes ", f.Workflow, " at ", f.Change.At.String(), ": ", f.Change.Action.String())
+	return l.textIf(f.Change.Action == load.SetRate, " "+f.Change.Rate.String())
 }
 
 // Planned: the load and limits of a job, as the gate understood them.

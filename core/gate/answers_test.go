@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -119,6 +120,9 @@ var gateRequests = []gateRequest{
 	{protocol.MethodStatus, func(job, _ string) wire.Message { return &protocol.StatusRequest{Job: job} }},
 	{protocol.MethodList, func(_, _ string) wire.Message { return &protocol.ListRequest{} }},
 	{protocol.MethodCancel, func(job, _ string) wire.Message { return &protocol.Cancel{Job: job} }},
+	{protocol.MethodChange, func(job, _ string) wire.Message {
+		return &protocol.Change{Job: job, Key: 1, Rate: load.PerSecond(20)}
+	}},
 	{protocol.MethodManagerRegister, func(_, _ string) wire.Message {
 		return &protocol.ManagerHello{Datacenter: "dc", Boot: 7, Cores: 4, Edition: protocol.Edition}
 	}},
@@ -172,6 +176,7 @@ leads alone
   job.status         ok | ok | not found
   job.list           ok
   job.cancel         ok | ok | not found
+  job.change         ok | conflict | not found
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      marks
@@ -186,6 +191,7 @@ is leaving
   job.status         ok | ok | not found
   job.list           ok
   job.cancel         ok | ok | not found
+  job.change         conflict | conflict | not found
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      marks
@@ -200,6 +206,7 @@ leads
   job.status         ok | ok | not found
   job.list           ok
   job.cancel         ok | ok | not found
+  job.change         ok | conflict | not found
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      marks
@@ -226,6 +233,7 @@ ledger is late
   job.status         -
   job.list           ok
   job.cancel         -
+  job.change         -
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      -
@@ -240,6 +248,7 @@ ledger is claimed
   job.status         -
   job.list           ok
   job.cancel         -
+  job.change         -
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      -
@@ -257,6 +266,7 @@ ledger is full
   job.status         busy
   job.list           ok
   job.cancel         busy
+  job.change         busy
   manager.register   ok
   manager.heartbeat  ok
   manager.relay      -

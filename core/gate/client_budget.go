@@ -21,13 +21,7 @@ func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 		return rpc.Errorf(rpc.NotPermitted, "the job plans %s, and %.0f a second are allowed %s",
 			rateText(wanted), maxRate, t.config.limitText("--client-rate"))
 	}
-	jobs, rate := 0, 0.0
-	for _, d := range t.order {
-		if d.Group == group && !d.state().Terminal() {
-			jobs++
-			rate += highestRate(*d.view.Load().Spec)
-		}
-	}
+	jobs, rate := t.usage(group)
 	if maxJobs > 0 && jobs >= maxJobs {
 		return t.refuseForNow(group, "%s has %d jobs that run or wait, the most %s", group, jobs,
 			t.config.limitText("--client-jobs"))
@@ -38,6 +32,20 @@ func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 	}
 	return nil
 }
+
+// usage returns how many jobs of a group have not ended, and the sum of their highest rates. Called under the lock.
+func (t *term) usage(group string) (jobs int, rate float64) {
+	for _, d := range t.order {
+		if d.Group == group && !d.state().Terminal() {
+			jobs++
+			rate += d.highestRate()
+		}
+	}
+	return jobs, rate
+}
+
+// highestRate is called under the term's lock.
+func (h *handle) highestRate() float64 { return max(h.admitted, highestRate(*h.view.Load().Spec)) }
 
 func rateText(rate float64) string {
 	if math.IsInf(rate, 1) {
@@ -62,6 +70,12 @@ func highestOf(p load.Plan) float64 {
 	for _, s := range p.Stages {
 		count = max(count, s.From, s.To)
 	}
+	rate := float64(count) * float64(time.Second) / float64(p.Rate.Per)
+	for _, c := range p.Changes {
+		if c.Action == load.SetRate {
+			rate = max(rate, float64(c.Rate.Count)*float64(time.Second)/float64(c.Rate.Per))
+		}
+	}
 	part, of := p.Weight()
-	return float64(count) * float64(time.Second) / float64(p.Rate.Per) * float64(part) / float64(of)
+	return rate * float64(part) / float64(of)
 }

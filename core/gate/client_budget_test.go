@@ -76,3 +76,27 @@ func TestAClientHasABudget(t *testing.T) {
 		require.NoError(r, err)
 	})
 }
+
+func TestAChangeStaysWithinTheBudget(t *testing.T) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
+		g.config.ClientRate = 25 // a job plans 10/s
+		var jobs []*driver
+		for _, key := range []string{"1", "2"} {
+			spec, err := g.config.complete(goodJob())
+			require.NoError(r, err)
+			d, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, "ann")
+			require.NoError(r, err)
+			jobs = append(jobs, d)
+		}
+		admit := func(d *driver, rate uint64) error {
+			spec := goodJob()
+			spec.Workflows[0].Plan.Changes = []load.Change{{Rate: load.PerSecond(rate)}}
+			return g.admitChange(d, &spec)
+		}
+		require.ErrorContains(r, admit(jobs[0], 16), "the jobs of ann would plan 26/s, and 25 a second are allowed")
+		require.NoError(r, admit(jobs[0], 15))
+		require.ErrorIs(r, admit(jobs[1], 11), rpc.NotPermitted, "the first job has what was left")
+		g.config.ClientRate = 1
+		require.NoError(r, admit(jobs[1], 5), "less is always allowed")
+	})
+}

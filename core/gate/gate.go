@@ -105,6 +105,7 @@ func (g *Gate) handle() {
 	handleInTerm(g, protocol.MethodStatus, (*term).answerStatus)
 	handleInTerm(g, protocol.MethodList, (*term).answerList)
 	handleInTerm(g, protocol.MethodCancel, (*term).cancelJob)
+	handleInTerm(g, protocol.MethodChange, (*term).changeJob)
 	handleInTerm(g, protocol.MethodManagerRegister, (*term).register)
 	handleInTerm(g, protocol.MethodManagerHeartbeat, (*term).heartbeat)
 	handleInTerm(g, protocol.MethodRelay, (*term).relay)

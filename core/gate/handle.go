@@ -36,6 +36,7 @@ type handle struct {
 
 	// Guarded by mu.
 	specBytes int      // as reserved; 0 once the job has ended
+	admitted  float64  // its highest rate, if a change has set one
 	replaced  []string // datacenters with a new manager, of which the job has not learned
 	unadopted []string // those whose manager has not adopted the job yet, including these
 

@@ -38,6 +38,7 @@ type manager struct {
 	level       backpressure.Level
 	cores, free uint32
 	edition     uint32 // of the jobs that it understands
+	older       string // as in its last heartbeat
 	leaving     bool   // it accepts no new work
 }
 
@@ -95,7 +96,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 func (m *members) publish(x *manager) {
 	leaders := map[string]job.Manager{}
 	maps.Copy(leaders, m.leaders)
-	leaders[x.datacenter] = job.Manager{Incarnation: x.incarnation, Term: x.Term, Edition: x.edition}
+	leaders[x.datacenter] = job.Manager{Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Older: x.older}
 	m.leaders = leaders
 }
 

@@ -11,7 +11,7 @@ type Sharing uint8
 const (
 	ShareNothing Sharing = iota // they can neither look at them nor cancel them
 	ShareLook                   // they can follow them, and see their status
-	ShareCancel                 // they can cancel them
+	ShareCancel                 // they can cancel them, and change their load
 )
 
 // ownerOf returns the name to which a job of this peer belongs; without certificates it is empty.

@@ -123,6 +123,10 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 			if x.recordCores(in) {
 				t.queue.RoomChanged()
 			}
+			if x.older != in.Older {
+				x.older = in.Older
+				t.members.publish(x)
+			}
 		}
 	})
 	if answer == nil {

@@ -28,7 +28,7 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 // isPermitted reports whether a client may call a method about a job of an owner. If not, it is answered.
 func (t *term) isPermitted(r rpc.Responder, owner, id, method string) bool {
 	needed := ShareLook
-	if method == protocol.MethodCancel {
+	if method == protocol.MethodCancel || method == protocol.MethodChange {
 		needed = ShareCancel
 	}
 	err := t.config.permit(owner, r.Peer(), needed)

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -77,6 +78,8 @@ func (s *stage) useJob(job string) string {
 	list, err := call[protocol.JobList](s, protocol.MethodList, &protocol.ListRequest{})
 	require.NoError(s.run, err)
 	_, cancel := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
+	_, change := call[protocol.Changed](s, protocol.MethodChange, &protocol.Change{Job: job, Key: 1})
+	require.Equal(s.run, cancel != nil, errors.Is(change, rpc.NotPermitted), "who may cancel a job may change it")
 	return fmt.Sprintf("status: %s, follow: %s, listed: %d, cancel: %s", code(status), code(follow), len(list.Jobs),
 		code(cancel))
 }

@@ -34,10 +34,20 @@ func checkIteration(at string, w *protocol.WorkflowSpec) error {
 		return errorAt(at+".data.repeat", "with users, nobody knows how many rows they need: give their iterations, "+
 			"or let the rows repeat")
 	}
-	if n := w.Plan.Arrivals(); !table.IsZero() && table.Once && n > table.Count {
-		return errorAt(at+".data.repeat", "only %d of %d iterations would have a row: add rows, send less, or let "+
-			"them repeat",
-			table.Count, n)
+	if err := CheckRows(w.Plan, iteration); err != nil {
+		return errorAt(at+".data.repeat", "%v: add rows, send less, or let them repeat", err)
+	}
+	return nil
+}
+
+// CheckRows returns an error if a plan has more iterations than there are rows of a data file that do not repeat.
+// iteration may be nil.
+func CheckRows(plan load.Plan, iteration *load.Iteration) error {
+	if iteration == nil || plan.Closed && iteration.RowPerUser() {
+		return nil
+	}
+	if n, table := plan.Arrivals(), &iteration.Rows; !table.IsZero() && table.Once && n > table.Count {
+		return fmt.Errorf("only %d of %d iterations would have a row", table.Count, n)
 	}
 	return nil
 }

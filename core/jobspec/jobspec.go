@@ -173,6 +173,9 @@ func checkWorkflow(at string, w *protocol.WorkflowSpec) error {
 	if maxShares := load.MaxShares - 2; len(w.Plan.Shares) > maxShares {
 		return errorAt(at+".shares", "split %d times: must be at most %d", len(w.Plan.Shares), maxShares)
 	}
+	if w.Plan.Changed() {
+		return errorAt(at+".changes", "%d: only a workflow that runs can be changed", len(w.Plan.Changes))
+	}
 	if err := w.Plan.Validate(); err != nil {
 		return planError(at, err)
 	}

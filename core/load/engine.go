@@ -56,12 +56,19 @@ type Assignment struct {
 	// Provided is called once for each name in Target.Provide for which an answer has a value. It may be called
 	// from any number of goroutines and must not wait. nil: values are not extracted.
 	Provided func(Value)
+	// Changes returns all changes of the Plan so far, for the Pacer or Crowd of the assignment. next is the position in
+	// the Plan from which the engine follows them. It is called like Gate. nil: the plan stays as it is.
+	Changes func(next uint64) []Change
+	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not learned of a
+	// change. This attempt leaves out as many numbers.
+	Ahead uint64
 }
 
 // Pacer returns a pacer at the first arrival that belongs to this attempt.
 func (a Assignment) Pacer() *Pacer {
 	p := NewPacer(a.Plan, a.Start.Add(-a.From))
 	p.Skip(a.Plan.Before(a.From))
+	p.of = &a
 	return p
 }
 

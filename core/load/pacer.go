@@ -8,22 +8,39 @@ import (
 
 // Pacer walks a plan's schedule. The schedule is absolute: what is due depends only on the clock, not on earlier
 // calls, so a late caller catches up in one burst and no arrival is lost. One task owns it.
+//
+// That holds for a change of the plan that comes too late, too. If the pacer is behind the new plan, it catches up. If
+// it is ahead, it waits for the plan: no arrival is taken twice.
 type Pacer struct {
 	schedule *schedule
 	start    core.Instant
 	next     uint64
 	total    uint64
+
+	of      *Assignment   // for its Changes and Ahead
+	elapsed time.Duration // at the last call of Due
 }
+
+// changeInterval is the longest that an engine waits before it looks for changes of its plan.
+const changeInterval = 100 * time.Millisecond
 
 // NewPacer returns a pacer at the first arrival of plan, which starts at start.
 func NewPacer(plan Plan, start core.Instant) *Pacer {
 	s := newSchedule(plan)
-	return &Pacer{schedule: s, start: start, total: s.arrivals()}
+	return &Pacer{schedule: s, start: start, total: s.arrivals(), of: &Assignment{}}
 }
 
-// Due returns how many arrivals are due at now and not yet taken.
+// Due returns how many arrivals are due at now and not yet taken. It follows new changes of the plan.
 func (p *Pacer) Due(now core.Instant) uint64 {
-	due := p.schedule.due(now.Sub(p.start))
+	if p.of.Changes != nil && !p.Finished() {
+		if changes, plan := p.of.Changes(p.next), &p.schedule.plan; len(changes) > len(plan.Changes) {
+			plan.Changes = changes
+			p.schedule = newSchedule(*plan)
+			p.total = p.schedule.arrivals()
+		}
+	}
+	p.elapsed = now.Sub(p.start)
+	due := p.schedule.due(p.elapsed)
 	return due - min(due, p.next)
 }
 
@@ -34,17 +51,31 @@ func (p *Pacer) Take() core.Instant {
 	return at
 }
 
-// At returns the planned instant of the next arrival. There must be one.
-func (p *Pacer) At() core.Instant { return p.start.Add(p.schedule.at(p.next)) }
+// At returns the planned instant of the next arrival, or the end of a changed plan that has none left. The pacer must
+// not be Finished.
+func (p *Pacer) At() core.Instant {
+	if p.next >= p.total {
+		return p.start.Add(p.schedule.plan.Duration)
+	}
+	return p.start.Add(p.schedule.at(p.next))
+}
 
 // Number returns the number of the next arrival in the whole plan: see Plan.Number. There must be one.
-func (p *Pacer) Number() uint64 { return p.schedule.plan.Number(p.next) }
+func (p *Pacer) Number() uint64 { return p.schedule.plan.Number(p.next + p.of.Ahead) }
 
-// Wait returns the time from now until the next arrival is due; zero or less if it is due already.
-func (p *Pacer) Wait(now core.Instant) time.Duration { return p.At().Sub(now) }
+// Wait returns the time from now until Due is to be called again: until the next arrival is due, or less if the plan
+// may be changed. It is zero or less if an arrival is due already.
+func (p *Pacer) Wait(now core.Instant) time.Duration {
+	if p.of.Changes != nil {
+		return min(p.At().Sub(now), changeInterval)
+	}
+	return p.At().Sub(now)
+}
 
-// Finished reports whether every arrival was taken.
-func (p *Pacer) Finished() bool { return p.next == p.total }
+// Finished reports whether every arrival was taken, and no change can add any.
+func (p *Pacer) Finished() bool {
+	return p.next >= p.total && (!p.schedule.plan.Changed() || p.elapsed >= p.schedule.plan.Duration)
+}
 
 // Skip skips the next n arrivals, which must exist.
 func (p *Pacer) Skip(n uint64) { p.next += n }

@@ -39,6 +39,8 @@ type Plan struct {
 	Pause      time.Duration // of each user between two iterations, at most MaxUserPause
 	Spread     Spread        // of the Pause, which is then the mean
 	Iterations uint32        // of each user, which ends after them; 0: as many as the Duration allows
+
+	Changes []Change // that were made while it ran, in order; at most MaxChanges
 }
 
 // Share is one part of a split. Arrivals are distributed in rounds of Of: in each round, arrivals First to
@@ -62,6 +64,7 @@ func (p *Plan) Fields(c *wire.Coder) {
 	c.Duration(7, &p.Pause)
 	wire.Enum(c, 8, &p.Iterations)
 	wire.Nested(c, 9, &p.Spread)
+	wire.List(c, 10, &p.Changes)
 }
 
 // Fields implements wire.Message.
@@ -105,7 +108,7 @@ func (p Plan) Validate() error {
 			return invalid("share", s, "the first or the last part of its round, before it is split over workers")
 		}
 	}
-	return nil
+	return p.validateChanges()
 }
 
 // Split divides the plan into len(weights) parts in proportion to weights (cores), each at least 1 and together at

@@ -26,11 +26,16 @@ type schedule struct {
 	plan   Plan
 	curve  *curve  // nil: the rate is constant, and the intervals are even
 	random *random // nil: the intervals are even
+	pieces []piece // instead of these, if the plan was changed
 }
 
 func newSchedule(p Plan) *schedule {
 	s := &schedule{plan: p}
 	if p.Closed {
+		return s
+	}
+	if p.Changed() {
+		s.pieces = piecesOf(p)
 		return s
 	}
 	if len(p.Stages) > 0 || p.Seed != 0 {
@@ -62,6 +67,9 @@ func (s *schedule) due(elapsed time.Duration) uint64 {
 func (s *schedule) at(i uint64) time.Duration {
 	i = s.plan.position(i)
 	switch {
+	case s.pieces != nil:
+		p := s.pieceOf(i)
+		return p.source.at(i - p.before + p.skipped)
 	case s.curve == nil:
 		return time.Duration(product{i, uint64(s.plan.Rate.Per)}.value().div(s.plan.Rate.Count))
 	case s.random == nil:
@@ -77,6 +85,8 @@ func (s *schedule) whole(end time.Duration) uint64 {
 		return 0
 	case s.plan.Closed: // users may start at once
 		return s.plan.highest() * uint64(s.plan.Iterations)
+	case s.pieces != nil:
+		return s.pieces[s.pieceBefore(end)].whole(end)
 	case s.curve == nil:
 		return product{uint64(end), s.plan.Rate.Count}.value().divUp(uint64(s.plan.Rate.Per))
 	}

@@ -30,6 +30,13 @@ type Tap interface {
 	Executed(s stats.Stream, sample Sample)
 }
 
+// NumberTap is a Tap that also sees the number of each arrival of an open plan.
+type NumberTap interface {
+	Tap
+	// Taken: the arrival with this Pacer.Number is due, and is released or not started.
+	Taken(s stats.Stream, number uint64)
+}
+
 // Scripted is the engine for simulations: it plays requests against a Script in virtual time, in batches rather
 // than with a timer for each. All randomness comes from the node's Rand.
 type Scripted struct{ config ScriptedConfig }
@@ -111,6 +118,9 @@ func (r *play) release(now core.Instant) {
 		if r.broken() {
 			return
 		}
+		if tap, ok := r.Tap.(NumberTap); ok {
+			tap.Taken(r.a.Stream, r.pacer.Number())
+		}
 		planned := r.pacer.Take()
 		sent := planned
 		if planned > r.wakesAt {
@@ -191,7 +201,16 @@ func (r *play) next() (at core.Instant, ok bool) {
 	if !r.pacer.Finished() && (!ok || r.pacer.At() < at) {
 		at, ok = r.pacer.At(), true
 	}
-	return at, ok
+	return r.lookForChanges(&r.pacer.schedule.plan, at), ok
+}
+
+// lookForChanges returns when to wake instead of at. Most plans never change, and would only take more steps to
+// simulate, so the first change is noticed at the next arrival.
+func (r *play) lookForChanges(plan *Plan, at core.Instant) core.Instant {
+	if plan.Changed() {
+		return min(at, r.env.Now().Add(changeInterval))
+	}
+	return at
 }
 
 // broken reports whether the engine must fail now.

@@ -16,6 +16,7 @@ func (r *play) runUsers(ctx context.Context) error {
 	crowd := r.a.Crowd()
 	for {
 		now := r.env.Now()
+		crowd.Update(now)
 		_, waiting := crowd.Next()
 		if !waiting && len(r.inFlight) == 0 {
 			return nil
@@ -35,7 +36,7 @@ func (r *play) runUsers(ctx context.Context) error {
 		if !ok {
 			return nil
 		}
-		wait := max(r.Step, next.Sub(now))
+		wait := max(r.Step, r.lookForChanges(&crowd.plan, next).Sub(now))
 		r.wakesAt = now.Add(wait)
 		_ = r.env.Sleep(ctx, wait) // the loop checks whether the context has ended
 	}

@@ -38,16 +38,16 @@ func (p Plan) Uncounted() bool { return p.Closed && p.Iterations == 0 }
 
 // HasRest reports whether load is left at an elapsed time, for an attempt that starts then.
 func (p Plan) HasRest(elapsed time.Duration) bool {
-	if p.Uncounted() {
+	if p.Uncounted() || p.Changed() && !p.Closed {
 		return elapsed < p.Duration
 	}
 	return p.Rest(elapsed) > 0
 }
 
 // NextIteration returns when a user of this closed plan starts the next iteration after one that ended at the given
-// time, at the latest: after the Pause, once there are users.
+// time, at the latest: after the Pause, once there are users, and once the plan is resumed.
 func (p Plan) NextIteration(ended time.Duration) time.Duration {
-	next := ended + p.Spread.Max(p.Pause)
+	next := p.afterPause(ended + p.Spread.Max(p.Pause))
 	if from, ok := p.userFrom(0, next); ok {
 		return from
 	}
@@ -114,6 +114,8 @@ type Crowd struct {
 	users   uint64   // of the whole workflow
 	before  uint64   // more iterations of each user than earlier attempts can have had
 	pauses  *generate.Source
+	changes func(next uint64) []Change // Assignment.Changes
+	elapsed time.Duration              // at the last Update
 }
 
 // Turn is one iteration of one user of a closed plan.
@@ -133,7 +135,7 @@ const shortestIteration = 10 * time.Microsecond
 func (a Assignment) Crowd() *Crowd {
 	c := &Crowd{plan: a.Plan, start: a.Start.Add(-a.From), done: make([]uint32, a.Plan.Users()),
 		users: a.Plan.mixed().Users(), before: uint64((a.From + shortestIteration - 1) / shortestIteration),
-		pauses: a.source("pauses")}
+		pauses: a.source("pauses"), changes: a.Changes}
 	for user := range c.done {
 		c.schedule(uint32(user), a.Start)
 	}
@@ -156,13 +158,30 @@ func (c *Crowd) number(user uint32) uint64 {
 	return (c.before+uint64(c.done[user]))*c.users + c.plan.Number(uint64(user))
 }
 
-// Next returns the iteration that starts next. ok is false if no user waits for one: each is in an iteration, or has
-// ended.
-func (c *Crowd) Next() (next Turn, ok bool) {
-	if len(c.waiting) == 0 {
-		return next, false
+// Update follows new changes of the plan. It must be called before Next whenever time has passed.
+func (c *Crowd) Update(now core.Instant) {
+	if c.elapsed = now.Sub(c.start); c.changes != nil {
+		c.plan.Changes = c.changes(0)
 	}
-	return c.waiting[0], true
+}
+
+// Next returns the iteration that starts next. ok is false if no user waits for one: each is in an iteration, or has
+// ended. During a pause of the plan, it is always planned a little later than the last Update.
+func (c *Crowd) Next() (next Turn, ok bool) {
+	for len(c.waiting) > 0 {
+		next = c.waiting[0]
+		planned := next.Planned.Sub(c.start)
+		switch resumed := c.plan.afterPause(planned); {
+		case resumed == planned:
+			return next, true
+		case resumed == c.plan.Duration && c.elapsed < resumed: // the next change may end the pause
+			next.Planned = c.start.Add(c.elapsed + changeInterval)
+			return next, true
+		default:
+			c.schedule(c.Take().User, c.start.Add(resumed))
+		}
+	}
+	return Turn{}, false
 }
 
 // Take starts the next iteration. There must be one.

@@ -92,6 +92,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 			job: j, workflow: given.Workflow, split: given.Split, opened: len(given.Attempts) > 0,
 		}
 		j.shares = append(j.shares, s)
+		m.change(s, given.Workflow.Plan.Changes)
 		for i, shard := range given.Split.Shards {
 			if s.opened {
 				s.attempts = append(s.attempts, m.adoptAttempt(s, shard, given.Attempts[i]))
@@ -142,7 +143,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 		a = m.allocateCores(s, shard, given.Attempt.Attempt, adopted)
 	}
 	a.state = stateRunning
-	a.beganAt = m.env.Now().Add(-given.Elapsed)
+	a.beganAt, a.ahead = m.env.Now().Add(-given.Elapsed), given.Ahead
 	return a
 }
 

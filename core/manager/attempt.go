@@ -117,6 +117,7 @@ type attempt struct {
 	state      attemptState
 	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
 	beganAt    core.Instant // of a later attempt: start of the shard's plan, by the elapsed time from the gate
+	ahead      uint64       // of a later attempt: see load.Assignment
 	holdsCores bool         // or shares them, if its shard has none
 	end        protocol.EndState
 	reason     string        // why it ended

@@ -74,7 +74,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	return &s.split, nil
 }
 
-// open runs the attempts that the gate has opened.
+// open runs the attempts that the gate has opened, with the changes of their plan.
 func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		j, err := m.jobFor(in.Job, in.Token)
@@ -82,7 +82,14 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 			r.Fail(err)
 			return
 		}
-		if s := j.share(in.Workflow); s != nil && !s.opened {
+		s := j.share(in.Workflow)
+		if s != nil {
+			m.change(s, in.Changes)
+		} else if j.partial && !j.ended() && len(in.Changes) > 0 {
+			r.Fail(m.notSynced()) // the share is yet to be adopted, possibly with fewer changes
+			return
+		}
+		if s != nil && !s.opened {
 			s.opened = true // also when the job has ended: the gate waits until its streams are closed
 			m.runAll(s, in.Attempts)
 		}

@@ -14,6 +14,7 @@
 //	standby.go    waits while another manager leads the datacenter
 //	sync.go       waits until these are complete; stops load that belongs to no job
 //	extend.go     extends deadlines
+//	change.go     passes changes of plans on to the workers
 //	leave.go      shuts the manager down
 //	result.go     sends the result of a share until the gate has it
 //	gate.go       sends heartbeats to the gate

@@ -127,10 +127,11 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
 			})
 	}
+	older, _ := m.workers.older.Load().(string)
 	return rpc.Call[protocol.GateHello](ctx, m.node, gate, core.Critical,
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
-			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(),
+			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
 		})
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -50,6 +51,7 @@ type share struct {
 	attempts []*attempt // the current one of each shard; they may run once opened
 	opened   bool
 	result   statement
+	changes  atomic.Pointer[[]load.Change] // of its plan; they may grow while tasks start its attempts
 }
 
 // silence is how long a worker may run an attempt of the share without an answered heartbeat. A share keeps the

@@ -19,7 +19,10 @@ func (m *Manager) Ready() error {
 }
 
 // workers counts the workers by state.
-type workers struct{ live, suspected, lost, leaving atomic.Uint64 }
+type workers struct {
+	live, suspected, lost, leaving atomic.Uint64
+	older                          atomic.Value // a string, for heartbeats
+}
 
 func (w *workers) set(all members) {
 	var n struct{ live, suspected, lost, leaving uint64 }
@@ -35,6 +38,7 @@ func (w *workers) set(all members) {
 			n.live++
 		}
 	}
+	w.older.Store(all.older())
 	w.live.Store(n.live)
 	w.suspected.Store(n.suspected)
 	w.lost.Store(n.lost)

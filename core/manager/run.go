@@ -22,10 +22,14 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	if !a.apply(e) {
 		return // a task is asking already
 	}
-	to := x.address
+	to, changes := x.address, len(a.share.planChanges())
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
-		m.commands.MustDo(func() { m.runAnswered(a, how, deadline, err) })
+		m.commands.MustDo(func() {
+			if m.runAnswered(a, how, deadline, err); len(a.share.planChanges()) > changes {
+				m.sendPlan(a) // it was changed in between
+			}
+		})
 	})
 }
 
@@ -36,8 +40,9 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 		Stream: a.stream, Token: a.share.job.token, Incarnation: a.shard.Incarnation,
 		Engine: a.share.workflow.Engine, Plan: a.shard.Plan, Target: a.share.workflow.Target,
 		Cores: a.shard.Cores, Windows: a.share.job.windows, Deadline: a.share.job.endsAt().Sub(now),
-		Silence: a.share.split.Silence,
+		Silence: a.share.split.Silence, Ahead: a.ahead,
 	}
+	r.Plan.Changes = a.share.planChanges()
 	if a.origin == adoptedEnded || a.share.job.ended() {
 		r.Deadline = min(r.Deadline, 0)
 	}

@@ -55,8 +55,7 @@ func (m *Manager) startSuccessors(now core.Instant) {
 		case !m.synced():
 			return false
 		}
-		edition, _ := a.share.workflow.Needs()
-		x := m.members.spare(edition)
+		x := m.members.spare(a.share.edition())
 		if x != nil {
 			m.openSuccessor(a, x)
 		}
@@ -124,6 +123,9 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	a.apply(attemptEnds)
 	next.apply(gateOpens)
 	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
+	if next.ahead = opened.Ahead; opened.Plan != nil {
+		m.change(a.share, opened.Plan.Changes) // what is ahead was counted with these
+	}
 	a.share.attempts[a.stream.Shard] = next
 	if j.ended() {
 		m.giveUpAttempt(next, protocol.EndStopped, "its job has ended")

@@ -61,6 +61,7 @@ type AdoptedAttempt struct {
 	Next    bool          // closed before that, and a successor may run the remainder
 	Left    time.Duration // with Next: time until nothing remains of the plan
 	Cores   uint32        // that its worker has for it; 0: as many as its shard
+	Ahead   uint64        // as in load.Assignment
 }
 
 // Fields implements wire.Message.
@@ -72,4 +73,5 @@ func (m *AdoptedAttempt) Fields(c *wire.Coder) {
 	c.Bool(5, &m.Next)
 	c.Duration(6, &m.Left)
 	wire.Enum(c, 7, &m.Cores)
+	c.Uint64(8, &m.Ahead)
 }

@@ -68,13 +68,15 @@ func (m *Shard) Fields(c *wire.Coder) {
 	c.Uint64(5, &m.Incarnation)
 }
 
-// Open reports that the gate has opened these attempts: the manager may run them.
+// Open reports that the gate has opened these attempts: the manager may run them. It is sent again with each change of
+// the workflow's plan.
 type Open struct {
 	Job      string
 	Token    uint64
 	GateBoot uint64
 	Workflow string
 	Attempts []Attempt
+	Changes  []load.Change // all so far: the longer of two lists is the newer one
 }
 
 // Fields implements wire.Message.
@@ -84,6 +86,7 @@ func (m *Open) Fields(c *wire.Coder) {
 	c.Uint64(3, &m.GateBoot)
 	c.String(4, &m.Workflow)
 	wire.List(c, 5, &m.Attempts)
+	wire.List(c, 6, &m.Changes)
 }
 
 // Attempt is one opened attempt of a shard and the one worker whose entries count for it.
@@ -101,7 +104,8 @@ func (m *Attempt) Fields(c *wire.Coder) {
 	c.Uint64(4, &m.Incarnation)
 }
 
-// Run asks a worker to run one attempt. A repeated request for the same stream gets the same answer.
+// Run asks a worker to run one attempt. A repeated request for the same stream gets the same answer; the attempt
+// follows further changes in its Plan.
 type Run struct {
 	Stream      stats.Stream
 	Token       uint64
@@ -118,6 +122,7 @@ type Run struct {
 	Stamp   uint64 // of the worker's newest heartbeat that its manager has received
 	// Silence is as in Split. 0, as from older managers: the worker's own setting.
 	Silence time.Duration
+	Ahead   uint64 // as in load.Assignment
 }
 
 // Fields implements wire.Message.
@@ -134,6 +139,7 @@ func (m *Run) Fields(c *wire.Coder) {
 	c.Duration(10, &m.Elapsed)
 	c.Uint64(11, &m.Stamp)
 	c.Duration(12, &m.Silence)
+	c.Uint64(13, &m.Ahead)
 }
 
 // Running is a worker's answer: that it runs the attempt, or has run it, and how that ended.

@@ -11,12 +11,13 @@
 //	client  -> gate    result.list       request for kept results        answered with their main figures
 //	client  -> gate    result.file       request for one of them         answered with a part of the file
 //	client  -> gate    job.cancel        request to cancel               answered with whether it will be
+//	client  -> gate    job.change        another rate, or a pause        answered with the workflows it affects
 //	manager -> gate    manager.register  datacenter, boot id, cores      answered with the gate's boot id
 //	manager -> gate    manager.heartbeat level, free cores               answered with the gate's boot id
 //	worker  -> manager worker.register   node, incarnation, cores        answered with the manager's level
 //	worker  -> manager worker.heartbeat  reading of its clock            answered with the manager's level
 //	gate    -> manager workflow.dispatch a workflow's share              answered with its split into shards
-//	gate    -> manager attempt.open      attempts that may now run       acknowledged
+//	gate    -> manager attempt.open      attempts to run, plan changes   acknowledged
 //	gate    -> manager job.adopt         state of the previous manager   acknowledged
 //	gate    -> manager job.extend        a later deadline                acknowledged, and relayed as
 //	manager -> worker  attempt.extend                                    acknowledged

@@ -15,7 +15,11 @@ import (
 //	1  everything that Needs lists
 //	2  generated values and random pauses; managers have workflows share the cores of their job: see
 //	   WorkflowSpec.Cores
-const Edition = 2
+//	3  plans are changed while they run: see Change
+const Edition = 3
+
+// ChangeEdition is the edition that a node needs for a plan that was changed.
+const ChangeEdition = 3
 
 // SharesCores reports whether a manager of an edition has workflows share the cores of their job.
 func SharesCores(edition uint32) bool { return edition >= 2 }
@@ -32,6 +36,9 @@ func (m *JobSpec) Needs() (edition uint32) {
 // Needs returns the edition that a node needs to run the workflow, and the key of a job file that an older one ignores.
 func (m *WorkflowSpec) Needs() (edition uint32, key string) {
 	p, t := &m.Plan, &m.Target
+	if p.Changed() {
+		return ChangeEdition, "changes"
+	}
 	if key = m.needsSecond(); key != "" {
 		return 2, key
 	}

@@ -73,6 +73,8 @@ type ManagerHeartbeat struct {
 	Cores      uint32
 	Free       uint32 // free cores, on workers that accept new work
 	Leaving    bool   // shutdown was requested: it accepts no new work
+	// Older names its workers with an edition before ChangeEdition, one a line.
+	Older string
 }
 
 // Fields implements wire.Message.
@@ -83,6 +85,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	wire.Enum(c, 4, &m.Cores)
 	wire.Enum(c, 5, &m.Free)
 	c.Bool(6, &m.Leaving)
+	c.String(7, &m.Older)
 }
 
 // Complete is a datacenter's hint that every worker of a job has reported all windows up to and including Through.

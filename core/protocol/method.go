@@ -7,6 +7,7 @@ const (
 	MethodStatus    = "job.status"
 	MethodList      = "job.list"
 	MethodCancel    = "job.cancel"
+	MethodChange    = "job.change"
 	MethodKept      = "result.list"
 	MethodKeptFile  = "result.file"
 	MethodPush      = "client.push"

@@ -11,7 +11,7 @@ import (
 // senders returns the roles that may send a message. A gate asks itself for the jobs that its pages show.
 func senders(method string) []string {
 	switch method {
-	case MethodSubmit, MethodList, MethodCancel, MethodKept, MethodKeptFile:
+	case MethodSubmit, MethodList, MethodCancel, MethodChange, MethodKept, MethodKeptFile:
 		return []string{"client"}
 	case MethodSubscribe, MethodStatus:
 		return []string{"client", "gate"}

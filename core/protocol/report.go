@@ -201,12 +201,16 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 type NextOpened struct {
 	Attempt uint32
 	Elapsed time.Duration // when answered
+	Plan    *load.Plan    // of the shard, if it was changed; otherwise nil
+	Ahead   uint64        // as in load.Assignment
 }
 
 // Fields implements wire.Message.
 func (m *NextOpened) Fields(c *wire.Coder) {
 	wire.Enum(c, 1, &m.Attempt)
 	c.Duration(2, &m.Elapsed)
+	wire.Optional(c, 3, &m.Plan)
+	c.Uint64(4, &m.Ahead)
 }
 
 // Result is a datacenter's statement of how a workflow ended there. It holds no counts. Of several, the one with

@@ -38,6 +38,7 @@ type JobStatus struct {
 	Requests *stats.Requests
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64
+	Changes         []WorkflowChange // of its load, in order; Planned includes them
 }
 
 // InRequests returns the counts of a job's requests so far, their causes, and how many were planned, or 0 if that is
@@ -70,6 +71,7 @@ func (m *JobStatus) Fields(c *wire.Coder) {
 	wire.Optional(c, 17, &m.Requests)
 	c.Uint64(18, &m.PlannedRequests)
 	c.String(20, &m.Criteria)
+	wire.List(c, 21, &m.Changes)
 }
 
 // WorkflowStatus is the status of one workflow of a job.

@@ -25,6 +25,19 @@ type Entry struct {
 	Steps    Steps     // since the entry before; an iteration's steps may be in earlier entries than the iteration
 	Requests *Requests // the same for the requests of iterations: see Tally
 	Failures Failures  // examples of the causes
+	Followed Followed
+}
+
+// Followed says which changes of its plan a stream follows.
+type Followed struct {
+	Changes uint32 // the first so many
+	From    uint64 // the position in the shard's plan that it had reached when it learned of the last one
+}
+
+// Fields implements wire.Message.
+func (f *Followed) Fields(c *wire.Coder) {
+	wire.Enum(c, 1, &f.Changes)
+	c.Uint64(2, &f.From)
 }
 
 // Validate refuses entries that no Outbox returns. It does not check the entry against the one before.
@@ -89,4 +102,5 @@ func (e *Entry) Fields(c *wire.Coder) {
 	wire.List(c, 12, (*[]Step)(&e.Steps))
 	wire.Optional(c, 13, &e.Requests)
 	wire.List(c, 14, (*[]Failure)(&e.Failures))
+	wire.Nested(c, 15, &e.Followed)
 }

@@ -73,6 +73,7 @@ type Outbox struct {
 	total       Counts // everything counted so far
 	position    uint64 // of the schedule
 	cutPosition uint64 // position in the last cut entry
+	followed    Followed
 	finished    bool
 	closed      bool
 

@@ -44,6 +44,9 @@ func (o *Outbox) Absorb(now time.Duration, t *Tally) error {
 // Advance sets the number of arrivals that are due so far. A smaller one has no effect.
 func (o *Outbox) Advance(position uint64) { o.position = max(o.position, position) }
 
+// Follow sets the changes of the plan that the stream follows, for the next entries.
+func (o *Outbox) Follow(f Followed) { o.followed = f }
+
 // Cut makes entries of the windows that have ended at now. A window in which nothing happened gets an entry too,
 // which shows that the stream is alive. Windows that passed without a call (a paused process) get none.
 func (o *Outbox) Cut(now time.Duration) {
@@ -104,7 +107,7 @@ func (o *Outbox) cutEntry(final bool) {
 		o.push(&Entry{
 			Stream: o.config.Stream, K: o.k, Delta: o.tally.Counts, Measures: o.tally.Measures,
 			Cumulative: o.total, Position: o.position, Final: final, Causes: o.tally.Causes,
-			Steps: o.tally.Steps, Requests: o.tally.Requests, Failures: o.tally.Failures,
+			Steps: o.tally.Steps, Requests: o.tally.Requests, Failures: o.tally.Failures, Followed: o.followed,
 		})
 	}
 	o.tally = Tally{} // the entry now owns the sketches
@@ -146,6 +149,6 @@ func merged(a, b *Entry) *Entry {
 	a.Failures.Merge(b.Failures)
 	a.Span += uint32(min(b.K-a.K, 1<<32-1-int64(a.Span)))
 	a.Merged += b.Merged + 1
-	a.K, a.Cumulative, a.Position, a.Final = b.K, b.Cumulative, b.Position, b.Final
+	a.K, a.Cumulative, a.Position, a.Final, a.Followed = b.K, b.Cumulative, b.Position, b.Final, b.Followed
 	return a
 }

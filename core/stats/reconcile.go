@@ -17,6 +17,7 @@ type Plan struct {
 	Arrivals   uint64
 	Uncounted  bool
 	NotRun     bool // it was never started, and never will be
+	Outdated   bool // its last attempt has finished without learning of a change of the plan: no other runs the rest
 }
 
 // Reconciliation compares a plan with the accounting. In every line and in the sum
@@ -85,7 +86,7 @@ func Reconcile(totals *Books, plans []Plan) Reconciliation {
 	var rows rows
 	for _, p := range plans {
 		r := rows.of(p.Datacenter, p.Workflow, p.Shard)
-		r.line.Planned, r.uncounted, r.notRun = p.Arrivals, p.Uncounted, p.NotRun
+		r.line.Planned, r.plan = p.Arrivals, p
 	}
 	r := Reconciliation{}
 	for i := range totals.Accounts {
@@ -95,7 +96,7 @@ func Reconcile(totals *Books, plans []Plan) Reconciliation {
 		r.Share.add(a)
 	}
 	for _, row := range rows {
-		row.line.balance(row.attempts, row.uncounted, row.notRun)
+		row.line.balance(row.attempts, row.plan)
 		r.Lines = append(r.Lines, row.line)
 		r.Sum.add(&row.line)
 	}
@@ -109,10 +110,9 @@ func Reconcile(totals *Books, plans []Plan) Reconciliation {
 type rows []*row
 
 type row struct {
-	line      Line
-	attempts  []*Account
-	uncounted bool
-	notRun    bool
+	line     Line
+	attempts []*Account
+	plan     Plan
 }
 
 // of returns a shard's row, which it adds if necessary.
@@ -132,7 +132,7 @@ func (r *rows) of(datacenter, workflow string, shard uint32) *row {
 }
 
 // balance computes the line from the accounts of its attempts, in order.
-func (l *Line) balance(attempts []*Account, uncounted, notRun bool) {
+func (l *Line) balance(attempts []*Account, plan Plan) {
 	remainder := false // an attempt was closed before its final entry
 	for _, a := range attempts {
 		l.Applied, _ = l.Applied.Add(a.Applied) // cannot overflow: the Collector checked all of them
@@ -150,7 +150,7 @@ func (l *Line) balance(attempts []*Account, uncounted, notRun bool) {
 		}
 	}
 	known := l.Applied.Planned() + l.Refused.Planned()
-	if uncounted {
+	if plan.Uncounted {
 		l.Planned = capped(known, l.Unknown)
 		return
 	}
@@ -163,7 +163,7 @@ func (l *Line) balance(attempts []*Account, uncounted, notRun bool) {
 	switch rest -= l.Unknown; {
 	case remainder && l.Open == 0:
 		l.WorkerLost = rest
-	case notRun && len(attempts) == 0:
+	case plan.NotRun && len(attempts) == 0, plan.Outdated:
 		l.NotRun = rest
 	default:
 		l.Missing = rest

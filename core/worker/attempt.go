@@ -23,7 +23,7 @@ var (
 )
 
 // attempt is one attempt of a shard that this worker runs. The streams task owns it; the engine's task uses only
-// the tally, the provided values, the assignment's gate and the context.
+// the tally, the provided values, the changes, the assignment's gate and the context.
 type attempt struct {
 	worker      *Worker
 	run         protocol.Run
@@ -35,11 +35,11 @@ type attempt struct {
 	window      int64        // the window of the last call of absorb
 	hasSteps    bool         // its engine has recorded steps, or requests of iterations
 	hasFailures bool         // it has recorded failures with their answers
-	planned     uint64       // arrivals that belong to this attempt
 	deadline    atomic.Int64 // core.Instant
 	began       core.Instant
 	lease       *lease
 	provided    provided
+	changes     changes
 	cancel      context.CancelFunc
 	callContext context.Context // ends when the attempt is forgotten; calls about it then end, too
 	forget      context.CancelFunc
@@ -65,7 +65,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	now := w.env.Now()
 	assignment := load.Assignment{
 		Stream: run.Stream, Plan: run.Plan, Target: run.Target, Start: now, From: run.Elapsed,
-		MaxInFlight: w.config.MaxInFlight, Drain: w.config.Drain,
+		MaxInFlight: w.config.MaxInFlight, Drain: w.config.Drain, Ahead: run.Ahead,
 	}
 	if err := assignment.Validate(); err != nil {
 		return err
@@ -81,15 +81,16 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	ctx, cancel := w.env.WithCancel(w.ctx)
 	a := &attempt{
 		worker: w, run: run, outbox: outbox, windows: run.Windows, clock: clock,
-		window: run.Windows.Index(clock.At(time.Duration(now))), planned: run.Plan.Rest(run.Elapsed),
-		began: now, lease: lease, cancel: cancel,
+		window: run.Windows.Index(clock.At(time.Duration(now))), began: now, lease: lease, cancel: cancel,
 	}
 	a.callContext, a.forget = w.env.WithCancel(w.ctx)
 	a.deadline.Store(int64(now.Add(run.Deadline)))
-	assignment.Gate, assignment.Provided = a.mayRelease, a.provide
+	a.changes.offer(run.Plan.Changes)
+	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.changes.follow
 	w.attempts = append(w.attempts, a)
 	w.env.Note(fact.LoadAccepted{
-		Stream: run.Stream, Worker: w.config.Name, Planned: a.planned, Cores: run.Cores, Of: w.config.Cores,
+		Stream: run.Stream, Worker: w.config.Name, Planned: run.Plan.Rest(run.Elapsed), Cores: run.Cores,
+		Of: w.config.Cores,
 	})
 	w.env.Go("attempt/"+run.Stream.String(), func() {
 		err := engine.Run(ctx, w.env, assignment, run.Target.WithoutSecrets(&a.tally))
@@ -147,16 +148,17 @@ func (a *attempt) finish(err error) {
 	if a.end == protocol.EndCutOff {
 		a.worker.counters.attemptsCutOff.Add(1)
 	}
-	left := a.planned - min(a.planned, a.counted.Cumulative.Planned())
+	plan, planned := a.followedPlan()
+	left := planned - min(planned, a.counted.Cumulative.Planned())
 	hasRest := left > 0
-	if plan := a.run.Plan; plan.Uncounted() {
+	if plan.Uncounted() || plan.Changed() && !plan.Closed {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
 	}
 	if a.remainder = a.remainder && hasRest; a.remainder {
 		a.outbox.Leave(now)
 	} else {
 		_ = a.outbox.Skip(now, stats.Cancelled, left) // cannot fail: left is part of the plan
-		a.outbox.Advance(a.planned)
+		a.outbox.Advance(planned)
 		a.outbox.Finish(now)
 	}
 	a.endedAt = core.Instant(now)
@@ -196,6 +198,7 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 // window before.
 func (a *attempt) absorb(now core.Instant) {
 	defer a.recorded.Reset() // Reset keeps its memory
+	a.outbox.Follow(a.changes.following())
 	position, _ := a.tally.Drain(&a.recorded)
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
 	for i := range a.recorded.Failures {

@@ -35,6 +35,10 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, w.stale(run.Stream.Job, run.Token)
 	} else if a != nil {
 		a.extend(w.env.Now().Add(run.Deadline)) // a new manager may have learnt of a later one
+		if err := run.Plan.Validate(); err != nil {
+			return none, rpc.Errorf(rpc.Invalid, "worker %s: %v", w.config.Name, err)
+		}
+		a.changes.offer(run.Plan.Changes)
 		return a.running(), nil
 	}
 	if how, ended := w.tombstones.find(run.Stream); ended {

@@ -75,11 +75,12 @@ func (u *users) pace() error {
 func (u *users) releaseDue() (wait time.Duration, ended bool, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	now := u.env.Now()
+	u.crowd.Update(now)
 	next, waiting := u.crowd.Next()
 	if !waiting && u.inFlight == 0 {
 		return 0, true, nil
 	}
-	now := u.env.Now()
 	if u.ctx.Err() != nil || waiting && next.Planned <= now {
 		if err := u.a.MayRelease(u.ctx); err != nil {
 			u.stopped = true
@@ -122,6 +123,7 @@ func (u *users) ended(user uint32, pause time.Duration) (next load.Turn, release
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := u.env.Now()
+	u.crowd.Update(now)
 	u.crowd.Ended(user, now.Add(pause))
 	next, waiting := u.crowd.Next()
 	if waiting && next.User == user && next.Planned <= now && !u.stopped && u.a.MayRelease(u.ctx) == nil {

@@ -19,6 +19,8 @@ type opening struct {
 	at     stats.Time
 	from   time.Duration // how much of the plan had elapsed by then
 	cores  uint32
+
+	followed stats.Followed // changes of the plan: those before the opening, or as its entries say
 }
 
 // Fields implements wire.Message.
@@ -28,6 +30,7 @@ func (o *opening) Fields(c *wire.Coder) {
 	wire.Int(c, 3, &o.at)
 	c.Duration(4, &o.from)
 	wire.Enum(c, 5, &o.cores)
+	wire.Nested(c, 6, &o.followed)
 }
 
 // openings are sorted by stream.
@@ -82,7 +85,8 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 	}
 	a.collector.Heard(stream.Datacenter, now)
 	if i, found := a.openings.search(stream); !found {
-		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores})
+		followed := stats.Followed{Changes: uint32(len(shard.Plan.Changes))}
+		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed})
 	}
 	a.config.Note(fact.Opened{Stream: stream, Worker: shard.Worker, Incarnation: shard.Incarnation})
 	stream.Attempt--
@@ -124,7 +128,7 @@ func (a *Accounting) Close(
 	}
 	o := a.openings.of(stream)
 	elapsed := now.Sub(o.at) + max(mayRun, 0)
-	due := o.plan.Due(o.from+elapsed+elapsed*driftPercent/100) - o.plan.Before(o.from)
+	due := o.reach(o.from+elapsed+elapsed*driftPercent/100+1) - o.plan.Before(o.from)
 	closing, err = a.collector.Close(stream, stats.Due{Arrivals: due, Uncounted: o.plan.Uncounted()}, now)
 	if err != nil || before.Closed {
 		return closing, false, err

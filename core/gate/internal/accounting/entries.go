@@ -21,7 +21,9 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 		for i := range report.Entries {
 			e := &report.Entries[i]
 			receipt := a.collector.Apply(e, report.Source, now)
-			a.noteReceipt(e, receipt)
+			if a.noteReceipt(e, receipt); receipt.Result.Taken() {
+				a.follow(e)
+			}
 			fresh = fresh && receipt.Result.Taken()
 			marks = AddMark(marks, a.markFor(e, report.Source, token, receipt))
 		}

@@ -75,6 +75,7 @@ func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
 		}
 		if stream.Attempt > 1 {
 			_, a.Elapsed = j.accounting.Elapsed(stream, j.now.Time)
+			a.Ahead = j.accounting.Ahead(stream)
 		}
 		if a.Closed {
 			a.Next, a.Left = j.mayHaveSuccessor(stream)

@@ -237,11 +237,27 @@ func (j *Job) isStuck(w *workflow) bool {
 // of one request, after its next arrival was due.
 func (j *Job) stuckAt(w *workflow) stats.Time {
 	plan, since := &w.spec.Plan, max(w.progress.at, w.openedAt)
-	if next := plan.Due(since.Sub(w.openedAt)); next < plan.Arrivals() {
-		since = max(since, w.openedAt.Add(plan.At(next)))
+	next := plan.Due(since.Sub(w.openedAt))
+	if plan.Changed() {
+		next = max(next, j.position(w)) // a worker that has learned of it late waits for the plan
 	}
-	if plan.Closed {
+	switch {
+	case plan.Closed:
 		since = w.openedAt.Add(plan.NextIteration(since.Sub(w.openedAt)))
+	case next < plan.Arrivals():
+		since = max(since, w.openedAt.Add(plan.At(next)))
+	case plan.Changed():
+		since = max(since, w.openedAt.Add(plan.Duration))
 	}
 	return since.Add(j.spec.Stuck + w.spec.Target.Timeout)
+}
+
+// position returns how many arrivals the current attempts of a workflow have taken.
+func (j *Job) position(w *workflow) (sum uint64) {
+	for _, x := range w.all() {
+		for stream := range x.streams {
+			sum += j.accounting.Of(stream).Position
+		}
+	}
+	return sum
 }

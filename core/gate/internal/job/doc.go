@@ -9,6 +9,7 @@
 //	results.go    datacenters' results; statements.go decides which of two holds
 //	decide.go     when a workflow and its job have ended; outcome.go has how
 //	deadline.go   deadlines, their extensions, and workflows that are stuck
+//	change.go     changes the rate of running workflows, or pauses them
 //	cancel.go     ends a job early; retention.go keeps one that has ended
 //	successor.go  a worker is lost; adopt.go: a manager is lost; restore.go: the gate is lost
 //	view.go       what clients see
@@ -16,6 +17,13 @@
 // A job's load is divided three times. Each workflow has an equal share in each datacenter; the datacenter's manager
 // splits the share into shards; a shard is run by one attempt at a time, on one worker. Only the gate opens and closes
 // attempts, and only entries of an open attempt count.
+//
+// # When the load is changed
+//
+// A change is added to the plans of workflows, for a moment that is a heartbeat ahead. It reaches the managers with
+// every Open, Adopt and NextOpened, so it is repeated as these are. A worker that learns of it late catches up with the
+// new plan, or waits for it. Its entries say which changes it follows; if it is lost before, the accounting allows for
+// the earlier plan, and its successor leaves out the numbers that it may have used.
 //
 // # When the gate dies
 //

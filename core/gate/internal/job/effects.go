@@ -57,7 +57,9 @@ func (m Message) At(now stats.Time, stage Stage) wire.Message {
 	case *protocol.Extend:
 		return &protocol.Extend{Job: body.Job, Token: body.Token, Left: body.Left - passed}
 	case *protocol.NextOpened:
-		return &protocol.NextOpened{Attempt: body.Attempt, Elapsed: body.Elapsed + passed}
+		later := *body
+		later.Elapsed += passed
+		return &later
 	case *protocol.Adopt:
 		later := *body
 		later.Deadline, later.Shares = body.Deadline-passed, slices.Clone(body.Shares)

@@ -75,6 +75,7 @@ type Job struct {
 	duplicates, conflicts uint64 // of datacenters' results
 	accounting            *accounting.Accounting
 	countdown             countdown
+	changes               []protocol.WorkflowChange
 
 	// What follows from the plan.
 	id         string
@@ -118,6 +119,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	c.Uint64(16, &j.conflicts)
 	j.accounting.Fields(c)
 	wire.Nested(c, 22, &j.countdown)
+	wire.List(c, 23, &j.changes)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.
@@ -159,8 +161,8 @@ func (j *Job) link(spec *protocol.JobSpec) error {
 	return nil
 }
 
-// outline returns a specification without its requests, which only shares have, and only until the job has ended. The
-// outline never changes, so any task may read it.
+// outline returns a specification without its requests, which only shares have, and only until the job has ended. An
+// outline is replaced, but never changed, so any task may read it.
 func outline(spec protocol.JobSpec) *protocol.JobSpec {
 	spec.Workflows = slices.Clone(spec.Workflows)
 	for i := range spec.Workflows {

@@ -58,6 +58,7 @@ var happenings = []struct {
 		b.settle(Request{b.result(protocol.EndCompleted)})
 	}},
 	{"a client cancels", func(b *rig) { b.settle(Request{&protocol.Cancel{}}) }},
+	{"a client pauses", func(b *rig) { b.settle(changeEvent(pause, 1)) }},
 	{"the deadline passes", func(b *rig) { b.wait(max(b.left(), 0)) }},
 	{"nothing arrives for an hour", func(b *rig) { b.wait(time.Hour) }},
 	{"a worker is lost", func(b *rig) { b.settle(Request{b.closing()}, Request{b.successor()}) }},
@@ -96,6 +97,8 @@ func (b *rig) cell(stage Stage, revision uint64) string {
 		case nil, *protocol.Taken:
 		case *protocol.Cancelling:
 			parts = append(parts, map[bool]string{true: "accepted", false: "too late"}[answer.Accepted])
+		case *protocol.Changed:
+			parts = append(parts, map[bool]string{true: "changed", false: "refused"}[e.Err == nil])
 		case *protocol.StreamClosed:
 			parts = append(parts, "closed")
 		case *protocol.NextOpened:

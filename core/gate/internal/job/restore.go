@@ -33,6 +33,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 		return nil, fmt.Errorf("%w: it is being ended in state %d", stats.ErrInvalid, s)
 	}
 	j.restoredAt = now
+	j.linkChanges()
 	for _, w := range j.all() {
 		if w.phase != phaseBlocked && w.phase != phaseDecided {
 			j.fillTarget(w) // as it was filled before
@@ -69,11 +70,7 @@ func (Resume) apply(j *Job) {
 		switch {
 		case w.phase == phaseBlocked || w.phase == phaseDecided:
 		case w.isOpened():
-			for _, x := range w.all() {
-				if x.isOpened() {
-					j.sendOpen(x)
-				}
-			}
+			j.sendOpens(w)
 		case j.stage == Active:
 			waiting = append(waiting, i)
 		}

@@ -227,9 +227,20 @@ func (j *Job) openShare(w *workflow, x *share) {
 	j.sendOpen(x)
 }
 
-// sendOpen has a datacenter's manager run the current attempts, unless it knows them.
+// sendOpens calls sendOpen for all shares that were opened.
+func (j *Job) sendOpens(w *workflow) {
+	for _, x := range w.all() {
+		if x.isOpened() {
+			j.sendOpen(x)
+		}
+	}
+}
+
+// sendOpen has a datacenter's manager run the current attempts with the current plan, unless it knows them.
 func (j *Job) sendOpen(x *share) {
-	open := &protocol.Open{Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name}
+	open := &protocol.Open{
+		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name, Changes: x.spec.Plan.Changes,
+	}
 	for stream := range x.streams {
 		open.Attempts = append(open.Attempts, attemptOf(j.accounting.Of(stream)))
 	}

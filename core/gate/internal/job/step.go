@@ -28,6 +28,7 @@ type Now struct {
 type Manager struct {
 	Incarnation, Term uint64
 	Edition           uint32 // of the jobs that it understands
+	Older             string // as in protocol.ManagerHeartbeat
 }
 
 // Event is something that happens to a job.
@@ -45,6 +46,12 @@ type (
 	}
 	// Request is a call about the job, by a client or a manager.
 	Request struct{ wire.Message }
+	// Change is a client's request to change the load. Admit returns why the job may not have a new rate, given its
+	// outline with that; if it returns nil, the change is made.
+	Change struct {
+		*protocol.Change
+		Admit func(*protocol.JobSpec) error
+	}
 	// Entries are what a datacenter has relayed. They are answered with marks.
 	Entries struct {
 		Datacenter string

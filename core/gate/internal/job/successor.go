@@ -102,8 +102,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 	next, source := in.Stream, stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}
 	next.Attempt++
 	if x.attempts[next.Shard] == uint64(next.Attempt) && j.accounting.Of(next).Source == source {
-		_, elapsed := j.accounting.Elapsed(next, j.now.Time)
-		return &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}, nil
+		return j.nextOpened(next), nil
 	}
 	if may, _ := j.mayHaveSuccessor(in.Stream); !may {
 		return nil, rpc.Errorf(rpc.Conflict, "stream %v: no attempt may follow it", in.Stream)
@@ -117,7 +116,16 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 	j.degrade(fmt.Sprintf("%s runs the rest of shard %d of %s in %s from %s",
 		in.Worker, next.Shard, next.Workflow, next.Datacenter, j.now.Time.Wall().Format(time.TimeOnly)))
 	j.pushStatus()
-	return &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}, nil
+	return j.nextOpened(next), nil
+}
+
+func (j *Job) nextOpened(next stats.Stream) *protocol.NextOpened {
+	plan, elapsed := j.accounting.Elapsed(next, j.now.Time)
+	opened := &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}
+	if plan.Changed() {
+		opened.Plan, opened.Ahead = &plan, j.accounting.Ahead(next)
+	}
+	return opened
 }
 
 // takeRefused takes the counts of a worker whose entries were refused, which may exceed what was applied.

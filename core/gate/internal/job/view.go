@@ -33,7 +33,7 @@ func (j *Job) View() *View {
 	v.Base = protocol.JobStatus{
 		Job: j.id, State: j.state, Message: j.message, Degraded: slices.Clip(j.degraded), Context: j.values.version,
 		Deadline: j.spec.Deadline + j.extended.sum, Waited: j.waited(j.now.Time),
-		Workflows: make([]protocol.WorkflowStatus, len(j.workflows)),
+		Workflows: make([]protocol.WorkflowStatus, len(j.workflows)), Changes: j.changes,
 	}
 	_, v.Base.MaxWait = j.maxWait()
 	for i, w := range j.all() {
@@ -118,7 +118,9 @@ func (j *Job) pushResult() {
 		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
 		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum,
 	}
-	r.Planned, _ = Planned(j.spec)
+	if !j.Changed() { // otherwise only the accounting knows: see plans
+		r.Planned, _ = Planned(j.spec)
+	}
 	for _, w := range j.all() {
 		r.Workflows = append(r.Workflows, j.workflowResult(w))
 	}
@@ -145,7 +147,11 @@ func (j *Job) plans() (plans []stats.Plan) {
 			continue
 		}
 		for _, shard := range x.split.Shards {
+			plan := plan
 			plan.Shard, plan.Arrivals = shard.Shard, shard.Plan.Arrivals()
+			if int(shard.Shard) < len(x.attempts) {
+				j.accounting.Replan(&plan, x.stream(int(shard.Shard)))
+			}
 			plans = append(plans, plan)
 		}
 	}

@@ -112,12 +112,15 @@ func (j *Job) datacenters(is func(*share) bool) (names []string) {
 
 // streams yields the current attempt of every shard.
 func (x *share) streams(yield func(stats.Stream) bool) {
-	for shard, attempt := range x.attempts {
-		if !yield(stats.Stream{
-			Job: x.job, Datacenter: x.datacenter, Workflow: x.spec.Name, Shard: uint32(shard), Attempt: uint32(attempt),
-		}) {
-			return
-		}
+	for shard := 0; shard < len(x.attempts) && yield(x.stream(shard)); shard++ {
+	}
+}
+
+// stream returns the current attempt of a shard.
+func (x *share) stream(shard int) stats.Stream {
+	return stats.Stream{
+		Job: x.job, Datacenter: x.datacenter, Workflow: x.spec.Name, Shard: uint32(shard),
+		Attempt: uint32(x.attempts[shard]),
 	}
 }
 

@@ -19,6 +19,9 @@ const (
 	planRecord  = "/plan"
 	stateRecord = "/state"
 	pushRecords = "/push/"
+	// changedRecord exists once the job's load was changed. Older gates, which would ignore that, refuse a job with a
+	// record that they do not know.
+	changedRecord = "/changed"
 )
 
 // state is the record of a job's state.
@@ -43,6 +46,7 @@ type Job struct {
 	key    key
 	plan   []byte // nil once the ledger has it
 	digest uint64 // of the state that was written last
+	marked bool   // the ledger has its changedRecord
 }
 
 // NewJob returns what the ledger has of a job that was just accepted: nothing.
@@ -55,6 +59,9 @@ func (s *Job) Checkpoint(j *job.Job, now stats.Time) (changes []ledger.Change) {
 	prefix := jobRecords + s.key.Job
 	if s.plan != nil {
 		changes, s.plan = append(changes, ledger.Change{Key: prefix + planRecord, Value: s.plan}), nil
+	}
+	if j.Changed() && !s.marked {
+		changes, s.marked = append(changes, ledger.Change{Key: prefix + changedRecord, Value: []byte{1}}), true
 	}
 	s.Number++
 	encoded, pushes := wire.Marshal(j), j.Accounting().Pushes.Changes()
@@ -70,10 +77,14 @@ func (s *Job) Checkpoint(j *job.Job, now stats.Time) (changes []ledger.Change) {
 // Removal returns the changes that remove the job. Its key stays until it expires.
 func (s *Job) Removal(j *job.Job) []ledger.Change {
 	prefix := jobRecords + s.key.Job
-	return s.appendPushes([]ledger.Change{
+	changes := []ledger.Change{
 		{Key: prefix + planRecord, Delete: true}, {Key: prefix + stateRecord, Delete: true},
 		{Key: keyRecords + s.name, Value: wire.Marshal(&s.key)},
-	}, j.Accounting().Pushes.Removal())
+	}
+	if j.Changed() {
+		changes = append(changes, ledger.Change{Key: prefix + changedRecord, Delete: true})
+	}
+	return s.appendPushes(changes, j.Accounting().Pushes.Removal())
 }
 
 func (s *Job) appendPushes(changes []ledger.Change, pushes []pushlog.Record) []ledger.Change {
@@ -104,6 +115,8 @@ func (f *Found) add(record string, value []byte) error {
 		return wire.UnmarshalStored(slices.Clone(value), &f.Plan)
 	case stateRecord:
 		return wire.UnmarshalStored(slices.Clone(value), &f.state)
+	case changedRecord:
+		return nil
 	}
 	number, err := strconv.ParseUint(strings.TrimPrefix(record, pushRecords), 16, 64)
 	f.pushes = append(f.pushes, pushlog.Record{Number: number, Encoded: string(value)})

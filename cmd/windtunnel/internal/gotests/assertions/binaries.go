@@ -46,15 +46,11 @@ func (b *Binaries) linked(binary string) ([]library, error) {
 
 // lineTable returns the part of a binary with the names of its functions and files.
 func lineTable(binary string) ([]byte, error) {
-	opened, err := os.Open(binary)
+	file, err := elf.Open(binary)
 	if err != nil {
 		return nil, fmt.Errorf("look for assertions: %w", err)
 	}
-	defer opened.Close()
-	file, err := elf.NewFile(opened)
-	if err != nil {
-		return nil, fmt.Errorf("look for assertions in %s: %w", binary, err)
-	}
+	defer file.Close()
 	section := cmp.Or(file.Section(".gopclntab"), file.Section(".data.rel.ro.gopclntab"))
 	if section == nil {
 		return nil, fmt.Errorf("look for assertions: %s has no table of lines", binary)

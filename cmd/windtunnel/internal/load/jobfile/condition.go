@@ -142,7 +142,7 @@ func (c *Condition) parseLimit(text string) error {
 		c.Limit = share
 		return err
 	}
-	rate, err := parseRate(text)
+	rate, err := ParseRate(text)
 	if err != nil {
 		return errors.New("must be a share of the planned requests, like 95%, or a rate, like 950/s")
 	}

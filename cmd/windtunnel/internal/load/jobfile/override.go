@@ -56,7 +56,7 @@ func (o Override) Apply(j *Job) (notes []string, err error) {
 
 func (o Override) parse() (p parsed, err error) {
 	if o.Rate != "" {
-		if p.rate, err = parseRate(o.Rate); err != nil {
+		if p.rate, err = ParseRate(o.Rate); err != nil {
 			return p, fmt.Errorf("--rate: %q: %w", o.Rate, err)
 		}
 	}

@@ -195,7 +195,7 @@ func (r *reader) set(path string, n yamlfile.Node, to any) error {
 	case *[]protocol.WorkflowSpec:
 		return r.workflows(path, n, to)
 	case *stages:
-		all, err := r.stages(path, n, parseRate, stageForm)
+		all, err := r.stages(path, n, ParseRate, stageForm)
 		if err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func setText(to any, text string) (err error) {
 	case pause:
 		*to.mean, *to.spread, err = parsePause(text)
 	case *load.Rate:
-		*to, err = parseRate(text)
+		*to, err = ParseRate(text)
 	case *protocol.LostPolicy:
 		*to, err = parsePolicy(text)
 	case *arrivals:
@@ -219,8 +219,8 @@ var (
 	thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{3}$`)
 )
 
-// parseRate parses "400/s", "5 / min", "1/250ms", "0.5/s", "400 rps", "400 requests per second".
-func parseRate(text string) (load.Rate, error) {
+// ParseRate parses "400/s", "5 / min", "1/250ms", "0.5/s", "400 rps", "400 requests per second".
+func ParseRate(text string) (load.Rate, error) {
 	if plainNumber.MatchString(text) {
 		return load.Rate{}, fmt.Errorf("has no time: write %s/s", text)
 	}

@@ -61,6 +61,9 @@ func (v *View) Lines(width, height int, colour bool) []string {
 // headline names the job, its state and its time.
 func (v *View) headline(width int) string {
 	state, colour := strings.ToLower(v.Status.State.String()), cyan
+	if outcome.Paused(v.Status) {
+		state, colour = "paused", yellow
+	}
 	if v.Status.Place > 0 {
 		state += fmt.Sprintf(", place %d in the queue", v.Status.Place)
 	}

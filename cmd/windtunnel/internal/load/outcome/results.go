@@ -21,7 +21,8 @@ func (e *Ending) JSON() ([]byte, error) { return results.Encode(e.Document()) }
 func (e *Ending) Document() *results.Document {
 	r, sum, requests := e.Result, sumOf(e.Result), e.Result.InRequests()
 	d := &results.Document{
-		Version: results.Version, Windtunnel: e.Windtunnel, Plan: e.Plan, WarmUpMS: ms(e.WarmUp),
+		Version: results.Version, Windtunnel: e.Windtunnel, Plan: e.changedPlan(), WarmUpMS: ms(e.WarmUp),
+		Changes: changesOf(e.Status.Changes), Paused: Paused(e.Status),
 		Job: r.Job, Name: r.Name, State: r.State.String(), Message: r.Message, Revision: r.Revision,
 		Complete: r.State.Terminal() && r.Books.Balanced(), ExitCode: e.ExitCode(), Planned: r.Planned,
 		Requests: sum.Applied.Sent(), OK: sum.Applied.OK, Failed: sum.Applied.Failed, Unknown: sum.Applied.Unknown,

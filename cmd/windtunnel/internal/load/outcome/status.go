@@ -38,7 +38,7 @@ func Status(s protocol.JobStatus) string {
 	for _, w := range s.Workflows {
 		fmt.Fprintf(&b, "  %s\n", Workflow(w))
 	}
-	for _, text := range s.Degraded {
+	for _, text := range append(ChangeLines(s.Changes), s.Degraded...) {
 		fmt.Fprintf(&b, "  %s\n", text)
 	}
 	return b.String()
@@ -82,7 +82,7 @@ func StatusJSON(s protocol.JobStatus) ([]byte, error) {
 		Interrupted: counts.Interrupted, NotSent: reasons(counts.NotSentByReason()), Causes: causesOf(causes, counts),
 		ElapsedMS: ms(s.Elapsed), DeadlineMS: ms(s.Deadline), WaitedMS: ms(s.Waited), MaxWaitMS: ms(s.MaxWait),
 		Level:     s.Level.String(),
-		Workflows: []workflowDocument{}, Lost: append([]string{}, s.Degraded...),
+		Workflows: []workflowDocument{}, Lost: append([]string{}, s.Degraded...), Changes: changesOf(s.Changes),
 	}
 	for _, w := range s.Workflows {
 		d.Workflows = append(d.Workflows, workflowDocument{w.Name, w.State.String(), w.Message})
@@ -111,6 +111,7 @@ type statusDocument struct {
 	Level       string             `json:"level"`
 	Workflows   []workflowDocument `json:"workflows"`
 	Lost        []string           `json:"lost"` // descriptions
+	Changes     []results.Change   `json:"changes,omitempty"`
 }
 
 type workflowDocument struct {

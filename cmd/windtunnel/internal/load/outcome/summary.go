@@ -80,6 +80,7 @@ func (e *Ending) requests(b *strings.Builder) {
 	if throughput > 0 {
 		fmt.Fprintf(b, "  %-16s %s answered\n", "throughput", results.RateText(throughput))
 	}
+	e.changes(b)
 	for _, plan := range e.Plan {
 		if plan.Closed && !strings.Contains(plan.Load, " iterations each") { // then the target decides only how soon
 			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", plan.Workflow, plan.Load)

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
@@ -31,6 +32,7 @@ var (
 var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	"grouped": grouped, "perSecond": results.PerSecond, "duration": orDash,
 	"share": share, "seconds": seconds, "bytes": outcome.Bytes,
+	"join":         strings.Join,
 	"run":          outcome.Duration,
 	"milliseconds": func(ms float64) string { return orDash(&ms) },
 	"elapsed":      func(d time.Duration) string { return shortTime(d.Round(time.Second)) },
@@ -50,6 +52,7 @@ type page struct {
 	Policy  string // the Content-Security-Policy: the browser may load nothing
 	Style   template.CSS
 	Script  template.JS
+	Updated bool // a server updates it
 	Verdict verdict
 	Tiles   []tile
 	Outcome []ending
@@ -89,6 +92,7 @@ func write(w io.Writer, p *page, script, connectPolicy string) error {
 	hash := sha256.Sum256([]byte(script))
 	p.Policy = fmt.Sprintf("default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-%s'%s",
 		base64.StdEncoding.EncodeToString(hash[:]), connectPolicy)
+	p.Updated = connectPolicy != ""
 	p.Style, p.Script = template.CSS(style), template.JS(script) //nolint:gosec // both are files of this package
 	return pages.Execute(w, p)
 }
@@ -123,6 +127,18 @@ func (p *page) ShowWorkflows() bool {
 		slices.ContainsFunc(p.Workflows, func(w results.Workflow) bool { return len(w.Steps) > 0 })
 }
 
+// Running returns the names of the workflows that run, as JSON.
+func (p *page) Running() string {
+	names := []string{}
+	for i := range p.Workflows {
+		if w := &p.Workflows[i]; w.State == "RUNNING" {
+			names = append(names, w.Name)
+		}
+	}
+	text, _ := json.Marshal(names) // strings can be encoded
+	return string(text)
+}
+
 // OldIterations explains a result that counts iterations as requests.
 func (p *page) OldIterations() string { return results.IterationsNote }
 
@@ -139,6 +155,9 @@ func running(state string) bool {
 type verdict struct{ Class, Text string }
 
 func verdictOf(d *results.Document) verdict {
+	if running(d.State) && d.Paused {
+		return verdict{"warn", "paused"}
+	}
 	if running(d.State) {
 		return verdict{"run", strings.ToLower(d.State)}
 	}

@@ -27,6 +27,7 @@ type Document struct {
 	Windtunnel string     `json:"windtunnel,omitempty" jsonschema:"version and platform of the client"`
 	WarmUpMS   float64    `json:"warm_up_ms,omitempty" jsonschema:"left out of the conditions in thresholds"`
 	Plan       []Plan     `json:"plan,omitempty" jsonschema:"what was to be sent; follow does not know it"`
+	Changes    []Change   `json:"changes,omitempty" jsonschema:"of the load while it ran: windtunnel set"`
 
 	HighestRate *HighestRate `json:"highest_rate,omitempty" jsonschema:"of a search; the rest is its best step"`
 
@@ -65,6 +66,8 @@ type Document struct {
 	Failures       []Failure   `json:"failures,omitempty" jsonschema:"the first of each cause, with answers"`
 	Duplicates     uint64      `json:"duplicate_results" jsonschema:"reported twice, and counted once"`
 	Conflicts      uint64      `json:"conflicting_results" jsonschema:"results that contradicted an earlier one"`
+
+	Paused bool `json:"-"` // at the moment: for live pages
 
 	Series *series.Series `json:"series,omitempty" jsonschema:"the course of the job, in points of a second or longer"`
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -29,6 +30,23 @@ func plansOf(config Config) map[place]load.Plan {
 		}
 	}
 	return plans
+}
+
+// change gives the plans all changes of the job so far.
+func (r *Recorder) change(all []protocol.WorkflowChange) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(all) <= r.changes {
+		return
+	}
+	for at, plan := range r.plans {
+		if plan.Changes = protocol.ChangesOf(all, at.workflow); plan.Validate() == nil {
+			r.plans[at] = plan
+		}
+	}
+	if r.changes = len(all); r.table != nil {
+		r.changed = r.table.first // a status may come later than windows
+	}
 }
 
 // delays are times by workflow.

@@ -25,16 +25,17 @@ type Config struct {
 // Recorder records one job. Its methods are safe for concurrent use.
 type Recorder struct {
 	config Config
-	plans  map[place]load.Plan // of each workflow: the whole one, and its part in each datacenter
 	ended  chan struct{}
 	end    func() // closes ended
 
 	mu      sync.Mutex
-	table   *table            // nil before the first window
-	started map[string]int64  // by workflow: its first window
-	iterate map[string]bool   // workflows whose arrivals are iterations
-	delays  delays            // by workflow: how long after the begin of that window its load started
-	causes  map[string]uint64 // of failures, by name: as many as the table has
+	plans   map[place]load.Plan // of each workflow: the whole one, and its part in each datacenter
+	changes int                 // how many the plans have
+	table   *table              // nil before the first window
+	started map[string]int64    // by workflow: its first window
+	iterate map[string]bool     // workflows whose arrivals are iterations
+	delays  delays              // by workflow: how long after the begin of that window its load started
+	causes  map[string]uint64   // of failures, by name: as many as the table has
 
 	completed bool // the job has sent all of its load
 
@@ -71,6 +72,7 @@ func (r *Recorder) Callbacks() client.Callbacks {
 		Windows: r.windows,
 		Gap:     r.gap,
 		Status: func(s protocol.JobStatus) {
+			r.change(s.Changes)
 			counts, causes, _ := s.InRequests()
 			r.failures(causes.Explain(counts))
 		},

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
 )
 
-// Page is a page that changes. It implements http.Handler: /events below it has the updates.
+// Page is a page that changes. It implements http.Handler: /events below it has the updates, and /change
+// takes what its buttons send.
 type Page struct {
 	ended chan struct{} // closed by End
 
@@ -23,6 +24,8 @@ type Page struct {
 	readers    int       // browsers that receive updates
 	updated    time.Time
 	body       []byte
+	control    Control // nil: it has no buttons
+	key        string
 }
 
 // Source writes a page as it is now: the whole of it, or its content only.
@@ -116,13 +119,17 @@ func (p *Page) current() ([]byte, error) {
 
 // ServeHTTP implements http.Handler.
 func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == "/events" {
+	switch r.URL.Path {
+	case "/events":
 		p.events(w, r)
+		return
+	case "/change":
+		p.change(w, r)
 		return
 	}
 	p.mu.Lock()
 	p.lastViewed = time.Now()
-	source := p.source
+	source, hasButtons := p.source, p.control != nil
 	p.mu.Unlock()
 	var page bytes.Buffer
 	if err := source.WritePage(&page); err != nil {
@@ -131,6 +138,9 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
+	if hasButtons {
+		w.Header().Set("X-Frame-Options", "SAMEORIGIN") // or another site could have them clicked unseen
+	}
 	_, _ = w.Write(page.Bytes()) // the reader may be gone
 }
 

@@ -13,6 +13,7 @@ import (
 // Server is a running HTTP server.
 type Server struct {
 	address string
+	local   bool // it listens on a loopback address
 	server  *http.Server
 	end     context.CancelFunc // ends the pages that are open
 }
@@ -37,7 +38,7 @@ func Start(address string, handler http.Handler) (*Server, error) {
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}}
 	if at, is := listener.Addr().(*net.TCPAddr); is && at.IP.IsLoopback() {
-		s.server.Handler = onlyLoopback(handler)
+		s.server.Handler, s.local = onlyLoopback(handler), true
 	}
 	go func() { _ = s.server.Serve(listener) }() // it returns when the server is stopped
 	return s, nil
@@ -45,6 +46,9 @@ func Start(address string, handler http.Handler) (*Server, error) {
 
 // URL returns the address of the first page.
 func (s *Server) URL() string { return "http://" + s.address + "/" }
+
+// IsLoopback reports whether only this machine can reach the server.
+func (s *Server) IsLoopback() bool { return s.local }
 
 // Stop ends the server. Pages that are open get what was still to be sent, within a second.
 func (s *Server) Stop() {

@@ -1,0 +1,35 @@
+package gate
+
+import (
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+func (t *term) changeJob(_ core.Address, in *protocol.Change, r rpc.Responder) {
+	switch d := t.findFor(r, in.Job, protocol.MethodChange); {
+	case d == nil:
+	case in.Key == 0:
+		r.Fail(rpc.Errorf(rpc.Invalid, "change of %s: it has no key", in.Job))
+	default:
+		admit := func(spec *protocol.JobSpec) error { return t.admitChange(d, spec) }
+		d.request(job.Change{Change: in, Admit: admit}, r)
+	}
+}
+
+// admitChange returns why the budget of a job's owner does not allow the job as it would be after a change. Otherwise
+// the new rate counts from now on, so that two jobs cannot both take what is left.
+func (t *term) admitChange(d *driver, spec *protocol.JobSpec) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rights, wanted := t.config.rightsOf(d.owner), highestRate(*spec)
+	_, all := t.usage(d.Group)
+	others := all - d.highestRate()
+	if d.Group != "" && rights.Rate > 0 && wanted > d.highestRate() && others+wanted > float64(rights.Rate) {
+		return rpc.Errorf(rpc.NotPermitted, "the jobs of %s would plan %s, and %d a second are allowed %s", d.Group,
+			rateText(others+wanted), rights.Rate, t.config.limitText("--client-rate"))
+	}
+	d.admitted = wanted
+	return nil
+}

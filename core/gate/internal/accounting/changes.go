@@ -1,0 +1,64 @@
+package accounting
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// Change sets the changes of a workflow's plan, for the attempts that are opened.
+func (a *Accounting) Change(workflow string, changes []load.Change) {
+	for i := range a.openings {
+		if o := &a.openings[i]; o.stream.Workflow == workflow {
+			o.plan.Changes = changes
+		}
+	}
+}
+
+// follow records which changes the worker of an entry follows. The entry was applied.
+func (a *Accounting) follow(e *stats.Entry) {
+	if e.Followed.Changes == 0 {
+		return
+	}
+	if i, found := a.openings.search(e.Stream); found && e.Followed.Changes > a.openings[i].followed.Changes {
+		a.openings[i].followed = e.Followed
+	}
+}
+
+// reach returns the maximum position in its plan that an attempt has reached before an elapsed time. Its worker may
+// follow any change from the last one that it has confirmed.
+func (o *opening) reach(elapsed time.Duration) uint64 {
+	return max(o.followed.From, o.plan.MaxBefore(int(o.followed.Changes), elapsed))
+}
+
+// Ahead returns how many arrivals the attempts before an opened one may have sent beyond the plan, because their
+// workers had not learned of a change. Nothing that happens after the opening changes it.
+func (a *Accounting) Ahead(stream stats.Stream) (sum uint64) {
+	for stream.Attempt > 1 {
+		from := a.openings.of(stream).from
+		stream.Attempt--
+		o := a.openings.of(stream)
+		sum += o.reach(from) - o.plan.Before(from)
+	}
+	return sum
+}
+
+// Replan corrects what a shard with a changed plan was to do, given its last attempt. What a lost or silent worker may
+// have sent by an earlier plan counts as planned: otherwise the result would understate how many are unknown.
+func (a *Accounting) Replan(p *stats.Plan, last stats.Stream) {
+	o, account := a.openings.of(last), a.Of(last)
+	if !o.plan.Changed() || o.plan.Closed {
+		return
+	}
+	p.Arrivals, p.Outdated = o.plan.Arrivals(), account.Final && int(o.followed.Changes) < len(o.plan.Changes)
+	switch {
+	case account.Final:
+	case !account.Closed:
+		p.Arrivals = o.reach(o.plan.Duration)
+	default:
+		p.Arrivals = max(p.Arrivals,
+			o.plan.Before(o.from)+account.Applied.Planned()+account.Refused.Planned()+account.Unknown)
+	}
+	p.Arrivals += a.Ahead(last)
+}

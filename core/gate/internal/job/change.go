@@ -1,0 +1,179 @@
+package job
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// maxChanges bounds the changes of all workflows together, which every push of a status carries.
+const maxChanges = 1024
+
+func (e Change) apply(j *Job) {
+	if j.effects.Refusal = j.cannotPromise(); j.effects.Refusal == nil {
+		j.answer(j.change(e))
+	}
+}
+
+// change changes the plans of all workflows that a request is about, or of none.
+func (j *Job) change(e Change) (*protocol.Changed, error) {
+	made := slices.DeleteFunc(slices.Clone(j.changes), func(c protocol.WorkflowChange) bool { return c.Key != e.Key })
+	if len(made) > 0 {
+		return &protocol.Changed{Workflows: made}, nil // the answer was lost
+	}
+	workflows, err := j.toChange(e.Change)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range workflows {
+		// Workers learn of it before it is due, unless they are out of reach.
+		c := load.Change{At: j.now.Time.Sub(w.openedAt) + j.config.Heartbeat, Action: e.Action, Rate: e.Rate}
+		if err := j.checkChange(w, c); err != nil {
+			return nil, rpc.Errorf(rpc.Conflict, "workflow %s cannot be changed: %v", w.spec.Name, err)
+		}
+		made = append(made, protocol.WorkflowChange{Workflow: w.spec.Name, Change: c, Key: e.Key})
+	}
+	changes := slices.Concat(j.changes, made) // earlier views still use the old slice
+	if len(changes) > maxChanges {
+		return nil, rpc.Errorf(rpc.Conflict, "the workflows of job %s were changed %d times, and %d is the maximum",
+			j.id, len(j.changes), maxChanges)
+	}
+	if e.Action == load.SetRate {
+		if err := e.Admit(withChanges(j.spec, changes)); err != nil {
+			return nil, err
+		}
+	}
+	j.changes = changes
+	j.linkChanges()
+	for i, w := range workflows {
+		j.config.Note(fact.PlanChanged{Job: j.id, Workflow: w.spec.Name, Change: made[i].Change})
+		j.sendOpens(w)
+	}
+	j.config.Log().Info("job changed", "job", j.id, "action", e.Action.String(), "workflows", len(workflows))
+	j.pushStatus()
+	return &protocol.Changed{Workflows: made}, nil
+}
+
+// toChange returns the workflows that a request changes: at least one, or else an error.
+func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
+	named, _ := j.shareOf(in.Workflow, j.spec.Datacenters[0])
+	switch {
+	case in.Workflow != "" && named == nil:
+		return nil, rpc.Errorf(rpc.Invalid, "job %s has no workflow %q", j.id, shortened(in.Workflow, maxReported))
+	case j.stage != Active || j.state != protocol.JobRunning:
+		return nil, rpc.Errorf(rpc.Conflict, "job %s is %v: only a job that runs can be changed", j.id, j.state)
+	case named != nil && !j.hasLoadLeft(named):
+		return nil, rpc.Errorf(rpc.Conflict, "workflow %s has not started, or is about to end", in.Workflow)
+	}
+	var names []string
+	for _, w := range j.all() {
+		if j.hasLoadLeft(w) && (named == nil || w.sharesLoad(named)) {
+			chosen, names = append(chosen, w), append(names, w.spec.Name)
+		}
+	}
+	switch {
+	case len(chosen) == 0:
+		return nil, rpc.Errorf(rpc.Conflict, "no workflow of job %s has load left to change at the moment", j.id)
+	case in.Action != load.SetRate:
+		chosen = slices.DeleteFunc(chosen, func(w *workflow) bool {
+			return w.spec.Plan.Paused() == (in.Action == load.Pause)
+		})
+	case slices.ContainsFunc(chosen, func(w *workflow) bool { return !w.sharesLoad(chosen[0]) }):
+		return nil, rpc.Errorf(rpc.Invalid, "the workflows have rates of their own: name one of %s",
+			strings.Join(names, ", "))
+	}
+	if len(chosen) == 0 && in.Action == load.Pause {
+		return nil, rpc.Errorf(rpc.Conflict, "%s: paused already", strings.Join(names, ", "))
+	} else if len(chosen) == 0 {
+		return nil, rpc.Errorf(rpc.Conflict, "%s: not paused", strings.Join(names, ", "))
+	}
+	return chosen, nil
+}
+
+// hasLoadLeft reports whether a workflow runs, and still does when a change takes effect.
+func (j *Job) hasLoadLeft(w *workflow) bool {
+	return w.isOpened() && w.phase != phaseDecided &&
+		j.now.Time.Sub(w.openedAt)+j.config.Heartbeat < w.spec.Plan.Duration
+}
+
+// sharesLoad reports whether two workflows are the same, or have parts of one rate or number of users.
+func (w *workflow) sharesLoad(other *workflow) bool {
+	_, of := w.spec.Plan.Weight()
+	_, otherOf := other.spec.Plan.Weight()
+	return w == other || of > 1 && otherOf > 1
+}
+
+// checkChange returns why a workflow cannot follow a change, or nil.
+func (j *Job) checkChange(w *workflow, c load.Change) error {
+	plan := w.spec.Plan
+	plan.Changes = append(slices.Clone(plan.Changes), c)
+	switch {
+	case plan.Closed && c.Action == load.SetRate:
+		return fmt.Errorf("it has %d users, and no rate; it can only be paused and resumed", plan.Users())
+	case len(plan.Changes) > load.MaxChanges:
+		return fmt.Errorf("it was changed %d times, which is the maximum", load.MaxChanges)
+	}
+	if err := plan.Validate(); err != nil {
+		return err
+	}
+	if err := jobspec.CheckRows(plan, w.shares[0].spec.Target.Iteration); err != nil {
+		return err
+	}
+	for _, x := range w.all() {
+		if err := j.checkShare(x, c.At); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkShare returns why the nodes that run a share would not follow a change at an elapsed time, or nil.
+func (j *Job) checkShare(x *share, at time.Duration) error {
+	manager := j.now.Managers[x.datacenter]
+	if x.isAwaited() && manager.Incarnation != 0 && manager.Edition < protocol.ChangeEdition {
+		return fmt.Errorf("the manager of datacenter %s has an older version of windtunnel: upgrade it", x.datacenter)
+	}
+	for stream := range x.streams {
+		account := j.accounting.Of(stream)
+		plan, _ := j.accounting.Elapsed(stream, j.now.Time)
+		switch worker := account.Source.Worker; {
+		case !plan.Closed && !plan.HasRest(at):
+			return fmt.Errorf("worker %s has no request of it left to send, and ends its part", worker)
+		case !account.Closed && slices.Contains(strings.Split(manager.Older, "\n"), worker):
+			return fmt.Errorf("worker %s has an older version of windtunnel: upgrade it", worker)
+		}
+	}
+	return nil
+}
+
+// linkChanges gives the job's changes to the plans of its workflows and shares, and of its attempts.
+func (j *Job) linkChanges() {
+	j.spec = withChanges(j.spec, j.changes)
+	for i, w := range j.all() {
+		w.spec = &j.spec.Workflows[i]
+		for _, x := range w.all() {
+			x.spec.Plan.Changes = w.spec.Plan.Changes
+		}
+		j.accounting.Change(w.spec.Name, w.spec.Plan.Changes)
+	}
+}
+
+// withChanges returns a copy of an outline, with these changes.
+func withChanges(outline *protocol.JobSpec, changes []protocol.WorkflowChange) *protocol.JobSpec {
+	spec := *outline
+	spec.Workflows = slices.Clone(spec.Workflows)
+	for _, w := range pointers(spec.Workflows) {
+		w.Plan.Changes = protocol.ChangesOf(changes, w.Name)
+	}
+	return &spec
+}
+
+// Changed reports whether the load of the job was changed.
+func (j *Job) Changed() bool { return len(j.changes) > 0 }

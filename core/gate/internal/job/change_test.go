@@ -1,0 +1,173 @@
+package job
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/rows"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+var (
+	pause  = protocol.Change{Action: load.Pause}
+	resume = protocol.Change{Action: load.Resume}
+	faster = protocol.Change{Rate: load.PerSecond(20)}
+)
+
+// longer makes the plan one of 10/s for 40 s.
+func longer(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 40 * time.Second }
+
+func changeEvent(in protocol.Change, key uint64) Change {
+	in.Key = key
+	return Change{&in, func(*protocol.JobSpec) error { return nil }}
+}
+
+// set requests a change under a new key.
+func (b *rig) set(in protocol.Change) error { return b.step(changeEvent(in, uint64(len(b.done)))).Err }
+
+// accountingOf returns what the result would say of the shard.
+func (b *rig) accountingOf() stats.Line {
+	var r protocol.JobResult
+	b.accounting.CountJob(&r, b.plans())
+	return r.Books.Sum
+}
+
+func TestAChangeIsMadeOnceAndSurvivesTheGate(t *testing.T) {
+	b := running(t, longer)
+	b.wait(9 * time.Second)
+	want := []load.Change{{At: 10 * time.Second, Rate: load.PerSecond(20)}}
+	first := b.step(changeEvent(faster, 7))
+	require.Equal(t, want, first.Calls[0].Requests[0].Body.(*protocol.Open).Changes)
+	require.EqualValues(t, 100+600, b.status().Planned)
+
+	b.wait(time.Second)
+	b.restart()
+	require.Equal(t, want, b.done[len(b.done)-1].Calls[0].Requests[0].Body.(*protocol.Open).Changes)
+	require.Equal(t, first.Answer.Body, b.step(changeEvent(faster, 7)).Answer.Body)
+	adopt := b.step(ManagerReplaced{"dc"}).Calls[0].Requests[0].Body.(*protocol.Adopt)
+	require.Equal(t, want, adopt.Shares[0].Workflow.Plan.Changes)
+	require.EqualValues(t, 700, b.accountingOf().Planned)
+}
+
+func TestWhatCannotBeChangedIsRefused(t *testing.T) {
+	second := func(p *Plan) {
+		w := p.Spec.Workflows[0]
+		w.Name, w.After = "later", []string{"wf"}
+		p.Spec.Workflows = append(p.Spec.Workflows, w)
+	}
+	for want, c := range map[string]struct {
+		plan    func(*Plan)
+		prepare func(*rig)
+		change  protocol.Change
+	}{
+		`has no workflow "other"`: {change: protocol.Change{Workflow: "other"}},
+		"later has not started":   {plan: second, change: protocol.Change{Workflow: "later", Action: load.Pause}},
+		"rate.count":              {change: protocol.Change{Rate: load.PerSecond(0)}},
+		"wf: not paused":          {change: resume},
+		"wf: paused already":      {prepare: func(b *rig) { _ = b.set(pause) }, change: pause},
+		"has load left":           {prepare: func(b *rig) { b.wait(39 * time.Second) }, change: pause},
+		"only a job that runs":    {prepare: func(b *rig) { b.settle(Request{&protocol.Cancel{}}) }, change: pause},
+		"it has 3 users": {change: faster, plan: func(p *Plan) {
+			p.Spec.Workflows[0].Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: time.Minute})
+		}},
+		"w has no request of it left": {change: faster, plan: func(p *Plan) {
+			p.Spec.Workflows[0].Plan.Rate = load.Rate{Count: 1, Per: time.Hour}
+		}},
+		"only 400 of 790 iterations would have a row": {change: faster, plan: func(p *Plan) {
+			table := rows.Table{Columns: []string{"a"}, Count: 400, Once: true}
+			p.Spec.Workflows[0].Target.Iteration = &load.Iteration{Rows: table}
+		}},
+		"the manager of datacenter dc has an older version": {change: pause, prepare: func(b *rig) {
+			b.world.Managers["dc"] = Manager{Incarnation: 1, Edition: protocol.ChangeEdition - 1}
+		}},
+		"worker w has an older version": {change: pause, prepare: func(b *rig) {
+			b.world.Managers["dc"] = Manager{Incarnation: 1, Edition: protocol.Edition, Older: "v\nw"}
+		}},
+		"it was changed 100 times": {change: faster, prepare: func(b *rig) {
+			for range load.MaxChanges {
+				_ = b.set(faster)
+			}
+		}},
+	} {
+		b := running(t, func(p *Plan) {
+			if longer(p); c.plan != nil {
+				c.plan(p)
+			}
+		})
+		if c.prepare != nil {
+			c.prepare(b)
+		}
+		before := b.status().Changes
+		require.ErrorContains(t, b.set(c.change), want)
+		require.Equal(t, before, b.status().Changes)
+	}
+
+	b, tooMuch := running(t, longer), errors.New("too much")
+	e := changeEvent(faster, 1)
+	e.Admit = func(*protocol.JobSpec) error { return tooMuch }
+	require.ErrorIs(t, b.step(e).Err, tooMuch)
+	require.False(t, b.Changed())
+}
+
+// The plan has 100 arrivals until its pause, and 200 until then without it.
+func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
+	for _, c := range []struct {
+		followed       stats.Followed
+		ahead, unknown uint64
+	}{
+		{stats.Followed{}, 100, 199},
+		{stats.Followed{Changes: 1, From: 91}, 0, 99},
+		{stats.Followed{Changes: 1, From: 130}, 30, 129}, // it has learned of it late
+	} {
+		b := running(t, longer)
+		b.wait(9 * time.Second)
+		require.NoError(t, b.set(pause))
+		b.wait(11 * time.Second)
+		entry := b.entry(false)
+		entry.Reports[0].Entries[0].Followed = c.followed
+		b.settle(entry)
+		open := b.accountingOf()
+		require.GreaterOrEqual(t, open.Missing, c.unknown)
+
+		b.settle(Request{b.closing()})
+		require.GreaterOrEqual(t, b.accountingOf().Unknown, c.unknown)
+		next := b.step(Request{b.successor()}).Answer.Body.(*protocol.NextOpened)
+		require.Equal(t, c.ahead, next.Ahead, "the successor waits for the end of the pause")
+		require.True(t, next.Plan.Paused())
+		require.Equal(t, 100+c.ahead, b.accountingOf().Planned)
+		require.Equal(t, c.unknown, b.accountingOf().Unknown)
+	}
+}
+
+func TestWhatAWorkerNeverLearnedOfWasNotRun(t *testing.T) {
+	b := running(t, longer)
+	require.NoError(t, b.set(faster))
+	b.settle(b.entry(true))
+	require.EqualValues(t, 789, b.accountingOf().NotRun)
+}
+
+func TestAPausedWorkflowIsNotStuck(t *testing.T) {
+	for _, plan := range []load.Plan{
+		{Rate: load.PerSecond(10), Duration: 40 * time.Second},
+		load.WithUsers(load.Stage{From: 3, To: 3, For: 40 * time.Second}),
+	} {
+		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan, p.Spec.Stuck = plan, 5*time.Second })
+		require.NoError(t, b.set(pause))
+		for range 10 {
+			b.wait(time.Second / 5)
+			entry := b.entry(false)
+			b.settle(entry)
+		}
+		b.wait(20 * time.Second)
+		require.NoError(t, b.set(resume))
+		b.wait(3 * time.Second)
+		require.Equal(t, protocol.JobRunning, b.state)
+		b.wait(10 * time.Second)
+		require.Contains(t, b.message, "stuck")
+	}
+}

@@ -1,0 +1,54 @@
+package manager
+
+import (
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// planChanges returns the changes of the share's plan. Any task may call it.
+func (s *share) planChanges() []load.Change {
+	if changes := s.changes.Load(); changes != nil {
+		return *changes
+	}
+	return nil
+}
+
+// change takes the changes of a share's plan, unless it knows them, and sends them to its workers.
+func (m *Manager) change(s *share, changes []load.Change) {
+	if len(changes) <= len(s.planChanges()) {
+		return
+	}
+	s.changes.Store(&changes)
+	for _, a := range s.attempts {
+		m.sendPlan(a)
+	}
+}
+
+// sendPlan repeats the request to run an attempt, which has the newest plan. An attempt that is being started gets it
+// after its worker's answer, and one whose worker has not registered yet when that does.
+func (m *Manager) sendPlan(a *attempt) {
+	if a.state == stateRunning && m.workerOf(a) != nil && !a.share.job.ended() {
+		m.run(a, runRequested)
+	}
+}
+
+// edition returns the edition that a worker needs for the share.
+func (s *share) edition() uint32 {
+	workflow := s.workflow
+	workflow.Plan.Changes = s.planChanges()
+	edition, _ := workflow.Needs()
+	return edition
+}
+
+// older returns protocol.ManagerHeartbeat.Older.
+func (m members) older() string {
+	var names []string
+	for _, x := range m {
+		if x.edition < protocol.ChangeEdition {
+			names = append(names, x.name)
+		}
+	}
+	return strings.Join(names, "\n")
+}

@@ -1,0 +1,132 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// asChanged checks jobs whose load a client changes. No two arrivals of a workflow have the same number, whatever their
+// workers knew of the changes. Every change that the gate has confirmed is in the job's last status, and none is there
+// twice. The result accounts for all arrivals of the changed plan. Scenarios make the last change so early that all
+// workers learn of it.
+type asChanged struct {
+	stage *Stage
+	jobs  orderedMap[string, changedJob] // guarded by the stage's lock
+}
+
+type changedJob struct {
+	confirmed []protocol.WorkflowChange
+	numbers   map[numberKey]stats.Stream
+}
+
+type numberKey struct {
+	workflow string
+	number   uint64
+}
+
+// willChange records that a job may be changed from now on.
+func (s *Stage) willChange(job string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changes.jobs.get(job).numbers = map[numberKey]stats.Stream{}
+}
+
+// changed records the gate's answer to a change.
+func (s *Stage) changed(job string, answer protocol.Changed) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	j := s.changes.jobs.get(job)
+	j.confirmed = append(j.confirmed, answer.Workflows...)
+}
+
+// mayChange reports whether a job's plans may differ from those that were submitted.
+func (s *Stage) mayChange(job string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changes.jobs.find(job) != nil
+}
+
+// Taken implements load.NumberTap.
+func (t *tap) Taken(s stats.Stream, number uint64) {
+	t.stage.mu.Lock()
+	j, key := t.stage.changes.jobs.find(s.Job), numberKey{s.Workflow, number}
+	earlier, used := stats.Stream{}, false
+	if j != nil {
+		earlier, used = j.numbers[key]
+		j.numbers[key] = s
+	}
+	t.stage.mu.Unlock()
+	if used {
+		t.stage.Run.Observe(check.Observation{Node: t.worker, Event: &numberReused{s, earlier, number}})
+	}
+}
+
+// numberReused is what a tap passes to the invariant.
+type numberReused struct {
+	stream, earlier stats.Stream
+	number          uint64
+}
+
+// AppendText implements core.Event.
+func (n *numberReused) AppendText(b []byte) []byte {
+	return fmt.Appendf(b, "%v sends arrival %d, which %v has sent", n.stream, n.number, n.earlier)
+}
+
+func newAsChanged(s *Stage) *asChanged {
+	s.changes.stage = s
+	return &s.changes
+}
+
+// Name implements check.Invariant.
+func (c *asChanged) Name() string { return checkAsChanged }
+
+// Observe implements check.Invariant.
+func (c *asChanged) Observe(o check.Observation) error {
+	if n, is := o.Event.(*numberReused); is {
+		return fmt.Errorf("%s", n.AppendText(nil))
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *asChanged) End() error {
+	for _, w := range c.stage.allWitnesses() {
+		books := w.session.Books()
+		if j := c.jobs.find(w.session.Job()); j != nil && books.Final != nil {
+			if err := j.check(&w.spec, books.Status.Changes, books.Final); err != nil {
+				return fmt.Errorf("job %s: %w", w.session.Job(), err)
+			}
+		}
+	}
+	return nil
+}
+
+func (j *changedJob) check(spec *protocol.JobSpec, stated []protocol.WorkflowChange, r *protocol.JobResult) error {
+	for _, c := range j.confirmed {
+		if !slices.Contains(stated, c) {
+			return fmt.Errorf("the gate has confirmed %+v, and states %+v", c, stated)
+		}
+	}
+	for i, c := range stated {
+		if slices.ContainsFunc(stated[:i], func(o protocol.WorkflowChange) bool {
+			return o.Key == c.Key && o.Workflow == c.Workflow
+		}) {
+			return fmt.Errorf("%+v was made twice", c)
+		}
+	}
+	planned := uint64(0)
+	for _, w := range spec.Workflows {
+		w.Plan.Changes = protocol.ChangesOf(stated, w.Name)
+		planned += w.Plan.Arrivals()
+	}
+	sum := &r.Books.Sum
+	if r.State == protocol.JobCompleted && (sum.Planned < planned || sum.Missing+sum.Excess+sum.NotRun > 0) {
+		return fmt.Errorf("its changed plans have %d arrivals, and its result %d: %d missing, %d not run, %d in excess",
+			planned, sum.Planned, sum.Missing, sum.NotRun, sum.Excess)
+	}
+	return nil
+}

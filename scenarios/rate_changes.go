@@ -1,0 +1,87 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// rateChanges changes a job while its nodes die, or cannot reach each other.
+func rateChanges() *Scenario {
+	return &Scenario{
+		ID: "rate-changes", Family: "changes of the load", InWorld: true,
+		Line: "a client lowers the rate, pauses, resumes and raises it, while gate, manager and workers crash or are " +
+			"cut off: no confirmed change is lost, no arrival is sent twice, and the result has the changed plan",
+		Shape: Shape{
+			Datacenters: 1, Workers: 2, Clients: 1, Cores: 3, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
+			// A change is due so soon that a worker which is cut off passes it.
+			Gate: func(c *gate.Config) { c.Heartbeat = shortHeartbeat / 4 },
+			Disk: &memory.Faults{Latency: 20 * time.Millisecond},
+		},
+		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPartitionPartial, sim.FaultCut},
+		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
+		Aim: func(f *sim.Faults) {
+			targetNodes(f, gateName, managerName(0), workerName(0, 0), workerName(0, 1))
+			f.Intensity = 3
+		},
+		Invariants: []string{checkAsChanged, checkConservation, checkNoStrayLoad, checkLiveness},
+		Sometimes: []string{
+			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",
+			"a manager adopted attempts", "all changes were confirmed",
+		},
+		Body: func(s *Stage) { s.Client(0, s.changeJob) },
+	}
+}
+
+func (s *Stage) changeJob(env core.Env, c *client.Client) {
+	spec := s.job("j", 16, 20*time.Second)
+	spec.ResultWait = 30 * time.Second
+	spec.Workflows[0].Plan.Seed = check.Draw(s.Run, "seed of random arrivals", uint64(0), 7)
+	users := spec.Workflows[0]
+	users.Name, users.Cores, users.Plan = "users", 1, load.WithUsers(load.Stage{From: 2, To: 2, For: 10 * time.Second})
+	users.Plan.Pause = time.Second
+	spec.Workflows = append(spec.Workflows, users)
+	session, err := s.submit(env, c, spec)
+	if err != nil {
+		env.Log().Info("not submitted", "error", err)
+		return
+	}
+	s.willChange(session.Job())
+	confirmed := true
+	for _, change := range []protocol.Change{
+		{Workflow: "wf", Rate: load.PerSecond(5)}, {Action: load.Pause}, {Action: load.Resume},
+		{Workflow: "wf", Rate: load.PerSecond(24)},
+	} {
+		s.sleep(env, check.Draw(s.Run, "time until the next change", 1500*time.Millisecond, 300*time.Millisecond))
+		if s.World.Now() > 9*time.Second {
+			confirmed = false
+			break
+		}
+		change.Job = session.Job()
+		missed := change.Action == load.Pause && check.Draw(s.Run, "a worker misses the pause", false, false, true)
+		if missed {
+			s.World.Partition([]string{workerName(0, 0)}, []string{managerName(0)})
+		}
+		ctx, cancel := env.WithTimeout(env.Context(), 4*time.Second)
+		answer, err := c.Change(ctx, change)
+		cancel()
+		s.changed(change.Job, answer)
+		if confirmed = confirmed && err == nil; missed {
+			s.sleep(env, shortDead+shortGrace)
+			s.World.Heal()
+			s.disturbed = s.World.Now()
+		}
+	}
+	if confirmed {
+		s.Run.Reached("all changes were confirmed")
+	}
+	s.await(env, session, longEnough)
+	s.waitForRemoval(env)
+}
