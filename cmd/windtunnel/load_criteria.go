@@ -89,7 +89,11 @@ func (c *criteria) text() string {
 	}
 	text, _ := json.Marshal(kept) // all of it can be encoded
 	if len(text) > protocol.MaxCriteria {
-		kept.Plans, kept.Plan = nil, nil // the thresholds matter more
+		kept.Plans = nil // the thresholds matter more, and some need the tags in Plan
+		text, _ = json.Marshal(kept)
+	}
+	if len(text) > protocol.MaxCriteria {
+		kept.Plan = nil
 		text, _ = json.Marshal(kept)
 	}
 	return string(text)
@@ -108,11 +112,19 @@ func followed(job protocol.JobStatus, more []string) (c criteria, err error) {
 	for i, w := range job.Workflows {
 		workflows[i] = w.Name
 	}
-	own, err := jobfile.ThresholdsOf(workflows, kept.Require)
+	var tags []jobfile.WorkflowTags
+	for _, p := range kept.Plan {
+		steps := map[string]map[string]string{}
+		for step, own := range p.StepTags {
+			steps[step] = own
+		}
+		tags = append(tags, jobfile.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
+	}
+	own, err := jobfile.ThresholdsOf(workflows, tags, kept.Require)
 	if err != nil {
 		return c, fmt.Errorf("this version of windtunnel does not know a threshold of job %s: %w", job.Job, err)
 	}
-	added, err := jobfile.ThresholdsOf(workflows, more)
+	added, err := jobfile.ThresholdsOf(workflows, tags, more)
 	if err != nil {
 		return c, fmt.Errorf("--threshold: %w", err)
 	}

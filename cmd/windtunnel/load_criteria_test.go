@@ -17,12 +17,12 @@ target: http://127.0.0.1:9
 datacenters: [a, b]
 warm_up: 2s
 thresholds:
-  require: [p95 < 400ms, "p99{pay} < 1s or abort", "error_rate{datacenter:a} <= 1% or abort after 3s"]
+  require: [p95 < 400ms, "p99{team:bank} < 1s or abort", "error_rate{datacenter:a} <= 1% or abort after 3s"]
   failed: 5%
   send_lag_p99: 20ms
 workflows:
   - {name: browse, rate: 30/s, duration: 10s, http: {url: /}}
-  - {name: pay, stages: "0..20/s:5s, 20/s:5s", http: {url: /pay}}
+  - {name: pay, stages: "0..20/s:5s, 20/s:5s", http: {url: /pay}, tags: {team: bank}}
 `))
 	require.NoError(t, err)
 	mine := criteriaOf(job.Spec, job.Thresholds)

@@ -13,7 +13,7 @@ func TestALocalRunHasTheDatacentersThatItsThresholdsAreAbout(t *testing.T) {
 		"p99 < 1s":                  {"local"},
 		"p99{datacenter:dc-a} < 1s": {"dc-a"},
 	} {
-		thresholds, err := jobfile.ThresholdsOf([]string{"a"}, []string{text})
+		thresholds, err := jobfile.ThresholdsOf([]string{"a"}, nil, []string{text})
 		require.NoError(t, err)
 		require.Equal(t, want, localDatacenters(thresholds))
 	}

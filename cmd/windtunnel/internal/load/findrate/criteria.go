@@ -41,6 +41,9 @@ func CheckCriterion(c *jobfile.Condition) error {
 		return errors.New("depends on the rate and the length of a step: " +
 			"use response times, error_rate or success_rate")
 	}
+	if c.Of.Tag.Name != "" {
+		return errors.New("a search cannot be about a tag: name a workflow or a step")
+	}
 	if c.Abort {
 		return errors.New("a step cannot be aborted: leave out abort")
 	}

@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -8,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
 )
 
 // Condition is a threshold in words, like "p95{login} < 400ms or abort".
@@ -18,8 +21,9 @@ type Condition struct {
 	Figure   Figure
 	Quantile float64 // of the response times, 0 to 1; for the figure Quantile
 	Of       Part
-	Operator string  // <, <=, > or >=
-	Limit    float64 // nanoseconds, a share of 1, requests, or requests per second
+	Tagged   []Tagged // what has Of.Tag; see FindTagged
+	Operator string   // <, <=, > or >=
+	Limit    float64  // nanoseconds, a share of 1, requests, or requests per second
 
 	Abort bool          // cancel the job as soon as the condition does not hold,
 	After time.Duration // but not before its load has run for this long
@@ -43,7 +47,10 @@ const (
 )
 
 // Part is the part of a job that a Condition is about. An empty name stands for all.
-type Part struct{ Workflow, Datacenter, Step string }
+type Part struct {
+	Workflow, Datacenter, Step string
+	Tag                        load.Tag
+}
 
 // maxConditions bounds the conditions of a job: each is checked every second.
 const maxConditions = 256
@@ -177,8 +184,10 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 	if slices.Contains(workflows, c.part) {
 		parts = []string{c.part} // its name has a comma
 	}
+	tags := 0
 	for _, part := range parts {
 		kind, name, found := strings.Cut(part, ":")
+		tag := strings.TrimSpace(kind)
 		kind, name = strings.ToLower(strings.TrimSpace(kind)), strings.Trim(strings.TrimSpace(name), `"'`)
 		if whole := strings.TrimSpace(part); !found || slices.Contains(workflows, whole) {
 			kind, name = "workflow", whole
@@ -198,17 +207,23 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 			c.Of.Datacenter = name
 		case kind == "datacenter":
 			return fmt.Errorf("{%s}: there is no datacenter %s, only %s", c.part, name, strings.Join(datacenters, ", "))
+		case name == "":
+			return fmt.Errorf("{%s}: must be the name of a workflow, {step:NAME}, {datacenter:NAME} or {TAG:VALUE}",
+				c.part)
 		default:
-			return fmt.Errorf("{%s}: must be the name of a workflow, {step:NAME} or {datacenter:NAME}; a tag cannot "+
-				"have a threshold, so write one for each that has the tag", c.part)
+			c.Of.Tag = load.Tag{Name: tag, Value: name}
+			tags++
 		}
+	}
+	if tags > 1 || tags > 0 && c.Of.Step != "" {
+		return fmt.Errorf("{%s}: must have at most one tag or one step", c.part)
 	}
 	return nil
 }
 
-// ThresholdsOf returns thresholds for a job of which only the names of the workflows are known: the conditions, and the
-// defaults of a job file.
-func ThresholdsOf(workflows, conditions []string) (Thresholds, error) {
+// ThresholdsOf returns thresholds for a job of which only the names and tags of the workflows are known: the conditions,
+// and the defaults of a job file.
+func ThresholdsOf(workflows []string, tags []WorkflowTags, conditions []string) (Thresholds, error) {
 	job, err := Request{URL: "http://127.0.0.1/", Rate: "1/s", For: "1s"}.Job()
 	if err != nil {
 		return Thresholds{}, err
@@ -217,7 +232,7 @@ func ThresholdsOf(workflows, conditions []string) (Thresholds, error) {
 	for _, text := range conditions {
 		c, err := ParseCondition(text)
 		if err == nil {
-			err = c.Resolve(workflows, nil)
+			err = cmp.Or(c.Resolve(workflows, nil), c.FindTagged(tags))
 		}
 		if err != nil {
 			return t, fmt.Errorf("%q: %w", text, err)

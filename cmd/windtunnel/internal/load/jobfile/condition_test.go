@@ -73,7 +73,7 @@ func TestConditionsNameAPartOfTheJob(t *testing.T) {
 	for part, want := range map[string]string{
 		"logout":          "no workflow logout, only login, a,b, b",
 		"datacenter:dc-z": "no datacenter dc-z, only dc-a",
-		"url:/":           "must be the name of a workflow",
+		"url:":            "must be the name of a workflow",
 	} {
 		c := Condition{part: part}
 		require.ErrorContains(t, c.Resolve(workflows, datacenters), want)

@@ -16,6 +16,7 @@
 package jobfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -82,7 +83,7 @@ func (j *Job) resolveConditions() error {
 	for i := range t.Conditions {
 		err := t.Conditions[i].Resolve(names, j.Spec.Datacenters)
 		if err == nil {
-			err = j.checkStep(t.Conditions[i].Of)
+			err = cmp.Or(j.checkStep(t.Conditions[i].Of), t.Conditions[i].FindTagged(j.tags()))
 		}
 		if err != nil {
 			return &jobspec.Error{Field: fmt.Sprintf("thresholds.require[%d]", i), Text: err.Error()}

@@ -16,7 +16,7 @@ func TestWordsOfOtherToolsAreAnsweredWithOurs(t *testing.T) {
 		"workflows: [{name: a, http: {query: {a: b}}}]":       "write it in the url",
 		"workflows: [{name: a, http: {http: {}}}]":            "must be one of method",
 		valid + "thresholds: ['http_req_failed < 0.01']":      "write error_rate < 1%",
-		valid + "thresholds: ['p95{team:shop} < 1s']":         "{step:NAME} or {datacenter:NAME}; a tag cannot",
+		valid + "thresholds: ['p95{name:a} < 1s']":            "no workflow or step has the tag name: a",
 		"workflows: [{name: a, users: 2}]":                    "duration: missing",
 		"workflows: [{name: a, users: 2, iterations: 0}]":     "duration: missing",
 		"workflows: [{name: a, rate: 2/s, iterations: 1000}]": "duration: missing",

@@ -30,17 +30,51 @@ func Violated(t jobfile.Thresholds, course *series.Recorder) *results.Threshold 
 	measured := course.Measured() // once: there may be many conditions
 	for i := range t.Conditions {
 		c := &t.Conditions[i]
-		span := course.Span(c.Of.Workflow, t.WarmUp)
-		if !c.Abort || span < c.After {
+		if !c.Abort {
 			continue
 		}
-		if f := recent(c.Of, measured, span); f.counts.Planned() > 0 {
+		f := figuresOf(c, measured, func(of jobfile.Part) figures {
+			return recent(of, measured, course.Span(of.Workflow, t.WarmUp))
+		})
+		if f.span >= c.After && f.counts.Planned() > 0 {
 			if judged := f.judge(c); judged.Crossed {
 				return &judged
 			}
 		}
 	}
 	return nil
+}
+
+// figuresOf returns the figures that a condition is about, given those of any part: of all with its tag, if it has one.
+func figuresOf(c *jobfile.Condition, measured *series.Measured, of func(jobfile.Part) figures) figures {
+	if len(c.Tagged) == 0 {
+		return of(c.Of)
+	}
+	sum := figures{latency: &stats.Sketch{}, onTime: 1}
+	add := func(workflow, step string) {
+		f := of(jobfile.Part{Workflow: workflow, Datacenter: c.Of.Datacenter, Step: step})
+		sum.counts, _ = sum.counts.Add(f.counts) // it fits: the gate has added them, too
+		sum.planned, sum.span = sum.planned+f.planned, max(sum.span, f.span)
+		sum.latency.Merge(f.latency)
+	}
+	for _, t := range c.Tagged {
+		switch {
+		case !t.AllBut:
+			for _, step := range t.Steps {
+				add(t.Workflow, step)
+			}
+		case len(t.Steps) == 0:
+			add(t.Workflow, "")
+		default:
+			all := measured.Of("", t.Workflow).Steps
+			for i := range all {
+				if !slices.Contains(t.Steps, all[i].Name) {
+					add(t.Workflow, all[i].Name)
+				}
+			}
+		}
+	}
+	return sum
 }
 
 // recent returns the figures of a part of a job in the windows so far, without the warm-up.

@@ -31,7 +31,9 @@ func Judge(r *protocol.JobResult, t jobfile.Thresholds, course *series.Recorder)
 	}
 	measured := course.Measured()
 	for i := range t.Conditions {
-		f := final(t.Conditions[i].Of, r, t.WarmUp, measured, course)
+		f := figuresOf(&t.Conditions[i], measured, func(of jobfile.Part) figures {
+			return final(of, r, t.WarmUp, measured, course)
+		})
 		all = append(all, f.judge(&t.Conditions[i]))
 	}
 	return all
@@ -57,8 +59,12 @@ func shares(r *protocol.JobResult, t jobfile.Thresholds) []results.Threshold {
 	}
 	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + notSent[stats.NotRun]
 	delay := r.Measures.SendLag.Quantile(0.99)
+	late := "too many results came too late for the live view"
+	if r.State == protocol.JobTimeout {
+		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
+	}
 	return []results.Threshold{
-		share(r, "unwindowed", t.Unwindowed, r.Unwindowed.Sent(), "too many results came too late for the live view"),
+		share(r, "unwindowed", t.Unwindowed, r.Unwindowed.Measured(), late),
 		share(r, "not_started", t.NotStarted, notSent[stats.NotStarted],
 			"too many requests were waiting for an answer: others were not sent"),
 		shareOfPlanned("failed", t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
