@@ -17,8 +17,8 @@ import (
 func rateChanges() *Scenario {
 	return &Scenario{
 		ID: "rate-changes", Family: "changes of the load", InWorld: true,
-		Line: "a client lowers the rate, pauses, resumes and raises it, while gate, manager and workers crash or are " +
-			"cut off: no confirmed change is lost, no arrival is sent twice, and the result has the changed plan",
+		Line: "a client changes the rate and pauses while nodes crash or are cut off: " +
+			"no confirmed change is lost, no arrival is sent twice, and the result has the changed plan",
 		Shape: Shape{
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 3, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
 			// A change is due so soon that a worker which is cut off passes it.

@@ -221,8 +221,8 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 	return nil
 }
 
-// ThresholdsOf returns thresholds for a job of which only the names and tags of the workflows are known: the conditions,
-// and the defaults of a job file.
+// ThresholdsOf returns thresholds for a job of which only the names and tags of the workflows are known: the
+// conditions, and the defaults of a job file.
 func ThresholdsOf(workflows []string, tags []WorkflowTags, conditions []string) (Thresholds, error) {
 	job, err := Request{URL: "http://127.0.0.1/", Rate: "1/s", For: "1s"}.Job()
 	if err != nil {

@@ -30,6 +30,8 @@ var difficulties = []measured{
 	{"manager-restarts", "gate-adopt-list-forgotten", 10},
 	{"cancel-against-completion", "gate-cancel-accepted-after-the-end", 12},
 	{"cancel-against-successor", "gate-cancel-lost-against-a-failure", 70},
+	{"rate-changes", "gate-change-made-twice", 6},
+	{"rate-changes", "gate-change-successor-reuses-numbers", 3},
 	{"lost-worker-policies", "gate-degrade-policy-ignored", 1},
 	{"broken-connections", "gate-denies-a-job-that-has-ended", 13},
 	{"dependent-lacks-datacenter", "gate-dependent-on-an-aggregate-that-lacks-one", 8},
