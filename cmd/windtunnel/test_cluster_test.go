@@ -30,7 +30,9 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Contains(t, out, "7 of 12 tests repeat exactly")
+	require.Regexp(t, `FAIL: \S+TestBrokenAssertionWithoutACluster: `, out)
+	require.Regexp(t, `reached +a connection breaks \d+, an answer is slow \d+`, out)
+	require.Contains(t, out, "8 of 14 tests repeat exactly")
 	require.Regexp(t, `FAIL: \S+WrongFlag: .*\n.*\n +node a has ended by itself, exit code 2\n +flag provided`, out)
 	require.Regexp(t, `FAIL: \S+TestWaitsForEver: .*\ndeadlock at store_test.go:\d+`, out)
 	require.Regexp(t, `start a: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)

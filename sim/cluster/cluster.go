@@ -18,7 +18,8 @@ type Cluster struct{ t testing.TB }
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
 // its own; parallel ones take turns.
 //
-// Call it first: a function that StartFunc runs as a node begins there, in a process of its own.
+// Call it first, but after t.Parallel: a function that StartFunc runs as a node begins there, in a process of its
+// own.
 func New(t testing.TB) *Cluster {
 	t.Helper()
 	if assigned, ok := control.AssignedFunction(); ok {

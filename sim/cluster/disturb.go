@@ -11,6 +11,8 @@ const (
 	Crashes      Fault = "crash"        // a program is killed, and the machine stays
 	Pauses       Fault = "pause"        // a program is paused, while time passes
 	Partitions   Fault = "partition"    // some nodes are cut off from the others and from the test
+	Cuts         Fault = "cut"          // all connections of a node break; new ones work
+	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer
 	Clocks       Fault = "wall skew"    // a wall clock is wrong by 10 ms to 30 s, either way
 	SlowDisks    Fault = "slow disk"    // a disk takes 1 ms to 1 s longer for each operation
 	FullDisks    Fault = "full disk"    // no file of a disk can grow

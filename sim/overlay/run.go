@@ -77,6 +77,8 @@ type Run struct {
 	// Prepare changes the command before it starts, for example to run the test in a debugger. Its file descriptors and
 	// its environment must reach the test. If it sets Stdout, Result.Output is empty. Nil: the command stays as it is.
 	Prepare func(test *exec.Cmd)
+	// Started is called with the process when there is one, unless it runs in a debugger. It may be nil.
+	Started func(*os.Process)
 }
 
 const (
@@ -224,7 +226,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if command.Stdin != nil { // a debugger has the terminal, and its keys
 		err = command.Run()
 	} else {
-		err = group.Run(command)
+		err = group.RunAndTell(command, r.Started)
 	}
 	if ctx.Err() != nil {
 		return Result{}, ctx.Err()

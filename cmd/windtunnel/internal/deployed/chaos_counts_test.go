@@ -65,7 +65,7 @@ func (c *chaos) judgeCounts() {
 		require.Equal(c.t, kept.State.String(), r.State, "%s: %s", job.name, job.output)
 		require.LessOrEqual(c.t, r.Requests, kept.Totals.Sent(), "%s: %s", job.name, job.output)
 		require.NoError(c.t, audit.AddsUp(r), "%s: %s", job.name, job.output)
-		require.NoError(c.t, audit.Explains(r, received), "%s: %s", job.name, job.output)
+		require.NoError(c.t, audit.ExplainsUnderFaults(r, received), "%s: %s", job.name, job.output)
 		if states[r.State]++; received == r.Requests {
 			exact++
 		}

@@ -61,7 +61,8 @@ func playChaos(t *testing.T, gates int) {
 			clients.Go(func() { c.runJobs(team, i) })
 		}
 	}
-	c.Disturb(cluster.PowerCuts, cluster.Crashes, cluster.Pauses, cluster.Partitions, cluster.SlowDisks, cluster.Clocks)
+	c.Disturb(cluster.PowerCuts, cluster.Crashes, cluster.Pauses, cluster.Partitions, cluster.Cuts, cluster.SlowLinks,
+		cluster.SlowDisks, cluster.Clocks)
 	time.Sleep(lasts)
 	c.Calm()
 	clients.Wait()

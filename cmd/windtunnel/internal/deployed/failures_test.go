@@ -194,9 +194,11 @@ func TestAKilledWorkerIsNamedAndBounded(t *testing.T) {
 			require.Equal(t, []string{"dc-a-w1"}, lostWorkers(r))
 			lost := r.Lost[0]
 			require.Positive(t, lost.LastApplied)
+			require.Positive(t, audit.Sum(r).UnknownAtMost)
 			require.GreaterOrEqual(t, lost.AtMost, audit.Sum(r).UnknownAtMost, "the plan bounds it, too")
 			require.NoError(t, audit.Explains(r, f.target.total()))
-			job.ends(code, "worker dc-a-w1 in dc-a was lost", fmt.Sprintf("up to %d more requests", lost.AtMost))
+			job.ends(code, "with an incomplete result", "worker dc-a-w1 in dc-a was lost",
+				fmt.Sprintf("up to %d more requests", lost.AtMost))
 		})
 	}
 }

@@ -106,7 +106,7 @@ func TestTwelveNodesLosePower(t *testing.T) {
 	r, output := f.follow(id)
 	require.NotNil(t, r, output)
 	require.NoError(t, audit.AddsUp(r))
-	require.NoError(t, audit.Explains(r, f.target.total()))
+	require.NoError(t, audit.ExplainsUnderFaults(r, f.target.total()))
 }
 
 func TestARollingRestartLosesNothing(t *testing.T) { newFleet(t).restartsAll() }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -297,7 +298,34 @@ func TestMachinesRunSeveralPrograms(t *testing.T) {
 			if got := get(t, "http://a:8080"); got != first+"new\n" {
 				t.Fatalf("a has %q", got)
 			}
-			c.Partition(a) // the next subtest has none
+			c.Partition(a) // the next subtest has none, and no connection to this machine
+			a.PowerOff()
+		})
+	}
+}
+
+// A connection fails only for a cut, and is slow only for a slow link.
+func TestConnectionsAreDisturbed(t *testing.T) {
+	for _, fault := range []cluster.Fault{cluster.Cuts, cluster.SlowLinks} {
+		t.Run(string(fault), func(t *testing.T) {
+			c := cluster.New(t)
+			c.StartFunc("echo", echo)
+			time.Sleep(time.Second)
+			conn := dial(t)
+			c.Disturb(fault)
+			for range 20 {
+				began := time.Now()
+				if err := say(conn, "1"); err != nil && fault == cluster.SlowLinks {
+					t.Fatal(err)
+				} else if err != nil {
+					assert.Reachable("a connection breaks")
+					return
+				}
+				if time.Since(began) > 150*time.Millisecond {
+					assert.Reachable("an answer is slow")
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
 		})
 	}
 }
@@ -306,3 +334,6 @@ func TestTwoClustersAtOnce(t *testing.T) {
 	cluster.New(t)
 	t.Run("inner", func(t *testing.T) { cluster.New(t) })
 }
+
+// Plain go test passes.
+func TestBrokenAssertionWithoutACluster(*testing.T) { assert.Unreachable("it is reached at once") }

@@ -25,7 +25,7 @@ type Examined struct {
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Found is a failure that needs no delay, and that plain go test does not report: a data race, whose order it may
-	// never have, or any failure of a cluster, which it skips.
+	// never have, a broken assertion, which it ignores, or any failure of a cluster, which it skips.
 	Found *explore.Found `json:"-"`
 	// Programs reports that the test makes up programs by package sim/ops.
 	Programs bool `json:"programs,omitempty"`
@@ -66,7 +66,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) (e Examined) {
 			outcome := t.outcome(r, false)
 			f, name := outcome.Failure, t.Package.Path+"."+t.Name
 			file := explore.NewFile(name, explore.Random.Name, 0, outcome, explore.Choices{})
-			if IsRace(file) || r.Nodes > 0 {
+			if IsRace(file) || r.Nodes > 0 || breaksAssertion(r) {
 				found := &explore.Found{Times: 1, Outcome: outcome, File: file}
 				return Examined{Notes: r.Notes, Found: found, Cluster: r.Nodes > 0, Assertions: r.Assertions}
 			}

@@ -63,8 +63,11 @@ func (p Package) Recall(cache string, flags []string) (Memory, error) {
 }
 
 // Note adds a search of a test. One that has failed is searched from the beginning the next time: otherwise a call that
-// has less time for it could pass.
+// has less time for it could pass. Nothing is kept of a cluster, whose programs may change while its test does not.
 func (m Memory) Note(test string, e Examined, searched Progress, failed bool) {
+	if e.Cluster {
+		return
+	}
 	r := Remembered{Examined: e, Progress: m.Tests[test].Progress.plus(searched)}
 	if failed {
 		r.Progress = Progress{}

@@ -41,3 +41,9 @@ func TestASearchGoesOnWhereTheLastOneEnded(t *testing.T) {
 	require.NoError(t, os.WriteFile(m.path, []byte(`{"format": 1, "tests"`), 0o600))
 	require.Empty(t, recall().Tests, "a damaged file costs time only")
 }
+
+func TestNothingIsRememberedOfACluster(t *testing.T) {
+	m := Memory{Tests: map[string]Remembered{}}
+	m.Note("TestServers", Examined{Cluster: true}, Progress{Runs: 50}, false)
+	require.Empty(t, m.Tests)
+}

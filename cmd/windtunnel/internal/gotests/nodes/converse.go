@@ -256,13 +256,22 @@ func (c *cluster) clear() {
 	if c.countEffects(); c.disturbed != nil {
 		c.disturbed.ended, c.disturbed = true, nil
 	}
-	c.heal()
 	removed := slices.Clone(c.nodes[1:])
+	for _, n := range removed {
+		n.unanswered = append(n.unanswered, c.connsOf(n)...)
+	}
 	for _, n := range removed {
 		c.end(n)
 	}
+	c.test.pending = slices.DeleteFunc(c.test.pending, func(f frame) bool {
+		return f.peer != hostAddress && f.kind != frameEnd && f.kind != frameReset && f.kind != frameRefused
+	})
+	c.sides, c.wires, c.conns = nil, map[[2]*node]*wire{}, map[uint64]*connection{}
 	for _, n := range removed {
 		n.program = control.Request{} // no event that is left starts it again
+		for _, id := range n.unanswered {
+			c.reset(c.test, n, id) // it ignores those of others
+		}
 		delete(c.byAddress, n.address)
 		c.free(n)
 	}

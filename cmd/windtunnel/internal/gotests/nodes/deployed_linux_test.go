@@ -3,6 +3,7 @@ package nodes
 import (
 	"flag"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,10 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 			require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
 				"go run ./cmd/windtunnel test ./cmd/windtunnel/internal/deployed --run '^%s$' --for 10m",
 				result.Output, name)
+			if strings.HasPrefix(name, "TestChaos") || strings.HasPrefix(name, "TestTwelve") {
+				require.True(t, slices.ContainsFunc(result.Faults, func(f overlay.Fault) bool { return f.Effects > 0 }),
+					"no fault took effect: choose another seed")
+			}
 			t.Logf("%v of virtual time, %d processes, %d faults", result.Virtual, result.Nodes, len(result.Faults))
 		})
 	}

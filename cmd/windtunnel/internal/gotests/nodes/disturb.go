@@ -45,6 +45,9 @@ var (
 	slowDisks = [strengths]time.Duration{
 		time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second,
 	}
+	slowLinks = [strengths]time.Duration{
+		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond,
+	}
 	failingDisks = [strengths]int{1, 10, 50, 200} // of a thousand operations
 	wrongClocks  = [strengths]time.Duration{
 		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
@@ -72,6 +75,8 @@ func beginOf(kind string) func(d *disturbance, e *episode) (undo func()) {
 		sim.FaultCrash.String():       (*disturbance).crash,
 		sim.FaultPause.String():       (*disturbance).pause,
 		sim.FaultPartition.String():   (*disturbance).partition,
+		sim.FaultCut.String():         (*disturbance).cut,
+		sim.FaultSlowLink.String():    (*disturbance).slowLink,
 		sim.FaultWallSkew.String():    (*disturbance).skewClock,
 		sim.FaultSlowDisk.String():    (*disturbance).slowDisk,
 		sim.FaultFullDisk.String():    (*disturbance).fullDisk,
@@ -135,6 +140,7 @@ func (c *cluster) choose(kind choice.Kind, label string, alternatives int) int {
 }
 
 func (c *cluster) stream(kind choice.Kind, label string) *choice.Stream {
+	label = c.label(label)
 	key := kind.String() + " " + label
 	if c.streams[key] == nil {
 		c.streams[key] = choice.NewStream(kind, label)
@@ -302,6 +308,37 @@ func (d *disturbance) partition(e *episode) func() {
 			d.sides = slices.Delete(d.sides, at, at+1)
 		}
 		d.release()
+	}
+}
+
+func (d *disturbance) cut(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	e.fault.Text = "its connections break"
+	for _, id := range d.connsOf(n) {
+		peer := d.conns[id].peer(n)
+		delete(d.conns, id)
+		d.reset(n, peer, id)
+		d.reset(peer, n, id)
+		e.fault.Effects++
+	}
+	return nil
+}
+
+func (d *disturbance) slowLink(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	by, before := slowLinks[e.strength], n.frames
+	e.fault.Text = fmt.Sprintf("its messages take %v longer for %v", by, e.lasts)
+	n.slow += by
+	d.count[e.fault] = func() { e.fault.Effects = n.frames - before }
+	return func() {
+		d.count[e.fault]()
+		n.slow -= by
 	}
 }
 

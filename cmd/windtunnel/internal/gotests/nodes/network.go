@@ -75,7 +75,7 @@ func (c *cluster) route(n *node) {
 func (c *cluster) send(from, to *node, f frame) {
 	w := c.wires[[2]*node{from, to}]
 	if w == nil {
-		w = &wire{delays: choice.NewStream(choice.Delay, c.label(from)+">"+c.label(to)), window: -1}
+		w = &wire{delays: choice.NewStream(choice.Delay, c.label(from.name)+">"+c.label(to.name)), window: -1}
 		c.wires[[2]*node{from, to}] = w
 	}
 	if w.window != from.ran {
@@ -84,7 +84,9 @@ func (c *cluster) send(from, to *node, f frame) {
 		w.extra = (c.maximum - c.minimum) * time.Duration(level) / (latencyLevels - 1)
 	}
 	f.event = c.record.sent(from, to, f)
-	f.at += int64(c.minimum + w.extra)
+	f.at += int64(c.minimum + w.extra + from.slow + to.slow)
+	from.frames++
+	to.frames++
 	if f.kind == frameDatagram {
 		if !c.separated(from, to) && to.process != nil {
 			c.arrive(to, f)
@@ -160,11 +162,17 @@ func (c *cluster) lost(n *node) {
 	for _, id := range c.connsOf(n) {
 		peer := c.conns[id].peer(n)
 		delete(c.conns, id)
-		c.after(keepAlive, func() {
-			if peer.process != nil {
-				c.arrive(peer, frame{kind: frameReset, at: c.now, conn: id, peer: n.address})
-			}
-		})
+		if peer == c.test {
+			n.unanswered = append(n.unanswered, id)
+		}
+		c.after(keepAlive, func() { c.reset(peer, n, id) })
+	}
+}
+
+// reset ends a node's side of a connection with another one.
+func (c *cluster) reset(n, peer *node, conn uint64) {
+	if n.process != nil {
+		c.arrive(n, frame{kind: frameReset, at: c.now, conn: conn, peer: peer.address})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
@@ -34,6 +35,10 @@ type node struct {
 	paused  bool
 	ending  bool // its end was requested
 	skew    int64
+	slow    time.Duration // by which its frames take longer
+	frames  uint64        // that it has sent, and that were sent to it
+
+	unanswered []uint64 // connections with the test that it had when it lost its power
 
 	powerFault *overlay.Fault // the fault by which the power may fail
 	diskErrors uint64         // that the disk had before this life
@@ -52,7 +57,8 @@ type process struct {
 	link    *link
 	memory  *memory
 	log     *assertions.Log
-	command *exec.Cmd
+	command *exec.Cmd // others may read it when the process has ended
+	started atomic.Pointer[os.Process]
 	began   int64
 	ended   chan struct{}
 	result  overlay.Result
@@ -72,7 +78,7 @@ func (c *cluster) add(n *node) error {
 	if n == c.test {
 		return nil
 	}
-	label := c.label(n)
+	label := c.label(n.name)
 	folder := filepath.Join(c.folder, label)
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err
@@ -85,18 +91,20 @@ func (c *cluster) add(n *node) error {
 	return errors.Join(err, n.disk.SetDescribe(c.Test.Describe))
 }
 
-// label returns the name of a node for choices and files: nodes of several subtests may have one name.
-func (c *cluster) label(n *node) string {
+// label makes the name of a node or a choice unique: several subtests may use one name.
+func (c *cluster) label(name string) string {
 	if c.cleared == 0 {
-		return n.name
+		return name
 	}
-	return fmt.Sprintf("%s#%d", n.name, c.cleared+1)
+	return fmt.Sprintf("%s#%d", name, c.cleared+1)
 }
 
 // free removes the files of a node whose process has ended.
 func (c *cluster) free(n *node) {
 	if n.disk != nil {
 		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
+	}
+	if n.output != nil {
 		n.output.Close()
 		_ = os.Remove(n.output.Name()) // the folder of the run is removed in any case
 	}
@@ -130,6 +138,7 @@ func (c *cluster) boot(n *node) error {
 	memory.set(fieldTag, tag)
 	run.Delays = tagged(run.Delays, tag)
 	c.openLog(p, run.Binary)
+	run.Started = p.started.Store
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
 	memory.set(fieldPid, firstPid+c.lives[n.name])
 	memory.set(fieldAddress, n.address)
@@ -279,7 +288,9 @@ func (c *cluster) gone(n *node) {
 	if !n.off {
 		c.closed(n)
 	}
-	n.code = command.ProcessState.ExitCode()
+	if n.code = -1; command != nil { // otherwise it could not be started
+		n.code = command.ProcessState.ExitCode()
+	}
 	c.record.ended(n, false)
 	if fails {
 		c.powerFailed(n)

@@ -94,7 +94,7 @@ func (c *cluster) powerFailed(n *node) {
 		fault.Lost = append(fault.Lost, overlay.Loss{What: what})
 	}
 	if c.Keep != "" {
-		c.fail(keep(n.disk, filepath.Join(c.Keep, n.name)))
+		c.fail(keep(n.disk, filepath.Join(c.Keep, c.label(n.name))))
 	}
 }
 

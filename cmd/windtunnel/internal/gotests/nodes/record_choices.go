@@ -97,7 +97,7 @@ func (r *record) addFaults() {
 			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // that of the event before it
 		}
 		began := epoch + int64(fault.At)
-		if at < 0 || fault.Kind == PowerCut || fault.Kind == "crash" { // the node is down until it boots
+		if at < 0 || fault.Kind == PowerCut || fault.Kind == "crash" || fault.Kind == "cut" { // no end is drawn
 			add(began, trace.Fault, text)
 			for _, loss := range fault.Lost {
 				add(began, trace.Disk, loss.What)

@@ -63,17 +63,18 @@ func (w *watchdog) watch(ctx context.Context) {
 
 // dump ends the process after it has printed the stacks of its goroutines.
 func (p *process) dump() {
-	if p.command != nil && p.command.Process != nil {
-		_ = p.command.Process.Signal(syscall.SIGQUIT)
+	if started := p.started.Load(); started != nil {
+		_ = started.Signal(syscall.SIGQUIT)
 	}
 }
 
 // used returns the processor time that the process has used, in hundredths of a second. It is 0 if that is not known.
 func (p *process) used() int {
-	if p.command == nil || p.command.Process == nil {
+	started := p.started.Load()
+	if started == nil {
 		return 0
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.command.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", started.Pid))
 	if err != nil {
 		return 0
 	}

@@ -1,7 +1,7 @@
 // Package audit checks the result of a load test, for the tests of the command.
 //
 // A result must match its schema, its numbers must add up, and it must explain what the target has counted: requests
-// that have failed may or may not have arrived, and those of a lost worker are known only by a bound. The tests with
+// without an answer may or may not have arrived, and those of a lost worker are known only by a bound. The tests with
 // real processes and those with simulated machines judge by the same rules.
 //
 //simvet:outside it serves tests
@@ -88,10 +88,17 @@ func AddsUp(r *results.Document) error {
 	return errors.Join(problems...)
 }
 
-// Explains returns an error if the count of a target lies outside of the bounds that a result states.
+// Explains returns an error if the count of a target lies outside of the bounds that a result states. All requests that
+// have failed must have reached the target.
 func Explains(r *results.Document, received uint64) error {
+	return explains(r, received, r.Requests+Sum(r).RefusedSent-r.Unknown-r.Interrupted)
+}
+
+// ExplainsUnderFaults is Explains for a network in which a request may fail before it reaches the target.
+func ExplainsUnderFaults(r *results.Document, received uint64) error { return explains(r, received, r.OK) }
+
+func explains(r *results.Document, received, least uint64) error {
 	sum := Sum(r)
-	least := r.OK // a failed request may have had no connection
 	most := r.Requests + sum.RefusedSent + sum.UnknownAtMost + sum.Missing
 	if received < least || received > most {
 		return fmt.Errorf("the target has counted %d requests, and the result says %d to %d: %+v",
