@@ -15,7 +15,7 @@ RATES     ?= 5
 NODES        = ./cmd/windtunnel/internal/gotests/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites goker types hour sim sim-commit sim-night generate ci clusters
+.PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night generate ci clusters
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -98,6 +98,12 @@ one-seed: ## one seed of an ordinary test gives one schedule: RUNS runs (1000), 
 
 suites: ## the tests of well-known modules under windtunnel test, half an hour; ONLY=yamux,raft for some
 	cd benchmarks && go run ./gotests -only "$(ONLY)"
+
+stores: ## ten embedded stores of others under power cuts; ONLY=bbolt,pebble for some
+	cd benchmarks/clusters && go run . -only "$(ONLY)" stores
+
+servers: ## etcd, nats-server, nsqd and serf under power cuts and partitions; ONLY=etcd for some
+	cd benchmarks/clusters && go run . -only "$(ONLY)" servers
 
 goker: ## the kernels of GoBench: GOKER names a checkout of github.com/timmyyuan/gobench
 	@test -n "$(GOKER)" || { echo "usage: make goker GOKER=DIR, a checkout of github.com/timmyyuan/gobench"; exit 2; }

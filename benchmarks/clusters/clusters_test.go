@@ -1,0 +1,84 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
+	pinned, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	for pkg, subjects := range map[string][]subject{"stores": stores, "servers": servers} {
+		files, err := filepath.Glob(pkg + "/*_test.go")
+		require.NoError(t, err)
+		var source string
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			require.NoError(t, err)
+			source += string(text)
+		}
+		require.Equal(t, 2*len(subjects), strings.Count(source, "\nfunc Test"), pkg)
+		for _, s := range subjects {
+			require.Contains(t, source, "func "+s.with.test+"(")
+			require.Contains(t, source, "func "+s.without.test+"(")
+			require.Contains(t, string(pinned), "\t"+s.module+" v")
+		}
+	}
+}
+
+func TestOnlyMustSelectSomething(t *testing.T) {
+	chosen, err := choose(stores, "bolt,sql")
+	require.NoError(t, err)
+	require.Len(t, chosen, 2)
+	_, err = choose(servers, "bolt")
+	require.EqualError(t, err, "-only bolt selects none of etcd, nats, nsqd, serf")
+}
+
+func TestFailuresAreCountedByTheirWords(t *testing.T) {
+	o, err := parseOutcome([]byte(`{"type":"test","runs":50}
+{"type":"failure","times":2,"runs":50,"message":"the empty store is broken: after the power cut"}
+{"type":"failure","times":3,"runs":50,"message":"node a has ended by itself, exit code 2"}
+{"type":"failure","times":4,"runs":50,"message":"node c has ended by itself, exit code 1"}
+{"type":"end","runs":50}
+`))
+	require.NoError(t, err)
+	require.Equal(t, 50, o.runs)
+	require.Equal(t, "empty is broken: 2, node ended: 7", o.String())
+	_, err = parseOutcome([]byte(`{"type":"test","reason":"two runs with one seed were different"}`))
+	require.ErrorContains(t, err, "two runs")
+}
+
+func TestFaultsOfWindtunnelAreErrors(t *testing.T) {
+	found := [2]outcome{1: {failures: []failure{{confirmed: true}}}}
+	require.NoError(t, judge([]row{{outcomes: found}, {outcomes: found, same: 5, runs: 5}}))
+	require.ErrorContains(t, judge([]row{{}}), "nothing was found")
+	require.ErrorContains(t, judge([]row{{outcomes: [2]outcome{1: {failures: []failure{{}}}}}}), "0 of 1 failures")
+	require.ErrorContains(t, judge([]row{{outcomes: found, same: 4, runs: 5}}), "4 of 5 runs")
+}
+
+func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
+	// store returns a program that has record 0, stores one more in each call if it keeps them, and fails one call.
+	store := func(keeps bool, fails string) func(...string) (string, bool) {
+		has := "has 0\n"
+		return func(args ...string) (string, bool) {
+			if args[0] == "read" {
+				return has, fails != "read"
+			}
+			if keeps {
+				has += fmt.Sprintln("has", args[1])
+			}
+			return fmt.Sprintln("stored", args[1]), fails != "write"
+		}
+	}
+	require.Equal(t, "works", check("after the power cut, it lacks 0 of", store(true, "")))
+	require.Equal(t, "loses data", check("after the power cut, it lacks 1 to 3 of", store(true, "")))
+	require.Equal(t, "works", check("after another start, it lacks 1 of", store(true, "")))
+	require.Equal(t, "loses data", check("after another start, it lacks 1 of", store(false, "")))
+	require.Equal(t, "is broken", check("", store(true, "read")))
+	require.Equal(t, "is broken", check("", store(true, "write")))
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that
+// the power cut has left.
+func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
+	if f.Disks == "" {
+		return false, nil
+	}
+	program := filepath.Join(s.folder, of.name)
+	if _, err := goCommand(ctx, ".", "build", "-o", program, "./stores/"+of.name); err != nil {
+		return false, err
+	}
+	disk, err := os.MkdirTemp(s.folder, "disk")
+	if err == nil {
+		err = os.CopyFS(disk, os.DirFS(filepath.Join("stores", f.Disks, "store")))
+	}
+	if err != nil {
+		return false, err
+	}
+	how := check(f.Message, func(args ...string) (string, bool) {
+		limited, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		command := exec.CommandContext(limited, program, append([]string{fmt.Sprint("-nosync=", noSync)}, args...)...)
+		command.Dir = disk
+		out, err := command.CombinedOutput()
+		return string(out), err == nil
+	})
+	fmt.Printf("    with an ordinary build, the store %s\n", how)
+	return strings.Contains(f.Message, "store "+how+":"), nil
+}
+
+var (
+	firstLost = regexp.MustCompile(`it lacks (\d+)`)
+	present   = regexp.MustCompile(`(?m)^has (\d+)$`)
+	stored    = regexp.MustCompile(`(?m)^stored (\d+)$`)
+)
+
+// check does what cluster.Store does after a power cut, and says in its words how the store fails. The message of
+// the failure names a record that it has stored. call runs the program and reports whether its exit code is 0.
+func check(message string, call func(args ...string) (output string, ok bool)) string {
+	var must []int
+	if strings.Contains(message, "after the power cut") {
+		must = numbers(firstLost, message)
+	}
+	for round := range 3 {
+		if round > 0 {
+			next := 0
+			for _, n := range must {
+				next = max(next, n+1)
+			}
+			out, ok := call("write", strconv.Itoa(next))
+			if !ok {
+				return "is broken"
+			}
+			must = append(must, numbers(stored, out)...)
+		}
+		out, ok := call("read")
+		if !ok {
+			return "is broken"
+		}
+		for _, n := range must {
+			if !strings.Contains(out, fmt.Sprintf("has %d\n", n)) {
+				return "loses data"
+			}
+		}
+		must = numbers(present, out)
+	}
+	return "works"
+}
+
+func numbers(pattern *regexp.Regexp, text string) (found []int) {
+	for _, match := range pattern.FindAllStringSubmatch(text, -1) {
+		if n, err := strconv.Atoi(match[1]); err == nil {
+			found = append(found, n)
+		}
+	}
+	return found
+}

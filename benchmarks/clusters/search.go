@@ -1,0 +1,126 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+)
+
+// outcome is what the search of a test has found.
+type outcome struct {
+	runs     int
+	failures []failure
+}
+
+// failure is the first of the runs that fail in one way.
+type failure struct {
+	Message string `json:"message"`
+	Times   int    `json:"times"`
+	Disks   string `json:"disks"` // the folder, from that of the package
+	Replay  string `json:"replay"`
+
+	confirmed bool // by an ordinary build
+}
+
+// measure searches both tests of a subject, which are in a package.
+func (s settings) measure(ctx context.Context, pkg string, of subject) (r row, err error) {
+	r.subject = of
+	if r.version, err = goCommand(ctx, ".", "list", "-m", "-f", "{{.Version}}", of.module); err != nil {
+		return r, err
+	}
+	seeds := cmp.Or(s.seeds, map[string]int{"stores": storeSeeds, "servers": serverSeeds}[pkg])
+	for i, test := range []string{of.with.test, of.without.test} {
+		fmt.Printf("%s, %d runs\n", test, seeds)
+		if r.outcomes[i], err = s.search(ctx, pkg, test, seeds); err != nil {
+			return r, err
+		}
+		for at := range r.outcomes[i].failures {
+			f := &r.outcomes[i].failures[at]
+			fmt.Printf("  in %d: %s\n    in %s: %s\n", f.Times, firstLines(f.Message), pkg, f.Replay)
+			if pkg == "stores" {
+				if f.confirmed, err = s.confirm(ctx, of, i == 1, *f); err != nil {
+					return r, err
+				}
+			}
+		}
+	}
+	if pkg == "servers" {
+		r.runs = s.runs
+		r.same, err = s.repeat(ctx, of.with.test)
+	}
+	return r, err
+}
+
+func firstLines(text string) string {
+	return regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`^.*\n?.*`).FindString(text), " ")
+}
+
+// search runs a test with some seeds. The failures of an earlier search are removed: they would be replayed.
+func (s settings) search(ctx context.Context, pkg, test string, seeds int) (outcome, error) {
+	earlier, err := filepath.Glob(filepath.Join(pkg, "testdata", "failures", pkg+"."+test+"-*"))
+	for _, name := range earlier {
+		err = errors.Join(err, os.RemoveAll(name))
+	}
+	if err != nil {
+		return outcome{}, err
+	}
+	command := exec.CommandContext(ctx, s.windtunnel(), "test", "--json", "--run", "^"+test+"$",
+		"--seed", "1", "--seeds", strconv.Itoa(seeds), "--for", "24h", "--shrink", "0")
+	command.Dir = pkg
+	var messages bytes.Buffer
+	command.Stderr = &messages
+	out, err := command.Output()
+	if err != nil && command.ProcessState.ExitCode() != 1 { // 1: it has found a failure
+		return outcome{}, fmt.Errorf("windtunnel test: %w\n%s", err, &messages)
+	}
+	return parseOutcome(out)
+}
+
+// parseOutcome reads the lines of `windtunnel test --json` for one test.
+func parseOutcome(lines []byte) (o outcome, err error) {
+	for text := range bytes.Lines(lines) {
+		var line struct {
+			Type, Reason string
+			Runs         int
+			failure
+		}
+		if err := json.Unmarshal(text, &line); err != nil {
+			return o, err
+		}
+		switch {
+		case line.Type == "problem", line.Reason != "":
+			return o, errors.New(line.Reason + line.Message)
+		case line.Type == "test":
+			o.runs = line.Runs
+		case line.Type == "failure":
+			o.failures = append(o.failures, line.failure)
+		}
+	}
+	return o, nil
+}
+
+// repeat runs one seed of a test of servers several times, and returns how many of the runs are the same. Only
+// windtunnel's own tests see the hash of a run.
+func (s settings) repeat(ctx context.Context, test string) (same int, err error) {
+	folder, err := filepath.Abs("servers")
+	if err != nil {
+		return 0, err
+	}
+	out, err := goCommand(ctx, root, "test", "./cmd/windtunnel/internal/gotests/nodes", "-count=1", "-timeout=0", "-v",
+		"-run=^TestOneSeedRepeatsAnyCluster$", "-repeat.folder="+folder, "-repeat.test="+test,
+		"-repeat.runs="+strconv.Itoa(s.runs), "-repeat.seed=3")
+	found := regexp.MustCompile(`the same: (\d+) of .*`).FindStringSubmatch(out)
+	if found == nil {
+		return 0, cmp.Or(err, fmt.Errorf("the runs of one seed were not counted:\n%s", out))
+	}
+	fmt.Printf("%s, %s\n", test, found[0])
+	return strconv.Atoi(found[1])
+}

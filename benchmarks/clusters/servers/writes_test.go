@@ -1,0 +1,80 @@
+// Package servers checks servers that others have written, as they are released. go.mod has them as tools.
+package servers
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+var names = []string{"a", "b", "c"}
+
+// service is a client of servers that store texts.
+type service struct {
+	prepare func(context.Context) error // succeeds when the servers are ready
+	write   func(ctx context.Context, text string) error
+	read    func(context.Context) ([]string, error)
+}
+
+// keepsWrites writes while machines lose their power and are cut off. At the end, all lose it at once. Each write that
+// was acknowledged must be there then.
+func keepsWrites(t *testing.T, c *cluster.Cluster, nodes []*cluster.Node, s service) {
+	retry(t, "the servers do not start", s.prepare)
+	c.Disturb(cluster.PowerCuts, cluster.Partitions)
+	var acknowledged []string
+	write := func() {
+		text := fmt.Sprintf("write %02d", len(acknowledged))
+		retry(t, "the servers take no more writes", func(ctx context.Context) error { return s.write(ctx, text) })
+		acknowledged = append(acknowledged, text)
+	}
+	for range 20 {
+		write()
+		time.Sleep(200 * time.Millisecond)
+	}
+	c.Calm()
+	write()
+	cutAllPower(nodes)
+	var found []string
+	retry(t, "the servers cannot be read", func(ctx context.Context) (err error) {
+		found, err = s.read(ctx)
+		return err
+	})
+	lost := slices.DeleteFunc(acknowledged, func(text string) bool { return slices.Contains(found, text) })
+	if len(lost) > 0 {
+		t.Fatalf("the servers lose acknowledged writes: %q", lost)
+	}
+}
+
+// cutAllPower cuts the power of all nodes, and then starts them again.
+func cutAllPower(nodes []*cluster.Node) {
+	for _, n := range nodes {
+		n.PowerOff()
+	}
+	for _, n := range nodes {
+		n.Restart()
+	}
+}
+
+const (
+	callTimeout = 3 * time.Second
+	patience    = 3 * time.Minute // much longer than any fault
+)
+
+// retry calls a function until it succeeds. If it never does, the test fails with a message.
+func retry(t *testing.T, message string, call func(context.Context) error) {
+	t.Helper()
+	var err error
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(500 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
+		err = call(ctx)
+		cancel()
+		if err == nil {
+			return
+		}
+	}
+	t.Fatalf("%s: after %v: %v", message, patience, err)
+}

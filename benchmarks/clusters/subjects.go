@@ -1,0 +1,68 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// subject is a store or a server.
+type subject struct {
+	name   string // for a store, also the folder of its program
+	module string
+	// The test with the setting that promises the most, and the one without it.
+	with, without setting
+}
+
+type setting struct{ test, text string }
+
+const (
+	storeSeeds  = 100
+	serverSeeds = 30
+)
+
+// pair returns a subject whose tests are TestX and TestXWithoutSync.
+func pair(test, module, with, without string) subject {
+	return subject{
+		strings.ToLower(test), module, setting{"Test" + test, with}, setting{"Test" + test + "WithoutSync", without},
+	}
+}
+
+var stores = []subject{
+	pair("Badger", "github.com/dgraph-io/badger/v4", "`SyncWrites`", "default"),
+	pair("Bbolt", "go.etcd.io/bbolt", "default", "`NoSync`"),
+	pair("BuntDB", "github.com/tidwall/buntdb", "`Always`", "default"),
+	pair("EtcdWAL", "go.etcd.io/etcd/server/v3", "default", "`SetUnsafeNoFsync`"),
+	pair("Goleveldb", "github.com/syndtr/goleveldb", "`Sync`", "default"),
+	pair("Pebble", "github.com/cockroachdb/pebble/v2", "`Sync`", "`NoSync`"),
+	pair("Pogreb", "github.com/akrylysov/pogreb", "sync interval -1", "default"),
+	pair("RaftWAL", "github.com/hashicorp/raft-wal", "default", "files that ignore `Sync`"),
+	pair("SQLite", "modernc.org/sqlite", "WAL, `FULL`", "WAL, `NORMAL`"),
+	pair("TidwallWAL", "github.com/tidwall/wal", "default", "`NoSync`"),
+}
+
+var servers = []subject{
+	pair("Etcd", "go.etcd.io/etcd/server/v3", "default", "`--unsafe-no-fsync`"),
+	pair("NATS", "github.com/nats-io/nats-server/v2", "`sync_interval: always`", "default"),
+	pair("Nsqd", "github.com/nsqio/nsq", "`-sync-every=1`", "default"),
+	{
+		"serf", "github.com/hashicorp/serf",
+		setting{"TestSerf", "`-retry-join`"}, setting{"TestSerfWithoutRetries", "`-snapshot`"},
+	},
+}
+
+// choose returns the subjects whose name contains one of several texts, which commas separate.
+func choose(all []subject, only string) (chosen []subject, err error) {
+	var names []string
+	for _, s := range all {
+		names = append(names, s.name)
+		inName := func(part string) bool { return strings.Contains(s.name, part) }
+		if slices.ContainsFunc(strings.Split(only, ","), inName) {
+			chosen = append(chosen, s)
+		}
+	}
+	if len(chosen) == 0 {
+		return nil, fmt.Errorf("-only %s selects none of %s", only, strings.Join(names, ", "))
+	}
+	return chosen, nil
+}
