@@ -118,13 +118,14 @@ func (j *changedJob) check(spec *protocol.JobSpec, stated []protocol.WorkflowCha
 			return fmt.Errorf("%+v was made twice", c)
 		}
 	}
-	planned := uint64(0)
+	var planned, earlier uint64 // a worker that learns late of a pause may have sent more than is planned in the end
 	for _, w := range spec.Workflows {
 		w.Plan.Changes = protocol.ChangesOf(stated, w.Name)
-		planned += w.Plan.Arrivals()
+		planned, earlier = planned+w.Plan.Arrivals(), earlier+w.Plan.MaxBefore(0, w.Plan.Duration)
 	}
 	sum := &r.Books.Sum
-	if r.State == protocol.JobCompleted && (sum.Planned < planned || sum.Missing+sum.Excess+sum.NotRun > 0) {
+	if r.State == protocol.JobCompleted &&
+		(sum.Planned < planned || sum.Missing+sum.NotRun > 0 || sum.Excess > earlier-planned) {
 		return fmt.Errorf("its changed plans have %d arrivals, and its result %d: %d missing, %d not run, %d in excess",
 			planned, sum.Planned, sum.Missing, sum.NotRun, sum.Excess)
 	}

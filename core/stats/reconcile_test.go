@@ -199,9 +199,11 @@ func TestAClosedModelHasNoPlanButStillSaysWhatIsUnknown(t *testing.T) {
 	whole.Final = true
 	c.Apply(whole, testSource, at(0))
 	plans := []Plan{{"east", "browse", 1, 0, true, false, false}, {"east", "browse", 0, 0, true, false, false}}
+	accounting := c.Books()
+	require.True(t, Reconcile(&accounting, plans).Sum.Uncounted, "nobody has closed the attempt of a silent worker")
 	_, err := c.Close(s.stream, Due{Uncounted: true}, at(3))
 	require.NoError(t, err)
-	accounting := c.Books()
+	accounting = c.Books()
 	r := Reconcile(&accounting, plans)
 	require.EqualValues(t, 7, r.Sum.Planned)
 	require.True(t, r.Sum.Uncounted && r.Share.Uncounted)
