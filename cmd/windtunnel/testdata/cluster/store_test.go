@@ -337,3 +337,18 @@ func TestTwoClustersAtOnce(t *testing.T) {
 
 // Plain go test passes.
 func TestBrokenAssertionWithoutACluster(*testing.T) { assert.Unreachable("it is reached at once") }
+
+func openSockets() {
+	_, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	fmt.Println(err)
+	_, err = net.ListenPacket("ip4:icmp", "127.0.0.1")
+	fmt.Println(errors.Is(err, syscall.EPERM))
+}
+
+func TestMachinesHaveNoRawSockets(t *testing.T) {
+	n := cluster.New(t).StartFunc("n", func() { openSockets(); select {} })
+	time.Sleep(time.Second)
+	if got := n.Output(); got != "operation not permitted\ntrue\n" {
+		t.Fatalf("printed %q", got)
+	}
+}
