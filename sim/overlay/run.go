@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -167,16 +168,17 @@ type Frame struct {
 	Line     int
 }
 
-// shared is the memory that this process and that of the test share: seededRun in source/runtime.go.txt.
+// shared begins the memory that this process and that of the test share: seededRun in source/runtime.go.txt. The given
+// delays follow, and then the taken ones.
 type shared struct {
 	Magic, Seed, DelaySeed, Every, Early, Ranked, Limit, MaxSteps, MaxSpin, Flags, Given uint64
 	Started, Steps, Points, Hash, Order, Changes, Latest, Virtual, Left, Blocked, Taken  uint64
 	Noted, Events                                                                        uint64
 	Notes                                                                                [4096]byte
-	Delays                                                                               [MaxDelays]sharedDelay
 }
 
-type sharedDelay struct{ Goroutine, Point, Kind uint64 }
+// takenOffset is where the taken delays begin. A given one has three numbers.
+const takenOffset = int(unsafe.Sizeof(shared{})) + MaxDelays*3*8
 
 const (
 	maxEvents     = 8192
@@ -268,13 +270,19 @@ func (r Run) share(memory *os.File) error {
 	delays := slices.SortedFunc(slices.Values(r.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
 	})
-	for i, d := range delays {
-		s.Delays[i] = sharedDelay{uint64(d.Goroutine), uint64(d.Point), uint64(d.Kind)}
-	}
-	if err := binary.Write(memory, binary.NativeEndian, s); err != nil {
+	data, err := binary.Append(nil, binary.NativeEndian, s)
+	if err != nil {
 		return err
 	}
-	return memory.Truncate(int64(binary.Size(s) + (MaxDelays+maxEvents)*takenSize))
+	for _, d := range delays {
+		for _, number := range []uint64{uint64(d.Goroutine), uint64(d.Point), uint64(d.Kind)} {
+			data = binary.NativeEndian.AppendUint64(data, number)
+		}
+	}
+	if _, err := memory.Write(data); err != nil {
+		return err
+	}
+	return memory.Truncate(int64(takenOffset + (MaxDelays+maxEvents)*takenSize))
 }
 
 func readShared(memory *os.File) (Result, error) {
@@ -306,7 +314,7 @@ const takenSize = 5*8 + 472
 // readTaken reads n records, the first of which is number first in the memory.
 func readTaken(memory *os.File, first, n int) ([]Taken, error) {
 	records := make([]byte, n*takenSize)
-	if _, err := memory.ReadAt(records, int64(binary.Size(shared{})+first*takenSize)); err != nil {
+	if _, err := memory.ReadAt(records, int64(takenOffset+first*takenSize)); err != nil {
 		return nil, err
 	}
 	taken := make([]Taken, n)
