@@ -91,6 +91,9 @@ func (v *View) progress(width int) string {
 	if v.Status.State == protocol.JobUnknown {
 		return ""
 	}
+	if outcome.Paused(v.Status) { // nothing more is planned, but the job is not at its end
+		return text(fmt.Sprintf("%d requests sent before the pause", t.Sent()), width)
+	}
 	if planned == 0 { // not known in a closed model
 		return text(outcome.Sent(v.Status)+" requests sent; how many there will be depends on the answers", width)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/series"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -96,4 +97,14 @@ func TestViewBeforeTheFirstStatus(t *testing.T) {
 	shown := strings.Join((&View{Name: "j"}).Lines(80, 24, false), "\n")
 	require.Contains(t, shown, "j  waiting for the gate")
 	require.NotContains(t, shown, "closed model")
+}
+
+func TestAPausedJobDoesNotLookFinished(t *testing.T) {
+	v := running()
+	v.Status.Planned = 9000
+	v.Status.Changes = []protocol.WorkflowChange{{Workflow: "browse", Change: load.Change{Action: load.Pause}}}
+	v.Status.Workflows = []protocol.WorkflowStatus{{Name: "browse", State: protocol.WorkflowRunning}}
+	shown := strings.Join(v.Lines(100, 40, false), "\n")
+	require.Contains(t, shown, "9000 requests sent before the pause")
+	require.NotContains(t, shown, "100 %")
 }

@@ -263,5 +263,8 @@ func margin(figure jobfile.Figure, seen, limit float64) string {
 	if seen >= 3*limit {
 		return fmt.Sprintf("%.3g times the limit", seen/limit)
 	}
+	if difference < limit/100 {
+		return "less than 1% " + side
+	}
 	return fmt.Sprintf("%.0f%% %s", 100*difference/limit, side)
 }

@@ -177,3 +177,8 @@ func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	require.Equal(t, "50%", all[len(all)-1].Seen)
 	require.True(t, all[len(all)-1].Crossed)
 }
+
+func TestANearMissIsNotZeroPercent(t *testing.T) {
+	require.Equal(t, "less than 1% below", margin(jobfile.PerSecond, 48.78, 49))
+	require.Equal(t, "2% below", margin(jobfile.PerSecond, 48, 49))
+}

@@ -293,3 +293,16 @@ func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {
 		require.InDelta(t, c.want, r.OnTime(), 1e-9)
 	}
 }
+
+// Load begins within a window, so that a second of it has five of 250 ms.
+func TestStepsMakeTheLoadLongerOnlyIfTheyGoOn(t *testing.T) {
+	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Second}
+	for last, want := range map[int64]time.Duration{4: time.Second, 12: 3 * time.Second} {
+		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
+		r.iterate["login"] = true
+		feed := r.Callbacks()
+		feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0]), windowOf(last, 1, 1, two[0])})
+		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
+		require.Equal(t, want, r.Span("", 0))
+	}
+}

@@ -35,10 +35,13 @@ func (r *Recorder) due(workflow string, requests bool) (begin, end time.Duration
 			continue // windows of which only the counts are left name no workflow, and have no plan
 		}
 		from, to := r.since(first), time.Duration(r.length())*r.config.Window
-		if plan, known := r.config.Plans[name]; known && !(requests && r.iterate[name]) {
+		if plan, known := r.config.Plans[name]; known {
 			due := from + plan.Duration
 			if !r.completed || plan.Iterations > 0 {
 				due = min(to, due)
+			}
+			if requests && r.iterate[name] { // the first and the last window have load for one window together
+				due = max(due, to-r.config.Window)
 			}
 			to = due // the last windows may be missing, because nothing ended in them
 		}
