@@ -53,6 +53,11 @@ func TestSystemCallsOnConnection(t *testing.T) {
 	}); err != nil || value != 5000 {
 		t.Fatal(value, err)
 	}
+	var own syscall.Sockaddr
+	raw.Control(func(fd uintptr) { own, _ = syscall.Getsockname(int(fd)) })
+	if at, ok := own.(*syscall.SockaddrInet4); !ok || at.Addr[0] != 127 || at.Addr == [4]byte{127, 0, 0, 1} {
+		t.Fatalf("the socket is at %v: it must be on loopback, and not share its ports with other programs", own)
+	}
 	if err := raw.Write(func(fd uintptr) bool {
 		_, err = syscall.Write(int(fd), []byte("hello\n"))
 		return err != syscall.EAGAIN
