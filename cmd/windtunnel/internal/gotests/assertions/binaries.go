@@ -50,7 +50,7 @@ func lineTable(binary string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look for assertions: %w", err)
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	section := cmp.Or(file.Section(".gopclntab"), file.Section(".data.rel.ro.gopclntab"))
 	if section == nil {
 		return nil, fmt.Errorf("look for assertions: %s has no table of lines", binary)

@@ -95,7 +95,9 @@ func Explains(r *results.Document, received uint64) error {
 }
 
 // ExplainsUnderFaults is Explains for a network in which a request may fail before it reaches the target.
-func ExplainsUnderFaults(r *results.Document, received uint64) error { return explains(r, received, r.OK) }
+func ExplainsUnderFaults(r *results.Document, received uint64) error {
+	return explains(r, received, r.OK)
+}
 
 func explains(r *results.Document, received, least uint64) error {
 	sum := Sum(r)
