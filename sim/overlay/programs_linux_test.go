@@ -138,6 +138,7 @@ type program struct {
 // What docs/testing-go-packages.md says about programs and their limits.
 var documented = []program{
 	{test: "TestSystemCallsOnConnection"},
+	{test: "TestSocketHasPortsOfItsOwn"},
 	{test: "TestUnixSockets"},
 	{test: "TestUnixSocketOfAnotherProcess", note: `^refused unix /.*/other\.sock$`},
 	{test: "TestServerOfAnotherProcess", note: `^refused tcp 127\.0\.0\.1:\d+$`},

@@ -53,11 +53,6 @@ func TestSystemCallsOnConnection(t *testing.T) {
 	}); err != nil || value != 5000 {
 		t.Fatal(value, err)
 	}
-	var own syscall.Sockaddr
-	raw.Control(func(fd uintptr) { own, _ = syscall.Getsockname(int(fd)) })
-	if at, ok := own.(*syscall.SockaddrInet4); !ok || at.Addr[0] != 127 || at.Addr == [4]byte{127, 0, 0, 1} {
-		t.Fatalf("the socket is at %v: it must be on loopback, and not share its ports with other programs", own)
-	}
 	if err := raw.Write(func(fd uintptr) bool {
 		_, err = syscall.Write(int(fd), []byte("hello\n"))
 		return err != syscall.EAGAIN
@@ -151,5 +146,28 @@ func TestLocalhost(t *testing.T) {
 	addresses, err := net.DefaultResolver.LookupIPAddr(context.Background(), "localhost")
 	if err != nil || len(addresses) != 2 || !addresses[0].IP.IsLoopback() {
 		t.Fatal(addresses, err)
+	}
+}
+
+// Other programs may use up the ports of 127.0.0.1.
+func TestSocketHasPortsOfItsOwn(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	client, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	raw, err := client.(*net.TCPConn).SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var own syscall.Sockaddr
+	raw.Control(func(fd uintptr) { own, _ = syscall.Getsockname(int(fd)) })
+	if at, ok := own.(*syscall.SockaddrInet4); !ok || at.Addr[0] != 127 || at.Addr == [4]byte{127, 0, 0, 1} {
+		t.Fatalf("the socket is at %v: it must be on loopback, and not share its ports with other programs", own)
 	}
 }
