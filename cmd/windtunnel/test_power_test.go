@@ -45,7 +45,7 @@ func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 		"TestPowerCutsWithAnIgnoredSyncError": `a sync fails, and \d+ bytes of /log at \d+ are lost, .* s\.log\.Sync\(`,
 	} {
 		require.Regexp(t, `(?s)--- FAIL: example\.com/logstore\.`+test+`: wrong result, in \d+ of 100 runs\n`+
-			`.{1,600}\n  store after \S+: the power fails.{1,800}`+lost, out)
+			`logstore_test\.go:.{1,600}\n  store after \S+: the power fails.{1,800}`+lost, out)
 	}
 
 	// An ordinary build of the program finds the same on the disk that was kept.
@@ -74,6 +74,8 @@ func TestDisturbancesFindAMissingSync(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.NotContains(t, out, "FAIL: example.com/ledger.TestLinesAreKept:")
 	require.NotContains(t, out, "FAIL: example.com/ledger.TestDisksHaveFaults:")
+	require.NotContains(t, out, "FAIL: example.com/ledger.TestAPowerCutHasSeveralStates:")
+	require.Regexp(t, `reached +three states \d+`, out)
 	require.Regexp(t, `(?s)--- FAIL: example\.com/ledger\.TestLinesAreKeptWithoutSync: .*`+
 		`\n  a after \S+: the power fails.*`+
 		` (is|are) lost, by cmd/ledger/main\.go:\d+ `, out)

@@ -38,13 +38,14 @@ const (
 	Heal      Action = "heal"      // all partitions
 	Latency   Action = "latency"   // of the network: Min and Max
 
-	Disturb   Action = "disturb"    // the cluster, by Faults
-	Calm      Action = "calm"       // the end of that
-	Disks     Action = "disks"      // of nodes that start later: Disk.Strict and Disk.Sector
-	BreakDisk Action = "break disk" // of a node, as Disk says
-	CutPower  Action = "cut power"  // of a node, at an operation that is Disk.Operation away
-	ReadFile  Action = "read file"  // of a node: Disk.Name
-	WriteFile Action = "write file" // the same, with Disk.Data
+	Disturb    Action = "disturb"     // the cluster, by Faults
+	Calm       Action = "calm"        // the end of that
+	Disks      Action = "disks"       // of nodes that start later: Disk.Strict and Disk.Sector
+	BreakDisk  Action = "break disk"  // of a node, as Disk says
+	CutPower   Action = "cut power"   // of a node, at an operation that is Disk.Operation away
+	CrashAgain Action = "crash again" // the disk of a node becomes another state of its latest power cut
+	ReadFile   Action = "read file"   // of a node: Disk.Name
+	WriteFile  Action = "write file"  // the same, with Disk.Data
 )
 
 // Request asks the host for an action.
@@ -87,7 +88,7 @@ type Reply struct {
 	Output []byte `json:"output,omitempty"`
 	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
 	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
-	Absent bool   `json:"absent,omitempty"` // there is no such file
+	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 }
 
 // TestVariable is set in the environment of a test that has a cluster.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"iter"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/control"
@@ -79,6 +80,29 @@ func (d *Disk) WriteFile(name string, data []byte) {
 func (n *Node) CutPowerAt(operation int, after bool) {
 	n.c.t.Helper()
 	n.do(control.Request{Action: control.CutPower, Disk: control.Disk{Operation: operation, After: after}})
+}
+
+// CrashStates gives the disk several states that the latest power cut may have left, one for each turn of the loop:
+//
+//	n.PowerOff()
+//	for range n.Disk().CrashStates(10) {
+//		if output, code := n.Run("./cmd/check"); code != 0 {
+//			t.Fatal(output)
+//		}
+//	}
+//
+// The first is the disk as it is. The others are drawn by the run, so many times in all; a state that the disk has had
+// already is left out. Each takes back what programs have done to the files since the power cut, so none may run at
+// the end of a turn. Other nodes do not go back. The disk stays as the last turn leaves it.
+func (d *Disk) CrashStates(draws int) iter.Seq[int] {
+	return func(yield func(draw int) bool) {
+		d.n.c.t.Helper()
+		for draw := range draws {
+			if (draw == 0 || !d.do(control.CrashAgain, control.Disk{}).Absent) && !yield(draw) {
+				return
+			}
+		}
+	}
 }
 
 func (d *Disk) do(action control.Action, disk control.Disk) control.Reply {

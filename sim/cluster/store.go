@@ -28,19 +28,31 @@ import (
 // Other lines say something to people only. An exit code other than 0 says that the store is broken: the program should
 // print why.
 //
-// The check has it write, cuts the power, and reads: each record that was stored must be there. It does that twice,
-// because a store does other things when it opens files than when it creates them. Then it has it write on and reads
-// again, because many a store opens after a power cut, and breaks later. The run decides at which operation of the
-// program the power fails, if at all, what the disk loses, and whether a sync fails before that. A program whose sync
-// has failed may end with any code, as long as it has not printed that the record is stored.
+// The check has it write, cuts the power, and reads up to eight states that the cut may have left: each record that
+// was stored must be there. It does that twice, because a store does other things when it opens files than when it
+// creates them. Then it has it write on and reads again, because many a store opens after a power cut, and breaks
+// later. The run decides at which operation of the program the power fails, if at all, what the disk loses, and whether
+// a sync fails before that. A program whose sync has failed may end with any code, as long as it has not printed that
+// the record is stored.
 func Store(t testing.TB, program string, args ...string) {
 	t.Helper()
 	s := &storeCheck{t: t, n: New(t).Add("store"), program: program, args: args, stored: map[int]bool{}}
 	for _, doomed := range []bool{true, true, false} {
-		s.write(doomed)
-		s.compare()
+		draws := 1
+		if s.write(doomed) {
+			draws = crashStates
+		}
+		var has map[int]bool
+		for range s.n.Disk().CrashStates(draws) {
+			t.Helper() // the body of this loop is a function of its own
+			has = s.compare()
+		}
+		s.stored = has // what it has must be there from now on
 	}
 }
+
+// crashStates is how often Store draws what a power cut has left. A state costs a read, and a cut also a write.
+const crashStates = 8
 
 // storeCheck is one run of Store.
 type storeCheck struct {
@@ -56,7 +68,7 @@ type storeCheck struct {
 const maxStoreTime = 10 * time.Minute
 
 // write has the program store the next records. If it is doomed, the power may fail meanwhile.
-func (s *storeCheck) write(doomed bool) {
+func (s *storeCheck) write(doomed bool) (powerFailed bool) {
 	s.t.Helper()
 	next := 0
 	for n := range s.stored {
@@ -75,6 +87,7 @@ func (s *storeCheck) write(doomed bool) {
 		s.fail("is broken", "after %s it can be read, but write %d ends with exit code %d:\n%s",
 			s.after, next, end.Code, end.Output)
 	}
+	return end.Off
 }
 
 // call runs the program to its end.
@@ -98,8 +111,8 @@ func (s *storeCheck) call(doomed bool, words ...string) (end control.Reply) {
 	return end
 }
 
-// compare reads the store. What it has must be there from now on.
-func (s *storeCheck) compare() {
+// compare reads the store, and returns the records that it has.
+func (s *storeCheck) compare() map[int]bool {
 	s.t.Helper()
 	end := s.call(false, "read")
 	if end.Code != 0 {
@@ -116,7 +129,7 @@ func (s *storeCheck) compare() {
 		s.fail("loses data", "after %s, it lacks %s of the records that it had stored; it has %s",
 			s.after, list(lost), list(slices.Sorted(maps.Keys(has))))
 	}
-	s.stored = has
+	return has
 }
 
 // fail ends the test. The first words tell the failures of a test apart.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -105,4 +106,28 @@ func TestDisksHaveFaults(t *testing.T) {
 	wants(post("5"), "input/output error")
 	a.Disk().Corrupt("/var/lib/ledger/lines", 0)
 	wants(lines(t), "\xce\xf5\xcd\xf5")
+}
+
+// Each state of a power cut comes once, and has nothing of what the ledger has done in the one before.
+func TestAPowerCutHasSeveralStates(t *testing.T) {
+	a := cluster.New(t).Add("a")
+	a.Disk().WriteFile("/var/lib/ledger/lines", nil)
+	a.Start("./cmd/ledger")
+	lines(t)
+	post("1")
+	post("2")
+	a.PowerOff()
+	client.CloseIdleConnections()
+	seen := map[string]bool{}
+	for range a.Disk().CrashStates(6) {
+		a.Restart()
+		has := lines(t)
+		if seen[has] || strings.Contains(has, "later") {
+			t.Fatalf("the ledger has %q after %v", has, seen)
+		}
+		seen[has] = true
+		post("later")
+		a.Kill()
+	}
+	assert.Sometimes(seen[""] && seen["1\n"] && seen["1\n2\n"], "three states")
 }

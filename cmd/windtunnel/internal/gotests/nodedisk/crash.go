@@ -37,17 +37,18 @@ func (l *Lost) add(what, stack string) {
 // chances decides what a loss of power takes. Every question belongs to a stream that outlives the crash.
 type chances struct {
 	chooser choice.Chooser
-	name    string // of the disk
+	prefix  string // of the labels of its streams
 	streams map[string]*choice.Stream
 }
 
 // choose returns the number of one of several alternatives, which are as likely as their weights say. Number 0 is that
 // nothing is lost.
 func (c *chances) choose(what string, weights ...uint32) int {
-	if c.streams[what] == nil {
-		c.streams[what] = choice.NewStream(choice.Fault, c.name+"/disk/"+what)
+	label := c.prefix + what
+	if c.streams[label] == nil {
+		c.streams[label] = choice.NewStream(choice.Fault, label)
 	}
-	return c.streams[what].Ask(c.chooser, len(weights), weights)
+	return c.streams[label].Ask(c.chooser, len(weights), weights)
 }
 
 func evenly(n int) []uint32 {

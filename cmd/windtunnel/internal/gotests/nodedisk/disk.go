@@ -57,7 +57,8 @@ type Disk struct {
 	lock     sync.Mutex // for what follows: a process asks to have its records read at any moment
 	settings settings
 	state    *state
-	failed   error // to read records
+	latest   *powerCut // nil before the first
+	failed   error     // to read records
 	pipes    []*os.File
 }
 
@@ -308,66 +309,10 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 	return errors.Join(err, live.Close(), os.Chtimes(path, modified, modified))
 }
 
-// Crash makes the disk what it is after a loss of power. The chooser decides what that takes. No process may use the
-// disk.
-func (d *Disk) Crash(chooser choice.Chooser) (Lost, error) {
-	left, lost, err := d.decide(&chances{chooser, d.node, d.streams})
-	if err != nil {
-		return lost, err
-	}
-	d.lock.Lock()
-	defer d.lock.Unlock()
-	next := d.Folder + ".next"
-	if err := os.RemoveAll(next); err != nil {
-		return lost, err
-	}
-	inodes, err := writeFolder(left, next, "", "")
-	if err != nil {
-		return lost, err
-	}
-	if err := errors.Join(os.RemoveAll(d.Folder), os.Rename(next, d.Folder)); err != nil {
-		return lost, err
-	}
-	d.state = newState(left, inodes, d.options.Strict)
-	d.settings.CutAt, d.settings.CutSync, d.settings.FailSync = 0, 0, 0
-	return lost, d.makeFolders()
-}
-
 // makeFolders makes the folders that programs expect on a machine, and write to.
 func (d *Disk) makeFolders() error {
 	tmp, etc := filepath.Join(d.Folder, "tmp"), filepath.Join(d.Folder, "etc")
 	return errors.Join(os.MkdirAll(tmp, 0o755), os.MkdirAll(etc, 0o755))
-}
-
-// State writes to a new folder what a loss of power may leave of the disk. The disk stays as it is, so that several
-// states of one crash can be looked at.
-func (d *Disk) State(folder string, chooser choice.Chooser) (Lost, error) {
-	left, lost, err := d.decide(&chances{chooser, d.node, map[string]*choice.Stream{}})
-	if err == nil {
-		_, err = writeFolder(left, folder, d.Folder, folder)
-	}
-	return lost, err
-}
-
-// Copy writes what is on the disk to a new folder, as it is if nothing is lost.
-func (d *Disk) Copy(folder string) error {
-	_, err := d.State(folder, choice.NewReplayer(nil, nil))
-	return err
-}
-
-func (d *Disk) decide(decide *chances) (*inode, Lost, error) {
-	d.lock.Lock()
-	defer d.lock.Unlock()
-	var outside []string
-	err := errors.Join(d.failed, d.read(), d.compare(func(name string) {
-		outside = append(outside, strings.TrimPrefix(name, d.Folder))
-	}))
-	if err != nil {
-		return nil, Lost{}, err
-	}
-	left, lost := d.state.crash(decide, int64(d.options.Sector))
-	lost.Outside = outside
-	return left, lost, nil
 }
 
 // ReadFile returns the content of a file, as programs see it. The name begins at the node's root.

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -38,6 +39,21 @@ func TestFilesThatOthersChangeAreKept(t *testing.T) {
 	info, err := os.Stat(filepath.Join(d.Folder, "made", "file"))
 	require.NoError(t, err)
 	require.Equal(t, os.FileMode(0o600), info.Mode())
+}
+
+func TestADiskOfWhichNothingCanBeLostHasOneState(t *testing.T) {
+	d := newNode(t, "", 1, nodedisk.Options{}).Disk
+	_, _, err := d.CrashAgain(choice.NewSeeded(1))
+	require.ErrorIs(t, err, nodedisk.ErrNoPowerCut)
+	require.NoError(t, d.WriteFile("file", []byte("1"), time.Unix(1, 0)))
+	_, err = d.Crash(choice.NewSeeded(1))
+	require.NoError(t, err)
+	for seed := range uint64(20) {
+		_, isNew, err := d.CrashAgain(choice.NewSeeded(seed))
+		require.NoError(t, err)
+		require.False(t, isNew)
+	}
+	require.Equal(t, "1", read(t, d, "file"))
 }
 
 func TestADiskReturnsWrongData(t *testing.T) {

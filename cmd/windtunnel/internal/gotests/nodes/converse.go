@@ -163,7 +163,7 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 		n.paused = runs
 	case control.Resume:
 		c.resume(n)
-	case control.BreakDisk, control.CutPower, control.ReadFile, control.WriteFile:
+	case control.BreakDisk, control.CutPower, control.CrashAgain, control.ReadFile, control.WriteFile:
 		return c.useDisk(n, r)
 	case control.Signal:
 		if runs {

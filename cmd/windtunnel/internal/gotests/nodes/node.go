@@ -41,6 +41,7 @@ type node struct {
 	unanswered []uint64 // connections with the test that it had when it lost its power
 
 	powerFault *overlay.Fault // the fault by which the power may fail
+	latestCut  *overlay.Fault // the one by which it has failed last
 	diskErrors uint64         // that the disk had before this life
 	powerEnds  bool           // the power fails when the program ends, if not before
 

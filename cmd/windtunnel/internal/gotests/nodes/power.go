@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -86,6 +87,27 @@ func (c *cluster) powerFailed(n *node) {
 			fault.Text = "the power fails after"
 		}
 	}
+	n.latestCut = fault
+	c.noteLosses(n, lost)
+}
+
+// crashAgain gives the disk of a node another state of its latest power cut. It reports whether that is a new one.
+func (c *cluster) crashAgain(n *node) (isNew bool, err error) {
+	if n.process != nil {
+		return false, fmt.Errorf("node %s runs a program: use Kill, or Wait for its end", n.name)
+	}
+	lost, isNew, err := n.disk.CrashAgain(c.Chooser)
+	if isNew && err == nil {
+		c.record.crashedAgain(n)
+		c.noteLosses(n, lost)
+	}
+	return isNew, err
+}
+
+// noteLosses records what the latest power cut of a node has taken, in place of another state of it.
+func (c *cluster) noteLosses(n *node, lost nodedisk.Lost) {
+	fault := n.latestCut
+	fault.Lost = nil
 	for _, loss := range lost.Losses {
 		fault.Lost = append(fault.Lost, overlay.Loss{What: loss.What, Stack: overlay.ParseStack(loss.Stack)})
 	}
@@ -124,6 +146,9 @@ func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err 
 	switch {
 	case r.Action == control.CutPower:
 		return reply, n.disk.CutPower(uint64(r.Disk.Operation), r.Disk.After)
+	case r.Action == control.CrashAgain:
+		isNew, err := c.crashAgain(n)
+		return control.Reply{Absent: !isNew}, err
 	case r.Action == control.ReadFile:
 		if reply.Output, err = n.disk.ReadFile(r.Disk.Name); errors.Is(err, fs.ErrNotExist) {
 			return control.Reply{Absent: true}, nil

@@ -125,6 +125,13 @@ func (r *record) ended(n *node, byHost bool) {
 	r.add(max(r.c.now, r.latest[n]), n.name, trace.Node, 0, text)
 }
 
+// crashedAgain records that the disk of a node has become another state of its power cut.
+func (r *record) crashedAgain(n *node) {
+	if r != nil {
+		r.add(r.c.now, n.name, trace.Disk, 0, "goes back to the power cut, which leaves another state")
+	}
+}
+
 // requested records what a test has asked for, unless another event shows it.
 func (r *record) requested(request control.Request) {
 	if r == nil {

@@ -1,0 +1,124 @@
+package nodedisk
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// powerCut is a disk at the moment when its power failed.
+type powerCut struct {
+	state   *state
+	outside []string // see Lost.Outside
+	draws   int
+	seen    map[string]bool // the digests of what the draws have left
+}
+
+// ErrNoPowerCut is returned by CrashAgain before the first Crash.
+var ErrNoPowerCut = errors.New("its power has not failed yet")
+
+// Crash makes the disk what it is after a loss of power. The chooser decides what that takes. No process may use the
+// disk.
+func (d *Disk) Crash(chooser choice.Chooser) (Lost, error) {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	outside, err := d.catchUp()
+	if err != nil {
+		return Lost{}, err
+	}
+	d.latest = &powerCut{state: d.state, outside: outside, seen: map[string]bool{}}
+	lost, _, err := d.draw(chooser)
+	return lost, err
+}
+
+// CrashAgain decides anew what the latest Crash has taken, and takes back all that has happened to the files since.
+// If the disk has had that state already, isNew is false and nothing changes. No process may use the disk.
+func (d *Disk) CrashAgain(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	if d.latest == nil {
+		return lost, false, ErrNoPowerCut
+	}
+	if err := errors.Join(d.failed, d.read()); err != nil { // these records are not about the next state
+		return lost, false, err
+	}
+	return d.draw(chooser)
+}
+
+// draw decides what the latest loss of power has left. Each draw has streams of choices of its own, so that a failure
+// can be reduced to the one that matters.
+func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
+	cut, label := d.latest, d.node+"/disk/"
+	if cut.draws++; cut.draws > 1 {
+		label += fmt.Sprintf("state %d/", cut.draws)
+	}
+	left, lost := cut.state.crash(&chances{chooser, label, d.streams}, int64(d.options.Sector))
+	lost.Outside = cut.outside
+	digest := sha256.New()
+	left.digest(digest)
+	key := string(digest.Sum(nil))
+	if cut.seen[key] {
+		return lost, false, nil
+	}
+	cut.seen[key] = true
+	return lost, true, d.replace(left)
+}
+
+// digest adds the names and contents that the disk has of a file or folder to a hash.
+func (i *inode) digest(to hash.Hash) {
+	fmt.Fprintf(to, "%o %q %d %d %d\n", i.mode, i.target, i.disk.size, len(i.disk.pages), len(i.stored))
+	for _, number := range slices.Sorted(maps.Keys(i.disk.pages)) {
+		fmt.Fprintln(to, number)
+		to.Write(i.disk.pages[number][:])
+	}
+	for _, name := range slices.Sorted(maps.Keys(i.stored)) {
+		fmt.Fprintf(to, "%q\n", name)
+		i.stored[name].digest(to)
+	}
+}
+
+// replace replaces all files of the disk.
+func (d *Disk) replace(root *inode) error {
+	next := d.Folder + ".next"
+	if err := os.RemoveAll(next); err != nil {
+		return err
+	}
+	inodes, err := writeFolder(root, next, "", "")
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(d.Folder), os.Rename(next, d.Folder)); err != nil {
+		return err
+	}
+	d.state = newState(root, inodes, d.options.Strict)
+	d.settings.CutAt, d.settings.CutSync, d.settings.FailSync = 0, 0, 0
+	return d.makeFolders()
+}
+
+// Copy writes what is on the disk to a new folder, as it is if nothing is lost.
+func (d *Disk) Copy(folder string) error {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	if _, err := d.catchUp(); err != nil {
+		return err
+	}
+	nothing := &chances{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
+	whole, _ := d.state.crash(nothing, int64(d.options.Sector))
+	_, err := writeFolder(whole, folder, d.Folder, folder)
+	return err
+}
+
+// catchUp follows the records and compares the files with them. It returns those that something else has changed.
+func (d *Disk) catchUp() (outside []string, err error) {
+	err = errors.Join(d.failed, d.read(), d.compare(func(name string) {
+		outside = append(outside, strings.TrimPrefix(name, d.Folder))
+	}))
+	return outside, err
+}
