@@ -47,6 +47,9 @@ func (e *Ending) Document() *results.Document {
 	if e.Course != nil {
 		d.Series = e.Course.Series()
 		d.Rate, d.Throughput = perSecond(sum.Applied.Sent(), e.Course.Span("", 0)), e.Course.Throughput()
+		if !r.State.Terminal() {
+			d.Rate = e.Course.Rate()
+		}
 		d.Latency.Intervals = e.intervals("")
 	}
 	for i := range r.Books.Lines {

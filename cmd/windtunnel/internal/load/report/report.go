@@ -196,7 +196,11 @@ func tilesOf(d *results.Document) []tile {
 	}
 	out := []tile{{"Requests", grouped(d.Requests), planned, ""}}
 	if s := d.Series; s != nil && s.LengthMS > 0 {
-		out = append(out, tile{"Rate", mean(d, d.Requests) + "/s", "sent", ""})
+		rate := number(d.Rate)
+		if d.Rate == 0 { // an older version has none in its results
+			rate = mean(d, d.Requests)
+		}
+		out = append(out, tile{"Rate", rate + "/s", "sent", ""})
 	}
 	if d.Throughput > 0 {
 		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "answered", ""})

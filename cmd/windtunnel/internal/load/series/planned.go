@@ -53,8 +53,8 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 type delays map[string]time.Duration
 
 // startDelays returns how long after the begin of its first window the load of each workflow started. Windows begin at
-// round times, load does not. What ended in the first window shows since when requests have been due. Windows that are
-// in the table already are not looked at again.
+// round times, load does not. What was sent in the first window shows since when requests have been due. Windows
+// that are in the table already are not looked at again.
 func (r *Recorder) startDelays() delays {
 	all := delays{}
 	for name, first := range r.started {
@@ -67,13 +67,21 @@ func (r *Recorder) startDelays() delays {
 		case !recent:
 			all[name] = r.delays[name]
 		default:
-			ended := uint64(0)
+			due := uint64(0)
 			for _, p := range r.recent[i].Parts {
-				if p.Workflow == name {
-					ended += p.Tally.Counts.Planned()
+				switch c := &p.Tally.Counts; {
+				case p.Workflow != name:
+				case r.iterate[name]:
+					due += c.Planned()
+				default:
+					due += max(c.Sent(), c.Started) + c.NotSentTotal()
 				}
 			}
-			all[name] = max(0, r.config.Window-plan.At(min(ended, n-1)))
+			next := plan.Duration // when the first arrival of the next window is due
+			if due < n {
+				next = plan.At(due)
+			}
+			all[name] = max(0, r.config.Window-next)
 		}
 	}
 	return all

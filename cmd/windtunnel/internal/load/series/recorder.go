@@ -37,7 +37,8 @@ type Recorder struct {
 	delays  delays              // by workflow: how long after the begin of that window its load started
 	causes  map[string]uint64   // of failures, by name: as many as the table has
 
-	completed bool // the job has sent all of its load
+	completed bool   // the job has sent all of its load
+	stopped   delays // see stoppedAfter
 
 	recent       []stats.Window // the newest revision of each, ascending; not in the table yet
 	parts        int            // of the recent windows
@@ -79,16 +80,16 @@ func (r *Recorder) Callbacks() client.Callbacks {
 		Final: func(f protocol.JobResult) {
 			requests := f.InRequests()
 			r.failures(requests.Causes.Explain(requests.Counts))
-			r.complete(f.State == protocol.JobCompleted)
+			r.complete(&f)
 			r.end()
 		},
 	}
 }
 
-func (r *Recorder) complete(completed bool) {
+func (r *Recorder) complete(result *protocol.JobResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.completed = completed
+	r.completed, r.stopped = result.State == protocol.JobCompleted, stoppedAfter(result, r.plans)
 	if r.table != nil {
 		r.changed = min(r.changed, r.table.first+r.length()-1) // the rest of the plan belongs to the last point
 	}

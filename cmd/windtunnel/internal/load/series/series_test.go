@@ -306,3 +306,39 @@ func TestStepsMakeTheLoadLongerOnlyIfTheyGoOn(t *testing.T) {
 		require.Equal(t, want, r.Span("", 0))
 	}
 }
+
+// 40 requests a second begin in the middle of a window of 250 ms, and are stopped after a second.
+func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
+	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Minute}
+	for _, c := range []struct {
+		name      string
+		cancelled uint64
+		want      time.Duration
+	}{
+		{"all arrivals are accounted for", plan.Arrivals() - 40, time.Second},
+		{"some are lost", plan.Arrivals() - 100, time.Second + size/2},
+	} {
+		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
+		feed := r.Callbacks()
+		for k, n := range []int{5, 10, 10, 10} {
+			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, two[0])})
+			require.InDelta(t, 40, r.Rate(), 1e-9, "after window %d", k)
+		}
+		feed.Windows([]stats.Window{windowOf(4, 1, 5, two[0])})
+		totals := stats.Counts{OK: 40}
+		totals.NotSent[stats.Cancelled] = c.cancelled
+		feed.Final(protocol.JobResult{
+			State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{{Workflow: "login", Totals: totals}},
+		})
+		require.Equal(t, c.want, r.Span("", 0), c.name)
+	}
+}
+
+func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
+	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Minute}
+	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
+	waiting := stats.Part{Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{Started: 5}}}
+	r.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{waiting}}})
+	require.Equal(t, size/2, r.Span("", 0))
+	require.InDelta(t, 40, r.Rate(), 1e-9)
+}
