@@ -2,6 +2,7 @@ package overlay_test
 
 import (
 	"flag"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -65,6 +67,19 @@ func TestOneSeedGivesOneRun(t *testing.T) {
 	other, err := run.Start(t.Context())
 	require.NoError(t, err)
 	require.NotEqual(t, first.Hash, other.Hash)
+}
+
+func TestFinalizersAndCleanupsRunInOneOrder(t *testing.T) {
+	run := buildPrograms(t)
+	run.Test = "^TestFinalizersAndCleanups$"
+	orders := map[string]int{}
+	for range *runs {
+		result, err := run.Start(t.Context())
+		require.NoError(t, err)
+		assert.True(t, result.Ran && result.Passed, "%s", result.Output)
+		orders[fmt.Sprintf("%x %s", result.Hash, result.Output)]++
+	}
+	require.Len(t, orders, 1)
 }
 
 // Goroutines are numbered from the beginning of the test. What imported packages start before it changes no number, so
