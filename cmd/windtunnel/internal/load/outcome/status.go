@@ -18,12 +18,17 @@ func State(s protocol.JobStatus) string {
 	if s.Place > 0 {
 		place = fmt.Sprintf(", place %d in the queue", s.Place)
 	}
-	return fmt.Sprintf("job %s %s%s%s", s.Job, s.State, place, because(s.Message))
+	return fmt.Sprintf("job %s %s%s%s", s.Job, s.State, place, stateBecause(s.State, s.Message))
 }
 
 // Workflow returns a workflow's state in one line.
 func Workflow(w protocol.WorkflowStatus) string {
-	return fmt.Sprintf("workflow %s %s%s", w.Name, w.State, because(w.Message))
+	return fmt.Sprintf("workflow %s %s%s", w.Name, w.State, stateBecause(w.State, w.Message))
+}
+
+// stateBecause returns the reason for a state, without the state itself if the message begins with it.
+func stateBecause(state fmt.Stringer, message string) string {
+	return because(strings.TrimPrefix(message, strings.ToLower(state.String())+": "))
 }
 
 // Status returns the state of a job as a few lines of text.

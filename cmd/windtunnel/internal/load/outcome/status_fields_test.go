@@ -49,3 +49,10 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 		require.NotEqual(t, string(none), string(text), "StatusJSON lacks %s", name)
 	}
 }
+
+func TestAStateIsNamedOnce(t *testing.T) {
+	status := protocol.JobStatus{Job: "j1", State: protocol.JobCancelled, Message: "cancelled: interrupted"}
+	require.Equal(t, "job j1 CANCELLED: interrupted", State(status))
+	status.State = protocol.JobRunning
+	require.Equal(t, "job j1 RUNNING: cancelled: interrupted", State(status))
+}
