@@ -33,8 +33,7 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 		return nil, err
 	}
 	for _, w := range workflows {
-		// Workers learn of it before it is due, unless they are out of reach.
-		c := load.Change{At: j.now.Time.Sub(w.openedAt) + j.config.Heartbeat, Action: e.Action, Rate: e.Rate}
+		c := load.Change{At: j.changeAt(w), Action: e.Action, Rate: e.Rate}
 		if err := j.checkChange(w, c); err != nil {
 			return nil, rpc.Errorf(rpc.Conflict, "workflow %s cannot be changed: %v", w.spec.Name, err)
 		}
@@ -74,6 +73,9 @@ func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
 	}
 	var names []string
 	for _, w := range j.all() {
+		if named == nil && in.Action == load.Pause && j.workerWithoutRest(w) != "" {
+			continue // it has a few requests left at most, and must not keep the others from their pause
+		}
 		if j.hasLoadLeft(w) && (named == nil || w.sharesLoad(named)) {
 			chosen, names = append(chosen, w), append(names, w.spec.Name)
 		}
@@ -99,8 +101,25 @@ func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
 
 // hasLoadLeft reports whether a workflow runs, and still does when a change takes effect.
 func (j *Job) hasLoadLeft(w *workflow) bool {
-	return w.isOpened() && w.phase != phaseDecided &&
-		j.now.Time.Sub(w.openedAt)+j.config.Heartbeat < w.spec.Plan.Duration
+	return w.isOpened() && w.phase != phaseDecided && j.changeAt(w) < w.spec.Plan.Duration
+}
+
+// changeAt returns the elapsed time of a workflow at which a change takes effect. Workers learn of it before that,
+// unless they are out of reach.
+func (j *Job) changeAt(w *workflow) time.Duration {
+	return j.now.Time.Sub(w.openedAt) + j.config.Heartbeat
+}
+
+// workerWithoutRest returns a worker that ends its part of a workflow before a change would take effect, or "".
+func (j *Job) workerWithoutRest(w *workflow) string {
+	for _, x := range w.all() {
+		for stream := range x.streams {
+			if plan, _ := j.accounting.Elapsed(stream, j.now.Time); !plan.Closed && !plan.HasRest(j.changeAt(w)) {
+				return j.accounting.Of(stream).Source.Worker
+			}
+		}
+	}
+	return ""
 }
 
 // sharesLoad reports whether two workflows are the same, or have parts of one rate or number of users.
@@ -126,27 +145,27 @@ func (j *Job) checkChange(w *workflow, c load.Change) error {
 	if err := jobspec.CheckRows(plan, w.shares[0].spec.Target.Iteration); err != nil {
 		return err
 	}
+	if worker := j.workerWithoutRest(w); worker != "" {
+		return fmt.Errorf("worker %s has no request of it left to send, and ends its part", worker)
+	}
 	for _, x := range w.all() {
-		if err := j.checkShare(x, c.At); err != nil {
+		if err := j.checkShare(x); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkShare returns why the nodes that run a share would not follow a change at an elapsed time, or nil.
-func (j *Job) checkShare(x *share, at time.Duration) error {
+// checkShare returns why the nodes that run a share would not follow a change, or nil.
+func (j *Job) checkShare(x *share) error {
 	manager := j.now.Managers[x.datacenter]
 	if x.isAwaited() && manager.Incarnation != 0 && manager.Edition < protocol.ChangeEdition {
 		return fmt.Errorf("the manager of datacenter %s has an older version of windtunnel: upgrade it", x.datacenter)
 	}
 	for stream := range x.streams {
 		account := j.accounting.Of(stream)
-		plan, _ := j.accounting.Elapsed(stream, j.now.Time)
-		switch worker := account.Source.Worker; {
-		case !plan.Closed && !plan.HasRest(at):
-			return fmt.Errorf("worker %s has no request of it left to send, and ends its part", worker)
-		case !account.Closed && slices.Contains(strings.Split(manager.Older, "\n"), worker):
+		worker := account.Source.Worker
+		if !account.Closed && slices.Contains(strings.Split(manager.Older, "\n"), worker) {
 			return fmt.Errorf("worker %s has an older version of windtunnel: upgrade it", worker)
 		}
 	}

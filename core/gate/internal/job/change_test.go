@@ -114,6 +114,23 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 	require.False(t, b.Changed())
 }
 
+func TestAWorkflowWithoutRequestsLeftKeepsNoOtherFromItsPause(t *testing.T) {
+	b := accepted(t, func(p *Plan) {
+		longer(p)
+		rare := p.Spec.Workflows[0]
+		rare.Name, rare.Plan.Rate = "rare", load.Rate{Count: 1, Per: time.Hour}
+		p.Spec.Workflows = append(p.Spec.Workflows, rare)
+	})
+	for _, share := range b.starts[0].Shares {
+		b.settle(Turn{share}, b.splitOf(share))
+	}
+	require.ErrorContains(t, b.set(protocol.Change{Workflow: "rare", Action: load.Pause}), "no request of it left")
+	require.NoError(t, b.set(pause))
+	require.NoError(t, b.set(resume))
+	require.Len(t, b.status().Changes, 2)
+	require.Empty(t, protocol.ChangesOf(b.status().Changes, "rare"))
+}
+
 // The plan has 100 arrivals until its pause, and 200 until then without it.
 func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 	for _, c := range []struct {

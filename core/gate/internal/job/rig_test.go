@@ -115,10 +115,12 @@ func (b *rig) restart() {
 }
 
 // split returns the manager's answer to the dispatch of the newest start.
-func (b *rig) split() Split {
-	s := b.starts[len(b.starts)-1]
-	_, x := b.shareOf(s.Shares[0].Workflow, s.Shares[0].Datacenter)
-	return Split{Start: s, Share: s.Shares[0], Split: &protocol.Split{
+func (b *rig) split() Split { return b.splitOf(b.starts[len(b.starts)-1].Shares[0]) }
+
+// splitOf is split for any share of that start.
+func (b *rig) splitOf(share Share) Split {
+	_, x := b.shareOf(share.Workflow, share.Datacenter)
+	return Split{Start: b.starts[len(b.starts)-1], Share: share, Split: &protocol.Split{
 		Shards: []protocol.Shard{{Cores: 2, Plan: x.spec.Plan, Worker: "w", Incarnation: 9}},
 	}}
 }

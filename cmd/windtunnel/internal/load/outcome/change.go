@@ -39,11 +39,16 @@ func ChangeLines(all []protocol.WorkflowChange) (lines []string) {
 
 // Paused reports whether a job runs, and all workflows that do are paused.
 func Paused(s protocol.JobStatus) bool {
-	return s.State == protocol.JobRunning && len(s.Changes) > 0 &&
-		!slices.ContainsFunc(s.Workflows, func(w protocol.WorkflowStatus) bool {
-			plan := load.Plan{Changes: protocol.ChangesOf(s.Changes, w.Name)}
-			return w.State == protocol.WorkflowRunning && !plan.Paused()
-		})
+	paused := false
+	for _, w := range s.Workflows {
+		if w.State != protocol.WorkflowRunning {
+			continue
+		}
+		if paused = (load.Plan{Changes: protocol.ChangesOf(s.Changes, w.Name)}).Paused(); !paused {
+			return false
+		}
+	}
+	return paused && s.State == protocol.JobRunning
 }
 
 // changedPlan returns the descriptions of the workflows' load with their changes, so that nobody takes a run that was

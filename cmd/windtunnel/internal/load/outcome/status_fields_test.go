@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -55,4 +56,14 @@ func TestAStateIsNamedOnce(t *testing.T) {
 	require.Equal(t, "job j1 CANCELLED: interrupted", State(status))
 	status.State = protocol.JobRunning
 	require.Equal(t, "job j1 RUNNING: cancelled: interrupted", State(status))
+}
+
+func TestAJobWithoutARunningWorkflowIsNotPaused(t *testing.T) {
+	status := protocol.JobStatus{
+		State: protocol.JobRunning, Workflows: []protocol.WorkflowStatus{{Name: "a"}},
+		Changes: []protocol.WorkflowChange{{Workflow: "a", Change: load.Change{Action: load.Pause}}},
+	}
+	require.False(t, Paused(status))
+	status.Workflows[0].State = protocol.WorkflowRunning
+	require.True(t, Paused(status))
 }

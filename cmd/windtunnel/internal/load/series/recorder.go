@@ -33,6 +33,7 @@ type Recorder struct {
 	changes int                 // how many the plans have
 	table   *table              // nil before the first window
 	started map[string]int64    // by workflow: its first window
+	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	delays  delays              // by workflow: how long after the begin of that window its load started
 	causes  map[string]uint64   // of failures, by name: as many as the table has
@@ -62,8 +63,8 @@ func New(config Config) *Recorder {
 	ended := make(chan struct{})
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
-		started: map[string]int64{}, iterate: map[string]bool{}, causes: map[string]uint64{},
-		warming: tallies{}, measured: tallies{},
+		started: map[string]int64{}, sending: map[string]int64{}, iterate: map[string]bool{},
+		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
 	}
 }
 
@@ -131,6 +132,9 @@ func (r *Recorder) take(w stats.Window) {
 		name := w.Parts[i].Workflow
 		if first, known := r.started[name]; !known || w.K < first {
 			r.started[name] = w.K
+		}
+		if w.Parts[i].Tally.Counts.Started > 0 {
+			r.sending[name] = max(r.sending[name], w.K)
 		}
 		if !r.iterate[name] && w.Parts[i].Tally.HasIterations() {
 			r.iterate[name], r.changed = true, r.table.first // what was due in each point is not known any more

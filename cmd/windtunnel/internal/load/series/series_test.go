@@ -316,6 +316,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		want      time.Duration
 	}{
 		{"all arrivals are accounted for", plan.Arrivals() - 40, time.Second},
+		{"most have waited for a connection", plan.Arrivals() - 10, time.Second},
 		{"some are lost", plan.Arrivals() - 100, time.Second + size/2},
 	} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
@@ -325,7 +326,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 			require.InDelta(t, 40, r.Rate(), 1e-9, "after window %d", k)
 		}
 		feed.Windows([]stats.Window{windowOf(4, 1, 5, two[0])})
-		totals := stats.Counts{OK: 40}
+		totals := stats.Counts{OK: min(40, plan.Arrivals()-c.cancelled)}
 		totals.NotSent[stats.Cancelled] = c.cancelled
 		feed.Final(protocol.JobResult{
 			State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{{Workflow: "login", Totals: totals}},
@@ -341,4 +342,21 @@ func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 	r.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{waiting}}})
 	require.Equal(t, size/2, r.Span("", 0))
 	require.InDelta(t, 40, r.Rate(), 1e-9)
+}
+
+// The load begins in the middle of a window, and so has five of them.
+func TestAHealthyTargetAnswersAllThatIsDue(t *testing.T) {
+	for _, plan := range []load.Plan{
+		{Rate: load.PerSecond(40), Duration: time.Second},
+		load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second}),
+	} {
+		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}, WarmUp: 2 * size})
+		feed := r.Callbacks()
+		for k, n := range []int{5, 10, 10, 10, 5} {
+			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, two[0])})
+		}
+		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
+		require.InDelta(t, 40, r.Throughput(), 1e-9)
+		require.InDelta(t, 40, float64(r.Measured().Of("", "").Counts.Sent())/r.Span("", 2*size).Seconds(), 1e-9)
+	}
 }

@@ -35,36 +35,61 @@ func (r *Recorder) due(workflow string, requests bool) (begin, end time.Duration
 	}
 	r.updateDelays()
 	begin = math.MaxInt64
-	for name, first := range r.started {
+	shift := time.Duration(0)
+	for name := range r.started {
 		if workflow != "" && name != workflow || name == "" && len(r.started) > 1 {
 			continue // windows of which only the counts are left name no workflow, and have no plan
 		}
-		from, to := r.since(first), time.Duration(r.length())*r.config.Window
-		if plan, known := r.config.Plans[name]; known {
-			if !r.completed { // the last window does not say how much of the first one had load
-				from += r.delays[name]
-			}
-			due := from + plan.Duration
-			if stopped, known := r.stopped[name]; known {
-				due = from + stopped
-			}
-			if !r.completed || plan.Iterations > 0 {
-				due = min(to, due)
-			}
-			if requests && r.iterate[name] { // the first and the last window have load for one window together
-				due = max(due, from+to-r.since(first)-r.config.Window)
-			}
-			to = due // the last windows may be missing, because nothing ended in them
+		from, to, delay := r.dueIn(name, requests)
+		if !r.completed {
+			from, to, delay = from+delay, min(to+delay, r.newest()), 0
 		}
-		begin, end = min(begin, from), max(end, to)
+		if begin = min(begin, from); to > end || to == end && delay > shift {
+			end, shift = to, delay
+		}
 	}
-	return begin, end
+	// Delays are estimates. Those of several workflows must not make a job longer than its plan.
+	return begin + shift, end + shift
 }
+
+// dueIn returns when arrivals are due in a workflow if its load begins with its first window, and how much later it
+// has begun.
+func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.Duration) {
+	from, window := r.since(r.started[workflow]), r.config.Window
+	plan, known := r.config.Plans[workflow]
+	if !known {
+		return from, r.newest(), 0
+	}
+	if delay, known = r.delays[workflow]; !known {
+		delay = window / 2
+	}
+	to = from + plan.Duration // the last windows may be missing, because nothing ended in them
+	if plan.Iterations > 0 {
+		to = min(to, r.newest())
+	}
+	if stopped, known := r.stopped[workflow]; known && r.sending[workflow] != 0 {
+		// Requests that wait for a connection are cancelled, too. Then more was due than was sent.
+		to = from + stopped
+		if last := r.since(r.sending[workflow]); to+delay <= last {
+			to = last + window/2 - delay
+		}
+	}
+	if requests && r.iterate[workflow] { // the first and the last window have load for one window together
+		to = max(to, r.newest()-window)
+	}
+	return from, to, delay
+}
+
+// newest returns when the newest window ends, since the begin of the first.
+func (r *Recorder) newest() time.Duration { return time.Duration(r.length()) * r.config.Window }
 
 // stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell that:
 // the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
 func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {
 	all := delays{}
+	if result.State == protocol.JobCompleted {
+		return all
+	}
 	for i := range result.Workflows {
 		w := &result.Workflows[i]
 		plan, known := plans[place{workflow: w.Workflow}]
