@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -69,17 +68,19 @@ func TestOneSeedGivesOneRun(t *testing.T) {
 	require.NotEqual(t, first.Hash, other.Hash)
 }
 
-func TestFinalizersAndCleanupsRunInOneOrder(t *testing.T) {
+func TestTheTimingOfACollectionDoesNotShow(t *testing.T) {
 	run := buildPrograms(t)
-	run.Test = "^TestFinalizersAndCleanups$"
-	orders := map[string]int{}
-	for range *runs {
-		result, err := run.Start(t.Context())
-		require.NoError(t, err)
-		assert.True(t, result.Ran && result.Passed, "%s", result.Output)
-		orders[fmt.Sprintf("%x %s", result.Hash, result.Output)]++
+	for _, test := range []string{"TestFinalizersAndCleanups", "TestAddressesAfterCollections"} {
+		run.Test = "^" + test + "$"
+		seen := map[string]int{}
+		for range *runs {
+			result, err := run.Start(t.Context())
+			require.NoError(t, err)
+			require.True(t, result.Ran && result.Passed, "%s", result.Output)
+			seen[fmt.Sprintf("%x %s", result.Hash, result.Output)]++
+		}
+		require.Len(t, seen, 1, test)
 	}
-	require.Len(t, orders, 1)
 }
 
 // Goroutines are numbered from the beginning of the test. What imported packages start before it changes no number, so
@@ -173,6 +174,8 @@ var documented = []program{
 	{test: "TestCommandWithTimeout", timed: true},
 	{test: "TestFileTimes"},
 	{test: "TestCountsGoroutines"},
+	{test: "TestCountsGoroutinesAfterACollection"},
+	{test: "TestSettingsOfTheRuntime"},
 	{test: "TestNamesOfOtherMachines"},
 	{test: "TestGoroutinesOfInitialisation"},
 	{test: "TestWaitsWithAtomicFunctions"},
