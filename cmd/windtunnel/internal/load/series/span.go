@@ -83,8 +83,8 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 // newest returns when the newest window ends, since the begin of the first.
 func (r *Recorder) newest() time.Duration { return time.Duration(r.length()) * r.config.Window }
 
-// stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell that:
-// the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
+// stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell
+// that: the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
 func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {
 	all := delays{}
 	if result.State == protocol.JobCompleted {
