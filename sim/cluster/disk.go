@@ -91,7 +91,7 @@ func (n *Node) CutPowerAt(operation int, after bool) {
 //		}
 //	}
 //
-// The first is the disk as it is. The others are drawn by the run, so many times in all; a state that the disk has had
+// The first is the disk as it is. The run draws the others, up to draws states in all; one that the disk has had
 // already is left out. Each takes back what programs have done to the files since the power cut, so none may run at
 // the end of a turn. Other nodes do not go back. The disk stays as the last turn leaves it.
 func (d *Disk) CrashStates(draws int) iter.Seq[int] {

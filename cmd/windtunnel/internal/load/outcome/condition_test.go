@@ -153,6 +153,14 @@ func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
 	require.Equal(t, 1000.0, *d.Workflows[0].Steps[0].Service.P99)
 }
 
+func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
+	e := Ending{Result: result(protocol.JobRunning), Course: measured(3)}
+	rate := e.Document().Rate
+	require.Positive(t, rate)
+	e.Result.Books.Sum.Applied.OK += 1000
+	require.InDelta(t, rate, e.Document().Rate, 1e-9)
+}
+
 // The result has the steps at its end only.
 func TestStepsOfARunningJobAreShown(t *testing.T) {
 	steps := (&Ending{Result: result(protocol.JobRunning), Course: measured(3)}).Document().Workflows[0].Steps

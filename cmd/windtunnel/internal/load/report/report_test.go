@@ -143,6 +143,17 @@ func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 	require.Contains(t, written(t, sample()), "Exit code")
 }
 
+// The totals of a running job are newer than its points.
+func TestRatesOfARunningJobDoNotFollowItsTotals(t *testing.T) {
+	rates := func(newer uint64) []string {
+		d := sample()
+		d.State, d.Complete, d.Rate, d.Requests = "RUNNING", false, 321, d.Requests+newer
+		return regexp.MustCompile(`avg [\d.,k]+|[\d.,k]+/s`).FindAllString(written(t, d), -1)
+	}
+	require.Subset(t, rates(0), []string{"321/s", "avg 321"})
+	require.Equal(t, rates(0), rates(5000))
+}
+
 func TestTheOldestFilesHaveNoCountsOfWorkflows(t *testing.T) {
 	d, err := results.Read(filepath.Join("../../../../../testdata/released", "afa659d", "results.json"))
 	require.NoError(t, err)
