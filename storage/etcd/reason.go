@@ -66,6 +66,9 @@ const roundsOfMembers = 2
 // connectionFailure returns the cause in grpc's message about a connection, or "" if there was one.
 func connectionFailure(message string) string {
 	_, quoted, found := strings.Cut(message, "connection error: desc = ")
+	if !found { // the first write has failed, for example
+		_, quoted, found = strings.Cut(message, "latest balancer error: ")
+	}
 	if !found {
 		return ""
 	}

@@ -54,6 +54,7 @@ func TestAClosedConnectionHasOneReason(t *testing.T) {
 		`latest balancer error: connection error: desc = "error reading server preface: EOF"`,
 		`connection error: desc = "error reading server preface: read tcp [::1]:1: read: connection reset by peer"`,
 		`connection error: desc = "write tcp 127.0.0.1:1->127.0.0.1:2: write: broken pipe"`,
+		`latest balancer error: write tcp 127.0.0.1:1->127.0.0.1:2: write: broken pipe`,
 	} {
 		require.Contains(t, connectionFailure(message), "it closes the connection at once", message)
 	}
