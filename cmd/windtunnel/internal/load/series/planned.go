@@ -121,7 +121,12 @@ func (r *Recorder) planned(at place, step int) *uint64 {
 		}
 		from := time.Duration(r.table.first+int64(step)*r.table.width-first)*r.config.Window - r.delays[of.workflow]
 		to := from + time.Duration(r.table.width)*r.config.Window
-		if r.completed && step == r.table.steps-1 {
+		switch stopped, known := r.stoppedAt(of.workflow); {
+		case known:
+			from, to = min(from, stopped), min(to, stopped)
+		case !r.completed: // the last point may have fewer windows than the others
+			to = min(to, r.newest()-r.since(first)-r.delays[of.workflow])
+		case step == r.table.steps-1:
 			to = max(to, plan.Duration+1)
 		}
 		sum += plan.Before(to) - plan.Before(from)

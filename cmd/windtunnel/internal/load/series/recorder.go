@@ -92,7 +92,7 @@ func (r *Recorder) complete(result *protocol.JobResult) {
 	defer r.mu.Unlock()
 	r.completed, r.stopped = result.State == protocol.JobCompleted, stoppedAfter(result, r.plans)
 	if r.table != nil {
-		r.changed = min(r.changed, r.table.first+r.length()-1) // the rest of the plan belongs to the last point
+		r.changed = r.table.first // now it is known where the plan has ended
 	}
 }
 
@@ -142,6 +142,9 @@ func (r *Recorder) take(w stats.Window) {
 	}
 	r.table.reach(w.K)
 	r.changed = min(r.changed, w.K)
+	if n := len(r.recent); n > 0 { // what is planned in a point counts up to the newest window
+		r.changed = min(r.changed, r.recent[n-1].K)
+	}
 	i, known := slices.BinarySearchFunc(r.recent, w.K, func(o stats.Window, k int64) int {
 		return cmp.Compare(o.K, k)
 	})

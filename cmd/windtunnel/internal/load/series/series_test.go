@@ -314,10 +314,11 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		name      string
 		cancelled uint64
 		want      time.Duration
+		planned   uint64 // in the last point
 	}{
-		{"all arrivals are accounted for", plan.Arrivals() - 40, time.Second},
-		{"most have waited for a connection", plan.Arrivals() - 10, time.Second},
-		{"some are lost", plan.Arrivals() - 100, time.Second + size/2},
+		{"all arrivals are accounted for", plan.Arrivals() - 40, time.Second, 5},
+		{"most have waited for a connection", plan.Arrivals() - 10, time.Second, 5},
+		{"some are lost", plan.Arrivals() - 100, time.Second + size/2, 10},
 	} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 		feed := r.Callbacks()
@@ -332,6 +333,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 			State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{{Workflow: "login", Totals: totals}},
 		})
 		require.Equal(t, c.want, r.Span("", 0), c.name)
+		require.Equal(t, c.planned, *r.Series().Points[1].Planned, c.name)
 	}
 }
 

@@ -67,17 +67,26 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 	if plan.Iterations > 0 {
 		to = min(to, r.newest())
 	}
-	if stopped, known := r.stopped[workflow]; known && r.sending[workflow] != 0 {
-		// Requests that wait for a connection are cancelled, too. Then more was due than was sent.
+	if stopped, known := r.stoppedAt(workflow); known {
 		to = from + stopped
-		if last := r.since(r.sending[workflow]); to+delay <= last {
-			to = last + window/2 - delay
-		}
 	}
 	if requests && r.iterate[workflow] { // the first and the last window have load for one window together
 		to = max(to, r.newest()-window)
 	}
 	return from, to, delay
+}
+
+// stoppedAt returns for how long a workflow had load, if it was stopped early and that is known.
+func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool) {
+	elapsed, known = r.stopped[workflow]
+	if !known || r.sending[workflow] == 0 {
+		return 0, false
+	}
+	// Requests that wait for a connection are cancelled, too. Then more was due than was sent.
+	if last := r.since(r.sending[workflow]) - r.since(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
+		elapsed = last + r.config.Window/2
+	}
+	return elapsed, true
 }
 
 // newest returns when the newest window ends, since the begin of the first.
