@@ -12,7 +12,7 @@ BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 
-NODES        = ./cmd/windtunnel/internal/gotests/nodes
+NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
 .PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night generate ci clusters
@@ -30,7 +30,7 @@ lint: ## the pinned linter
 	.ci/run lint
 
 pictures: ## the report, the live pages and the terminal view in out/pictures, by Chromium: two widths, light and dark
-	go test -count=1 ./cmd/windtunnel/internal/load/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
+	go test -count=1 ./internal/loadtest/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
 
 bench: ## the figures of benchmarks/README.md
 	cd benchmarks && go run .
@@ -54,7 +54,7 @@ mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
 score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out/score.jsonl, remove it to measure afresh
 	mkdir -p out
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE) -resume out/score.jsonl -score testdata/mutants/SCORE.md
-	go generate ./cmd/windtunnel/internal/sim/campaign
+	go generate ./internal/campaign
 
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh
@@ -70,7 +70,7 @@ deployed: ## the binary on simulated machines: every failure of every role, take
 	.ci/run deployed
 
 chaos: ## five teams share simulated machines to which anything may happen, for LASTS (5m) a run; a search of MINUTES (30)
-	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./cmd/windtunnel/internal/deployed --run '^TestChaos' --for $(MINUTES)m
+	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^TestChaos' --for $(MINUTES)m
 
 takeovers: ## how long results stand still when a gate, manager or worker dies, what the ledger and a flood of jobs cost: ROUNDS (3) times
 	go test -count=1 -v -timeout=0 -run '^TestFigures' ./cmd/windtunnel -figures $(ROUNDS)

@@ -76,7 +76,7 @@ func importRules() []importRule {
 		}, {
 			of: roles[3:], never: roles[:3], why: talkOverTheWire,
 		}, {
-			of: []string{"..."}, except: []string{"cmd/...", "core/load/http", "core/load/steps", "load"},
+			of: []string{"..."}, except: []string{"cmd/...", "internal/loadtest/...", "core/load/http", "core/load/steps", "load"},
 			never: []string{"core/load/http"},
 			why:   "only programs put a real library behind a seam: the command, and workers of users",
 		}, {

@@ -114,7 +114,7 @@ func (s settings) repeat(ctx context.Context, test string) (same int, err error)
 	if err != nil {
 		return 0, err
 	}
-	out, err := goCommand(ctx, root, "test", "./cmd/windtunnel/internal/gotests/nodes", "-count=1", "-timeout=0", "-v",
+	out, err := goCommand(ctx, root, "test", "./internal/clusterhost/nodes", "-count=1", "-timeout=0", "-v",
 		"-run=^TestOneSeedRepeatsAnyCluster$", "-repeat.folder="+folder, "-repeat.test="+test,
 		"-repeat.runs="+strconv.Itoa(s.runs), "-repeat.seed=3")
 	found := regexp.MustCompile(`the same: (\d+) of .*`).FindStringSubmatch(out)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/compare"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/export"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
+	"github.com/windtunnel/windtunnel/internal/loadtest/export"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // compareCommand compares the results of two runs.

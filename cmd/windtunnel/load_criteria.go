@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/series"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 // criteria are what a command needs, besides what the gate reports, to judge a job and to describe it.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
 func TestWhoFollowsAJobJudgesItLikeRun(t *testing.T) {

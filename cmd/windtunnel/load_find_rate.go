@@ -12,17 +12,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/findrate"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/ratesearch"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/web"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/findrate"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
 // searchFlags turn a run into a search for the highest rate.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/convert"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/convert"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
 // initCommand writes a job file as a starting point.

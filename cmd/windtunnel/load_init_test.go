@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
 // initialize runs init, and returns what it has printed.

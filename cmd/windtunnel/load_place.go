@@ -3,13 +3,13 @@ package main
 import (
 	"slices"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
 // place is a gate that runs jobs, and a client of it.

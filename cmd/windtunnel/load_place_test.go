@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
 func TestALocalRunHasTheDatacentersThatItsThresholdsAreAbout(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/live"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/series"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/live"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 // progress prints a running job as plain lines: one per second while load is sent, and one for each event that the

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/report"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/report"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // reportCommand makes a page of a result that was written earlier.

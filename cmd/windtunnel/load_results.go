@@ -12,12 +12,12 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // resultsCommand lists the results that gates keep, or fetches one.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // A gate keeps what `run` writes, longer than the job, and others can list, fetch, compare and look at it.

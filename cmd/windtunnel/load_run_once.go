@@ -8,10 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/jobfile"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/datafile"
@@ -19,6 +15,10 @@ import (
 	iterations "github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
 // checkOnce refuses flags that a try has no use for.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/samples"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/samples"
+	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 func (r *runCommand) samples() output { return output{"--samples", r.Samples} }

@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/browser"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/metrics"
+	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
+	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
 
 // get returns the content of a page, as far as it was sent until it ended.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 // decisionHandler keeps the records about who may do what apart from a node's log. Refusals are in both. Who is refused

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/metrics"
+	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
 
 // Alerts and dashboards that name a metric which does not exist stay silent.

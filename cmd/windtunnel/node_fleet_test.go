@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // fleet is a cluster whose nodes are real processes. The target runs in this process.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/storage/etcd"
 )
 

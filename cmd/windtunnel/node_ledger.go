@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/storage"
 	"github.com/windtunnel/windtunnel/storage/etcd"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 var jobID = regexp.MustCompile(`(?m)^(?:job )?(j[0-9a-z]+)(?: |$)`)

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/policy"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/livefile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 )
 
 // clientFlags say what clients may do, in a cluster with certificates.

@@ -6,12 +6,12 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/archive"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/series"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 // resultsFlags say which results a gate keeps.

@@ -12,17 +12,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/metrics"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/outcome"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/report"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/results"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/series"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/web"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/report"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
 // webFlag is the flag of nodes that can be looked at in a browser, and by Prometheus.

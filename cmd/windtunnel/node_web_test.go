@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/load/cluster"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 )
 
 // Somebody opens the page of a job just when the gate forgets it: the page ends, and says why it is empty.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 // endlessJob is shortJob with a duration longer than any test waits.

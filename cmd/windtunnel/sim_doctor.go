@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"

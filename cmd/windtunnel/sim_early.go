@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
+	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 )

@@ -12,7 +12,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

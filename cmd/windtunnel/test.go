@@ -11,11 +11,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/assertions"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/nodes"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )

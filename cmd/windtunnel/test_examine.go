@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -1,8 +1,8 @@
 package main
 
 import (
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/typetest"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 )
 
 // opsCommand writes a test of a type's operations.

@@ -7,9 +7,9 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/gotests/gotest"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/sim/campaign"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

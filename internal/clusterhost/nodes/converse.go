@@ -1,0 +1,281 @@
+package nodes
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/control"
+)
+
+// conversation is a connection over which a test asks for an action.
+type conversation struct {
+	c    *cluster
+	node *node
+	conn uint64
+	text []byte
+}
+
+// converse receives a frame of a connection to the host.
+func (c *cluster) converse(n *node, f frame) {
+	talk := c.talks[f.conn]
+	switch {
+	case f.kind == frameDial:
+		c.talks[f.conn] = &conversation{c: c, node: n, conn: f.conn}
+		c.talks[f.conn].send(frameAccepted, nil)
+	case talk != nil && f.kind == frameData:
+		talk.text = append(talk.text, f.data...)
+		if line, _, whole := bytes.Cut(talk.text, []byte("\n")); whole {
+			delete(c.talks, f.conn)
+			talk.do(line)
+		}
+	}
+}
+
+func (t *conversation) send(kind uint64, data []byte) {
+	if t.node.process == nil {
+		return
+	}
+	at := t.c.now + int64(t.c.minimum)
+	t.c.arrive(t.node, frame{kind: kind, at: at, conn: t.conn, peer: hostAddress, data: data})
+}
+
+func (t *conversation) reply(r control.Reply) {
+	text, err := json.Marshal(r)
+	if err != nil {
+		t.c.fail(err)
+	}
+	t.send(frameData, append(text, '\n'))
+	t.send(frameEnd, nil)
+}
+
+// do does what a test asks for, and answers.
+func (t *conversation) do(line []byte) {
+	var r control.Request
+	if err := json.Unmarshal(line, &r); err != nil {
+		t.reply(control.Reply{Error: fmt.Sprintf("the request is not understood: %v; install windtunnel again", err)})
+		return
+	}
+	if r.Action == control.Wait {
+		if n := t.c.named(r.Node); n != nil && n.process != nil {
+			n.waiting = append(n.waiting, t)
+			return
+		}
+	}
+	t.c.record.requested(r)
+	reply, err := t.c.act(r)
+	if err != nil {
+		reply.Error = err.Error()
+	}
+	t.reply(reply)
+}
+
+// named returns the node with a name, or nil.
+func (c *cluster) named(name string) *node {
+	for _, n := range c.nodes {
+		if n.name == name && n != c.test {
+			return n
+		}
+	}
+	return nil
+}
+
+// act does what a test asks for.
+func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
+	n := c.named(r.Node)
+	switch r.Action {
+	case control.Clear:
+		c.clear()
+		return reply, nil
+	case control.Add:
+		return reply, c.addNamed(r.Node)
+	case control.Start:
+		return reply, c.start(r)
+	case control.Partition:
+		var side []*node
+		for _, name := range r.Nodes {
+			if n := c.named(name); n != nil {
+				side = append(side, n)
+			}
+		}
+		c.sides = append(c.sides, side)
+		return reply, nil
+	case control.Heal:
+		c.heal()
+		return reply, nil
+	case control.Disturb:
+		return reply, c.disturb(r.Faults)
+	case control.Calm:
+		c.calm()
+		return reply, nil
+	case control.Disks:
+		c.disks = nodedisk.Options{Strict: r.Disk.Strict, Sector: r.Disk.Sector}
+		return reply, c.disks.Validate()
+	case control.Latency:
+		if r.Min < minLatency || r.Max < r.Min || r.Max > maxLatency {
+			return reply, fmt.Errorf("the latency is %v to %v, must be within %v to %v",
+				r.Min, r.Max, minLatency, maxLatency)
+		}
+		c.minimum, c.maximum = r.Min, r.Max
+		return reply, nil
+	}
+	if n == nil {
+		return reply, fmt.Errorf("no node has the name %q", r.Node)
+	}
+	return c.actOn(n, r)
+}
+
+const (
+	minLatency = 10 * time.Microsecond
+	maxLatency = time.Minute
+)
+
+// actOn does something to a node.
+func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err error) {
+	runs := n.process != nil
+	switch r.Action {
+	case control.Output:
+		reply.Output = n.printed()
+	case control.Wait: // for a process that has ended
+		reply = c.endOf(n)
+	case control.SetClock:
+		n.skew = int64(r.By)
+	case control.PowerOff:
+		c.cutPower(n)
+	case control.Kill:
+		c.end(n)
+	case control.Restart:
+		if runs {
+			return reply, fmt.Errorf("node %s runs already: use PowerOff, Kill or Signal before Restart", n.name)
+		}
+		if !n.hasProgram() {
+			return reply, fmt.Errorf("node %s has had no program: use Start", n.name)
+		}
+		if len(r.Args) > 0 {
+			n.program.Args = r.Args
+		}
+		c.restart(n)
+	case control.Pause:
+		n.paused = runs
+	case control.Resume:
+		c.resume(n)
+	case control.BreakDisk, control.CutPower, control.CrashAgain, control.ReadFile, control.WriteFile:
+		return c.useDisk(n, r)
+	case control.Signal:
+		if runs {
+			n.ending = true
+			c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(r.Signal)})
+		}
+	default:
+		err = fmt.Errorf("this version of windtunnel does not know the action %q: install it again", r.Action)
+	}
+	return reply, err
+}
+
+// restart starts the program of a node again if it does not run.
+func (c *cluster) restart(n *node) {
+	if n.process != nil || !n.hasProgram() {
+		return
+	}
+	for i := range n.pending { // whoever has sent it sends it again
+		n.pending[i].at = max(n.pending[i].at, c.now+int64(restartDelay))
+	}
+	c.fail(c.boot(n))
+}
+
+func (c *cluster) resume(n *node) {
+	if n.paused {
+		n.paused, n.resumed = false, c.now
+		n.next = max(n.next, c.now)
+	}
+}
+
+// end ends the process of a node, where it is.
+func (c *cluster) end(n *node) {
+	if n.process == nil {
+		return
+	}
+	n.ending = true
+	c.record.ended(n, true)
+	n.process.link.stop()
+	c.await(n)
+	c.route(n)
+}
+
+// validName is what a host name may be. Those of the network itself have a dot.
+var validName = regexp.MustCompile(`^[a-z0-9_-]*[a-z][a-z0-9_-]*$`)
+
+// addNamed adds a node without a program.
+func (c *cluster) addNamed(name string) error {
+	if !validName.MatchString(name) || len(name) > maxName || name == c.test.name || name == "localhost" {
+		return fmt.Errorf("a node cannot have the name %q: use lower-case letters, digits and hyphens", name)
+	}
+	if c.named(name) != nil {
+		return fmt.Errorf("there is a node %s already: use its methods Start or Restart, or another name", name)
+	}
+	return c.add(&node{name: name})
+}
+
+// start starts a program on a node, which may be a new one.
+func (c *cluster) start(r control.Request) error {
+	if c.named(r.Node) == nil {
+		if err := c.addNamed(r.Node); err != nil {
+			return err
+		}
+	}
+	n := c.named(r.Node)
+	if n.process != nil {
+		return fmt.Errorf("node %s runs a program already: use PowerOff, Kill or Signal and Wait first", n.name)
+	}
+	if r.Function == 0 {
+		began := time.Now()
+		var err error
+		n.binary, err = c.Programs.Build(c.ctx, c.Test.Folder, r.Program)
+		c.deadline = c.deadline.Add(time.Since(began))
+		if err != nil {
+			return err
+		}
+	}
+	n.program = r
+	if err := n.output.Truncate(0); err != nil {
+		return err
+	}
+	if r.Doomed {
+		c.doom(n)
+	}
+	c.restart(n)
+	return nil
+}
+
+// clear removes all nodes but the test, and all faults: the next subtest begins.
+func (c *cluster) clear() {
+	if c.countEffects(); c.disturbed != nil {
+		c.disturbed.ended, c.disturbed = true, nil
+	}
+	removed := slices.Clone(c.nodes[1:])
+	for _, n := range removed {
+		n.unanswered = append(n.unanswered, c.connsOf(n)...)
+	}
+	for _, n := range removed {
+		c.end(n)
+	}
+	c.test.pending = slices.DeleteFunc(c.test.pending, func(f frame) bool {
+		return f.peer != hostAddress && f.kind != frameEnd && f.kind != frameReset && f.kind != frameRefused
+	})
+	c.sides, c.wires, c.conns = nil, map[[2]*node]*wire{}, map[uint64]*connection{}
+	for _, n := range removed {
+		n.program = control.Request{} // no event that is left starts it again
+		for _, id := range n.unanswered {
+			c.reset(c.test, n, id) // it ignores those of others
+		}
+		delete(c.byAddress, n.address)
+		c.free(n)
+	}
+	c.nodes = c.nodes[:1]
+	c.minimum, c.maximum, c.disks = defaultMinimum, defaultMaximum, nodedisk.Options{}
+	c.cleared++
+}

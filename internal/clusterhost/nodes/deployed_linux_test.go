@@ -1,0 +1,45 @@
+package nodes
+
+import (
+	"flag"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+var deployedSeed = flag.Uint64("deployed", 0, "run each test of package deployed once, with this seed")
+
+// A search runs each test at least four times. This is one run of each, with faults and delays.
+func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
+	if *deployedSeed == 0 {
+		t.Skip("compiles for minutes; .ci/run deployed runs it")
+	}
+	all := built(t, deployed, "")
+	listed, err := exec.CommandContext(t.Context(), all.Test.Binary, "-test.list", "^Test").Output()
+	require.NoError(t, err)
+	require.NotEmpty(t, listed)
+	for name := range strings.FieldsSeq(string(listed)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run := all
+			run.Chooser, run.Test.Test = choice.NewSeeded(*deployedSeed), "^"+name+"$"
+			run.Test.DelaySeed, run.Test.Strategy = *deployedSeed, overlay.Strategy{Every: 1000, Ranked: 16}
+			result, err := run.Start(t.Context())
+			require.NoError(t, err)
+			require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
+				"go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^%s$' --for 10m",
+				result.Output, name)
+			if strings.HasPrefix(name, "TestChaos") || strings.HasPrefix(name, "TestTwelve") {
+				require.True(t, slices.ContainsFunc(result.Faults, func(f overlay.Fault) bool { return f.Effects > 0 }),
+					"no fault took effect: choose another seed")
+			}
+			t.Logf("%v of virtual time, %d processes, %d faults", result.Virtual, result.Nodes, len(result.Faults))
+		})
+	}
+}

@@ -1,0 +1,379 @@
+package nodes
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// PowerCut is the name of a fault that package sim does not have: there, a crash may be one.
+const PowerCut = "power cut"
+
+// A disturbance injects faults from the moment at which a test asks for them until it wants calm.
+//
+// For each kind, time is divided into slots. Every second one has an episode on average. Tests take milliseconds or
+// hours, so each slot is twice as long as the one before. What an episode does is chosen as package sim does: each kind
+// has a stream of choices for each question, in which the number of a choice is that of the slot.
+type disturbance struct {
+	*cluster
+	ended bool
+	undo  map[*overlay.Fault]func() // of episodes that last
+	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
+}
+
+const (
+	firstSlot  = 10 * time.Millisecond
+	maxSlot    = 10 * time.Second
+	moments    = 16 // at which an episode may begin in its slot
+	places     = 1 << 16
+	strengths  = 4
+	lengths    = 8 // of an episode, each twice as long as the one before
+	shortest   = 100 * time.Millisecond
+	sides      = 4
+	operations = 16 // among which the power may fail
+)
+
+// How strong faults are, as in package sim.
+var (
+	slowDisks = [strengths]time.Duration{
+		time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second,
+	}
+	slowLinks = [strengths]time.Duration{
+		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond,
+	}
+	failingDisks = [strengths]int{1, 10, 50, 200} // of a thousand operations
+	wrongClocks  = [strengths]time.Duration{
+		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
+	}
+)
+
+// episode is a fault that was drawn.
+type episode struct {
+	kind     string
+	fault    *overlay.Fault // what is known of it
+	when     time.Duration  // after the beginning of its slot
+	lasts    time.Duration
+	where    int // selects what it affects
+	side     int // its direction
+	strength int
+	// operation is the number of the operation of the program at which the power fails, from the beginning of the
+	// episode. 0: it fails at once.
+	operation int
+}
+
+// beginOf returns what begins an episode of a kind, and returns what ends it. It is nil for other names.
+func beginOf(kind string) func(d *disturbance, e *episode) (undo func()) {
+	return map[string]func(d *disturbance, e *episode) (undo func()){
+		PowerCut:                      (*disturbance).failPower,
+		sim.FaultCrash.String():       (*disturbance).crash,
+		sim.FaultPause.String():       (*disturbance).pause,
+		sim.FaultPartition.String():   (*disturbance).partition,
+		sim.FaultCut.String():         (*disturbance).cut,
+		sim.FaultSlowLink.String():    (*disturbance).slowLink,
+		sim.FaultWallSkew.String():    (*disturbance).skewClock,
+		sim.FaultSlowDisk.String():    (*disturbance).slowDisk,
+		sim.FaultFullDisk.String():    (*disturbance).fullDisk,
+		sim.FaultFailingDisk.String(): (*disturbance).failingDisk,
+	}[kind]
+}
+
+// disturb injects faults of some kinds from now on. In one run of two, a kind is left out if there are others: some
+// failures need the absence of a fault.
+func (c *cluster) disturb(names []string) error {
+	for _, name := range names {
+		if beginOf(name) == nil {
+			return fmt.Errorf("this version of windtunnel does not know the fault %q: install it again", name)
+		}
+	}
+	if c.disturbed != nil {
+		return errors.New("the cluster is disturbed already: use Calm first")
+	}
+	d := &disturbance{cluster: c, undo: map[*overlay.Fault]func(){}, count: map[*overlay.Fault]func(){}}
+	c.disturbed = d
+	for _, name := range names {
+		if len(names) == 1 || c.choose(choice.Config, "disturb/"+name+"/on", 2) == 1 {
+			d.slot(name, firstSlot)
+		}
+	}
+	return nil
+}
+
+// calm ends all faults, and starts the nodes whose programs do not run.
+func (c *cluster) calm() {
+	if c.disturbed == nil {
+		return
+	}
+	c.disturbed.ended = true
+	for _, fault := range c.faults {
+		if undo := c.disturbed.undo[fault]; undo != nil {
+			undo()
+		}
+	}
+	c.disturbed = nil
+	for _, n := range c.servers() {
+		c.restart(n)
+	}
+}
+
+// countEffects sets the effects of the faults that have not ended, when the run or the subtest has.
+func (c *cluster) countEffects() {
+	if c.disturbed == nil {
+		return
+	}
+	for _, fault := range c.faults {
+		if count := c.disturbed.count[fault]; count != nil && c.disturbed.undo[fault] != nil {
+			count()
+		}
+	}
+}
+
+// choose makes the next choice of a stream.
+func (c *cluster) choose(kind choice.Kind, label string, alternatives int) int {
+	return c.stream(kind, label).Ask(c.Chooser, alternatives, nil)
+}
+
+func (c *cluster) stream(kind choice.Kind, label string) *choice.Stream {
+	label = c.label(label)
+	key := kind.String() + " " + label
+	if c.streams[key] == nil {
+		c.streams[key] = choice.NewStream(kind, label)
+	}
+	return c.streams[key]
+}
+
+// slot draws what happens in the next slot of a kind.
+func (d *disturbance) slot(kind string, length time.Duration) {
+	if d.ended {
+		return
+	}
+	if e := d.drawEpisode(kind, length); e != nil {
+		d.record.drawn(e)
+		d.after(e.when, func() { d.begin(e) })
+	}
+	d.after(length, func() { d.slot(kind, min(2*length, maxSlot)) })
+}
+
+// drawEpisode returns nil if the slot has no fault, which is the default.
+func (d *disturbance) drawEpisode(kind string, slot time.Duration) *episode {
+	label := "disturb/" + kind + "/"
+	hits := d.choose(choice.Fault, label+"episode", 2) == 1
+	draw := func(what string, alternatives int) int {
+		if !hits {
+			d.stream(choice.Fault, label+what).Skip()
+			return 0
+		}
+		return d.choose(choice.Fault, label+what, alternatives)
+	}
+	e := &episode{
+		kind: kind, when: slot * time.Duration(draw("when", moments)) / moments,
+		lasts: shortest << draw("length", lengths),
+		where: draw("where", places), side: draw("side", sides), strength: draw("strength", strengths),
+	}
+	if kind == PowerCut {
+		e.operation = draw("operation", operations)
+	}
+	if !hits {
+		return nil
+	}
+	return e
+}
+
+func (d *disturbance) begin(e *episode) {
+	if d.ended {
+		return
+	}
+	e.fault = &overlay.Fault{Kind: e.kind, At: d.passed()}
+	d.faults = append(d.faults, e.fault)
+	undo := beginOf(e.kind)(d, e)
+	if undo == nil {
+		return
+	}
+	d.undo[e.fault] = undo
+	d.after(e.lasts, func() {
+		if !d.ended {
+			delete(d.undo, e.fault)
+			undo()
+		}
+	})
+}
+
+// target returns the node that an episode affects, or nil if its program does not run.
+func (d *disturbance) target(e *episode) *node {
+	servers := d.servers()
+	if len(servers) == 0 {
+		return nil
+	}
+	n := servers[e.where%len(servers)]
+	e.fault.Node = n.name
+	if n.process == nil || n.paused {
+		return nil
+	}
+	return n
+}
+
+// servers returns the nodes that run until the test ends.
+func (c *cluster) servers() []*node {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.hasProgram() || n.program.Ends })
+}
+
+func (d *disturbance) failPower(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	n.powerFault = e.fault
+	if e.operation == 0 {
+		d.cutPower(n)
+	} else {
+		d.fail(n.disk.CutPower(uint64(e.operation), e.side%2 == 1))
+		d.after(e.lasts/2, func() {
+			if !d.ended && e.fault.Effects == 0 { // the program has not come to that operation
+				d.cutPower(n)
+			}
+		})
+	}
+	return func() {
+		d.fail(n.disk.CutPower(0, false))
+		n.powerFault = nil
+		d.restart(n)
+	}
+}
+
+func (d *disturbance) crash(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	e.fault.Text, e.fault.Effects = "its process is killed", 1
+	d.end(n)
+	return func() { d.restart(n) }
+}
+
+func (d *disturbance) pause(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	e.fault.Text, e.fault.Effects = fmt.Sprintf("it is paused for %v", e.lasts), 1
+	n.paused = true
+	return func() { d.resume(n) }
+}
+
+func (d *disturbance) skewClock(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	by, direction := wrongClocks[e.strength], "ahead"
+	if e.side%2 == 1 {
+		by, direction = -by, "behind"
+	}
+	e.fault.Text = fmt.Sprintf("its wall clock is %v %s for %v", by.Abs(), direction, e.lasts)
+	e.fault.Effects = 1
+	n.skew += int64(by)
+	return func() { n.skew -= int64(by) }
+}
+
+// partition separates some of the nodes from the others and from the test.
+func (d *disturbance) partition(e *episode) func() {
+	servers := d.servers()
+	if len(servers) == 0 {
+		return nil
+	}
+	bits := min(len(servers), 15)
+	mask := 1 + e.where%(1<<bits-1)
+	var side []*node
+	var names []string
+	for i, n := range servers {
+		if mask>>(i%bits)&1 == 1 {
+			side, names = append(side, n), append(names, n.name)
+		}
+	}
+	e.fault.Text = fmt.Sprintf("%s cut off for %v", strings.Join(names, ", "), e.lasts)
+	d.sides = append(d.sides, side)
+	d.count[e.fault] = func() { e.fault.Effects = d.held(side) }
+	return func() {
+		d.count[e.fault]()
+		at := slices.IndexFunc(d.sides, func(other []*node) bool {
+			return len(other) > 0 && &other[0] == &side[0]
+		})
+		if at >= 0 { // the test has not healed it
+			d.sides = slices.Delete(d.sides, at, at+1)
+		}
+		d.release()
+	}
+}
+
+func (d *disturbance) cut(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	e.fault.Text = "its connections break"
+	for _, id := range d.connsOf(n) {
+		peer := d.conns[id].peer(n)
+		delete(d.conns, id)
+		d.reset(n, peer, id)
+		d.reset(peer, n, id)
+		e.fault.Effects++
+	}
+	return nil
+}
+
+func (d *disturbance) slowLink(e *episode) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	by, before := slowLinks[e.strength], n.frames
+	e.fault.Text = fmt.Sprintf("its messages take %v longer for %v", by, e.lasts)
+	n.slow += by
+	d.count[e.fault] = func() { e.fault.Effects = n.frames - before }
+	return func() {
+		d.count[e.fault]()
+		n.slow -= by
+	}
+}
+
+func (d *disturbance) slowDisk(e *episode) func() {
+	by := slowDisks[e.strength]
+	return d.breakDisk(e, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
+}
+
+func (d *disturbance) fullDisk(e *episode) func() {
+	return d.breakDisk(e, "its disk is full", nodedisk.Faults{Full: true})
+}
+
+func (d *disturbance) failingDisk(e *episode) func() {
+	rate := failingDisks[e.strength]
+	return d.breakDisk(e, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
+}
+
+// breakDisk gives the disk of a node faults. A program may end for them: it then starts again when they are over.
+func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	affected := func() uint64 {
+		status, err := n.disk.Status()
+		d.fail(err)
+		return status.Slowed + status.Failed + status.Denied
+	}
+	before := affected()
+	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
+	d.fail(n.disk.SetFaults(faults))
+	d.count[e.fault] = func() { e.fault.Effects = affected() - before }
+	return func() {
+		d.count[e.fault]()
+		d.fail(n.disk.SetFaults(nodedisk.Faults{}))
+		d.restart(n)
+	}
+}

@@ -1,0 +1,313 @@
+package nodes
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// node is a machine with its program.
+type node struct {
+	name    string
+	address uint64
+	program control.Request // how the program is started
+	binary  string
+	disk    *nodedisk.Disk
+	output  *os.File // what the processes of its program have printed
+
+	process *process        // nil: none runs
+	result  *overlay.Result // of the latest process, when it has ended
+	code    int             // its exit code
+	off     bool            // without power
+	paused  bool
+	ending  bool // its end was requested
+	skew    int64
+	slow    time.Duration // by which its frames take longer
+	frames  uint64        // that it has sent, and that were sent to it
+
+	unanswered []uint64 // connections with the test that it had when it lost its power
+
+	powerFault *overlay.Fault // the fault by which the power may fail
+	latestCut  *overlay.Fault // the one by which it has failed last
+	diskErrors uint64         // that the disk had before this life
+	powerEnds  bool           // the power fails when the program ends, if not before
+
+	next    int64   // when something happens here if nobody sends anything
+	ran     int64   // the end of the latest window
+	until   int64   // of the window that begins
+	resumed int64   // its clock is not earlier
+	pending []frame // that arrive here, by time
+	waiting []*conversation
+}
+
+// process is one life of a node.
+type process struct {
+	link    *link
+	memory  *memory
+	log     *assertions.Log
+	command *exec.Cmd // others may read it when the process has ended
+	started atomic.Pointer[os.Process]
+	began   int64
+	ended   chan struct{}
+	result  overlay.Result
+	err     error
+}
+
+const firstPid = 5_000_000 // more than the machine has: a stray signal hits nobody
+
+// add makes a node whose program does not run yet.
+func (c *cluster) add(n *node) error {
+	n.address, n.next = addressOf(n.name), never
+	if other := c.byAddress[n.address]; other != nil {
+		return fmt.Errorf("the names %s and %s have the same address: choose another name", other.name, n.name)
+	}
+	c.nodes = append(c.nodes, n)
+	c.byAddress[n.address] = n
+	if n == c.test {
+		return nil
+	}
+	label := c.label(n.name)
+	folder := filepath.Join(c.folder, label)
+	if err := os.Mkdir(folder, 0o755); err != nil {
+		return err
+	}
+	var err error
+	if n.disk, err = nodedisk.New(folder, label, c.disks); err != nil {
+		return err
+	}
+	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
+	return errors.Join(err, n.disk.SetDescribe(c.Test.Describe))
+}
+
+// label makes the name of a node or a choice unique: several subtests may use one name.
+func (c *cluster) label(name string) string {
+	if c.cleared == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s#%d", name, c.cleared+1)
+}
+
+// free removes the files of a node whose process has ended.
+func (c *cluster) free(n *node) {
+	if n.disk != nil {
+		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
+	}
+	if n.output != nil {
+		n.output.Close()
+		_ = os.Remove(n.output.Name()) // the folder of the run is removed in any case
+	}
+}
+
+func (n *node) hasProgram() bool { return n.program.Action != "" }
+
+// boot starts the program of a node, and lets it run until it has initialised its packages.
+func (c *cluster) boot(n *node) error {
+	memory, err := newMemory()
+	if err != nil {
+		return err
+	}
+	link, err := newLink()
+	if err != nil {
+		memory.close()
+		return err
+	}
+	p := &process{began: c.now, link: link, memory: memory, ended: make(chan struct{})}
+	c.lives[n.name]++
+	run, tag := c.Test, uint64(maxTag)
+	if n != c.test {
+		run.Seed = choice.Mix(choice.HashString(run.Seed, n.name), c.lives[n.name])
+		run.Folder, run.MaxSteps = n.disk.Folder, 0
+		tag = run.Seed>>32%maxTag + 1
+		if n.program.Function == 0 {
+			run.Binary = n.binary
+			memory.set(fieldProgram, 1)
+		}
+	}
+	memory.set(fieldTag, tag)
+	run.Delays = tagged(run.Delays, tag)
+	c.openLog(p, run.Binary)
+	run.Started = p.started.Store
+	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
+	memory.set(fieldPid, firstPid+c.lives[n.name])
+	memory.set(fieldAddress, n.address)
+	memory.set(fieldNow, uint64(c.now))
+	memory.set(fieldUntil, uint64(c.now))
+	memory.set(fieldSkew, uint64(n.skew))
+	memory.setName(n.name)
+	n.process, n.off, n.paused, n.ending, n.result = p, false, false, n.program.Ends, nil
+	n.diskErrors = c.diskErrors(n)
+	c.record.booted(n)
+	go func() {
+		p.result, p.err = run.Start(c.ctx)
+		close(p.ended)
+		for _, end := range p.link.others {
+			end.Close() // whoever waits for the node finds its end
+		}
+	}()
+	c.await(n)
+	c.route(n)
+	return nil
+}
+
+// maxTag is the largest tag. That is the highest byte of the numbers of a process's goroutines, from 1 on.
+const maxTag = 255
+
+// tagged returns the delays of the process with a tag. Those of all processes may be more than one can be given.
+func tagged(delays []overlay.Delay, tag uint64) []overlay.Delay {
+	return slices.DeleteFunc(slices.Clone(delays), func(d overlay.Delay) bool { return uint64(d.Goroutine>>24) != tag })
+}
+
+// prepare changes the command of a test's process to that of a node.
+func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
+	if n == c.test && c.Test.Prepare != nil {
+		c.Test.Prepare(command)
+	}
+	if n != c.test {
+		command.Env = append(command.Env, inherited(n.program.Env)...)
+		command.Stdout, command.Stderr = n.output, n.output
+		if n.program.Function == 0 {
+			name, _, _ := strings.Cut(path.Base(path.Join(c.Test.Folder, n.program.Program)), "@")
+			command.Args = append([]string{name}, n.program.Args...)
+		} else {
+			function := control.Request{Node: n.name, Function: n.program.Function, Args: n.program.Args}
+			command.Env = append(command.Env, function.Variable())
+		}
+	}
+	command.Env = append(command.Env, p.log.Env()...)
+	descriptor := func(file *os.File) uint64 {
+		command.ExtraFiles = append(command.ExtraFiles, file)
+		return uint64(len(command.ExtraFiles) + 2)
+	}
+	p.memory.set(fieldLink, descriptor(p.link.others[0]))
+	descriptor(p.link.others[1])
+	command.Env = append(command.Env, fmt.Sprintf("WINDTUNNEL_NODE=%d", descriptor(p.memory.file)))
+	if n != c.test {
+		c.fail(n.disk.Prepare(command))
+	}
+	p.command = command
+}
+
+// inherited returns the environment that a node has from the test that starts it, without what is for the test's own
+// process.
+func inherited(env []string) []string {
+	own := []string{
+		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,
+	}
+	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(own, name) || strings.HasPrefix(name, "_INDTUNNEL_") // used by package overlay
+	})
+}
+
+// due returns when something happens next in the node: never, if it does not run.
+func (n *node) due() int64 {
+	switch {
+	case n.process == nil || n.paused:
+		return never
+	case len(n.pending) > 0:
+		return min(n.next, n.pending[0].at)
+	}
+	return n.next
+}
+
+// grant lets the node run until a moment.
+func (c *cluster) grant(n *node, until int64) {
+	memory := n.process.memory
+	pending := n.pending
+	n.pending = memory.receive(pending, until)
+	if len(n.pending) > 0 {
+		until = min(until, n.pending[0].at) // there was no room for more
+	}
+	memory.set(fieldNow, uint64(n.resumed))
+	memory.set(fieldUntil, uint64(until))
+	memory.set(fieldSkew, uint64(n.skew))
+	c.record.granted(n, pending[:len(pending)-len(n.pending)], until)
+	n.ran = until
+	n.process.link.run()
+}
+
+// await waits until the node has run to the end of its window, or has ended.
+func (c *cluster) await(n *node) {
+	p := n.process
+	c.watchdog.begin(p)
+	waits := p.link.wait()
+	c.watchdog.end()
+	if waits {
+		n.next = int64(min(p.memory.get(fieldNext), never))
+		return
+	}
+	<-p.ended
+	if p.err != nil {
+		c.fail(fmt.Errorf("node %s: %w", n.name, p.err))
+	}
+	n.next, n.result = never, &p.result
+	if n != c.test {
+		for _, taken := range [][]overlay.Taken{p.result.Delays, p.result.Events} {
+			for i := range taken {
+				taken[i].Node = n.name
+				taken[i].At += time.Duration(p.began - epoch)
+			}
+		}
+	}
+	c.results = append(c.results, p.result)
+}
+
+// endOf returns what is known of a program that has ended.
+func (c *cluster) endOf(n *node) control.Reply {
+	return control.Reply{Code: n.code, Output: n.printed(), Off: n.off}
+}
+
+// printed returns what the processes of the node have printed.
+func (n *node) printed() []byte {
+	text, _ := os.ReadFile(n.output.Name())
+	return text
+}
+
+// gone notes that the process of the node has ended. Its machine answers those that are connected to it, unless the
+// power is off.
+func (c *cluster) gone(n *node) {
+	command := n.process.command
+	n.process.close()
+	n.process = nil
+	if n == c.test {
+		return
+	}
+	fails := c.failsItself(n)
+	if !n.off {
+		c.closed(n)
+	}
+	if n.code = -1; command != nil { // otherwise it could not be started
+		n.code = command.ProcessState.ExitCode()
+	}
+	c.record.ended(n, false)
+	if fails {
+		c.powerFailed(n)
+	} else if !n.ending && c.diskErrors(n) > n.diskErrors { // a program may end for that
+		c.after(restartDelay, func() { c.restart(n) })
+	} else if !n.ending && c.failed == nil {
+		c.failed = fmt.Appendf(nil, "\nnode %s%sexit code %d:\n%s", n.name, EndedByItself, n.code, n.printed())
+	}
+	for _, waiting := range n.waiting {
+		waiting.reply(c.endOf(n))
+	}
+	n.waiting = nil
+}
+
+func (p *process) close() {
+	p.link.close()
+	p.memory.close()
+	p.log.Close()
+}

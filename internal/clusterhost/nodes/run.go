@@ -1,0 +1,261 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Run is one run of a test with its cluster.
+type Run struct {
+	Test     overlay.Run    // the process of the test, which is the first node
+	Chooser  choice.Chooser // draws how long messages take
+	Programs *Programs      // that the test starts
+	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
+	// Assertions knows the binaries that have some; nil: they are not judged.
+	Assertions *assertions.Binaries
+	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
+	Strategy func(seed uint64) overlay.Strategy
+}
+
+// EndedByItself is in the output of a test that has failed because a node ended, between the name of the node and what
+// it has printed.
+const EndedByItself = " has ended by itself, "
+
+const (
+	epoch          = 1773224256 * int64(time.Second) // seededEpoch of package overlay
+	processTime    = 24 * time.Hour                  // a run ends by its own timeout
+	maxSilence     = 10 * time.Minute                // of virtual time in which a test waits for others only
+	defaultMinimum = 500 * time.Microsecond          // the latency of the network
+	defaultMaximum = time.Millisecond
+	latencyLevels  = 16
+)
+
+// Start runs the test and waits for its end, and for that of all other nodes. The result is that of the test, with the
+// delays, steps and hashes of all nodes. The error means that there was no run.
+func (r Run) Start(ctx context.Context) (overlay.Result, error) {
+	// The name has always the same length, because programs keep it in memory.
+	folder := filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-nodes-%016x", rand.Uint64()))
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		return overlay.Result{}, err
+	}
+	defer os.RemoveAll(folder)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c := &cluster{
+		Run: r, ctx: ctx, folder: folder, now: epoch, byAddress: map[uint64]*node{}, talks: map[uint64]*conversation{},
+		streams: map[string]*choice.Stream{}, lives: map[string]uint64{},
+		deadline: time.Now().Add(cmp.Or(r.Test.Timeout, time.Minute)),
+		network: network{
+			minimum: defaultMinimum, maximum: defaultMaximum,
+			wires: map[[2]*node]*wire{}, conns: map[uint64]*connection{},
+		},
+	}
+	c.follower, _ = r.Chooser.(choice.Follower)
+	c.startRecord()
+	go c.watchdog.watch(ctx)
+	c.Test.Timeout = processTime
+	c.test = &node{name: "test"}
+	if err := c.add(c.test); err != nil {
+		return overlay.Result{}, err
+	}
+	defer c.stop()
+	if err := c.boot(c.test); err != nil {
+		return overlay.Result{}, err
+	}
+	c.play()
+	c.countEffects()
+	c.stop()
+	if ctx.Err() != nil {
+		return overlay.Result{}, ctx.Err()
+	}
+	return c.result()
+}
+
+// cluster is the state of a run.
+type cluster struct {
+	Run
+	network
+	ctx       context.Context
+	folder    string // for the files of its nodes
+	deadline  time.Time
+	timedOut  bool
+	watchdog  watchdog
+	now       int64   // virtual time, in ns since 1970
+	test      *node   // the first of the nodes
+	nodes     []*node // in the order in which they were added
+	byAddress map[uint64]*node
+	later     []event                  // by time
+	failed    []byte                   // what the node has printed that has ended by itself; nil: none has
+	talks     map[uint64]*conversation // with tests, by their connections
+	results   []overlay.Result         // of all processes, in the order in which they ended
+	asserted  []overlay.Assertion
+	step      uint64
+	follower  choice.Follower // the Chooser, if it is one
+	record    *record
+	err       error
+	lives     map[string]uint64 // how many processes the nodes of a name have had
+	cleared   int               // how many clusters the test has had before this one
+
+	disks     nodedisk.Options // of nodes that are added later
+	disturbed *disturbance
+	streams   map[string]*choice.Stream // of the choices about faults
+	faults    []*overlay.Fault
+}
+
+// passed returns the virtual time since the run began.
+func (c *cluster) passed() time.Duration { return time.Duration(c.now - epoch) }
+
+// event is an action of the host: a fault, or what a test has asked for.
+type event struct {
+	at int64
+	do func()
+}
+
+// after calls do when some time has passed, and no node runs.
+func (c *cluster) after(d time.Duration, do func()) { c.at(c.now+int64(d), do) }
+
+func (c *cluster) at(t int64, do func()) {
+	i, _ := slices.BinarySearchFunc(c.later, t+1, func(e event, t int64) int { return cmp.Compare(e.at, t) })
+	c.later = slices.Insert(c.later, i, event{t, do})
+}
+
+// play runs the nodes until the test ends, or the run.
+func (c *cluster) play() {
+	for c.test.process != nil && c.failed == nil && c.err == nil && c.ctx.Err() == nil {
+		if time.Now().After(c.deadline) {
+			c.timedOut = true
+			return
+		}
+		c.nextStep()
+		next, first := int64(never), c.first()
+		if len(c.later) > 0 {
+			next = c.later[0].at
+		}
+		if next <= first && next != never {
+			do := c.later[0].do
+			c.later = c.later[1:]
+			c.now = max(c.now, next)
+			do()
+			continue
+		}
+		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) {
+			c.test.process.memory.set(fieldStuck, 1) // it finds that it waits for ever
+			c.grant(c.test, c.now)
+			c.await(c.test)
+			c.route(c.test)
+			continue
+		}
+		c.now = max(c.now, first)
+		c.window(next)
+	}
+}
+
+// first returns when something happens next in a node.
+func (c *cluster) first() int64 {
+	first := int64(never)
+	for _, n := range c.nodes {
+		first = min(first, n.due())
+	}
+	return first
+}
+
+// window lets each node run for as long as it cannot hear from another one. That takes the latency, and an answer to
+// what the node itself sends takes twice as long. No node runs beyond the next event.
+func (c *cluster) window(next int64) {
+	first, second := int64(never), int64(never) // the two earliest moments at which a node is due
+	for _, n := range c.nodes {
+		due := n.due()
+		first, second = min(first, due), min(second, max(first, due))
+	}
+	latency := int64(c.minimum)
+	var running []*node
+	for _, n := range c.nodes {
+		due, others := n.due(), first
+		if due == first {
+			others = min(second, first+latency) // it may wake one itself
+		}
+		if n.until = min(next, others+latency); due < n.until {
+			running = append(running, n)
+		}
+	}
+	for _, n := range running {
+		c.grant(n, n.until)
+	}
+	for _, n := range running {
+		c.await(n)
+	}
+	for _, n := range running {
+		c.route(n)
+	}
+}
+
+// stop ends all processes.
+func (c *cluster) stop() {
+	for _, n := range c.nodes {
+		if n.process != nil {
+			if n == c.test && c.timedOut {
+				n.process.dump()
+			}
+			n.process.link.stop()
+			c.await(n)
+			n.process.close()
+			n.process = nil
+		}
+		c.free(n)
+	}
+	c.nodes = nil
+}
+
+// result combines what the processes have done.
+func (c *cluster) result() (overlay.Result, error) {
+	if c.err != nil {
+		return overlay.Result{}, c.err
+	}
+	test := c.test.result
+	all := overlay.Result{
+		Passed: test.Passed && !c.timedOut && c.failed == nil, TimedOut: c.timedOut,
+		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
+		Nodes: len(c.results), Assertions: c.asserted,
+	}
+	for _, fault := range c.faults {
+		all.Faults = append(all.Faults, *fault)
+	}
+	for _, r := range c.results {
+		all.Hash = choice.Mix(all.Hash, r.Hash)
+		all.Order = choice.Mix(all.Order, r.Order)
+		all.Steps += r.Steps
+		all.Points += r.Points
+		all.Changes += r.Changes
+		all.Blocked += r.Blocked
+		all.Delays = append(all.Delays, r.Delays...)
+		all.Events = append(all.Events, r.Events...)
+		for _, note := range r.Notes {
+			if !slices.Contains(all.Notes, note) {
+				all.Notes = append(all.Notes, note)
+			}
+		}
+	}
+	for _, taken := range [][]overlay.Taken{all.Delays, all.Events} {
+		slices.SortStableFunc(taken, func(a, b overlay.Taken) int { return cmp.Compare(a.At, b.At) })
+	}
+	c.record.complete(&all)
+	return all, nil
+}
+
+// fail ends the run: it is the fault of this machine, or of how the command was called.
+func (c *cluster) fail(err error) {
+	if c.err == nil && err != nil {
+		c.err = fmt.Errorf("cluster: %w", err)
+	}
+}

@@ -1,0 +1,93 @@
+package gotest
+
+import (
+	"bytes"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// start runs the test. One that turns out to start nodes runs again, as a node of their network.
+func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
+	if !t.Cluster {
+		result, err := t.startAlone(ctx, run)
+		if err != nil || !startsNodes(result) {
+			return result, err
+		}
+	}
+	run.Env = append(run.Env, control.TestVariable+"=1")
+	result, err := nodes.Run{
+		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
+		Strategy: clusterStrategy,
+	}.Start(ctx)
+	hideChecks(result.Events)
+	hideChecks(result.Delays)
+	return result, err
+}
+
+// hideChecks removes the functions of packages sim/cluster and sim/check from stacks: a report names the line of the
+// test that calls them.
+func hideChecks(points []overlay.Taken) {
+	const sim = "github.com/windtunnel/windtunnel/sim/"
+	for i := range points {
+		points[i].Stack = slices.DeleteFunc(points[i].Stack, func(frame overlay.Frame) bool {
+			return strings.HasPrefix(frame.Function, sim+"cluster.") || strings.HasPrefix(frame.Function, sim+"check.")
+		})
+	}
+}
+
+// clusterStrategy returns the strategy for the run of a seed. Each delay takes time for the other nodes, and a program
+// may have thousands of points until it answers: with more delays, it would seem to hang.
+func clusterStrategy(seed uint64) overlay.Strategy {
+	frequencies := [...]uint64{100, 300, 1000, 3000}
+	switch pick := seed >> 16; seed >> 8 % 4 {
+	case 0:
+		return overlay.Strategy{Early: 2}
+	case 1:
+		return overlay.Strategy{Ranked: 1}
+	default:
+		return overlay.Strategy{Every: frequencies[pick%uint64(len(frequencies))], Ranked: 16}
+	}
+}
+
+// startsNodes reports whether a test has asked for a cluster.
+func startsNodes(r overlay.Result) bool { return bytes.Contains(r.Output, []byte(control.Wanted)) }
+
+// brokenInvariant describes the first invariant that the test of a cluster has found broken. It is not ok if there is
+// none.
+func brokenInvariant(f *explore.Failure, r overlay.Result) bool {
+	broken, ok := control.FirstBroken(string(r.Output))
+	if ok {
+		f.Key, f.Invariant, f.Message, f.At, f.Who = broken.Name, true, broken.Message, broken.At, "test"
+	}
+	return ok
+}
+
+var endedNode = regexp.MustCompile(`\nnode (\S+)` + nodes.EndedByItself + `(.*):\n`)
+
+// nodeFailure describes the failure of a test whose node has ended by itself. It is not ok if none has.
+func (t Test) nodeFailure(f *explore.Failure, output string) bool {
+	at := endedNode.FindStringSubmatchIndex(output)
+	if at == nil {
+		return false
+	}
+	node, how, printed := output[at[2]:at[3]], output[at[4]:at[5]], output[at[1]:]
+	if strings.Contains(printed, "SIGQUIT: quit") { // the host has stopped it
+		t.stacks(f, "wait in real time", "node "+node+" waits for something outside of the cluster:", printed)
+		f.Who = node
+		return true
+	}
+	if !t.crash(f, printed) {
+		f.Key, f.Message = "node "+node+" ends", lastLines(printed, 10)
+	}
+	f.Who = node
+	f.Message = "node " + node + nodes.EndedByItself + how + "\n" + f.Message
+	return true
+}

@@ -1,0 +1,88 @@
+package gotest
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// Memory is what earlier calls know of the tests of a package. It holds as long as the test binary is the same.
+type Memory struct {
+	Format int    `json:"format"`
+	Binary string `json:"binary"` // its hash
+	// Alone says why the tests run one at a time; empty if they do not.
+	Alone string                `json:"alone,omitempty"`
+	Tests map[string]Remembered `json:"tests"`
+
+	path string
+}
+
+// Remembered is what is known of a test that can be searched.
+type Remembered struct {
+	Examined Examined `json:"examined"`
+	Progress Progress `json:"progress"`
+}
+
+// memoryFormat is the version of the file. One of another version is ignored: what it says is found out again.
+const memoryFormat = 1
+
+// Recall reads what earlier calls have found out about the tests of the package, run with these flags. Nothing is known
+// if the package has changed since.
+func (p Package) Recall(cache string, flags []string) (Memory, error) {
+	key := choice.HashString(0, fmt.Sprintf("%q", append([]string{p.Path, p.Folder}, flags...)))
+	m := Memory{
+		Format: memoryFormat, Tests: map[string]Remembered{},
+		path: filepath.Join(cache, "searched", fmt.Sprintf("%016x.json", key)),
+	}
+	binary, err := os.Open(p.Binary)
+	if err != nil {
+		return m, err
+	}
+	defer binary.Close()
+	digest := sha256.New()
+	if _, err := io.Copy(digest, binary); err != nil {
+		return m, err
+	}
+	m.Binary = fmt.Sprintf("%x", digest.Sum(nil))
+	text, err := os.ReadFile(m.path)
+	if err != nil {
+		return m, nil // no earlier call, or none whose memory can be read
+	}
+	earlier := Memory{path: m.path}
+	if json.Unmarshal(text, &earlier) != nil || earlier.Format != m.Format || earlier.Binary != m.Binary ||
+		earlier.Tests == nil {
+		return m, nil
+	}
+	return earlier, nil
+}
+
+// Note adds a search of a test. One that has failed is searched from the beginning the next time: otherwise a call that
+// has less time for it could pass. Nothing is kept of a cluster, whose programs may change while its test does not.
+func (m Memory) Note(test string, e Examined, searched Progress, failed bool) {
+	if e.Cluster {
+		return
+	}
+	r := Remembered{Examined: e, Progress: m.Tests[test].Progress.plus(searched)}
+	if failed {
+		r.Progress = Progress{}
+	}
+	m.Tests[test] = r
+}
+
+// Write stores the memory for the next call.
+func (m Memory) Write() error {
+	if err := os.MkdirAll(filepath.Dir(m.path), 0o755); err != nil {
+		return err
+	}
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return outfile.Write(m.path, text)
+}

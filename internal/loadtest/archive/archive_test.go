@@ -1,0 +1,61 @@
+package archive
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// result returns that of a job that was started some days ago.
+func result(job string, days int) *results.Document {
+	p99, started := 12.5, time.Now().Add(-time.Duration(days)*24*time.Hour)
+	return &results.Document{
+		Job: job, Name: "shop", Owner: "ann", State: "COMPLETED", Started: &started,
+		Requests: 100, Failed: 2, Unknown: 1,
+		Latency: results.Quantiles{P99: &p99}, Series: &series.Series{StepMS: 1000, Points: make([]series.Point, 50)},
+	}
+}
+
+func (a *Archive) jobs() (jobs []string) {
+	for _, kept := range a.List() {
+		jobs = append(jobs, kept.Job)
+	}
+	return jobs
+}
+
+func TestResultsAreKeptWithinTheLimits(t *testing.T) {
+	folder := t.TempDir()
+	a, err := Open(folder, Limits{Age: 10 * 24 * time.Hour})
+	require.NoError(t, err)
+	for i, days := range []int{3, 1, 11, 2} {
+		require.NoError(t, a.Add(result(fmt.Sprintf("j%d", i), days)))
+	}
+	require.Equal(t, []string{"j1", "j3", "j0"}, a.jobs(), "the newest first, without the one that is too old")
+	require.NoFileExists(t, filepath.Join(folder, "j2.json"))
+
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes.json"), []byte("{}"), 0o600))
+	again, err := Open(folder, Limits{})
+	require.NoError(t, err)
+	require.Equal(t, a.List(), again.List())
+	kept := again.List()[0]
+	require.Equal(t, [2]uint64{100, 3}, [2]uint64{kept.Requests, kept.Errors})
+	require.Equal(t, 12500*time.Microsecond, kept.P99)
+
+	file, owner, ok := again.Read("j1")
+	require.True(t, ok)
+	require.Equal(t, "ann", owner)
+	small, err := Open(folder, Limits{Bytes: int64(len(file))})
+	require.NoError(t, err)
+	require.Equal(t, []string{"j1"}, small.jobs())
+	require.FileExists(t, filepath.Join(folder, "notes.json"), "it is no result")
+	_, _, ok = small.Read("../secret")
+	require.False(t, ok)
+	require.Error(t, small.Add(result("../secret", 0)))
+}

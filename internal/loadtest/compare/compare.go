@@ -1,0 +1,240 @@
+// Package compare compares the results of two runs.
+//
+//	Of            compares two files; a Comparison has a Line for each figure
+//	ParseLimit    parses "p99 > +10%", which Exceeded applies to a comparison
+//
+// Two runs of the same system never have the same quantiles. So a change has an interval that contains the true one
+// with a probability of 95 %: if it includes 0, the runs may be equal. It covers what varied within the runs, not
+// what differs between runs, such as another machine; for that, repeat them.
+//
+//simvet:outside it compares files
+package compare
+
+import (
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// Comparison has the figures of two results side by side.
+type Comparison struct {
+	Lines []Line // by part: the whole job first, then each workflow that both have
+	only  string // the only workflow of both: its figures are those of the whole job
+}
+
+// Line is one figure of a part of both jobs.
+type Line struct {
+	Part   string // a workflow; empty: the whole job
+	Figure string // as in a limit: p99, error_rate
+	A, B   *float64
+	// Change is relative to A, or for shares, the difference: 0.1 is 10 %, or 10 points. It is nil if a figure was
+	// not measured.
+	Change *Change
+}
+
+// Change is a difference with its interval.
+type Change struct {
+	Value     float64
+	Low, High *float64 // nil: too little data
+}
+
+// Clear reports whether the figures certainly differ, as far as is known.
+func (c *Change) Clear() bool { return c.Low == nil || *c.Low > 0 || *c.High < 0 }
+
+// Of compares result b with the earlier result a.
+func Of(a, b *results.Document) Comparison {
+	if a.HighestRate != nil && b.HighestRate != nil {
+		return Comparison{Lines: []Line{highestLine(a.HighestRate, b.HighestRate)}}
+	}
+	c := Comparison{Lines: lines("", whole(a), whole(b))}
+	for i := range a.Workflows {
+		w := &a.Workflows[i]
+		j := slices.IndexFunc(b.Workflows, func(o results.Workflow) bool { return o.Name == w.Name })
+		switch {
+		case j < 0:
+		case len(a.Workflows)+len(b.Workflows) == 2:
+			c.only = w.Name
+		default:
+			c.Lines = append(c.Lines, lines(w.Name, partOf(a, w), partOf(b, &b.Workflows[j]))...)
+		}
+	}
+	return c
+}
+
+// part is what is compared of a job, or of one of its workflows.
+type part struct {
+	requests, failed uint64  // without the interrupted ones
+	rate             float64 // 0: not known
+	times            *results.Quantiles
+	points           []series.Point
+}
+
+func whole(d *results.Document) part {
+	p := part{
+		requests: d.OK + d.Failed + d.Unknown, failed: d.Failed + d.Unknown, times: &d.Latency, rate: d.Rate,
+	}
+	if d.Series != nil {
+		p.points = d.Series.Points
+	}
+	return p
+}
+
+func partOf(d *results.Document, w *results.Workflow) part {
+	p := part{requests: w.OK + w.Failed + w.Unknown, failed: w.Failed + w.Unknown, times: &w.Latency}
+	if w.NotSent == nil { // the oldest files have no other figure of a workflow than its p99
+		p.requests, p.times = 0, &results.Quantiles{P99: w.P99}
+	}
+	if d.Series != nil {
+		for _, line := range d.Series.Workflows {
+			if line.Name == w.Name {
+				p.points = line.Points
+			}
+		}
+	}
+	return p
+}
+
+func lines(name string, a, b part) []Line {
+	all := []Line{{Part: name, Figure: "error_rate", A: a.errorRate(), B: b.errorRate(), Change: errorChange(a, b)}}
+	if a.rate > 0 && b.rate > 0 {
+		all = append(all, Line{
+			Part: name, Figure: "rate", A: &a.rate, B: &b.rate, Change: relative(&a.rate, &b.rate, nil, nil),
+		})
+	}
+	for _, f := range []struct {
+		name string
+		of   func(*results.Quantiles) *float64
+	}{
+		{"avg", func(q *results.Quantiles) *float64 { return q.Mean }},
+		{"p50", func(q *results.Quantiles) *float64 { return q.P50 }},
+		{"p90", func(q *results.Quantiles) *float64 { return q.P90 }},
+		{"p95", func(q *results.Quantiles) *float64 { return q.P95 }},
+		{"p99", func(q *results.Quantiles) *float64 { return q.P99 }},
+		{"p99.9", func(q *results.Quantiles) *float64 { return q.P999 }},
+		{"max", func(q *results.Quantiles) *float64 { return q.Max }},
+	} {
+		x, y := f.of(a.times), f.of(b.times)
+		all = append(all, Line{
+			Part: name, Figure: f.name, A: x, B: y,
+			Change: relative(x, y, a.times.Intervals[f.name], b.times.Intervals[f.name]),
+		})
+	}
+	return all
+}
+
+// relative returns the change from a to b as a share of a. Its interval is combined from those of both values by the
+// method of variance estimates recovery (Zou and Donner, Statistics in Medicine 2008), on a logarithmic scale.
+func relative(a, b *float64, inA, inB []float64) *Change {
+	if a == nil || b == nil || *a <= 0 || *b <= 0 {
+		return nil
+	}
+	c := &Change{Value: *b / *a - 1}
+	if len(inA) == 2 && len(inB) == 2 && inA[0] > 0 && inB[0] > 0 {
+		x, y := math.Log(*a), math.Log(*b)
+		low, high := difference(x, math.Log(inA[0]), math.Log(inA[1]), y, math.Log(inB[0]), math.Log(inB[1]))
+		low, high = math.Exp(low)-1, math.Exp(high)-1
+		c.Low, c.High = &low, &high
+	}
+	return c
+}
+
+// difference returns the interval of b - a from those of a and b.
+func difference(a, lowA, highA, b, lowB, highB float64) (low, high float64) {
+	return b - a - math.Hypot(b-lowB, highA-a), b - a + math.Hypot(highB-b, a-lowA)
+}
+
+func (p *part) errorRate() *float64 {
+	if p.requests == 0 {
+		return nil
+	}
+	share := float64(p.failed) / float64(p.requests)
+	return &share
+}
+
+func errorChange(a, b part) *Change {
+	x, y := a.errorRate(), b.errorRate()
+	if x == nil || y == nil {
+		return nil
+	}
+	c := &Change{Value: *y - *x}
+	lowA, highA, knownA := a.errorInterval()
+	lowB, highB, knownB := b.errorInterval()
+	if knownA && knownB {
+		low, high := difference(*x, lowA, highA, *y, lowB, highB)
+		c.Low, c.High = &low, &high
+	}
+	return c
+}
+
+// errorInterval returns Wilson's interval for the share of failed requests. Failures come together, so the requests
+// count as fewer.
+func (p *part) errorInterval() (low, high float64, known bool) {
+	var parts []series.Part
+	for _, at := range p.points {
+		if n := at.OK + at.Failed + at.Unknown; n > 0 {
+			parts = append(parts, series.Part{Hits: float64(at.Failed + at.Unknown), Requests: float64(n)})
+		}
+	}
+	n, known := series.Independent(parts)
+	if !known {
+		return 0, 0, false
+	}
+	const z = 1.959964
+	share := *p.errorRate()
+	center, width := (share+z*z/(2*n))/(1+z*z/n), z/(1+z*z/n)*math.Sqrt(share*(1-share)/n+z*z/(4*n*n))
+	return max(0, min(share, center-width)), min(1, max(share, center+width)), true
+}
+
+// Differences returns what differs between the plans of two results. Another host, or another port, is the same plan.
+func Differences(a, b *results.Document) (all []string) {
+	if a.HighestRate != nil || b.HighestRate != nil {
+		return searchDifferences(a.HighestRate, b.HighestRate)
+	}
+	if a.CountsIterations() != b.CountsIterations() {
+		return []string{"one was written by an older version, which counts iterations as requests"}
+	}
+	if len(a.Plan) == 0 || len(b.Plan) == 0 {
+		if a.Planned != b.Planned {
+			all = append(all, fmt.Sprintf("%d and %d planned requests", a.Planned, b.Planned))
+		}
+		return all
+	}
+	describe := func(d *results.Document) map[string]string {
+		plans := map[string]string{}
+		for _, p := range d.Plan {
+			path := p.URL
+			if u, err := url.Parse(p.URL); err == nil {
+				path = u.EscapedPath()
+			}
+			plans[p.Workflow] = strings.TrimSpace(p.Load + " " + p.Method + " " + path)
+		}
+		return plans
+	}
+	before, after := describe(a), describe(b)
+	planned := map[string]uint64{}
+	for _, p := range b.Plan {
+		planned[p.Workflow] = p.Planned
+	}
+	for _, p := range a.Plan {
+		switch now, found := after[p.Workflow]; {
+		case !found:
+			all = append(all, fmt.Sprintf("workflow %s is only in the first", p.Workflow))
+		case now != before[p.Workflow]:
+			all = append(all, fmt.Sprintf("workflow %s: %s, then %s", p.Workflow, before[p.Workflow], now))
+		case planned[p.Workflow] != p.Planned: // the text leaves out stages if there are many
+			all = append(all, fmt.Sprintf("workflow %s: %d planned requests, then %d", p.Workflow, p.Planned,
+				planned[p.Workflow]))
+		}
+	}
+	for _, p := range b.Plan {
+		if _, found := before[p.Workflow]; !found {
+			all = append(all, fmt.Sprintf("workflow %s is only in the second", p.Workflow))
+		}
+	}
+	return all
+}

@@ -1,0 +1,128 @@
+package compare
+
+import (
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// simulated returns the result of a minute at 50/s. The response times are lognormal and times slower; requests fail
+// with the probability failing.
+func simulated(random *rand.Rand, slower, failing float64) *results.Document {
+	course, all := series.New(series.Config{Window: time.Second}), stats.Tally{}
+	for k := range int64(60) {
+		p := stats.Part{Datacenter: "dc", Workflow: "wf"}
+		for range 50 {
+			s := stats.Sample{Outcome: stats.OK, Status: 200}
+			if random.Float64() < failing {
+				s.Outcome = stats.Failed
+			}
+			s.Latency = time.Duration(slower * math.Exp(3+0.5*random.NormFloat64()) * float64(time.Millisecond))
+			p.Tally.Sent(s)
+		}
+		all.Merge(&p.Tally)
+		course.Callbacks().Windows([]stats.Window{{K: 1000 + k, Revision: 1, Parts: []stats.Part{p}}})
+	}
+	p50 := float64(all.Measures.Latency.Quantile(0.5)) / 1e6
+	low, high, _ := course.Interval("", 0.5)
+	return &results.Document{
+		Requests: all.Counts.Sent(), OK: all.Counts.OK, Failed: all.Counts.Failed, Rate: 50, Series: course.Series(),
+		Latency: results.Quantiles{
+			P50: &p50, Intervals: map[string][]float64{"p50": {float64(low) / 1e6, float64(high) / 1e6}},
+		},
+	}
+}
+
+// A change that is none is called clear about one time in 20 at most; a change that is there is found.
+func TestOnlyRealChangesAreClear(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	clear := map[string]int{}
+	const runs = 100
+	for range runs {
+		before := simulated(random, 1, 0.02)
+		for name, after := range map[string]*results.Document{
+			"same": simulated(random, 1, 0.02), "worse": simulated(random, 1.15, 0.06),
+		} {
+			for _, l := range Of(before, after).Lines {
+				if l.Change != nil && l.Change.Low != nil && l.Change.Clear() {
+					clear[name+" "+l.Figure]++
+				}
+			}
+		}
+	}
+	t.Log(clear)
+	require.LessOrEqual(t, clear["same p50"], runs/12)
+	require.LessOrEqual(t, clear["same error_rate"], runs/12)
+	require.Greater(t, clear["worse p50"], runs*9/10)
+	require.Greater(t, clear["worse error_rate"], runs*9/10)
+}
+
+func TestLimits(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	c := Of(simulated(random, 1, 0), simulated(random, 1.3, 0.1))
+	for text, want := range map[string]bool{
+		"p50 > +10%": true, "p50>10%": true, "p50 > 50%": false, "error_rate > +5%": true, "error_rate > 20%": false,
+		"rate < -5%": false,
+	} {
+		l, err := ParseLimit(text)
+		require.NoError(t, err, text)
+		exceeded, _, err := l.Exceeded(c)
+		require.NoError(t, err, text)
+		require.Equal(t, want, exceeded, text)
+	}
+	for text, want := range map[string]string{
+		"p99": "must be a figure and a change", "p99 > 10ms": "must be a figure",
+		"p98 > 10%": "must be one of error_rate",
+	} {
+		_, err := ParseLimit(text)
+		require.ErrorContains(t, err, want)
+	}
+	l, err := ParseLimit("p99{login} > 10%")
+	require.NoError(t, err)
+	_, _, err = l.Exceeded(c)
+	require.ErrorIs(t, err, ErrNotMeasured)
+
+	slow := simulated(random, 1.3, 0)
+	slow.Workflows = []results.Workflow{{Name: "login"}}
+	l, err = ParseLimit("p50{login} > -1%")
+	require.NoError(t, err)
+	slow.Latency.Intervals = nil
+	exceeded, text, err := l.Exceeded(Of(slow, slow))
+	require.NoError(t, err, "the only workflow is the whole job")
+	require.True(t, exceeded)
+	require.Equal(t, "it is +0.0%, without an interval, so it may be chance", text)
+}
+
+func TestPlansAreCompared(t *testing.T) {
+	plan := func(load, url string) *results.Document {
+		return &results.Document{Plan: []results.Plan{{Workflow: "home", Load: load, Method: "GET", URL: url}}}
+	}
+	a := plan("10/s for 1m", "http://127.0.0.1:80/a")
+	require.Empty(t, Differences(a, plan("10/s for 1m", "https://staging:81/a")), "another host is the same plan")
+	require.Equal(t, []string{"workflow home: 10/s for 1m GET /a, then 20/s for 1m GET /a"},
+		Differences(a, plan("20/s for 1m", "http://127.0.0.1:80/a")))
+	more := plan("10/s for 1m", "http://127.0.0.1:80/a")
+	more.Plan[0].Planned = 7
+	require.Equal(t, []string{"workflow home: 0 planned requests, then 7"}, Differences(a, more), "in a later stage")
+	require.Equal(t, []string{"600 and 0 planned requests"}, Differences(&results.Document{Planned: 600}, a))
+}
+
+func TestTheOldestFilesHaveNoErrorsOfWorkflows(t *testing.T) {
+	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
+	require.NoError(t, err)
+	c := Of(d, d)
+	for text, want := range map[string]error{"error_rate{steady} > 1%": ErrNotMeasured, "p99{steady} > 1%": nil} {
+		l, err := ParseLimit(text)
+		require.NoError(t, err)
+		_, _, err = l.Exceeded(c)
+		require.ErrorIs(t, err, want)
+	}
+}

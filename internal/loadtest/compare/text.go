@@ -1,0 +1,92 @@
+package compare
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/export"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// header returns the names of the columns.
+func header() []string { return []string{"", "before", "after", "change", "95 % interval", ""} }
+
+// Text returns the comparison as a table for a terminal.
+func (c Comparison) Text() string {
+	var out strings.Builder
+	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	part := ""
+	fmt.Fprintln(table, strings.Join(header(), "\t"))
+	for _, l := range c.Lines {
+		if l.Part != part {
+			part = l.Part
+			fmt.Fprintf(table, "\n%s\n", part)
+		}
+		fmt.Fprintln(table, strings.Join(append([]string{l.Figure}, l.cells()...), "\t"))
+	}
+	_ = table.Flush() // writing to memory cannot fail
+	var trimmed strings.Builder
+	for line := range strings.Lines(out.String()) {
+		trimmed.WriteString(strings.TrimRight(line, " \n") + "\n")
+	}
+	return trimmed.String()
+}
+
+// Markdown returns the comparison as tables, one for each part.
+func (c Comparison) Markdown() string {
+	var out strings.Builder
+	for i := 0; i < len(c.Lines); {
+		part := c.Lines[i].Part
+		var table [][]string
+		for ; i < len(c.Lines) && c.Lines[i].Part == part; i++ {
+			table = append(table, append([]string{c.Lines[i].Figure}, c.Lines[i].cells()...))
+		}
+		if part != "" {
+			out.WriteString("**" + export.Code(part) + "**\n\n")
+		}
+		export.Table(&out, header(), table)
+	}
+	return out.String()
+}
+
+// cells returns the columns of a line after its name.
+func (l *Line) cells() []string {
+	value := export.Milliseconds
+	unit := "%"
+	switch l.Figure {
+	case "error_rate":
+		unit = " points"
+		value = func(v *float64) string {
+			if v == nil {
+				return ""
+			}
+			return fmt.Sprintf("%.3g %%", 100**v)
+		}
+	case "rate":
+		value = func(v *float64) string { return results.RateText(*v) }
+	case highestRate:
+		value = func(v *float64) string { return results.PerSecond(*v) }
+	}
+	cells := []string{value(l.A), value(l.B), "", "", ""}
+	if l.Change == nil {
+		return cells
+	}
+	cells[2] = fmt.Sprintf("%+.1f%s", 100*l.Change.Value, unit)
+	if l.Change.Low != nil {
+		cells[3] = fmt.Sprintf("%+.1f to %+.1f%s", 100**l.Change.Low, 100**l.Change.High, unit)
+		cells[4] = l.direction()
+	}
+	return cells
+}
+
+// direction describes a change whose interval is known.
+func (l *Line) direction() string {
+	switch {
+	case !l.Change.Clear():
+		return "no clear change"
+	case (l.Change.Value < 0) != (l.Figure == highestRate):
+		return "better"
+	}
+	return "worse"
+}

@@ -1,0 +1,53 @@
+package export
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/junit"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// JUnit returns the result as a JUnit file: a test for the run as a whole, and one for each threshold.
+func JUnit(d *results.Document) ([]byte, error) {
+	class := "windtunnel." + d.Name
+	s := junit.Suite{Name: d.Name, Time: fmt.Sprintf("%.3f", d.ElapsedMS/1000)}
+	for _, p := range d.Plan {
+		s.Properties = append(s.Properties, junit.Property{Name: "load " + p.Workflow, Value: p.Load + " " + p.URL})
+		if len(p.Tags) > 0 {
+			s.Properties = append(s.Properties, junit.Property{Name: "tags " + p.Workflow, Value: p.Tags.String()})
+		}
+	}
+	run := junit.Case{Class: class, Name: "run", Out: fmt.Sprintf(
+		"%d of %d requests sent, %d ok, %d failed, %d no answer", d.Requests, d.Planned, d.OK, d.Failed, d.Unknown)}
+	crossed := false
+	for _, t := range d.Thresholds {
+		crossed = crossed || t.Crossed
+	}
+	reason := d.State + ": " + cmp.Or(d.Message, run.Out)
+	switch verdict := Verdict(d); {
+	case verdict == "passed":
+	case verdict == "failed" && crossed: // the threshold has the failure
+	case verdict == "failed":
+		run.Failure = &junit.Problem{Message: reason, Kind: "failed", Text: run.Out}
+	default:
+		run.Error = &junit.Problem{Message: reason, Kind: verdict, Text: run.Out}
+	}
+	s.Cases = append(s.Cases, run)
+	for _, t := range d.Thresholds {
+		if t.Default && !t.Crossed {
+			continue
+		}
+		c := junit.Case{Class: class, Name: t.Condition(), Out: t.Seen}
+		if t.Crossed && !t.Accepted {
+			must := strings.TrimPrefix(t.Condition(), t.Name+" ")
+			c.Failure = &junit.Problem{Message: t.Seen + ", must be " + must, Kind: "threshold", Text: t.Meaning}
+		}
+		s.Cases = append(s.Cases, c)
+	}
+	var out bytes.Buffer
+	err := junit.Write(&out, s)
+	return out.Bytes(), err
+}

@@ -1,0 +1,235 @@
+package export
+
+import (
+	"fmt"
+	"html"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// Markdown returns the result as a short report.
+func Markdown(d *results.Document) ([]byte, error) {
+	var b strings.Builder
+	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), Verdict(d))
+	if d.Message != "" {
+		fmt.Fprintf(&b, "%s\n\n", Code(d.Message))
+	}
+	if !d.Complete {
+		b.WriteString("**The result is incomplete**: not every planned request is accounted for.\n\n")
+	}
+	highest(&b, d.HighestRate)
+	thresholds(&b, d.Thresholds)
+	Table(&b, []string{"", "planned", "sent", "ok", "failed", "no answer", "p50", "p95", "p99", "max"}, rows(d))
+	notes(&b, d)
+	phases(&b, d.PhasesInOrder())
+	causes(&b, d.Causes)
+	failures(&b, d.FirstFailures())
+	for _, p := range d.Plan {
+		fmt.Fprintf(&b, "- %s: %s, %s", Code(p.Workflow), p.Load, Code(strings.TrimSpace(p.Method+" "+p.URL)))
+		if len(p.Tags) > 0 {
+			fmt.Fprintf(&b, ", %s", Code(p.Tags.String()))
+		}
+		b.WriteByte('\n')
+	}
+	if d.Started != nil {
+		fmt.Fprintf(&b, "\n%s, %.1f s, job %s\n", d.Started.Format(time.RFC3339), d.ElapsedMS/1000, Code(d.Job))
+	}
+	return []byte(b.String()), nil
+}
+
+// Verdict returns the result in a word or two.
+func Verdict(d *results.Document) string {
+	switch d.ExitCode {
+	case exitcode.Held, exitcode.NotWritten:
+		return "passed"
+	case exitcode.Incomplete:
+		return "incomplete"
+	case exitcode.Unreliable:
+		return "no verdict"
+	case exitcode.Cancelled:
+		return "cancelled"
+	}
+	return "failed"
+}
+
+func thresholds(b *strings.Builder, all []results.Threshold) {
+	var table [][]string
+	for _, t := range all {
+		if t.Default && !t.Crossed {
+			continue
+		}
+		mark := "✅"
+		switch {
+		case t.Accepted:
+			mark = "⚠️"
+		case t.Crossed:
+			mark = "❌"
+		}
+		table = append(table, []string{mark, Code(t.Condition()), plain(t.Seen), plain(t.Margin)})
+	}
+	if len(table) > 0 {
+		Table(b, []string{"", "threshold", "result", ""}, table)
+	}
+}
+
+func rows(d *results.Document) [][]string {
+	table := [][]string{row("all", d.Planned, results.Counts{
+		Requests: d.Requests, OK: d.OK, Failed: d.Failed, Unknown: d.Unknown,
+	}, d.Latency)}
+	for i := range d.Workflows {
+		w := &d.Workflows[i]
+		if len(d.Workflows) > 1 {
+			table = append(table, row(Code(w.Name), planned(w.Counts), w.Counts, w.Latency))
+		}
+		for _, s := range w.Steps {
+			table = append(table, row(Code(w.Name)+" "+Code(s.Name), planned(s.Counts), s.Counts, s.Service))
+		}
+	}
+	return table
+}
+
+func planned(n results.Counts) uint64 {
+	sum := n.Requests
+	for _, more := range n.NotSent {
+		sum += more
+	}
+	return sum
+}
+
+// notes says what the table does not show.
+func notes(b *strings.Builder, d *results.Document) {
+	var lines []string
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if d.Throughput > 0 {
+		add("%.4g requests a second were sent, %.4g were answered.", d.Rate, d.Throughput)
+	}
+	if d.Interrupted > 0 {
+		add("%d were in flight when the load was stopped; they are no errors.", d.Interrupted)
+	}
+	if i := d.Iterations; i != nil {
+		add("%d iterations of %d planned: %d ok, %d failed; p50 %s with pauses, %s without.",
+			i.OK+i.Failed+i.Unknown+i.Interrupted, i.Planned, i.OK, i.Failed+i.Unknown,
+			Milliseconds(i.Duration.P50), Milliseconds(i.WithoutPauses.P50))
+	}
+	if d.CountsIterations() {
+		add(results.IterationsNote)
+	}
+	if len(lines) > 0 {
+		fmt.Fprintf(b, "%s\n\n", strings.Join(lines, " "))
+	}
+}
+
+func row(name string, planned uint64, n results.Counts, times results.Quantiles) []string {
+	return []string{
+		name, count(planned), count(n.Requests), count(n.OK), count(n.Failed), count(n.Unknown),
+		Milliseconds(times.P50), Milliseconds(times.P95), Milliseconds(times.P99), Milliseconds(times.Max),
+	}
+}
+
+// maxCauses is how many causes of failures are listed.
+const maxCauses = 10
+
+func causes(b *strings.Builder, all []results.Cause) {
+	var table [][]string
+	for _, c := range all {
+		if c.Outcome != "ok" && c.Outcome != "interrupted" && len(table) < maxCauses {
+			table = append(table, []string{fmt.Sprint(c.Count), Code(c.Cause), Code(c.Example)})
+		}
+	}
+	if len(table) > 0 {
+		Table(b, []string{"requests", "cause of failure", "example"}, table)
+	}
+}
+
+func phases(b *strings.Builder, all []results.Phase) {
+	var table [][]string
+	for _, p := range all {
+		table = append(table, []string{p.Name, count(p.Count), Milliseconds(p.P50), Milliseconds(p.P99)})
+	}
+	if len(table) > 0 {
+		Table(b, []string{"phase", "requests", "p50", "p99"}, table)
+	}
+}
+
+// failures shows the first failed request of each cause, as folded text.
+func failures(b *strings.Builder, all []results.Failure) {
+	for i := range all[:min(len(all), maxCauses)] {
+		f := &all[i]
+		text := f.Request.String()
+		if f.Answer != nil {
+			text += "\n" + f.Answer.String()
+		}
+		text = harmless(text)
+		fence := "```"
+		for strings.Contains(text, fence) {
+			fence += "`"
+		}
+		fmt.Fprintf(b, "<details><summary><code>%s</code></summary>\n\n%stext\n%s%s\n\n</details>\n\n",
+			html.EscapeString(oneLine(f.Title())), fence, text, fence)
+	}
+}
+
+// harmless replaces the characters of a text that have no place in a file for people.
+func harmless(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' {
+			return '\ufffd'
+		}
+		return r
+	}, text)
+}
+
+func oneLine(text string) string {
+	return strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " ")
+}
+
+// Milliseconds formats a time with its unit; nothing for nil.
+func Milliseconds(value *float64) string {
+	switch {
+	case value == nil:
+		return ""
+	case *value >= 1000:
+		return fmt.Sprintf("%.2f s", *value/1000)
+	}
+	return fmt.Sprintf("%.3g ms", *value)
+}
+
+// Table writes a table. Its cells are Markdown.
+func Table(b *strings.Builder, header []string, table [][]string) {
+	line := make([]string, len(header))
+	for i, name := range header {
+		line[i] = "---"
+		if name != "" && i > 0 && len(table) > 0 && isNumber(table[0][i]) {
+			line[i] = "---:"
+		}
+	}
+	for _, cells := range append([][]string{header, line}, table...) {
+		fmt.Fprintf(b, "| %s |\n", strings.Join(cells, " | "))
+	}
+	b.WriteString("\n")
+}
+
+func isNumber(cell string) bool { return cell != "" && cell[0] >= '0' && cell[0] <= '9' }
+
+// Code returns a text of a user as inline code, where neither markup nor a mention has an effect, also in a table.
+func Code(text string) string {
+	text = oneLine(text)
+	if text == "" {
+		return ""
+	}
+	fence := "`"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	if strings.HasPrefix(text, "`") || strings.HasSuffix(text, "`") {
+		text = " " + text + " "
+	}
+	return fence + strings.ReplaceAll(text, "|", `\|`) + fence
+}
+
+// plain returns a text of windtunnel for a table.
+func plain(text string) string { return strings.ReplaceAll(text, "|", `\|`) }

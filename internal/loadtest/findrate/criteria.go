@@ -1,0 +1,90 @@
+package findrate
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+)
+
+var conjunction = regexp.MustCompile(`(?i)\s+and\s+|\s*&&\s*`)
+
+// SplitCriteria returns the conditions of a text like "p99 < 200ms and error_rate < 1%". Names of workflows in braces
+// may contain the word and.
+func SplitCriteria(text string) (conditions []string) {
+	begin := 0
+	for _, at := range conjunction.FindAllStringIndex(text, -1) {
+		if before := text[:at[0]]; strings.Count(before, "{") == strings.Count(before, "}") {
+			conditions = append(conditions, text[begin:at[0]])
+			begin = at[1]
+		}
+	}
+	return append(conditions, text[begin:])
+}
+
+// CheckCriterion returns an error if a condition does not tell a rate that holds from one that is too high.
+func CheckCriterion(c *jobfile.Condition) error {
+	upper := c.Operator[0] == '<'
+	switch c.Figure {
+	case jobfile.Quantile, jobfile.Mean, jobfile.ErrorRate:
+		if !upper {
+			return errors.New("gets easier with a higher rate: write <")
+		}
+	case jobfile.SuccessRate:
+		if upper {
+			return errors.New("gets easier with a higher rate: write >")
+		}
+	default:
+		return errors.New("depends on the rate and the length of a step: " +
+			"use response times, error_rate or success_rate")
+	}
+	if c.Of.Tag.Name != "" {
+		return errors.New("a search cannot be about a tag: name a workflow or a step")
+	}
+	if c.Abort {
+		return errors.New("a step cannot be aborted: leave out abort")
+	}
+	return nil
+}
+
+// FewErrors is the criterion about errors of a search that has none.
+const FewErrors = "error_rate < 1%"
+
+// CountsErrors reports whether a criterion is about errors.
+func CountsErrors(c jobfile.Condition) bool {
+	return c.Figure == jobfile.ErrorRate || c.Figure == jobfile.SuccessRate
+}
+
+// Allowed returns which share of the requests may be bad: slower than a response time, or failed.
+func Allowed(c *jobfile.Condition) float64 {
+	switch c.Figure {
+	case jobfile.ErrorRate:
+		return c.Limit
+	case jobfile.SuccessRate:
+		return 1 - c.Limit
+	case jobfile.Quantile:
+		return 1 - c.Quantile
+	}
+	return 0.5 // an average is exceeded by all requests or by none
+}
+
+// SmallestShare returns the smallest share of requests of which a criterion speaks.
+func SmallestShare(criteria []jobfile.Condition) float64 {
+	smallest := 1.0
+	for i := range criteria {
+		smallest = min(smallest, math.Max(Allowed(&criteria[i]), 0.001))
+	}
+	return smallest
+}
+
+// Text returns the criteria as one sentence.
+func Text(criteria []jobfile.Condition) string {
+	texts := make([]string, len(criteria))
+	for i := range criteria {
+		texts[i] = fmt.Sprintf("%s %s", criteria[i].Name, criteria[i].Bound)
+	}
+	return strings.Join(texts, " and ")
+}

@@ -1,0 +1,220 @@
+package findrate
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// Windows collects the windows of a step, which show how response times develop in it. It is safe for concurrent use.
+type Windows struct {
+	mu     sync.Mutex
+	newest map[int64]stats.Window
+}
+
+// Add adds windows, or newer revisions of them.
+func (w *Windows) Add(windows []stats.Window) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.newest == nil {
+		w.newest = map[int64]stats.Window{}
+	}
+	for i := range windows {
+		if old, known := w.newest[windows[i].K]; !known || windows[i].Revision > old.Revision {
+			w.newest[windows[i].K] = windows[i]
+		}
+	}
+}
+
+// steady returns the windows in which all of the load was due, without the warm-up, and how many there are from the
+// first answer on: nothing has ended in those that are missing.
+func (w *Windows) steady(size, warmUp, length time.Duration) (windows []stats.Window, count int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	first := int64(math.MaxInt64)
+	for k := range w.newest {
+		first = min(first, k)
+	}
+	from, to := int64((warmUp+size-1)/size), int64(length/size)
+	for k, window := range w.newest {
+		if k >= first+from && k < first+to {
+			windows = append(windows, window)
+		}
+	}
+	slices.SortFunc(windows, func(a, b stats.Window) int { return cmp.Compare(a.K, b.K) })
+	if len(windows) > 1 && windows[0].K > first+from {
+		windows = windows[1:] // the first answer came somewhere in it
+	}
+	if len(windows) > 0 {
+		count = int(first + to - windows[0].K)
+	}
+	return windows, count
+}
+
+// Taken is a step that has run.
+type Taken struct {
+	Rate           float64 // in arrivals a second
+	Length, WarmUp time.Duration
+	Took           time.Duration
+	Criteria       []jobfile.Condition
+	Timeout        time.Duration // of requests
+	Ending         *outcome.Ending
+	Windows        *Windows
+
+	// Processors is the share of this machine's processors that the load generator has used, 0 to 1; 0: not known.
+	Processors float64
+}
+
+// Measure returns what a step says for the search, and for people.
+func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
+	measured := t.Ending.Course.Measured()
+	all := measured.Of("", "")
+	size := stats.DefaultConfig().Size
+	windows, count := t.Windows.steady(size, t.WarmUp, t.Length)
+	answered := uint64(0)
+	for i := range windows {
+		answered += windows[i].Counts().Answered()
+	}
+	step := ratesearch.Step{
+		Rate: t.Rate, Took: t.Took, Requests: float64(all.Counts.Planned()),
+		Answered: float64(answered) / max(1, float64(count)) / size.Seconds(),
+	}
+	latency, delay := &all.Measures.Latency, &all.Measures.SendLag
+	row := results.RateStep{
+		Rate: t.Rate, Answered: step.Answered, Seconds: t.Took.Seconds(), Requests: t.Ending.Document().Requests,
+		Errors: float64(all.Counts.Errors()) / float64(max(1, all.Counts.Measured())),
+		P50:    milliseconds(latency, 0.5), P99: milliseconds(latency, 0.99), DelayP99: milliseconds(delay, 0.99),
+		Result: results.StepHolds, Processors: t.Processors,
+	}
+	slow := false // the first criterion that does not hold is a response time
+	for i := range t.Criteria {
+		c := &t.Criteria[i]
+		bad, allowed, reason := badRequests(c, measured)
+		if limit := t.responseTime(c); bad <= allowed && ratesearch.Grows(means(windows, c.Of), size, limit) {
+			bad, reason = step.Requests, "response times keep growing"
+		}
+		if bad > allowed && row.Reason == "" {
+			row.Result, row.Reason = results.StepExceeds, reason
+			slow = c.Figure == jobfile.Quantile || c.Figure == jobfile.Mean
+		}
+		if i == 0 || bad/allowed > step.Bad/step.Allowed || bad == 0 && step.Bad == 0 && allowed < step.Allowed {
+			step.Bad, step.Allowed = min(bad, step.Requests), allowed
+		}
+	}
+	if why := late(all); step.Requests == 0 || slow && why != "" {
+		step.Late, row.Result, row.Reason = true, results.StepLate, cmp.Or(why, "nothing was sent")
+	}
+	return step, row
+}
+
+// responseTime returns the response time that a growing queue must not reach.
+func (t *Taken) responseTime(c *jobfile.Condition) time.Duration {
+	if c.Figure == jobfile.Quantile || c.Figure == jobfile.Mean {
+		return time.Duration(c.Limit)
+	}
+	return t.Timeout // then requests fail
+}
+
+// badRequests returns how many requests were too slow or failed, and how many may. Those that were not sent since too
+// many waited for their answers are bad, too.
+func badRequests(c *jobfile.Condition, measured *series.Measured) (bad, allowed float64, reason string) {
+	sum := measured.Of(c.Of.Datacenter, c.Of.Workflow)
+	counts, latency := sum.Counts, &sum.Measures.Latency
+	if c.Of.Step != "" {
+		counts, latency = stats.Counts{}, &stats.Sketch{}
+		for i := range sum.Steps {
+			if sum.Steps[i].Name == c.Of.Step {
+				counts, latency = sum.Steps[i].Counts, &sum.Steps[i].Service
+			}
+		}
+	}
+	requests := float64(counts.Measured())
+	switch c.Figure {
+	case jobfile.Quantile:
+		requests = float64(latency.Count())
+		bad = requests - float64(latency.AtMost(time.Duration(c.Limit)))
+		reason = fmt.Sprintf("%s was %s", c.Name, outcome.Duration(latency.Quantile(c.Quantile)))
+	case jobfile.Mean:
+		if requests = float64(latency.Count()); float64(latency.Mean()) > c.Limit {
+			bad = requests
+		}
+		reason = fmt.Sprintf("%s was %s", c.Name, outcome.Duration(latency.Mean()))
+	default:
+		bad = float64(counts.Errors())
+		reason = fmt.Sprintf("%.3g%% of the requests failed", 100*bad/max(1, requests))
+	}
+	allowed = max(Allowed(c)*requests, 0.5)
+	if waiting := counts.NotSent[stats.NotStarted]; waiting > 0 {
+		bad += float64(waiting)
+		reason = "too many were waiting"
+	}
+	return bad, allowed, reason
+}
+
+// means returns the average response time of a part of the job in each window.
+func means(windows []stats.Window, of jobfile.Part) (all []time.Duration) {
+	for i := range windows {
+		var sum stats.Sketch
+		for j := range windows[i].Parts {
+			p := &windows[i].Parts[j]
+			inWorkflow := of.Workflow == "" || of.Workflow == p.Workflow
+			if inWorkflow && (of.Datacenter == "" || of.Datacenter == p.Datacenter) {
+				requests := p.Tally.InRequests()
+				sum.Merge(&requests.Measures.Latency)
+			}
+		}
+		if sum.Count() > 0 {
+			all = append(all, sum.Mean())
+		}
+	}
+	return all
+}
+
+// unreliable is the generator delay from which on any result is: the default of thresholds.send_lag_p99.
+const unreliable = 100 * time.Millisecond
+
+// late returns why the response times of a step are those of the load generator; it is empty if they are the target's.
+func late(all *series.Sum) string {
+	if 100*all.Counts.NoResources > all.Counts.Planned() {
+		return "no files, ports or memory left"
+	}
+	// Requests that are late come together, and then wait for each other at the target, too.
+	delay := all.Measures.SendLag.Quantile(0.99)
+	if delay <= min(unreliable, all.Measures.Latency.Quantile(0.99)/4) {
+		return ""
+	}
+	return fmt.Sprintf("the generator was %s late", outcome.Duration(delay))
+}
+
+// CoolDown returns how long to wait after the step. When requests time out, an overloaded target may still work on
+// them. Otherwise the end of the step was the end of that work.
+func (t *Taken) CoolDown(s ratesearch.Step) time.Duration {
+	unanswered := t.Ending.Result.InRequests().Counts.Unknown
+	if unanswered == 0 || s.Answered >= s.Rate {
+		return 0
+	}
+	const longest = 10 * time.Second
+	if s.Answered <= 0 {
+		return longest
+	}
+	backlog := time.Duration((s.Rate/s.Answered - 1) * float64(t.Length))
+	return min(max(0, backlog-(t.Took-t.Length)), longest)
+}
+
+func milliseconds(s *stats.Sketch, q float64) *float64 {
+	if s.Count() == 0 {
+		return nil
+	}
+	ms := float64(s.Quantile(q)) / float64(time.Millisecond)
+	return &ms
+}

@@ -1,0 +1,64 @@
+package findrate
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// Summarize sets in h what is known so far: the highest rate, what prevents a higher one, and why. stopped is set if
+// the search was ended from outside.
+func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
+	h.Rate, h.Low, h.High, h.Reason = Rounded(d.Estimate.Rate), Rounded(d.Low), nil, ""
+	if !math.IsInf(d.High, 1) {
+		high := Rounded(d.High)
+		h.High = &high
+	}
+	switch {
+	case stopped:
+		h.Limit = results.LimitStopped
+	case d.State == ratesearch.Searching:
+		h.Limit = ""
+	case d.State == ratesearch.Generator:
+		h.Limit = results.LimitGenerator
+	case d.State == ratesearch.AllHold:
+		h.Limit = results.LimitTime
+	default:
+		h.Limit = results.LimitTarget
+	}
+	if next := above(h); next != nil {
+		h.Reason = fmt.Sprintf("at %s: %s", results.PerSecond(next.Rate), next.Reason)
+		if next.Result == results.StepExceeds && next.Requests > 50 && next.Answered < 0.95*next.Rate {
+			h.Reason += fmt.Sprintf("; the target answered %s", results.PerSecond(next.Answered))
+		}
+		h.Reason += processors(next)
+	}
+}
+
+// above returns the step with the lowest rate above the highest one that did not hold; nil if there is none.
+func above(h *results.HighestRate) (next *results.RateStep) {
+	for i := range h.Steps {
+		s := &h.Steps[i]
+		blamed := s.Result == results.StepExceeds
+		if h.Limit == results.LimitGenerator {
+			blamed = s.Result == results.StepLate
+		}
+		if blamed && s.Rate > h.Rate && (next == nil || s.Rate < next.Rate) {
+			next = s
+		}
+	}
+	return next
+}
+
+// processors names the resource that a late load generator lacked, as far as that is known.
+func processors(s *results.RateStep) string {
+	switch {
+	case s.Result != results.StepLate || s.Processors == 0:
+		return ""
+	case s.Processors > 0.7:
+		return fmt.Sprintf("; it used %.0f %% of this machine's processors", 100*s.Processors)
+	}
+	return fmt.Sprintf("; it got only %.0f %% of this machine's processors", 100*s.Processors)
+}

@@ -1,0 +1,257 @@
+package jobfile
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/yamlfile"
+)
+
+// content is a body that is written as something else than its text.
+type content struct {
+	target *load.Target
+	form   contentForm
+}
+
+type contentForm int
+
+const (
+	asJSON contentForm = iota
+	asForm
+	asMultipart
+	asFile
+)
+
+// credentials are the value of an Authorization header.
+type credentials struct {
+	target *load.Target
+	scheme string // "Basic" or "Bearer"
+}
+
+// compressed is a target whose answers may be compressed.
+type compressed load.Target
+
+// imply adds a header that follows from another key, or with an empty name the method, unless the file has its own. An
+// empty one in the file leaves the header out.
+func (r *reader) imply(name, value string) {
+	r.implied = append(r.implied, load.Header{Name: name, Value: value})
+}
+
+// complete adds what the keys of a request imply. path is that of its workflow.
+func (r *reader) complete(path string, t *load.Target) {
+	for _, h := range r.implied {
+		if h.Name == "" {
+			if !r.has(path + ".http.method") {
+				t.Method = h.Value
+			}
+			continue
+		}
+		isSame := func(own load.Header) bool { return strings.EqualFold(own.Name, h.Name) }
+		if own := slices.IndexFunc(t.Headers, isSame); own < 0 {
+			t.Headers = append(t.Headers, h)
+		} else if t.Headers[own].Value == "" {
+			t.Headers = slices.Delete(t.Headers, own, own+1)
+		}
+	}
+	r.implied = nil
+	if len(t.RedirectHosts) > 0 && t.Redirects == 0 && !r.has(path+".http.redirects") {
+		t.Redirects = usualRedirects
+	}
+}
+
+// usualRedirects are enough to sign on at another host, and to come back.
+const usualRedirects = 10
+
+// body reads the body of a request.
+func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
+	if len(to.target.Body) > 0 {
+		return n.Errorf(path, "there is another body: write one of body, json, form, multipart and body_file")
+	}
+	var kind string
+	switch to.form {
+	case asJSON:
+		kind = "application/json"
+		to.target.Body, to.target.TypedBody, err = jsonText(path, n)
+	case asForm:
+		kind = "application/x-www-form-urlencoded"
+		to.target.Body, err = r.form(path, n)
+	case asMultipart:
+		kind, to.target.Body, err = r.multipart(path, n)
+	case asFile:
+		text, isText := n.Text()
+		if !isText {
+			return n.Errorf(path, "must be the path of a file")
+		}
+		kind = typeOf(text)
+		to.target.Body, err = r.sentFile(path, n, text)
+	}
+	r.imply("", http.MethodPost)
+	r.imply("Content-Type", kind)
+	return err
+}
+
+// sentFile returns the content of a file that is a part of a request.
+func (r *reader) sentFile(path string, n yamlfile.Node, name string) ([]byte, error) {
+	var data fileContent
+	err := r.file(path, n, name, &data)
+	return literalUnlessText(data), err
+}
+
+// literalUnlessText marks what looks like a placeholder in a file that is not text, such as a picture: it is none.
+func literalUnlessText(data []byte) []byte {
+	if utf8.Valid(data) {
+		return data
+	}
+	return bytes.ReplaceAll(data, []byte("${"), []byte("${!"))
+}
+
+// jsonText returns a value of the file in JSON; values for its placeholders keep their types. A text that is a JSON
+// object or array itself is taken as it is.
+func jsonText(path string, n yamlfile.Node) (body []byte, typed bool, err error) {
+	text, isText := n.Text()
+	if start := strings.TrimSpace(text); isText && (strings.HasPrefix(start, "{") || strings.HasPrefix(start, "[")) {
+		return []byte(text), false, nil
+	}
+	data, err := n.JSON()
+	var mistake *Error
+	if errors.As(err, &mistake) {
+		mistake.Key = strings.TrimSuffix(join(path, mistake.Key), ".")
+	}
+	return data, true, err
+}
+
+// placeholder is a value of another workflow, which is encoded when it is inserted.
+var placeholder = regexp.MustCompile(`\$\{[^}]*\}`)
+
+// form returns names and texts as the body of a form.
+func (r *reader) form(path string, n yamlfile.Node) ([]byte, error) {
+	var fields []load.Header
+	if err := r.headers(path, n, &fields); err != nil {
+		return nil, err
+	}
+	var out strings.Builder
+	for i, f := range fields {
+		if i > 0 {
+			out.WriteByte('&')
+		}
+		out.WriteString(url.QueryEscape(f.Name) + "=")
+		at := 0
+		for _, found := range placeholder.FindAllStringIndex(f.Value, -1) {
+			out.WriteString(url.QueryEscape(f.Value[at:found[0]]) + f.Value[found[0]:found[1]])
+			at = found[1]
+		}
+		out.WriteString(url.QueryEscape(f.Value[at:]))
+	}
+	return []byte(out.String()), nil
+}
+
+// typeOf returns the content type of a file by its name.
+func typeOf(name string) string {
+	kind := mime.TypeByExtension(filepath.Ext(name))
+	if kind == "" {
+		return "application/octet-stream"
+	}
+	return kind
+}
+
+// authorize adds the header of basic or bearer authentication.
+func (r *reader) authorize(text string, to credentials) error {
+	if to.scheme == "Basic" {
+		if !strings.Contains(text, ":") {
+			return errors.New("must be USER:PASSWORD")
+		}
+		for _, found := range placeholder.FindAllString(text, -1) {
+			if !r.environment.is(found[len("${"):]) {
+				return errors.New("values of workflows cannot be encoded here: use bearer, or an Authorization header")
+			}
+		}
+		inserted, secret, err := r.environment.insert(text)
+		if err != nil {
+			return err
+		}
+		text = base64.StdEncoding.EncodeToString([]byte(inserted))
+		if secret {
+			text = r.environment.encoded(text)
+		}
+	}
+	if slices.ContainsFunc(r.implied, func(h load.Header) bool { return h.Name == "Authorization" }) {
+		return errors.New("write one of basic and bearer")
+	}
+	r.imply("Authorization", to.scheme+" "+text)
+	return nil
+}
+
+// conditions are the checks of one kind.
+type conditions struct {
+	target *load.Target
+	kind   load.CheckKind
+}
+
+// check reads the checks of one kind: names with texts, or a text or a list of them.
+func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
+	add := func(name, want string) {
+		to.target.Checks = append(to.target.Checks, load.Check{Kind: to.kind, Name: name, Want: want})
+	}
+	if to.kind == load.CheckJSON || to.kind == load.CheckHeader {
+		var wanted []load.Header
+		err := r.headers(path, n, &wanted)
+		for _, w := range wanted {
+			add(w.Name, w.Value)
+		}
+		return err
+	}
+	items, isList := n.Items()
+	if !isList {
+		items = []yamlfile.Node{n}
+	}
+	if to.kind == load.CheckStatus && isList { // any of them is OK
+		var all []string
+		for _, item := range items {
+			text, _ := item.Text()
+			all = append(all, text)
+		}
+		add("", strings.Join(all, ", "))
+		return nil
+	}
+	for _, item := range items {
+		text, isText := item.Text()
+		if !isText {
+			return item.Errorf(path, "must be a text, or a list of texts")
+		}
+		if to.kind == load.CheckTime {
+			limit, err := parseDuration(text)
+			if err != nil {
+				return item.Errorf(path, "%q: %v", text, err)
+			}
+			text = limit.String()
+		}
+		if to.kind == load.CheckNoJSON {
+			add(text, "")
+			continue
+		}
+		add("", text)
+	}
+	return nil
+}
+
+// parseVersion parses "2", "1.1", "HTTP/2" and "h2".
+func parseVersion(text string) (load.HTTPVersion, error) {
+	plain := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "http/"), ".0")
+	for v := load.HTTPAuto; v <= load.HTTP2; v++ {
+		if plain == v.String() || v == load.HTTP2 && plain == "h2" {
+			return v, nil
+		}
+	}
+	return 0, fmt.Errorf("must be %v, %v or %v", load.HTTPAuto, load.HTTP1, load.HTTP2)
+}

@@ -1,0 +1,186 @@
+package jobfile
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/yamlfile"
+)
+
+// The prefixes of placeholders for environment variables.
+const (
+	ofEnvironment = "env."
+	ofSecrets     = "secrets."
+)
+
+// environment inserts the user's environment variables:
+//
+//	${env.NAME}            the variable's value
+//	${env.NAME:-default}   the default if the variable is not set, or empty
+//	${secrets.NAME}        the variable's value, which is shown nowhere: it stays a placeholder until it is sent
+//
+// In requests, values are encoded for their place, like those of earlier workflows.
+type environment struct {
+	lookup  func(name string) (string, bool)
+	names   []string     // of workflows and steps: "env.x" is a value of a workflow called env
+	secrets []load.Value // used so far, by their placeholders
+}
+
+func newEnvironment() *environment { return &environment{lookup: os.LookupEnv} }
+
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// is reports whether a placeholder stands for a variable.
+func (e *environment) is(placeholder string) bool {
+	for _, prefix := range []string{ofEnvironment, ofSecrets} {
+		if strings.HasPrefix(placeholder, prefix) {
+			return !slices.Contains(e.names, strings.TrimSuffix(prefix, "."))
+		}
+	}
+	return false
+}
+
+// value returns the value of a placeholder.
+func (e *environment) value(placeholder string) (value string, secret bool, err error) {
+	if i := slices.IndexFunc(e.secrets, func(s load.Value) bool { return s.Name == placeholder }); i >= 0 {
+		return e.secrets[i].Value, true, nil
+	}
+	name, secret := strings.CutPrefix(placeholder, ofSecrets)
+	if secret {
+		value, err = e.secret(name)
+		return value, true, err
+	}
+	name, usual, hasDefault := strings.Cut(strings.TrimPrefix(placeholder, ofEnvironment), ":-")
+	if !variableName.MatchString(name) {
+		return "", false, fmt.Errorf("${%s}: must be ${env.NAME}, or ${env.NAME:-default}; to send this text itself, "+
+			"write ${!%[1]s}", placeholder)
+	}
+	value, set := e.lookup(name)
+	switch {
+	case hasDefault && value == "":
+		return usual, false, nil
+	case !set:
+		return "", false, fmt.Errorf("the environment variable %s is not set: set it, or write a default, like "+
+			"${env.%[1]s:-text}", name)
+	}
+	return value, false, nil
+}
+
+func (e *environment) secret(name string) (string, error) {
+	if !variableName.MatchString(name) {
+		return "", fmt.Errorf("${%s%s}: must be ${secrets.NAME}, without a default", ofSecrets, name)
+	}
+	value, _ := e.lookup(name)
+	switch {
+	case value == "":
+		return "", fmt.Errorf("the environment variable %s is not set, or empty: set it to the secret", name)
+	case len(value) > load.MaxHeader:
+		return "", fmt.Errorf("the environment variable %s has %d bytes: a secret has at most %d", name, len(value),
+			load.MaxHeader)
+	}
+	e.secrets = append(e.secrets, load.Value{Name: ofSecrets + name, Value: value})
+	return value, nil
+}
+
+// encoded keeps a text that has a secret as a secret itself, and returns its placeholder.
+func (e *environment) encoded(text string) string {
+	name := fmt.Sprintf("%sencoded-%d", ofSecrets, len(e.secrets))
+	e.secrets = append(e.secrets, load.Value{Name: name, Value: text})
+	return "${" + name + "}"
+}
+
+// insert replaces the variables in a text that is not a part of a request.
+func (e *environment) insert(text string) (out string, secret bool, err error) {
+	out = placeholder.ReplaceAllStringFunc(text, func(found string) string {
+		inside := found[len("${") : len(found)-1]
+		if !e.is(inside) {
+			return found
+		}
+		value, isSecret, wrong := e.value(inside)
+		if err == nil {
+			err = wrong
+		}
+		secret = secret || isSecret
+		return value
+	})
+	return out, secret, err
+}
+
+// fill replaces the variables in a request. Secrets remain placeholders. The error is a *jobspec.Error.
+func (e *environment) fill(at string, t *load.Target) (err error) {
+	find := func(field string) func(string) (string, bool) {
+		return func(inside string) (string, bool) {
+			value, secret, wrong := e.value(inside)
+			if wrong == nil && secret && field == "headers" && strings.ContainsAny(value, "\r\n") {
+				wrong = fmt.Errorf("${%s}: the secret has a line break, which a header cannot have: remove it", inside)
+			}
+			if wrong != nil && err == nil {
+				err = &jobspec.Error{Field: at + ".http." + field, Text: wrong.Error()}
+			}
+			return value, !secret && wrong == nil
+		}
+	}
+	t.URL = load.Target{URL: t.URL}.FillKnown(e.is, find("url")).URL
+	if len(t.Headers) > 0 {
+		t.Headers = load.Target{Headers: t.Headers}.FillKnown(e.is, find("headers")).Headers
+	}
+	t.Body = load.Target{Headers: t.Headers, Body: t.Body}.FillKnown(e.is, find("body")).Body
+	return err
+}
+
+// fillAll replaces the variables in all requests of a job. All workflows get all secrets: one may be answered with
+// another's.
+func (e *environment) fillAll(workflows []protocol.WorkflowSpec) error {
+	for i := range workflows {
+		t := &workflows[i].Target
+		for n, request := range t.Requests() {
+			at := workflowAt(i)
+			if request != t {
+				at += fmt.Sprintf(".steps[%d]", n)
+			}
+			if err := e.fill(at, request); err != nil {
+				return err
+			}
+		}
+	}
+	for i := range workflows {
+		workflows[i].Target.Secrets = e.secrets
+	}
+	return nil
+}
+
+// inRequest matches the keys whose values are parts of a request, or are under one.
+var inRequest = regexp.MustCompile(`(^|\.)http\.(url|headers|body|json|form|multipart|basic|bearer)($|[.\[])`)
+
+// insertAll replaces the variables in all texts of a file but those that belong to requests: see fill.
+func (e *environment) insertAll(root yamlfile.Node) error {
+	err := root.Texts(func(path, text string, _ yamlfile.Node) (string, error) {
+		if strings.HasSuffix(path, ".name") && !inRequest.MatchString(path) {
+			e.names = append(e.names, text)
+		}
+		return text, nil
+	})
+	if err != nil {
+		return err
+	}
+	return root.Texts(func(path, text string, n yamlfile.Node) (string, error) {
+		if !strings.Contains(text, "${") || inRequest.MatchString(path) {
+			return text, nil
+		}
+		out, secret, err := e.insert(text)
+		switch {
+		case err != nil:
+			return "", n.Errorf(path, "%v", err)
+		case secret:
+			return "", n.Errorf(path, "a secret can only be used in http.url, headers, bodies, basic and bearer: "+
+				"everything else is shown in results")
+		}
+		return out, nil
+	})
+}

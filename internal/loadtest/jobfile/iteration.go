@@ -1,0 +1,259 @@
+package jobfile
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/datafile"
+	"github.com/windtunnel/windtunnel/core/load/generate"
+	"github.com/windtunnel/windtunnel/core/load/rows"
+	"github.com/windtunnel/windtunnel/core/load/steps"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/yamlfile"
+)
+
+// workflow is a workflow while it is read.
+type workflow struct {
+	protocol.WorkflowSpec
+	data   dataFile
+	steps  stepList
+	pause  time.Duration // of a step
+	spread load.Spread   // of the pause
+	once   bool          // a step
+
+	values   []load.Header // of each iteration
+	weight   uint32
+	function word // in Go, that takes the place of requests
+}
+
+// dataFile is what the keys under data say.
+type dataFile struct {
+	path      path
+	order     rows.Order
+	repeat    bool
+	options   datafile.Options
+	separator separator
+}
+
+// path is the path of a file that is read when all keys are known.
+type path string
+
+// separator is a character, or its name.
+type separator string
+
+// stepList are the items of steps, which are read when the workflow's other keys are known.
+type stepList []yamlfile.Node
+
+// stepKeys are the keys of a step. Those of http are a workflow's, whose values apply to all of its steps.
+var stepKeys = func() []key[workflow] {
+	keys := []key[workflow]{{
+		name: "pause", to: func(w *workflow) any { return pause{&w.pause, &w.spread} }, example: "1s..3s",
+		without: "none", bounds: "at most 10m", text: "time after the answer, before the next step",
+	}, {
+		name: "once", to: func(w *workflow) any { return &w.once }, example: "true", def: "false",
+		text: "each of the users takes the step only once",
+	}}
+	for _, k := range workflowKeys {
+		group, _, _ := strings.Cut(k.name, ".")
+		if slices.Contains([]string{"name", "provide", "http", "checks", "tags"}, group) {
+			k.def = ""
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}()
+
+// step returns a new step of a workflow. It takes over the workflow's request, except for the method and the body.
+func (w *workflow) step() workflow {
+	s := workflow{WorkflowSpec: protocol.WorkflowSpec{Target: w.Target}}
+	s.Target.Method, s.Target.Body, s.Target.TypedBody = "GET", nil, false
+	s.Target.Provide, s.Target.Headers = nil, nil
+	s.Target.Checks, s.Target.CA, s.Target.Certificate = nil, nil, nil // see inherit
+	return s
+}
+
+// steps keeps the items until the workflow is read: see iterate.
+func (r *reader) steps(path string, n yamlfile.Node, to *stepList) error {
+	if items, _ := n.Items(); len(items) > load.MaxSteps {
+		return n.Errorf(path, "%d of them: must be at most %d", len(items), load.MaxSteps)
+	}
+	return r.list(path, n, func(_ string, item yamlfile.Node) error {
+		*to = append(*to, item)
+		return nil
+	})
+}
+
+// iterate reads the steps and the data file of a workflow, if it has them.
+func (r *reader) iterate(path string, w *workflow) error {
+	if w.function != "" {
+		w.Engine = load.FunctionPrefix + string(w.function)
+		if len(w.steps) > 0 {
+			return r.nodes[path+".steps"].Errorf(path+".steps", "a function has its steps in Go: leave them out")
+		}
+	}
+	if len(w.steps) == 0 && len(w.values) == 0 && !r.has(path+".data") {
+		return nil
+	}
+	iteration := &load.Iteration{}
+	for _, v := range w.values {
+		iteration.Defined = append(iteration.Defined, load.Value{Name: v.Name, Value: v.Value})
+	}
+	for i, item := range w.steps {
+		at, s := fmt.Sprintf("%s.steps[%d]", path, i), w.step()
+		if err := read(r, at, item, stepKeys, &s); err != nil {
+			return err
+		}
+		r.complete(at, &s.Target)
+		inherit(&w.Target, &s.Target)
+		iteration.Steps = append(iteration.Steps, load.Step{
+			Name: s.Name, Target: s.Target, Pause: s.pause, Spread: s.spread, Once: s.once, Tags: s.Tags,
+		})
+	}
+	if len(w.steps) > 0 {
+		w.Target = summary(w.Target, iteration.Steps)
+	}
+	if w.Target.Iteration = iteration; w.function == "" {
+		w.Engine = steps.Name
+	}
+	return r.rows(path+".data", w)
+}
+
+// inherit adds to a step what it takes over from its workflow: headers, kinds of checks and files that it lacks.
+func inherit(common, own *load.Target) {
+	var headers []load.Header
+	for _, h := range common.Headers {
+		if !slices.ContainsFunc(own.Headers, func(o load.Header) bool { return strings.EqualFold(o.Name, h.Name) }) {
+			headers = append(headers, h)
+		}
+	}
+	var checks []load.Check
+	for _, c := range common.Checks {
+		if !slices.ContainsFunc(own.Checks, func(o load.Check) bool { return o.Kind == c.Kind }) {
+			checks = append(checks, c)
+		}
+	}
+	own.Headers, own.Checks = append(headers, own.Headers...), append(checks, own.Checks...)
+	if len(own.CA) == 0 {
+		own.CA = common.CA
+	}
+	if len(own.Certificate) == 0 {
+		own.Certificate = common.Certificate
+	}
+}
+
+// summary returns a target that stands for all steps: it has the first one's URL, the time that all may take, and the
+// values that later workflows can use.
+func summary(common load.Target, all []load.Step) load.Target {
+	common.Method, common.URL = all[0].Target.Method, all[0].Target.URL
+	common.Headers, common.Body, common.TypedBody, common.Timeout, common.Provide = nil, nil, false, 0, nil
+	for _, s := range all {
+		common.Timeout = min(common.Timeout+s.Target.Timeout+s.Spread.Max(s.Pause), load.MaxTimeout)
+		for _, p := range s.Target.Provide {
+			if !slices.ContainsFunc(common.Provide, func(other load.Provide) bool { return other.Name == p.Name }) {
+				common.Provide = append(common.Provide, p)
+			}
+		}
+	}
+	return common
+}
+
+// rows reads the data file of a workflow whose requests are known.
+func (r *reader) rows(path string, w *workflow) (err error) {
+	if !r.has(path) {
+		return nil
+	}
+	n, found := r.nodes[path+".file"]
+	if !found {
+		return r.nodes[path].Errorf(path+".file", "missing: write file: users.csv")
+	}
+	name := string(w.data.path)
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(r.folder, name)
+	}
+	if w.data.options.Separator, err = w.data.separator.character(); err != nil {
+		return r.nodes[path+".separator"].Errorf(path+".separator", "%q: %v", w.data.separator, err)
+	}
+	table, columns, err := w.table(name)
+	if err != nil {
+		return n.Errorf(path+".file", "%s: %v", w.data.path, err)
+	}
+	if table.IsZero() {
+		return n.Errorf(path+".file", "%s: no request uses it: write ${%s} where the value belongs", w.data.path,
+			columns[0])
+	}
+	table.Order, table.Once = w.data.order, !w.data.repeat
+	if err := table.Validate(); err != nil {
+		return n.Errorf(path+".file", "%s: %v", w.data.path, err)
+	}
+	w.Target.Iteration.Rows = table
+	return nil
+}
+
+// table returns the rows of a data file for the job, without columns if no request uses one, and the names of all
+// columns. The rows of a large file stay in it.
+func (w *workflow) table(name string) (table rows.Table, columns []string, err error) {
+	needed := func(columns []string) func(column string) bool {
+		if w.function != "" {
+			return nil // it may use any
+		}
+		return neededColumns(&w.Target, columns)
+	}
+	file, err := datafile.Read(name, w.data.options)
+	if err == nil {
+		table, err = rows.Pack(file.Columns, file.Rows, needed(file.Columns))
+		if err == nil && (table.IsZero() || table.Fits()) {
+			table.JSON = slices.DeleteFunc(file.JSON, func(column string) bool { return !table.Has(column) })
+			return table, file.Columns, nil
+		}
+	} else if !errors.Is(err, datafile.ErrTooLarge) {
+		return table, nil, err
+	}
+	if table, err = datafile.Index(name, w.data.options); err != nil {
+		return table, nil, err
+	}
+	if used := needed(table.Columns); used != nil && !slices.ContainsFunc(table.Columns, used) {
+		return rows.Table{}, table.Columns, nil
+	}
+	return table, table.Columns, nil
+}
+
+// neededColumns selects the columns that requests use. If one uses a name that nothing seems to provide, it is nil for
+// all columns, so that the error can show them.
+func neededColumns(t *load.Target, columns []string) func(column string) bool {
+	all, used := rows.Table{Columns: columns}, map[string]bool{}
+	for _, name := range t.UsedInIteration() {
+		_, generated, _ := generate.Parse(name)
+		provided := t.Iteration.ProvidedBefore(len(t.Iteration.Steps), name) || strings.Contains(name, ".")
+		if !all.Has(name) && !provided && !generated {
+			return nil
+		}
+		used[strings.ToLower(name)] = true
+	}
+	return func(column string) bool { return used[strings.ToLower(column)] }
+}
+
+// character returns the separator, or 0 if none is given.
+func (s separator) character() (rune, error) {
+	switch strings.ToLower(strings.TrimSpace(string(s))) {
+	case "tab", `\t`:
+		return '\t', nil
+	case "comma":
+		return ',', nil
+	case "semicolon":
+		return ';', nil
+	}
+	if utf8.RuneCountInString(string(s)) > 1 || strings.ContainsAny(string(s), "\"\r\n") {
+		return 0, fmt.Errorf("must be one character, or tab, comma or semicolon")
+	}
+	character, size := utf8.DecodeRuneInString(string(s))
+	if size == 0 {
+		return 0, nil
+	}
+	return character, nil
+}

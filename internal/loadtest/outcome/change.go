@@ -1,0 +1,93 @@
+package outcome
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// changesOf returns changes as results have them: one for all workflows that a request has changed at the same moment.
+func changesOf(all []protocol.WorkflowChange) (out []results.Change) {
+	for i, c := range all {
+		if i > 0 && all[i-1].Key == c.Key && all[i-1].Change == c.Change {
+			last := &out[len(out)-1]
+			last.Workflows = append(last.Workflows, c.Workflow)
+			continue
+		}
+		change := results.Change{
+			Workflows: []string{c.Workflow}, AtMS: ms(c.Change.At), Action: c.Change.Action.String(),
+		}
+		if c.Change.Action == load.SetRate {
+			change.Rate = c.Change.Rate.String()
+		}
+		out = append(out, change)
+	}
+	return out
+}
+
+// ChangeLines describes changes: "browse, search: 200/s from 12.3s".
+func ChangeLines(all []protocol.WorkflowChange) (lines []string) {
+	for _, c := range changesOf(all) {
+		lines = append(lines, strings.Join(c.Workflows, ", ")+": "+c.String())
+	}
+	return lines
+}
+
+// Paused reports whether a job runs, and all workflows that do are paused.
+func Paused(s protocol.JobStatus) bool {
+	paused := false
+	for _, w := range s.Workflows {
+		if w.State != protocol.WorkflowRunning {
+			continue
+		}
+		if paused = (load.Plan{Changes: protocol.ChangesOf(s.Changes, w.Name)}).Paused(); !paused {
+			return false
+		}
+	}
+	return paused && s.State == protocol.JobRunning
+}
+
+// changedPlan returns the descriptions of the workflows' load with their changes, so that nobody takes a run that was
+// changed for one that was not.
+func (e *Ending) changedPlan() []results.Plan {
+	plans := slices.Clone(e.Plan)
+	for i := range plans {
+		p := &plans[i]
+		changes := slices.DeleteFunc(changesOf(e.Status.Changes), func(c results.Change) bool {
+			return !slices.Contains(c.Workflows, p.Workflow)
+		})
+		for _, c := range changes[:min(len(changes), maxStages)] {
+			p.Load += "; " + c.String()
+		}
+		if more := len(changes) - maxStages; more > 0 {
+			p.Load += fmt.Sprintf("; and %d more changes", more)
+		}
+		if all, known := e.plannedOf(p.Workflow); known && len(changes) > 0 && !p.Closed {
+			p.Planned = all
+		}
+	}
+	return plans
+}
+
+// plannedOf returns how many arrivals of a workflow its result accounts for. known is false until the job has ended.
+func (e *Ending) plannedOf(workflow string) (n uint64, known bool) {
+	for i := range e.Result.Books.Lines {
+		if line := &e.Result.Books.Lines[i]; line.Workflow == workflow {
+			n, known = n+line.Planned, true
+		}
+	}
+	return n, known
+}
+
+// changes shows how the load was changed while it ran.
+func (e *Ending) changes(b *strings.Builder) {
+	name := "changed"
+	for _, line := range ChangeLines(e.Status.Changes) {
+		fmt.Fprintf(b, "  %-16s %s\n", name, line)
+		name = ""
+	}
+}

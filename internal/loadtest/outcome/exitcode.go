@@ -1,0 +1,70 @@
+package outcome
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// Verdict returns an exit code for a result in a word or two.
+func Verdict(code int) string {
+	switch code {
+	case exitcode.Held, exitcode.NotWritten:
+		return "passed"
+	case exitcode.Incomplete:
+		return "incomplete"
+	case exitcode.Cancelled:
+		return "cancelled"
+	case exitcode.Unreliable:
+		return "no verdict"
+	}
+	return "failed"
+}
+
+// ExitCode returns the exit code for the result. An incomplete result is reported as such whatever its thresholds
+// are, because the missing load could change them.
+func (e *Ending) ExitCode() int {
+	if e.Highest != nil {
+		return e.highestCode()
+	}
+	r := e.Result
+	partial := r.State == protocol.JobPartial
+	ran := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0
+	lost := func(v results.Threshold) bool { return v.Crossed && v.Name == workerLost }
+	aborted := e.Aborted != nil && r.State == protocol.JobCancelled
+	switch {
+	case aborted && !e.nothingSucceeded() && slices.ContainsFunc(e.Thresholds, byGenerator):
+		return exitcode.Unreliable
+	case aborted:
+		return exitcode.Failed
+	case r.State == protocol.JobCancelled, e.Interrupted && !r.State.Terminal():
+		return exitcode.Cancelled
+	case !r.State.Terminal():
+		return exitcode.Incomplete
+	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)):
+		return exitcode.Incomplete
+	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
+		return exitcode.Failed
+	case e.nothingSucceeded() && r.Books.Sum.Applied.Sent() > 0:
+		return exitcode.Failed
+	case slices.ContainsFunc(e.Thresholds, byGenerator):
+		return exitcode.Unreliable
+	case e.nothingSucceeded(), slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool {
+		return t.Crossed && !t.Accepted
+	}):
+		return exitcode.Failed
+	}
+	return exitcode.Held
+}
+
+// byGenerator reports whether a threshold was crossed because of the load generator. Then the other figures say little
+// about the target.
+func byGenerator(t results.Threshold) bool {
+	return t.Crossed && (t.Name == sendLag || t.Name == noResources)
+}
+
+func (e *Ending) nothingSucceeded() bool {
+	return e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0
+}

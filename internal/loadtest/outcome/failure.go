@@ -1,0 +1,62 @@
+package outcome
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// failuresOf returns the examples of a workflow's failures, by time.
+func failuresOf(workflow string, failures stats.Failures) (out []results.Failure) {
+	failures = slices.SortedStableFunc(slices.Values(failures), func(a, b stats.Failure) int {
+		return cmp.Compare(a.At, b.At)
+	})
+	for i := range failures {
+		f := &failures[i]
+		out = append(out, results.Failure{
+			Workflow: workflow, Step: f.Step, Outcome: f.Cause.Outcome.String(), Cause: f.Cause.String(),
+			Error: f.Cause.Example, At: f.At.Wall().Truncate(time.Millisecond), TookMS: ms(f.Took),
+			Exchange: Exchange(&f.Exchange),
+		})
+	}
+	return out
+}
+
+// Exchange returns a request and its answer as results have them.
+func Exchange(e *stats.Exchange) results.Exchange {
+	out := results.Exchange{Request: results.Request{Method: e.Method, URL: e.URL, Content: contentOf(&e.Request)}}
+	if e.Status != 0 {
+		out.Answer = &results.Answer{Status: e.Status, Content: contentOf(&e.Answer)}
+	}
+	return out
+}
+
+func contentOf(c *stats.Content) results.Content { return results.Content(*c) }
+
+// Failures returns failed requests with their answers as text, or that there are none.
+func Failures(d *results.Document, failures []results.Failure) string {
+	var b strings.Builder
+	for i := range failures {
+		f := &failures[i]
+		fmt.Fprintf(&b, "\n%s, after %s, at %s\n%s", f.Title(),
+			Duration(time.Duration(f.TookMS*float64(time.Millisecond))), f.At.Format("15:04:05.000"), f.Text())
+		switch {
+		case f.Answer == nil:
+			fmt.Fprintf(&b, "  no answer%s\n", because(f.Error))
+		case f.Error != "":
+			fmt.Fprintf(&b, "  %s\n", f.Error)
+		}
+	}
+	switch {
+	case b.Len() > 0:
+		return "\nfailed requests with their answers\n" + b.String()
+	case d.Failed+d.Unknown > 0:
+		return "\nno failed request was recorded with its answer\n"
+	}
+	return "\nno request failed\n"
+}

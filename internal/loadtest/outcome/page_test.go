@@ -1,0 +1,33 @@
+package outcome
+
+import (
+	"os"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+func TestResultsPageNamesEveryField(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/results.md")
+	require.NoError(t, err)
+	e := Ending{Result: unbalanced(protocol.JobPartial), Status: skipping(), Thresholds: []results.Threshold{{}}}
+	e.Result.Lost[0].Next = "w3"
+	e.Started, e.Windtunnel = time.Unix(1, 0), "v1"
+	e.Plan = Plan(protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{
+		Target: load.Target{Method: "GET", URL: "/"}, Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Second},
+	}}})
+	e.Course = measured(6)
+	results, err := e.JSON()
+	require.NoError(t, err)
+	status, err := StatusJSON(skipping())
+	require.NoError(t, err)
+	for _, key := range regexp.MustCompile(`"(\w+)":`).FindAllStringSubmatch(string(results)+string(status), -1) {
+		require.Regexp(t, `\b`+key[1]+`\b`, string(page), "docs/results.md does not explain it")
+	}
+}

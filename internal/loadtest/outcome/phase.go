@@ -1,0 +1,58 @@
+package outcome
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// phasesOf returns the phases that requests had.
+func phasesOf(times *stats.PhaseTimes) map[string]results.Quantiles {
+	if times == nil {
+		return nil
+	}
+	out := map[string]results.Quantiles{}
+	for name, s := range times.All() {
+		if s.Count() > 0 {
+			out[name] = quantilesOf(s)
+		}
+	}
+	return out
+}
+
+// phases shows the phases of connecting if one of twenty requests has waited for that, since this is often a mistake in
+// the job or the target. verbose shows all phases.
+func phases(b *strings.Builder, requests *stats.Requests, verbose bool) {
+	times := requests.Measures.Phases
+	if times == nil {
+		return
+	}
+	connecting := times.Connect.Count()*20 >= requests.Counts.Measured()
+	for name, s := range times.All() {
+		ofConnecting := s != &times.FirstByte && s != &times.Transfer
+		if s.Count() > 0 && (verbose || connecting && ofConnecting) {
+			fmt.Fprintf(b, "  %-16s p50 %-7s p99 %-7s of %d requests\n", "  "+results.PhaseText(name),
+				Duration(s.Quantile(0.5)), Duration(s.Quantile(0.99)), s.Count())
+		}
+	}
+}
+
+// Phases returns the phases of one request as text that follows its time: " (connecting 0.10ms, first byte 12ms)".
+func Phases(p stats.Phases) string {
+	var times stats.Tally
+	times.Sent(stats.Sample{Phases: p})
+	var parts []string
+	if times.Measures.Phases != nil {
+		for name, s := range times.Measures.Phases.All() {
+			if s.Count() > 0 {
+				parts = append(parts, results.PhaseText(name)+" "+Duration(s.Max()))
+			}
+		}
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(parts, ", ") + ")"
+}

@@ -1,0 +1,282 @@
+package outcome
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// JSON returns the content of results.json.
+func (e *Ending) JSON() ([]byte, error) { return results.Encode(e.Document()) }
+
+// Document returns the result as other programs see it.
+func (e *Ending) Document() *results.Document {
+	r, sum, requests := e.Result, sumOf(e.Result), e.Result.InRequests()
+	d := &results.Document{
+		Version: results.Version, Windtunnel: e.Windtunnel, Plan: e.changedPlan(), WarmUpMS: ms(e.WarmUp),
+		Changes: changesOf(e.Status.Changes), Paused: Paused(e.Status),
+		Job: r.Job, Name: r.Name, State: r.State.String(), Message: r.Message, Revision: r.Revision,
+		Complete: r.State.Terminal() && r.Books.Balanced(), ExitCode: e.ExitCode(), Planned: r.Planned,
+		Requests: sum.Applied.Sent(), OK: sum.Applied.OK, Failed: sum.Applied.Failed, Unknown: sum.Applied.Unknown,
+		Interrupted: sum.Applied.Interrupted, Traffic: trafficOf(&sum.Applied), Iterations: e.iterations(""),
+		NotSent: reasons(sum.NotSentByReason()), Followed: sum.Applied.Followed, Resent: sum.Applied.Resent,
+		Causes: causesOf(requests.Causes, sum.Applied), ElapsedMS: ms(r.Elapsed), Extended: ms(r.Extended),
+		Duplicates: r.Duplicates, Conflicts: r.Conflicts,
+		Latency: quantilesOf(&requests.Measures.Latency), Service: quantilesOf(&requests.Measures.Service),
+		SendLag: quantilesOf(&requests.Measures.SendLag), Phases: phasesOf(requests.Measures.Phases),
+		Coverage:   r.Books.Share.Fraction(),
+		Unwindowed: r.Unwindowed.Sent(), Late: r.LateEntries,
+		Lost: []results.Lost{}, Workflows: []results.Workflow{},
+		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest,
+	}
+	if r.HasIterations() {
+		d.Planned = sum.Planned
+	}
+	if !e.Started.IsZero() {
+		started := e.Started.UTC().Truncate(time.Millisecond)
+		d.Started = &started
+	}
+	if e.Course != nil {
+		d.Series = e.Course.Series()
+		d.Rate, d.Throughput = perSecond(sum.Applied.Sent(), e.Course.Span("", 0)), e.Course.Throughput()
+		if !r.State.Terminal() {
+			d.Rate = e.Course.Rate()
+		}
+		d.Latency.Intervals = e.intervals("")
+	}
+	for i := range r.Books.Lines {
+		d.Reconciliation = append(d.Reconciliation, lineOf(&r.Books.Lines[i]))
+	}
+	d.Reconciliation = append(d.Reconciliation, lineOf(&r.Books.Sum))
+	for _, l := range r.Lost {
+		d.Lost = append(d.Lost, results.Lost{
+			Worker: l.Worker, At: clock(l.At).Format(time.RFC3339Nano), Why: l.Why, Next: l.Next,
+			Datacenter: l.Stream.Datacenter, Workflow: l.Stream.Workflow,
+			Shard: l.Stream.Shard, Attempt: l.Stream.Attempt, LastApplied: l.Last,
+			Applied: l.Applied.Sent(), Answered: l.Answered, Refused: l.Refused.Sent(), AtMost: l.AtMost,
+			Uncounted: l.Uncounted,
+		})
+	}
+	var soFar []series.Total
+	if e.Course != nil && !r.State.Terminal() {
+		soFar = e.Course.Totals()
+	}
+	for _, end := range e.ends() {
+		w := workflowOf(end, e.resultOf(end.name))
+		if len(w.Steps) == 0 {
+			w.Steps = stepsSoFar(end.name, soFar)
+		}
+		w.Iterations, w.Tags = e.iterations(end.name), results.TagsOf(e.Plan, end.name, "")
+		for i := range w.Steps {
+			w.Steps[i].Tags = results.TagsOf(e.Plan, end.name, w.Steps[i].Name)
+		}
+		w.Latency.Intervals = e.intervals(end.name)
+		d.Workflows = append(d.Workflows, w)
+		if result := e.resultOf(end.name); result != nil {
+			d.Failures = append(d.Failures, failuresOf(end.name, result.Failures)...)
+		}
+	}
+	return d
+}
+
+// iterations returns the iterations of a workflow, or of all; nil if each arrival is one request.
+func (e *Ending) iterations(workflow string) *results.Iterations {
+	all, any := iterationsOf(e.Result, workflow)
+	if !any {
+		return nil
+	}
+	return &results.Iterations{
+		Planned: all.planned, OK: all.counts.OK, Failed: all.counts.Failed, Unknown: all.counts.Unknown,
+		Interrupted: all.counts.Interrupted, NotSent: reasons(all.counts.NotSentByReason()),
+		Duration: quantilesOf(&all.takes), WithoutPauses: quantilesOf(&all.active),
+	}
+}
+
+// intervals returns the confidence intervals of a workflow's response times, as far as there is enough data.
+func (e *Ending) intervals(workflow string) map[string][]float64 {
+	if e.Course == nil || !e.Result.State.Terminal() {
+		return nil
+	}
+	out := map[string][]float64{}
+	for _, of := range []struct {
+		name     string
+		quantile float64
+	}{{"p50", 0.5}, {"p90", 0.9}, {"p95", 0.95}, {"p99", 0.99}, {"p99.9", 0.999}} {
+		if low, high, ok := e.Course.Interval(workflow, of.quantile); ok {
+			out[of.name] = []float64{ms(low), ms(high)}
+		}
+	}
+	return out
+}
+
+func perSecond(n uint64, span time.Duration) float64 {
+	if span <= 0 {
+		return 0
+	}
+	return float64(n) / span.Seconds()
+}
+
+// Plan describes the load of a job.
+func Plan(spec protocol.JobSpec) []results.Plan {
+	plans := make([]results.Plan, 0, len(spec.Workflows))
+	for _, w := range spec.Workflows {
+		url, _, _ := strings.Cut(w.Target.URL, "?")
+		plans = append(plans, results.Plan{
+			Workflow: w.Name, Load: loadText(w.Plan), Closed: w.Plan.Closed, Method: w.Target.Method, URL: url,
+			Planned: w.Plan.Arrivals(), Iterations: w.HasIterations(),
+			Tags: tagsOf(w.Tags), StepTags: stepTagsOf(w.Target.Iteration),
+		})
+	}
+	return plans
+}
+
+// maxStages is how many stages of a plan are described.
+const maxStages = 5
+
+// loadText describes a plan: "100/s for 30s", or its stages as in a job file: "0..100/s:30s, 100/s:1m".
+func loadText(p load.Plan) string {
+	parts := []string{fmt.Sprintf("%v for %s", p.Rate, jobspec.FormatDuration(p.Duration))}
+	if len(p.Stages) > 0 {
+		parts = nil
+	}
+	for _, s := range p.Stages[:min(len(p.Stages), maxStages)] {
+		level := load.Rate{Count: s.To, Per: p.Rate.Per}.String()
+		if p.Closed {
+			level = fmt.Sprintf("%d users", s.To)
+		}
+		text := level + ":" + jobspec.FormatDuration(s.For)
+		if s.From != s.To {
+			text = fmt.Sprintf("%d..%s", s.From, text)
+		}
+		parts = append(parts, text)
+	}
+	if len(p.Stages) == 1 && p.Stages[0].From == p.Stages[0].To {
+		parts[0] = strings.Replace(parts[0], ":", " for ", 1)
+	}
+	if more := len(p.Stages) - maxStages; more > 0 {
+		parts = append(parts, fmt.Sprintf("and %d more stages", more))
+	}
+	if p.Iterations > 0 {
+		parts = append(parts, fmt.Sprintf("%d iterations each", p.Iterations))
+	}
+	if p.Pause > 0 {
+		parts = append(parts, "each pauses "+jobspec.FormatPause(p.Pause, p.Spread))
+	}
+	if p.Seed != 0 {
+		parts = append(parts, "at random instants")
+	}
+	text := strings.Join(parts, ", ")
+	if part, of := p.Weight(); of > 1 {
+		return fmt.Sprintf("%d/%d of %s", part, of, text)
+	}
+	return text
+}
+
+// workflowOf returns a workflow's part of the result; w is nil if it has none.
+func workflowOf(end workflowEnd, w *protocol.WorkflowResult) results.Workflow {
+	out := results.Workflow{Name: end.name, State: end.state, Message: end.message, Datacenters: []results.Datacenter{}}
+	if w == nil {
+		w = &protocol.WorkflowResult{}
+	}
+	requests := w.InRequests()
+	out.Revision, out.Counts = w.Revision, countsOf(requests.Counts, requests.Causes)
+	out.Latency = quantilesOf(&requests.Measures.Latency)
+	out.P99, out.Phases = out.Latency.P99, phasesOf(requests.Measures.Phases)
+	out.Steps = stepsOf(w.Steps)
+	for _, dc := range w.Datacenters {
+		counts, causes := w.RequestsIn(dc.Datacenter)
+		out.Datacenters = append(out.Datacenters, results.Datacenter{
+			Name: dc.Datacenter, State: dc.State.String(), Whole: dc.Whole, Counts: countsOf(counts, causes),
+			Error: dc.Error,
+		})
+	}
+	return out
+}
+
+func stepsOf(steps stats.Steps) (out []results.Step) {
+	for i := range steps {
+		s := &steps[i]
+		out = append(out, results.Step{
+			Name: s.Name, Counts: countsOf(s.Counts, s.Causes), Service: quantilesOf(&s.Service),
+		})
+	}
+	return out
+}
+
+// stepsSoFar returns the steps of a workflow that runs: its result does not have them before its end.
+func stepsSoFar(workflow string, totals []series.Total) []results.Step {
+	var all stats.Steps
+	for _, t := range totals {
+		if t.Workflow == workflow {
+			all.Merge(t.Tally.Steps)
+		}
+	}
+	return stepsOf(all)
+}
+
+func countsOf(n stats.Counts, causes stats.Causes) results.Counts {
+	return results.Counts{
+		Requests: n.Sent(), OK: n.OK, Failed: n.Failed, Unknown: n.Unknown, Interrupted: n.Interrupted,
+		NotSent: reasons(n.NotSentByReason()), Causes: causesOf(causes, n), Traffic: trafficOf(&n),
+	}
+}
+
+func trafficOf(n *stats.Counts) results.Traffic {
+	return results.Traffic{
+		BytesSent: n.BytesSent, BytesReceived: n.BytesReceived, Connections: n.Connected, Reused: n.Reused,
+	}
+}
+
+func reasons(notSent iter.Seq2[stats.Reason, uint64]) map[string]uint64 {
+	out := map[string]uint64{}
+	for reason, n := range notSent {
+		out[reason.String()] = n
+	}
+	return out
+}
+
+func causesOf(causes stats.Causes, of stats.Counts) []results.Cause {
+	out := []results.Cause{}
+	for _, c := range causes.Explain(of) {
+		out = append(out, results.Cause{
+			Outcome: c.Outcome.String(), Status: c.Status, Cause: c.String(), Count: c.Count, Example: c.Example,
+		})
+	}
+	return out
+}
+
+func lineOf(l *stats.Line) results.Line {
+	notSent := reasons(l.NotSentByReason())
+	lost, notRun := notSent[stats.WorkerLost.String()], notSent[stats.NotRun.String()]
+	return results.Line{
+		Datacenter: l.Datacenter, Workflow: l.Workflow, Shard: l.Shard, Planned: l.Planned,
+		Sent: l.Applied.Sent(), NotSent: l.NotSentTotal() - lost - notRun, WorkerLost: lost, NotRun: notRun,
+		Refused: l.Refused.Planned(), RefusedSent: l.Refused.Sent(),
+		UnknownAtMost: l.Unknown, Missing: l.Missing, Excess: l.Excess,
+	}
+}
+
+func quantilesOf(s *stats.Sketch) results.Quantiles {
+	out := results.Quantiles{Count: s.Count(), ErrorPercent: 1}
+	if s.Count() == 0 {
+		return out
+	}
+	of := func(d time.Duration) *float64 {
+		value := ms(d)
+		return &value
+	}
+	out.Min, out.Mean, out.Max = of(s.Min()), of(s.Mean()), of(s.Max())
+	out.P50, out.P90, out.P95 = of(s.Quantile(0.5)), of(s.Quantile(0.9)), of(s.Quantile(0.95))
+	out.P99, out.P999 = of(s.Quantile(0.99)), of(s.Quantile(0.999))
+	return out
+}
+
+func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

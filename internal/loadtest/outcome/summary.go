@@ -1,0 +1,465 @@
+package outcome
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// Ending is everything known about a job that has ended, or whose end will remain unknown.
+type Ending struct {
+	Result      *protocol.JobResult
+	Status      protocol.JobStatus // the newest; it has the reasons why workflows ended
+	Thresholds  []results.Threshold
+	Interrupted bool               // the user did not want to wait for the result
+	Aborted     *results.Threshold // the run was cancelled since this one was crossed
+
+	// What only the client knows, for results.json.
+	Started    time.Time
+	Windtunnel string // its version
+	Plan       []results.Plan
+	WarmUp     time.Duration
+	Course     *series.Recorder
+
+	// Highest is what a search for the highest rate has found; nil without one. The rest is its best step.
+	Highest *results.HighestRate
+}
+
+// Summary returns the result as text. It is short if everything went well; verbose adds the internals.
+func (e *Ending) Summary(verbose bool) string {
+	var b strings.Builder
+	if e.Highest != nil {
+		if e.highest(&b); !verbose {
+			return b.String()
+		}
+		b.WriteString("\n")
+	}
+	r := e.Result
+	incomplete := ""
+	if !r.State.Terminal() || r.Books.Incomplete(r.State == protocol.JobPartial) {
+		incomplete = ", with an incomplete result"
+	}
+	fmt.Fprintf(&b, "%s %s after %.1fs%s (job %s)\n", r.Name, r.State, r.Elapsed.Seconds(), incomplete, r.Job)
+	if r.Message != "" {
+		fmt.Fprintf(&b, "  %s\n", r.Message)
+	}
+	b.WriteString("\n")
+	e.requests(&b)
+	e.responseTimes(&b, verbose)
+	e.iterationLines(&b)
+	e.traffic(&b)
+	e.workflows(&b, verbose)
+	e.thresholds(&b, verbose)
+	e.problems(&b)
+	if verbose {
+		e.internals(&b)
+	}
+	return b.String()
+}
+
+// requests shows what happened to the planned requests, counting each once.
+func (e *Ending) requests(b *strings.Builder) {
+	sum, requests := sumOf(e.Result), e.Result.InRequests()
+	n := &sum.Applied
+	planned, rate, throughput := fmt.Sprintf(" of %d planned", sum.Planned), "", 0.0
+	if e.Result.HasIterations() {
+		planned = "" // an iteration sends as many as its steps allow
+	}
+	if e.Course != nil && e.Course.Span("", 0) > 0 {
+		rate = ", " + results.RateText(perSecond(n.Sent(), e.Course.Span("", 0)))
+		throughput = e.Course.Throughput()
+	}
+	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rate)
+	if throughput > 0 {
+		fmt.Fprintf(b, "  %-16s %s answered\n", "throughput", results.RateText(throughput))
+	}
+	e.changes(b)
+	for _, plan := range e.Plan {
+		if plan.Closed && !strings.Contains(plan.Load, " iterations each") { // then the target decides only how soon
+			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", plan.Workflow, plan.Load)
+		}
+	}
+	causes := requests.Causes.Explain(*n)
+	for _, row := range []struct {
+		name    string
+		outcome stats.Outcome
+		n       uint64
+	}{
+		{"ok", stats.OK, n.OK}, {"failed", stats.Failed, n.Failed}, {"no answer", stats.Unknown, n.Unknown},
+	} {
+		if row.n > 0 || row.outcome != stats.Unknown {
+			fmt.Fprintf(b, "  %-16s %d%s\n", row.name, row.n, shareOf(row.n, n.Measured()))
+			causeLines(b, causes, row.outcome)
+		}
+	}
+	if n.Interrupted > 0 {
+		fmt.Fprintf(b, "  %-16s %d were in flight when the load was stopped; they are no errors\n", "interrupted",
+			n.Interrupted)
+	}
+	if n := sum.NotSentTotal(); n > 0 {
+		fmt.Fprintf(b, "  %-16s %d%s\n", "not sent", n, shareOf(n, sum.Planned))
+		causeLines(b, causes, stats.NotSent)
+		for reason, n := range sum.NotSentByReason() {
+			if n > 0 && reason != stats.NoResources { // its causes are more specific
+				fmt.Fprintf(b, "    %d x %s\n", n, reasonText(reason))
+			}
+		}
+	}
+	e.discrepancies(b, &sum)
+}
+
+// discrepancies shows what else a target received, or may have.
+func (e *Ending) discrepancies(b *strings.Builder, sum *stats.Line) {
+	more := "more"
+	if e.Result.HasIterations() {
+		more = "more iterations" // a worker that is lost is known to have started so many
+	}
+	for _, row := range []struct {
+		n    uint64
+		text string
+	}{
+		{sum.Refused.Sent(), "%d " + more +
+			" were sent by workers that were given up; their results are not in these figures"},
+		{sum.Unknown, "up to %d " + more + " may have been sent: their worker did not report them"},
+		{sum.Missing, "%d " + more + " are missing in the results"},
+		{sum.Excess, "%d " + more + " than planned were sent"},
+		{sum.Applied.Followed, "%d more were sent to follow redirects"},
+		{sum.Applied.Resent, "%d were sent again: certainly unprocessed, or as http.retries asks"},
+	} {
+		if row.n > 0 {
+			fmt.Fprintf(b, "  "+row.text+"\n", row.n)
+		}
+	}
+}
+
+// iterationLines shows how often users went through their steps, and how long that took.
+func (e *Ending) iterationLines(b *strings.Builder) {
+	all, any := iterationsOf(e.Result, "")
+	if !any {
+		return
+	}
+	n := &all.counts
+	rate := ""
+	if e.Course != nil && e.Course.IterationSpan() > 0 {
+		rate = ", " + results.RateText(perSecond(n.Sent(), e.Course.IterationSpan()))
+	}
+	fmt.Fprintf(b, "  %-16s %d of %d planned%s: %d ok, %d failed", "iterations", n.Sent(), all.planned, rate, n.OK,
+		n.Errors())
+	if n.Interrupted > 0 {
+		fmt.Fprintf(b, ", %d interrupted", n.Interrupted)
+	}
+	b.WriteString("\n")
+	if all.hasPauses() {
+		timesLine(b, "  with pauses", &all.takes)
+		timesLine(b, "  without pauses", &all.active)
+	} else {
+		timesLine(b, "  duration", &all.takes)
+	}
+}
+
+// reasonText describes why requests were not sent.
+func reasonText(r stats.Reason) string {
+	switch r {
+	case stats.NotStarted:
+		return "too many requests were in flight already"
+	case stats.CutOff:
+		return "the worker stopped, because its manager did not answer"
+	case stats.Cancelled:
+		return "the job ended first"
+	case stats.WorkerLost:
+		return "the worker was lost, and no other had taken over yet"
+	case stats.NotRun:
+		return "never started"
+	}
+	return r.String()
+}
+
+// maxCauses is how many causes of one outcome are shown; results.json has all.
+const maxCauses = 8
+
+// causeLines shows the causes of an outcome, the most frequent first.
+func causeLines(b *strings.Builder, causes stats.Causes, outcome stats.Outcome) {
+	causes = withOutcome(causes, outcome)
+	if len(causes) == 1 && outcome == stats.OK && (causes[0].Status == 200 || causes[0].Status == 0) {
+		return // the normal case
+	}
+	for i, cause := range causes {
+		if i == maxCauses {
+			fmt.Fprintf(b, "    and %d more causes\n", len(causes)-i)
+			break
+		}
+		fmt.Fprintf(b, "    %d x %s%s\n", cause.Count, cause, example(cause))
+	}
+}
+
+// example returns an error's text if it adds something to the cause.
+func example(c stats.Cause) string {
+	if c.Example == "" || c.Example == c.String() {
+		return ""
+	}
+	return " (" + c.Example + ")"
+}
+
+func withOutcome(causes stats.Causes, outcome stats.Outcome) stats.Causes {
+	return slices.DeleteFunc(slices.Clone(causes), func(c stats.Cause) bool { return c.Outcome != outcome })
+}
+
+// causesText returns the causes of the given outcomes in one line.
+func causesText(causes stats.Causes, outcomes ...stats.Outcome) string {
+	var parts []string
+	for _, cause := range causes {
+		if slices.Contains(outcomes, cause.Outcome) {
+			parts = append(parts, fmt.Sprintf("%d x %s", cause.Count, cause))
+		}
+	}
+	if len(parts) > maxCauses {
+		parts = append(parts[:maxCauses], "...")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// responseTimes shows quantiles, if anything was measured.
+func (e *Ending) responseTimes(b *strings.Builder, verbose bool) {
+	requests := e.Result.InRequests()
+	timesLine(b, "response time", &requests.Measures.Latency)
+	timesLine(b, "  without delay", &requests.Measures.Service)
+	phases(b, &requests, verbose)
+	timesLine(b, "generator delay", &requests.Measures.SendLag)
+}
+
+// timesLine shows the quantiles of a distribution, if anything was measured.
+func timesLine(b *strings.Builder, name string, s *stats.Sketch) {
+	if s.Count() > 0 {
+		fmt.Fprintf(b, "  %-16s p50 %-7s p90 %-7s p95 %-7s p99 %-7s max %s\n", name, Duration(s.Quantile(0.5)),
+			Duration(s.Quantile(0.9)), Duration(s.Quantile(0.95)), Duration(s.Quantile(0.99)), Duration(s.Max()))
+	}
+}
+
+// traffic shows data and connections, if they were counted.
+func (e *Ending) traffic(b *strings.Builder) {
+	requests := e.Result.InRequests()
+	n := &requests.Counts
+	if n.BytesSent+n.BytesReceived > 0 {
+		fmt.Fprintf(b, "  %-16s sent %s, received %s\n", "data", Bytes(n.BytesSent), Bytes(n.BytesReceived))
+	}
+	if n.Connected+n.Reused > 0 {
+		fmt.Fprintf(b, "  %-16s %d new, reused for %d requests\n", "connections", n.Connected, n.Reused)
+	}
+}
+
+// Bytes formats a number of bytes with a decimal unit.
+func Bytes(n uint64) string {
+	value, unit := float64(n), "B"
+	for _, next := range []string{"kB", "MB", "GB", "TB"} {
+		if value < 999.5 { // it would be shown as 1e+03
+			break
+		}
+		value, unit = value/1000, next
+	}
+	return fmt.Sprintf("%.3g %s", value, unit)
+}
+
+// workflows shows each workflow, if there are several, and its datacenters, if something went wrong in one.
+func (e *Ending) workflows(b *strings.Builder, verbose bool) {
+	ends := e.ends()
+	show := verbose || len(ends) > 1
+	for i := range e.Result.Workflows {
+		show = show || showDatacenters(&e.Result.Workflows[i]) || len(e.Result.Workflows[i].Steps) > 0
+	}
+	if !show {
+		return
+	}
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "  workflow\tstate\tsent\tok\tfailed\tno answer\tp50\tp99\t")
+	for _, end := range ends {
+		w := e.resultOf(end.name)
+		if w == nil {
+			fmt.Fprintf(table, "  %s\t%s\t\t\t\t\t\t\t%s\n", end.name, end.state, end.message)
+			continue
+		}
+		requests := w.InRequests()
+		p50, p99 := quantilesText(&requests.Measures.Latency)
+		tableRow(table, end.name, end.state, requests.Counts, p50, p99, requests.Causes, end.message)
+		for i := range w.Steps {
+			s := &w.Steps[i]
+			p50, p99 := quantilesText(&s.Service)
+			tableRow(table, "  "+s.Name, "", s.Counts, p50, p99, s.Causes, "")
+		}
+		for _, dc := range w.Datacenters {
+			if verbose && dc.Datacenter != LocalDatacenter || showDatacenters(w) {
+				counts, causes := w.RequestsIn(dc.Datacenter)
+				tableRow(table, "  in "+dc.Datacenter, dc.State.String(), counts, "", "", causes, dc.Error)
+			}
+		}
+	}
+	_ = table.Flush() // writing to memory cannot fail
+	for line := range strings.Lines("\n" + text.String()) {
+		b.WriteString(strings.TrimRight(line, " \n") + "\n")
+	}
+}
+
+func quantilesText(s *stats.Sketch) (p50, p99 string) {
+	if s.Count() == 0 {
+		return "", ""
+	}
+	return Duration(s.Quantile(0.5)), Duration(s.Quantile(0.99))
+}
+
+func tableRow(
+	table *tabwriter.Writer, name, state string, n stats.Counts, p50, p99 string, causes stats.Causes, message string,
+) {
+	notes := causesText(causes.Explain(n), stats.Failed, stats.Unknown, stats.NotSent)
+	if message != "" {
+		notes = strings.TrimPrefix(notes+"; "+message, "; ")
+	}
+	fmt.Fprintf(table, "  %s\t%s\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", name, state, n.Sent(), n.OK, n.Failed, n.Unknown,
+		p50, p99, notes)
+}
+
+// showDatacenters reports whether something went wrong in one of several datacenters.
+func showDatacenters(w *protocol.WorkflowResult) bool {
+	return len(w.Datacenters) > 1 && slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool {
+		wrong := dc.State != protocol.EndCompleted && dc.State != protocol.EndUnknown
+		return wrong || dc.Error != "" || dc.Totals.OK < dc.Totals.Planned()
+	})
+}
+
+func (e *Ending) resultOf(workflow string) *protocol.WorkflowResult {
+	for i := range e.Result.Workflows {
+		if e.Result.Workflows[i].Workflow == workflow {
+			return &e.Result.Workflows[i]
+		}
+	}
+	return nil
+}
+
+// thresholds shows those that the user has stated; verbose adds the others.
+func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	for _, t := range e.Thresholds {
+		if t.Default && !verbose {
+			continue
+		}
+		mark, margin := "✓", ""
+		switch {
+		case t.Accepted:
+			mark = "!"
+		case t.Crossed:
+			mark = "✗"
+		}
+		if t.Margin != "" {
+			margin = "(" + t.Margin + ")"
+		}
+		fmt.Fprintf(table, "    %s %s\t%s\t%s\n", mark, t.Condition(), t.Seen, margin)
+	}
+	_ = table.Flush() // writing to memory cannot fail
+	if text.Len() > 0 {
+		b.WriteString("\n  thresholds\n")
+	}
+	for line := range strings.Lines(text.String()) {
+		b.WriteString(strings.TrimRight(line, " \n") + "\n")
+	}
+}
+
+// problems shows what makes the result worse: lost workers, crossed thresholds.
+func (e *Ending) problems(b *strings.Builder) {
+	var lines []string
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if e.Result.Extended > 0 {
+		add("the deadline was extended by %v", e.Result.Extended)
+	}
+	for _, l := range e.Result.Lost {
+		add("worker %s in %s was lost at %s%s; %s; %s", l.Worker, l.Stream.Datacenter,
+			clock(l.At).Format("15:04:05"), because(l.Why), uncounted(l), successor(l.Next))
+	}
+	if e.Result.State.Terminal() && e.nothingSucceeded() {
+		add("no request succeeded")
+	}
+	for _, v := range e.Thresholds {
+		meaning := v.Meaning
+		if byGenerator(v) {
+			meaning = "no verdict: " + meaning
+		}
+		if v.Crossed && meaning != "" {
+			add("%s (%s is %s, limit %s)", meaning, v.Name, v.Seen, v.Limit)
+		}
+	}
+	if len(lines) > 0 {
+		fmt.Fprintf(b, "\n  %s\n", strings.Join(lines, "\n  "))
+	}
+}
+
+// internals shows details that explain the figures to readers who know the system.
+func (e *Ending) internals(b *strings.Builder) {
+	r := e.Result
+	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", r.Revision,
+		100*r.Books.Share.Fraction())
+	fmt.Fprintf(b, "  not in the live view: %d results; late entries: %d\n", r.Unwindowed.Sent(), r.LateEntries)
+	for _, l := range r.Lost {
+		fmt.Fprintf(b, "  %s: shard %d, attempt %d, counted through entry %d\n", l.Worker, l.Stream.Shard,
+			l.Stream.Attempt, l.Last)
+	}
+}
+
+// because formats a reason for the end of a line; it is empty if there is none.
+func because(why string) string {
+	if why == "" {
+		return ""
+	}
+	return ": " + why
+}
+
+func successor(next string) string {
+	if next == "" {
+		return "no other worker took over: what was left of its load was not sent"
+	}
+	return next + " took over"
+}
+
+// uncounted describes what a lost worker sent without being counted.
+func uncounted(l protocol.LostStream) string {
+	if l.Answered && l.Refused.Sent() == 0 {
+		return "all that it sent is counted"
+	}
+	if l.Answered {
+		return fmt.Sprintf("it sent %d more requests than are counted", l.Refused.Sent())
+	}
+	if l.Uncounted {
+		return "it may have sent more requests than are counted, without a limit: users have no rate"
+	}
+	return fmt.Sprintf("it may have sent up to %d more requests than are counted", l.AtMost)
+}
+
+// clock converts a time of a job's clock.
+func clock(unixNano int64) time.Time { return time.Unix(0, unixNano).UTC() }
+
+// shareOf returns n as a percentage of all, in parentheses.
+func shareOf(n, all uint64) string {
+	if all == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%.4g%%)", 100*float64(n)/float64(all))
+}
+
+// Duration formats a duration with two or three digits, for comparison.
+func Duration(d time.Duration) string {
+	switch {
+	case d >= 10*time.Second:
+		return fmt.Sprintf("%.1fs", d.Seconds())
+	case d >= time.Second:
+		return fmt.Sprintf("%.2fs", d.Seconds())
+	case d >= 10*time.Millisecond:
+		return fmt.Sprintf("%.0fms", ms(d))
+	default:
+		return fmt.Sprintf("%.2fms", ms(d))
+	}
+}

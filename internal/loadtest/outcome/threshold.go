@@ -1,0 +1,97 @@
+package outcome
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// Thresholds with an exit code of their own.
+const (
+	workerLost  = "worker_lost"
+	sendLag     = "send_lag_p99"
+	noResources = "no_resources"
+)
+
+// Judge compares a result with its thresholds. The course of the job has what is missing in the result.
+func Judge(r *protocol.JobResult, t jobfile.Thresholds, course *series.Recorder) []results.Threshold {
+	all := shares(r, t)
+	for i := range all {
+		l := &all[i]
+		l.Default = !t.Stated[l.Name]
+		l.Accepted = l.Crossed && l.Default && l.Name == workerLost && r.AcceptLost
+	}
+	if len(t.Conditions) == 0 {
+		return all
+	}
+	measured := course.Measured()
+	for i := range t.Conditions {
+		f := figuresOf(&t.Conditions[i], measured, func(of jobfile.Part) figures {
+			return final(of, r, t.WarmUp, measured, course)
+		})
+		all = append(all, f.judge(&t.Conditions[i]))
+	}
+	return all
+}
+
+// Judge compares the result with the job's thresholds. The one that aborted the job stays crossed, even if its figure
+// has recovered since.
+func (e *Ending) Judge(t jobfile.Thresholds) {
+	e.Thresholds = Judge(e.Result, t, e.Course)
+	for i := range e.Thresholds {
+		if e.Aborted != nil && e.Thresholds[i].Condition() == e.Aborted.Condition() {
+			e.Thresholds[i] = *e.Aborted
+		}
+	}
+}
+
+// shares compares a result with the thresholds that every job has.
+func shares(r *protocol.JobResult, t jobfile.Thresholds) []results.Threshold {
+	sum, requests := &r.Books.Sum, sumOf(r)
+	notSent := map[stats.Reason]uint64{}
+	for reason, n := range sum.NotSentByReason() {
+		notSent[reason] = n
+	}
+	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + notSent[stats.NotRun]
+	delay := r.Measures.SendLag.Quantile(0.99)
+	late := "too many results came too late for the live view"
+	if r.State == protocol.JobTimeout {
+		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
+	}
+	return []results.Threshold{
+		share(r, "unwindowed", t.Unwindowed, r.Unwindowed.Measured(), late),
+		share(r, "not_started", t.NotStarted, notSent[stats.NotStarted],
+			"too many requests were waiting for an answer: others were not sent"),
+		shareOfPlanned("failed", t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
+			"too many requests failed"),
+		{
+			Name: sendLag, Limit: t.SendLagP99.String(), Crossed: delay > t.SendLagP99,
+			Seen:    delay.Round(10 * time.Microsecond).String(),
+			Meaning: "the load generator was too slow: response times are unreliable",
+		},
+		share(r, workerLost, t.WorkerLost, lost,
+			"too many requests were not sent: workers were lost, or never started them"),
+		share(r, noResources, t.NoResources, notSent[stats.NoResources],
+			"the load generator had too few files, ports or memory: requests were not sent"),
+	}
+}
+
+// share compares n arrivals, as a share of the planned ones, with a limit.
+func share(r *protocol.JobResult, name string, limit float64, n uint64, meaning string) results.Threshold {
+	return shareOfPlanned(name, limit, n, r.Planned, meaning)
+}
+
+func shareOfPlanned(name string, limit float64, n, planned uint64, meaning string) results.Threshold {
+	seen := float64(n) / float64(max(planned, 1))
+	return results.Threshold{
+		Name: name, Limit: percent(limit), Crossed: seen > limit, Meaning: meaning,
+		Seen: fmt.Sprintf("%s (%d of %d)", percent(seen), n, planned),
+	}
+}
+
+func percent(share float64) string { return fmt.Sprintf("%.4g%%", share*100) }

@@ -1,0 +1,187 @@
+package report_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
+	"github.com/windtunnel/windtunnel/internal/loadtest/report"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+func written(t *testing.T, d *results.Document) string {
+	t.Helper()
+	var out strings.Builder
+	require.NoError(t, report.Write(&out, d))
+	return out.String()
+}
+
+func TestPageNamesWhatHappened(t *testing.T) {
+	text := written(t, sample())
+	for _, part := range []string{
+		"<h1>Checkout, spring release</h1>", ">failed<", "59,730", "too many requests failed", "status 503",
+		"By workflow", "By datacenter", "worker-us-east-2", "p99{search} &lt; 400ms",
+		"Limits that apply to every job: 1 held",
+		"https://shop.example/orders", "add to the basket", "713 MB received", "418 new, reused for 59,312 requests",
+		"28.9 to 36.1 ms",
+	} {
+		require.Contains(t, text, part)
+	}
+}
+
+func TestAPageWithoutAVerdictSaysSo(t *testing.T) {
+	d := sample()
+	d.ExitCode = exitcode.Unreliable
+	require.Contains(t, written(t, d), ">no verdict<")
+}
+
+// Whatever text of a user appears in a page, it is neither markup nor a script.
+func TestTextOfUsersStaysText(t *testing.T) {
+	const hostile = `</script></title></style><img src=x onerror=alert(1)>"'><b>{{.}}|`
+	text, err := json.Marshal(sample())
+	require.NoError(t, err)
+	quoted, err := json.Marshal(hostile)
+	require.NoError(t, err)
+	// Every string of the document, and every key of its maps, except those that are times.
+	replaced := regexp.MustCompile(`"[^"]*"(:?)`).ReplaceAllStringFunc(string(text), func(found string) string {
+		isKey := strings.HasSuffix(found, ":") && !strings.HasPrefix(found, `"status 503`)
+		if isKey || strings.HasPrefix(found, `"2026-`) {
+			return found
+		}
+		return string(quoted) + strings.TrimPrefix(found[strings.LastIndex(found, `"`):], `"`)
+	})
+	var d results.Document
+	require.NoError(t, json.Unmarshal([]byte(replaced), &d))
+	require.Equal(t, hostile, d.Name)
+	require.Contains(t, d.Series.Points[100].Errors, hostile)
+
+	page := written(t, &d)
+	require.NotContains(t, page, "<img")
+	require.NotContains(t, page, "<b>{{")
+	require.Equal(t, 1, strings.Count(page, "</script>"))
+	require.Equal(t, 1, strings.Count(page, "</title>"))
+	require.Contains(t, page, "&lt;img src=x onerror=alert(1)&gt;")
+}
+
+// A report is opened years later, on a machine without a network.
+func TestPageLoadsNothing(t *testing.T) {
+	page := written(t, sample())
+	require.Contains(t, page, `<span class="soft">team=payment</span>`)
+	require.Contains(t, page, `content="default-src &#39;none&#39;;`)
+	for _, loading := range []string{`src\s*=`, `href\s*=`, `url\(`, `@import`, `fetch\(`, `<link`} {
+		require.NotRegexp(t, loading, page)
+	}
+}
+
+// The policy of the page allows its own script: it shows the values under the pointer.
+func TestBrowserRunsTheScript(t *testing.T) {
+	b, found := browser.Find()
+	if !found {
+		t.Log("no Chromium here: not checked")
+		return
+	}
+	path := filepath.Join(t.TempDir(), "report.html")
+	// The page's own script does the work: this adds an event only, by a second script that the policy must refuse.
+	refused := `<script>document.title = "a foreign script ran"</script>`
+	page := strings.Replace(written(t, sample()), "</body>", refused+"</body>", 1)
+	require.NoError(t, os.WriteFile(path, []byte(page), 0o600))
+	text, err := b.Text(t.Context(), "file://"+path, time.Minute)
+	require.NoError(t, err)
+	require.NotContains(t, text, "<title>a foreign script ran")
+	require.Contains(t, text, `data-ready="yes"`)
+}
+
+func TestOldOrEmptyResultsHaveAPage(t *testing.T) {
+	old := sample()
+	old.Series, old.Started, old.Plan, old.Version = nil, nil, nil, 0
+	require.Contains(t, written(t, old), "no time series")
+
+	empty := &results.Document{Job: "j1", Name: "never started", State: "FAILED", ExitCode: 1, Message: "no worker"}
+	text := written(t, empty)
+	require.Contains(t, text, "no worker")
+	require.NotContains(t, text, "NaN")
+	require.NotContains(t, text, "Inf")
+}
+
+// A short job has one point, and others have none of which anything was measured.
+func TestChartsOfVeryShortJobs(t *testing.T) {
+	for _, n := range []int{1, 2} {
+		d := sample()
+		s := d.Series
+		s.LengthMS = float64(n)*1000 - 700
+		s.Points = s.Points[:n]
+		for i := range s.Workflows {
+			s.Workflows[i].Points = s.Workflows[i].Points[:n]
+		}
+		for i := range s.Datacenters {
+			s.Datacenters[i].Points = s.Datacenters[i].Points[:n]
+			s.Datacenters[i].Points[0].P99 = nil
+		}
+		text := written(t, d)
+		require.NotContains(t, text, "NaN")
+		require.NotContains(t, text, "Inf")
+		require.Contains(t, text, `d="M`)
+	}
+}
+
+// How many requests users send who wait for their answers is known at the end only, and so is the exit code.
+func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
+	d := sample()
+	d.State, d.Planned = "RUNNING", 0
+	text := written(t, d)
+	require.NotContains(t, text, "of 0 planned")
+	require.NotContains(t, text, "<td>planned</td>")
+	require.NotContains(t, text, "Exit code")
+	require.Contains(t, written(t, sample()), "Exit code")
+}
+
+// The totals of a running job are newer than its points.
+func TestRatesOfARunningJobDoNotFollowItsTotals(t *testing.T) {
+	rates := func(newer uint64) []string {
+		d := sample()
+		d.State, d.Complete, d.Rate, d.Requests = "RUNNING", false, 321, d.Requests+newer
+		return regexp.MustCompile(`avg [\d.,k]+|[\d.,k]+/s`).FindAllString(written(t, d), -1)
+	}
+	require.Subset(t, rates(0), []string{"321/s", "avg 321"})
+	require.Equal(t, rates(0), rates(5000))
+}
+
+func TestTheOldestFilesHaveNoCountsOfWorkflows(t *testing.T) {
+	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
+	require.NoError(t, err)
+	page := written(t, d)
+	require.Contains(t, page, `<td class="n">1,039</td><td class="n">–</td>`, "none is not 0")
+	require.Contains(t, page, `<td class="n">99ms</td><td>COMPLETED</td>`)
+}
+
+func TestThePageOfASearchShowsTheCurveAndItsKnee(t *testing.T) {
+	d, high, fast, slow := sample(), 207.0, 21.0, 900.0
+	d.HighestRate = &results.HighestRate{
+		Rate: 200, Low: 190, High: &high, Criteria: "p99 < 200ms", Limit: results.LimitTarget,
+		Reason: "at 320/s: p99 was 900ms", Steps: []results.RateStep{
+			{Rate: 320, Answered: 200, P50: &slow, P99: &slow, Result: results.StepExceeds},
+			{Rate: 100, Answered: 100, P50: &fast, P99: &fast, Result: results.StepHolds},
+			{Rate: 150, Result: results.StepLate, Reason: "nothing was sent"},
+		},
+	}
+	text := written(t, d)
+	for _, part := range []string{
+		"200/s is the highest rate that holds (95 % interval: 190/s to 207/s)", "p99 &lt; 200ms",
+		"at 320/s: p99 was 900ms",
+		`class="knee"`, `<path class="dot c3" d="M0.0 `, "nothing was sent", "The step that held nearest to it",
+	} {
+		require.Contains(t, text, part)
+	}
+	d.HighestRate.Limit = ""
+	require.Contains(t, written(t, d), "200/s so far, between 190/s and 207/s")
+	d.HighestRate.Steps, d.HighestRate.Rate, d.HighestRate.High, d.State = nil, 0, nil, "RUNNING"
+	require.Contains(t, written(t, d), "no step has shown yet which rate holds")
+}

@@ -1,0 +1,81 @@
+package report
+
+import (
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// runs are the results of earlier jobs.
+type runs struct {
+	Name string // of all of them; empty if they differ
+	Rows []run  // the newest first
+}
+
+type run struct {
+	protocol.KeptResult
+	Verdict verdict
+}
+
+// At returns when the job was started.
+func (r run) At() string { return time.Unix(0, r.Started).UTC().Format("2006-01-02 15:04") }
+
+const (
+	maxRows  = 200 // in the table
+	maxDrawn = 60  // in a chart
+)
+
+// WriteRuns writes a page with the results that a gate has kept: of jobs with a name, with their course, or of all for
+// "". The results have the newest first. Those of a job are at results/ID.
+func WriteRuns(w io.Writer, name string, kept []protocol.KeptResult) error {
+	p := &page{Document: &results.Document{Name: "Results"}, Runs: &runs{Name: name}}
+	for _, k := range kept {
+		if name == "" || k.Name == name {
+			p.Runs.Rows = append(p.Runs.Rows, run{k, verdictOfCode(int(k.Code))})
+		}
+	}
+	p.Verdict = verdict{"run", strconv.Itoa(len(p.Runs.Rows)) + " kept"}
+	if name != "" {
+		p.Name = name
+		p.drawRuns(p.Runs.Rows[:min(len(p.Runs.Rows), maxDrawn)])
+	}
+	p.Runs.Rows = p.Runs.Rows[:min(len(p.Runs.Rows), maxRows)]
+	return write(w, p, script, "")
+}
+
+// drawRuns draws how response times and errors have developed. The newest run is on the right.
+func (p *page) drawRuns(newest []run) {
+	if len(newest) < 2 {
+		return
+	}
+	var times []string
+	var p50, p99, errors []float64
+	for _, r := range slices.Backward(newest) {
+		times = append(times, r.At())
+		p50, p99 = append(p50, measured(r.P50)), append(p99, measured(r.P99))
+		errors = append(errors, 100*float64(r.Errors)/float64(max(r.Requests, 1)))
+	}
+	latency := chart{Title: "Response times", Lines: []line{
+		{Name: "p50", Class: "c1", values: p50}, {Name: "p99", Class: "c2", values: p99},
+	}}
+	latency.draw(float64(len(newest)), milliseconds())
+	percent := func(v float64) string { return number(v) + " %" }
+	failed := chart{Title: "Errors", Lines: []line{
+		{Name: "of all requests", Class: "e1", filled: true, values: errors},
+	}}
+	failed.draw(float64(len(newest)), unit{value: percent, tick: percent})
+	p.Charts, p.Points = []section{{"By run", []chart{latency, failed}}}, strings.Join(times, "|")
+}
+
+func measured(d time.Duration) float64 {
+	if d == 0 {
+		return math.NaN()
+	}
+	return float64(d) / float64(time.Millisecond)
+}
