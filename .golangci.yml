@@ -1,5 +1,5 @@
 # A small set of linters that each find mistakes. Length, names, comments, imports and determinism are held
-# by go test . and by sim/simvet.
+# by internal/repolint and by sim/simvet.
 version: "2"
 
 run:

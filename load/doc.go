@@ -9,7 +9,7 @@
 //	func checkout(ctx context.Context, user *load.User) error { ... }
 //
 // The program is a worker. It joins a cluster, and runs the workflows of jobs that have "function: checkout".
-// docs/workloads-in-go.md is the manual.
+// docs/load/workloads-in-go.md is the manual.
 //
 // An iteration that returns an error has failed, and is counted under the error's text. One that exceeds the workflow's
 // timeout, or is in flight when the load is stopped, is unknown. A panic fails its iteration only.

@@ -9,7 +9,7 @@ import (
 )
 
 func TestTheProtocolPageHasTheNumbersOfTheCode(t *testing.T) {
-	page, err := os.ReadFile("../docs/protocol.md")
+	page, err := os.ReadFile("../docs/internals/protocol.md")
 	require.NoError(t, err)
 	for _, line := range []string{
 		fmt.Sprintf("| %d | hello |", kindHello), fmt.Sprintf("| %d | reject |", kindReject),

@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
-var writePage = flag.Bool("write", false, "write the tables of docs/commands.md")
+var writePage = flag.Bool("write", false, "write the tables of docs/reference/commands.md")
 
-const commandsPage = "../../docs/commands.md"
+const commandsPage = "../../docs/reference/commands.md"
 
 // The page lists every command, flag and exit code of the command line.
 func TestCommandsPageIsFresh(t *testing.T) {

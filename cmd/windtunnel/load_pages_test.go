@@ -20,7 +20,7 @@ var (
 // The commands on the pages have arguments and flags that exist.
 func TestPagesUseTheCommandLine(t *testing.T) {
 	t.Parallel()
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	require.NoError(t, err)
 	found := 0
 	for _, page := range append(pages, "../../README.md") {

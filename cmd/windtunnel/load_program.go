@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// program is a user's worker in Go (docs/workloads-in-go.md) that run starts itself, once for each datacenter.
+// program is a user's worker in Go (docs/load/workloads-in-go.md) that run starts itself, once for each datacenter.
 type program struct {
 	path      string
 	temporary string // folder of a program that was built

@@ -19,7 +19,7 @@ import (
 
 // The page's job runs with the page's command, here for a shorter time.
 func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
-	text, err := os.ReadFile("../../docs/workloads-in-go.md")
+	text, err := os.ReadFile("../../docs/load/workloads-in-go.md")
 	require.NoError(t, err)
 	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]
 	arguments := regexp.MustCompile(`windtunnel run job.yaml --program (\S+)\n`).FindStringSubmatch(string(text))

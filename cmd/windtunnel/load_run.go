@@ -207,8 +207,8 @@ func (r *runCommand) check(job *jobfile.Job) error {
 	for _, w := range job.Spec.Workflows {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is && r.Gate == "" && r.Program == "" {
 			return fmt.Errorf("workflow %s runs the Go function %q, which only workers of yours have: name their "+
-				"package with --program ./PATH, or start them and name the gate with --gate (docs/workloads-in-go.md)",
-				w.Name, name)
+				"package with --program ./PATH, or start them and name the gate with --gate "+
+				"(docs/load/workloads-in-go.md)", w.Name, name)
 		}
 	}
 	switch {

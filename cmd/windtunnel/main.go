@@ -22,7 +22,7 @@
 //	windtunnel completion SHELL            print a script that completes commands and flags
 //	windtunnel version
 //
-// docs/commands.md describes the flags and the exit codes of internal/exitcode.
+// docs/reference/commands.md describes the flags and the exit codes of internal/exitcode.
 //
 // It is three products. The names of its files, and the folders of its packages, say to which one they belong:
 //

@@ -370,14 +370,15 @@ func stopping(c *console, within time.Duration, stop func(context.Context) error
 // warnIfOpen warns if others can reach a node that has no certificate.
 func (n *nodeFlags) warnIfOpen(c *console, listen string) {
 	if c.tls == nil && !n.Insecure && !isLoopback(listen) {
-		warnOfOpen(c, listen, "give it a certificate (docs/security.md), or --insecure if the network is private")
+		warnOfOpen(c, listen,
+			"give it a certificate (docs/operating/security.md), or --insecure if the network is private")
 	}
 }
 
 // warnIfOpen warns if others can reach an address at which nobody needs a permission.
 func warnIfOpen(c *console, listen string) {
 	if !isLoopback(listen) {
-		warnOfOpen(c, listen, "see docs/security.md")
+		warnOfOpen(c, listen, "see docs/operating/security.md")
 	}
 }
 

@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var recovery = flag.Bool("recovery", false, "try the rows of docs/recovery.md; some need etcd and etcdctl")
+var recovery = flag.Bool("recovery", false, "try the rows of docs/operating/recovery.md; some need etcd and etcdctl")
 
-// recoveries has the test of each row of docs/recovery.md, by its first cell.
+// recoveries has the test of each row of docs/operating/recovery.md, by its first cell.
 var recoveries = map[string]func(*trial){
 	"the disk of the gate is full":            recoverFromAFullDisk,
 	"the ledger file is damaged":              recoverFromADamagedFile,
@@ -69,7 +69,7 @@ var (
 
 // readRecoveryPage returns the rows by their first cell. Their commands include those of the section that helps.
 func readRecoveryPage(t *testing.T) map[string]recoveryRow {
-	text, err := os.ReadFile("../../docs/recovery.md")
+	text, err := os.ReadFile("../../docs/operating/recovery.md")
 	require.NoError(t, err)
 	sections := regexp.MustCompile(`(?m)^##+ `).Split(string(text), -1)
 	blocks := map[string][]string{} // by anchor

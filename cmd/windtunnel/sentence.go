@@ -54,7 +54,7 @@ func gateFailure(gate core.Address, err error) error {
 		text = fmt.Sprintf("no gate at %s: %s", gate, unreachable.Reason)
 		if strings.Contains(unreachable.Reason, transport.NeedsCertificate) {
 			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
-				"(docs/security.md)", gate)
+				"(docs/operating/security.md)", gate)
 		}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
 		text = fmt.Sprintf("no answer from the gate at %s", gate)

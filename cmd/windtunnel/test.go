@@ -50,7 +50,7 @@ func (*goTestCommand) Help() string {
 		"connections in memory. The seed of a run decides which goroutines are delayed, and where. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
-		"Tests need Linux, and no -cover, -bench or -fuzz. docs/testing-go-packages.md has the limits.\n\n" +
+		"Tests need Linux, and no -cover, -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or was hardly searched, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run, 4 fewer tests were searched than " +

@@ -12,7 +12,7 @@ type opsCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (*opsCommand) Help() string {
-	return "The test makes up concurrent programs of the type's methods (docs/testing-a-type.md). It is printed: " +
+	return "The test makes up concurrent programs of the type's methods (docs/testing/types.md). It is printed: " +
 		"write it to a file of the package, such as pool_ops_test.go, or to an empty folder if the type belongs to " +
 		"another module. Look at the constructor's arguments.\n"
 }

@@ -30,7 +30,7 @@ func NewLoad(spec protocol.JobSpec) (*Load, error) {
 		}
 		if len(w.After) > 0 {
 			return nil, fmt.Errorf("workflow %s starts after others, which have their own time: make them steps of "+
-				"one workflow (docs/job-file.md)", w.Name)
+				"one workflow (docs/reference/job-file.md)", w.Name)
 		}
 		count := w.Plan.Rate.Count
 		for _, s := range w.Plan.Stages {

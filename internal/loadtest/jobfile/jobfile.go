@@ -1,12 +1,12 @@
 // Package jobfile reads job files.
 //
 // All keys are in one table (keys.go), from which the reader, `windtunnel run --help`, `windtunnel init` and the
-// page docs/job-file.md are generated. So a new key needs only a new row.
+// page docs/reference/job-file.md are generated. So a new key needs only a new row.
 //
 //	Read, Parse    read a file, or its content, as a Job that can run
 //	Template       returns a commented job file with every key
 //	Example        returns a short one
-//	Reference      returns the tables of docs/job-file.md
+//	Reference      returns the tables of docs/reference/job-file.md
 //
 // Package yamlfile parses the YAML, this package interprets the values of the keys, and package jobspec validates
 // the job as a whole, as a gate does. Every mistake is an *Error with line, column, key and correction, and is

@@ -131,7 +131,7 @@ func writeLine(out *strings.Builder, line, text string) {
 	fmt.Fprintf(out, "%-*s # %s\n", column, line, text)
 }
 
-// Reference returns the tables of docs/job-file.md: the keys of a job, and those of a workflow.
+// Reference returns the tables of docs/reference/job-file.md: the keys of a job, and those of a workflow.
 func Reference() (job, workflow string) {
 	return table(describe(jobKeys)), table(describe(workflowKeys))
 }

@@ -20,11 +20,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-var writePage = flag.Bool("write", false, "write the tables of docs/job-file.md")
+var writePage = flag.Bool("write", false, "write the tables of docs/reference/job-file.md")
 
 //go:generate go test . -run=TestReferencePageListsEveryKey -write
 
-const page = "../../../docs/job-file.md"
+const page = "../../../docs/reference/job-file.md"
 
 func TestReferencePageListsEveryKey(t *testing.T) {
 	text, err := os.ReadFile(page)
@@ -73,7 +73,7 @@ func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	for _, k := range slices.Concat(describe(jobKeys), describe(workflowKeys), describe(stepKeys)) {
 		last := k.name[strings.LastIndexByte(k.name, '.')+1:]
 		if !slices.Contains(withoutExample, k.name) && !regexp.MustCompile(`\b`+last+`:`).MatchString(all) {
-			t.Errorf("no job of docs/writing-jobs.md has the key %s", k.name)
+			t.Errorf("no job of docs/load/writing-jobs.md has the key %s", k.name)
 		}
 	}
 }

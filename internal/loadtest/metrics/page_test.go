@@ -12,11 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
 
-var write = flag.Bool("write", false, "write the table of docs/metrics.md")
+var write = flag.Bool("write", false, "write the table of docs/operating/metrics.md")
 
 // The page lists every metric with its meaning.
 func TestMetricsPageIsFresh(t *testing.T) {
-	const page, begin, end = "../../../docs/metrics.md", "<!-- metrics: generated -->\n", "<!-- end -->"
+	const page, begin, end = "../../../docs/operating/metrics.md", "<!-- metrics: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	before, rest, found := strings.Cut(string(text), begin)

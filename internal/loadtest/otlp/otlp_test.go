@@ -308,10 +308,10 @@ func TestBucketsContainTheirTimes(t *testing.T) {
 	}
 }
 
-var write = flag.Bool("write", false, "write the list in docs/metrics.md")
+var write = flag.Bool("write", false, "write the list in docs/operating/metrics.md")
 
 func TestPageListsTheMetrics(t *testing.T) {
-	const path, begin, end = "../../../docs/metrics.md", "<!-- otlp: generated -->\n", "<!-- end -->"
+	const path, begin, end = "../../../docs/operating/metrics.md", "<!-- otlp: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	before, rest, found := strings.Cut(string(text), begin)

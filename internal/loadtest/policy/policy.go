@@ -11,7 +11,7 @@
 //	    rate: 2000/s
 //
 // A team sees and cancels its own jobs, shares a budget, and takes turns with other teams. Operators see and cancel all
-// jobs. Who is neither may not submit any. docs/security.md describes the file.
+// jobs. Who is neither may not submit any. docs/operating/security.md describes the file.
 //
 //simvet:outside it reads files
 package policy

@@ -21,7 +21,7 @@ type Document struct {
 	Message  string `json:"message,omitempty" jsonschema:"the reason for the state"`
 	Revision uint64 `json:"revision" jsonschema:"of the result; what arrives late makes a new one"`
 	Complete bool   `json:"complete" jsonschema:"every planned request is accounted for"`
-	ExitCode int    `json:"exit_code" jsonschema:"of the command; docs/commands.md lists them"`
+	ExitCode int    `json:"exit_code" jsonschema:"of the command; docs/reference/commands.md lists them"`
 
 	Started    *time.Time `json:"started,omitempty" jsonschema:"when the job was accepted, by the client's clock"`
 	Windtunnel string     `json:"windtunnel,omitempty" jsonschema:"version and platform of the client"`
@@ -53,7 +53,7 @@ type Document struct {
 	Service Quantiles `json:"latency_from_send" jsonschema:"response time, excluding it"`
 	SendLag Quantiles `json:"send_lag" jsonschema:"generator delay: the wait to be sent"`
 	// Phases add up to the response time without the wait to be sent.
-	Phases map[string]Quantiles `json:"phases,omitempty" jsonschema:"of requests that had them; see docs/results.md"`
+	Phases map[string]Quantiles `json:"phases,omitempty" jsonschema:"of requests that had them: docs/load/results.md"`
 
 	Coverage   float64 `json:"coverage" jsonschema:"share of the expected windows that are in the quantiles, 0 to 1"`
 	Unwindowed uint64  `json:"unwindowed" jsonschema:"requests that are missing in the series"`

@@ -24,7 +24,7 @@ const (
 	flakyEvery  = 10
 )
 
-// shop is a small service to learn load tests with. docs/recipes.md lists its routes.
+// shop is a small service to learn load tests with. docs/load/recipes.md lists its routes.
 type shop struct {
 	orders, flaky atomic.Uint64
 

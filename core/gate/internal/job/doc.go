@@ -1,6 +1,6 @@
 // Package job is the life of a job at its gate, as a value: Job.Step takes an event, changes the job and returns what
-// is to be done. It has no tasks, locks, network or ledger. Package gate drives it, and docs/architecture.md has what
-// each event does in each stage as a table. Read step.go first, then job.go.
+// is to be done. It has no tasks, locks, network or ledger. Package gate drives it, and docs/internals/architecture.md
+// has what each event does in each stage as a table. Read step.go first, then job.go.
 //
 //	step.go       the events, and what a step knows of the world; effects.go has what it returns
 //	job.go        the state, which is what the ledger holds; stage.go has how far a job and a workflow are

@@ -19,7 +19,7 @@ import (
 
 //go:generate go test . -run=TestTheArchitectureShowsWhatEachEventDoesInEachStage -write
 
-var write = flag.Bool("write", false, "write the table of docs/architecture.md")
+var write = flag.Bool("write", false, "write the table of docs/internals/architecture.md")
 
 var stageNames = []string{"Active", "Overdue", "Stopping", "Ended", "Kept", "Expired"}
 
@@ -122,7 +122,7 @@ func (b *rig) cell(stage Stage, revision uint64) string {
 }
 
 func TestTheArchitectureShowsWhatEachEventDoesInEachStage(t *testing.T) {
-	const path, begin, end = "../../../../docs/architecture.md", "<!-- life: generated -->\n", "<!-- end -->"
+	const path, begin, end = "../../../../docs/internals/architecture.md", "<!-- life: generated -->\n", "<!-- end -->"
 	table := "| event | " + strings.Join(stageNames[:Expired], " | ") + " |\n|---|---|---|---|---|---|\n"
 	for _, h := range happenings {
 		table += "| " + h.what

@@ -1,0 +1,160 @@
+// Package manual_test runs the commands and programs of the manual as they are written.
+package manual_test
+
+import (
+	"archive/zip"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const module = "github.com/windtunnel/windtunnel"
+
+var playGuide = flag.Bool("guide", false, "run the guide, which builds windtunnel in a new module")
+
+// TestMain runs the tests in the root of the module, to which all their paths are relative.
+func TestMain(m *testing.M) {
+	if err := os.Chdir("../../.."); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+// TestTheGuidesRunAsTheyAreWritten runs each guide literally, in an empty module. The go command there can reach only
+// this checkout, as the latest version of our module, and the module cache with all other modules.
+func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
+	if !*playGuide {
+		t.Skip("takes over a minute; .ci/run guide plays them")
+	}
+	environment := outside(t)
+	guides := []string{"docs/simulation/tutorial.md", "docs/testing/types.md", "docs/testing/clusters.md"}
+	for _, guide := range guides {
+		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, environment) })
+	}
+}
+
+func play(t *testing.T, guide string, environment []string) {
+	text, err := os.ReadFile(guide)
+	require.NoError(t, err)
+	folder := t.TempDir()
+	commands := 0
+	for _, block := range blocks(string(text)) {
+		if name, isFile := strings.CutPrefix(block.info, "go "); isFile {
+			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(block.text), 0o600))
+			continue
+		}
+		require.Equal(t, "console", block.info, "a block of the guide that nobody plays")
+		for _, command := range strings.Split("\n"+block.text, "\n$ ")[1:] {
+			command, shown, _ := strings.Cut(command, "\n")
+			run := exec.Command("sh", "-c", command)
+			run.Dir, run.Env = folder, environment
+			printed, _ := run.CombinedOutput() // a command may fail; its output is compared either way
+			t.Logf("$ %s\n%s", command, printed)
+			require.Regexp(t, printedLike(shown), steady(string(printed)), "$ %s", command)
+			commands++
+		}
+	}
+	require.NotZero(t, commands)
+}
+
+// block is a fenced block of a page: "go NAME" is a file, "console" has commands and their output.
+type block struct{ info, text string }
+
+func blocks(page string) []block {
+	var found []block
+	for _, m := range regexp.MustCompile("(?ms)^```(\\S[^\n]*)\n(.*?)^```$").FindAllStringSubmatch(page, -1) {
+		found = append(found, block{m[1], m[2]})
+	}
+	return found
+}
+
+// printedLike returns a pattern for the output that a page shows: "..." matches any text, and any number of lines
+// when it stands alone on a line.
+func printedLike(shown string) string {
+	var pattern strings.Builder
+	for line := range strings.Lines(strings.TrimSpace(steady(shown)) + "\n") {
+		line = strings.TrimSuffix(line, "\n")
+		if line == "..." {
+			pattern.WriteString(`(?s:.*)`)
+			continue
+		}
+		pattern.WriteString(strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`) + `\n`)
+	}
+	return `^` + strings.TrimPrefix(pattern.String(), `\n`) + `$`
+}
+
+// steady replaces the real durations in go test's output and removes trailing spaces.
+func steady(output string) string {
+	output = regexp.MustCompile(`\(\d+\.\d+s\)`).ReplaceAllString(output, "(0.00s)")
+	return regexp.MustCompile(`(?m)(?:\s+\d+\.\d+s)?[ \t]*$`).ReplaceAllString(output, "")
+}
+
+// outside returns the environment of a user's go command: no workspace, none of our settings, no network.
+func outside(t *testing.T) []string {
+	t.Helper()
+	// go test has fetched only what this package's test needs; the command needs more modules.
+	fetched, err := exec.Command("go", "mod", "download").CombinedOutput()
+	require.NoError(t, err, "go mod download: %s", fetched)
+	out, err := exec.Command("go", "env", "GOMODCACHE").Output()
+	require.NoError(t, err)
+	cache := filepath.ToSlash(strings.TrimSpace(string(out))) + "/cache/download"
+	proxy := filepath.ToSlash(t.TempDir())
+	serveCheckout(t, proxy)
+	return append(os.Environ(),
+		"GOPROXY=file://"+proxy+",file://"+cache, "GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOENV=off",
+		"GOFLAGS=-modcacherw", "GOWORK=off", "GOTOOLCHAIN=local")
+}
+
+// serveCheckout writes this module to a folder in the layout of a module proxy, as its only version.
+func serveCheckout(t *testing.T, proxy string) {
+	t.Helper()
+	const version = "v0.0.1"
+	folder := filepath.Join(proxy, filepath.FromSlash(module), "@v")
+	require.NoError(t, os.MkdirAll(folder, 0o750))
+	requirements, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	for name, text := range map[string]string{
+		"list": version + "\n", version + ".mod": string(requirements),
+		version + ".info": fmt.Sprintf(`{"Version":%q,"Time":"2026-01-01T00:00:00Z"}`, version),
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
+	}
+	archive, err := os.Create(filepath.Join(folder, version+".zip"))
+	require.NoError(t, err)
+	packed := zip.NewWriter(archive)
+	for _, name := range sources(t) {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		entry, err := packed.Create(module + "@" + version + "/" + filepath.ToSlash(name))
+		require.NoError(t, err)
+		_, err = entry.Write(text)
+		require.NoError(t, err)
+	}
+	require.NoError(t, packed.Close())
+	require.NoError(t, archive.Close())
+}
+
+// sources lists the files of this module's packages that a user's build needs.
+func sources(t *testing.T) (names []string) {
+	t.Helper()
+	const files = `{{$p := .}}{{range .GoFiles}}{{$p.Dir}}/{{.}}{{"\n"}}{{end}}` +
+		`{{range .EmbedFiles}}{{$p.Dir}}/{{.}}{{"\n"}}{{end}}`
+	list := exec.Command("go", "list", "-f", files, module+"/...")
+	out, err := list.Output()
+	require.NoError(t, err)
+	root, err := filepath.Abs(".")
+	require.NoError(t, err)
+	for line := range strings.Lines(string(out)) {
+		name, err := filepath.Rel(root, strings.TrimSpace(line))
+		require.NoError(t, err)
+		names = append(names, name)
+	}
+	return append(names, "go.mod")
+}

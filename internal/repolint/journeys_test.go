@@ -1,0 +1,33 @@
+package repolint
+
+import (
+	"go/ast"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// A row of docs/internals/architecture.md that names a function of a file.
+var namedFunction = regexp.MustCompile("(?m)^\\| `([\\w/]+\\.go)` \\| `(\\w+)` \\|")
+
+func TestFunctionsThatTheArchitectureNamesExist(t *testing.T) {
+	page, err := os.ReadFile("docs/internals/architecture.md")
+	require.NoError(t, err)
+	declared := map[[2]string]bool{}
+	for _, s := range ours(t) {
+		for _, decl := range s.syntax.Decls {
+			if f, is := decl.(*ast.FuncDecl); is {
+				declared[[2]string{s.name, f.Name.Name}] = true
+			}
+		}
+	}
+	rows := namedFunction.FindAllSubmatch(page, -1)
+	require.Len(t, rows, 15, "ten of a request, five of a choice")
+	for _, row := range rows {
+		file, function := string(row[1]), string(row[2])
+		assert.True(t, declared[[2]string{file, function}], "%s has no function %s", file, function)
+	}
+}
