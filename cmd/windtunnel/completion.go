@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 )
 
 // completionCommand prints a script that lets a shell complete commands and flags.
@@ -22,13 +24,13 @@ func (completionCommand) Help() string {
 }
 
 // Run executes the command.
-func (s *completionCommand) Run(c *console) error {
+func (s *completionCommand) Run(c *console.Console) error {
 	parser, err := kong.New(&commands{}, kong.Name("windtunnel"))
 	if err != nil {
 		return err
 	}
 	all := parser.Model.Leaves(true)
-	c.printf("%s", map[string]func([]*kong.Node) string{
+	c.Printf("%s", map[string]func([]*kong.Node) string{
 		"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion,
 	}[s.Shell](all))
 	return nil

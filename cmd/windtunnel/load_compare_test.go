@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
@@ -32,10 +33,12 @@ func resultWith(t *testing.T, name string, code int) string {
 }
 
 func TestALimitCountsMoreThanAnUnwrittenComparison(t *testing.T) {
-	file := resultWith(t, "passed.json", exitcode.Held)
+	file := resultWith(t, "passed.json", exitcode.OK)
 	for limit, want := range map[string]int{"max > -1%": exitcode.Failed, "max > 1%": exitcode.NotWritten} {
 		var problems bytes.Buffer
-		c := &console{ctx: t.Context(), stopNow: t.Context(), out: &bytes.Buffer{}, err: &problems, data: fullDisk{}}
+		c := &console.Console{
+			Ctx: t.Context(), StopNow: t.Context(), Out: &bytes.Buffer{}, Err: &problems, Data: fullDisk{},
+		}
 		require.Equal(t, want, execute(c, []string{"compare", file, file, "--markdown", "-", "--fail-if", limit}))
 		require.Contains(t, problems.String(), "no space left")
 	}
@@ -43,18 +46,18 @@ func TestALimitCountsMoreThanAnUnwrittenComparison(t *testing.T) {
 
 // A run without a verdict must not let a comparison pass.
 func TestARunWithoutAVerdictIsNamedFirst(t *testing.T) {
-	good, slow := resultWith(t, "good.json", exitcode.Held), resultWith(t, "slow.json", exitcode.Unreliable)
+	good, slow := resultWith(t, "good.json", exitcode.OK), resultWith(t, "slow.json", exitcode.Unreliable)
 	for _, c := range []struct {
 		args []string
 		want int
 	}{
-		{[]string{good, good, "--fail-if", "max > 1%"}, exitcode.Held},
-		{[]string{good, slow}, exitcode.Held},
+		{[]string{good, good, "--fail-if", "max > 1%"}, exitcode.OK},
+		{[]string{good, slow}, exitcode.OK},
 		{[]string{good, slow, "--fail-if", "max > 1%"}, exitcode.Unreliable},
 		{[]string{slow, good, "--fail-if", "max > -1%"}, exitcode.Unreliable},
 	} {
 		var said, problems bytes.Buffer
-		console := &console{ctx: t.Context(), stopNow: t.Context(), out: &said, err: &problems, data: &said}
+		console := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &said, Err: &problems, Data: &said}
 		require.Equal(t, c.want, execute(console, append([]string{"compare"}, c.args...)), problems.String())
 		if strings.Contains(strings.Join(c.args, " "), slow) {
 			require.True(t, strings.HasPrefix(said.String(), slow+": the run has no verdict"), said.String())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
@@ -16,7 +17,7 @@ import (
 func initialize(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
-	c := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out, data: &out}
+	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out, Data: &out}
 	require.Equal(t, code, execute(c, append([]string{"init"}, args...)), out.String())
 	return out.String()
 }
@@ -24,13 +25,13 @@ func initialize(t *testing.T, code int, args ...string) string {
 // A browser's command has flags that init has not, and quotes that another pair of quotes would end.
 func TestACopiedCommandFollowsInit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "job.yaml")
-	initialize(t, exitcode.Held, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
+	initialize(t, exitcode.OK, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
 	job, err := jobfile.Read(file)
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1/a", job.Spec.Workflows[0].Target.URL)
 	require.Equal(t, "it's", job.Spec.Workflows[0].Target.Headers[0].Value)
 	require.Contains(t, initialize(t, exitcode.Usage, file, "curl", "http://127.0.0.1/a"), "exists")
-	require.Contains(t, initialize(t, exitcode.Held, "curl", "http://127.0.0.1/a"), "url: /a")
+	require.Contains(t, initialize(t, exitcode.OK, "curl", "http://127.0.0.1/a"), "url: /a")
 }
 
 func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
@@ -39,7 +40,7 @@ func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
 	text := append(bytes.Repeat([]byte("GET http://127.0.0.1/a\n"), 99), "GET http://127.0.0.1/\n"...)
 	require.NoError(t, os.WriteFile(targets, text, 0o600))
 	file := filepath.Join(folder, "job.yaml")
-	initialize(t, exitcode.Held, file, "--vegeta", targets)
+	initialize(t, exitcode.OK, file, "--vegeta", targets)
 	job, err := jobfile.Read(file)
 	require.NoError(t, err)
 	require.EqualValues(t, 100, job.Spec.Workflows[0].Target.Iteration.Rows.Count)

@@ -41,7 +41,7 @@ func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
 	program, err := filepath.Abs(filepath.Join("..", "..", arguments[1]))
 	require.NoError(t, err)
 	code, said, problems := windtunnel(t, "run", jobFile(t, job), "--program", program, "--out", out)
-	require.Equal(t, exitcode.Held, code, "%s%s", said, problems)
+	require.Equal(t, exitcode.OK, code, "%s%s", said, problems)
 	require.EqualValues(t, 20, pages.Load(), "two steps each")
 	require.EqualValues(t, 5, logins.Load(), "the program sends requests of job files, too")
 	require.Len(t, readResults(t, out).Workflows[0].Steps, 2)
@@ -59,6 +59,6 @@ func TestAProgramThatCannotBeBuiltIsNoJob(t *testing.T) {
 	broken := filepath.Join(t.TempDir(), "broken")
 	require.NoError(t, os.WriteFile(broken, []byte("#!/bin/sh\nexit 3\n"), 0o700))
 	code, _, problems = windtunnel(t, "run", job, "--program", broken)
-	require.NotEqual(t, exitcode.Held, code)
+	require.NotEqual(t, exitcode.OK, code)
 	require.Contains(t, problems, "--program has ended: exit status 3")
 }

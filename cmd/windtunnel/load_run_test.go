@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,9 +13,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
@@ -207,33 +202,4 @@ func TestFlagsComeFromTheEnvironmentAndAFile(t *testing.T) {
 	t.Setenv("WINDTUNNEL_NAME", "from-env")
 	require.Contains(t, start(t, "gate", "--config", config).said, "gate from-env listens on")
 	require.Contains(t, start(t, "gate", "--config", config, "--name", "asked").said, "gate asked listens on")
-}
-
-// --connect bounds the time, not the number of tries.
-func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
-	for name, c := range map[string]struct {
-		last  error
-		tries int
-	}{
-		"accepted": {nil, 4}, "refused": {rpc.Errorf(rpc.Invalid, "no"), 4},
-		"without a permission": {core.ErrRefused, 4}, "too late": {errors.New("unreachable"), 6},
-	} {
-		ctx, cancel := context.WithCancel(t.Context())
-		tries := 0
-		_, err := untilDecided(ctx, func() (protocol.Submitted, error) {
-			switch tries++; tries {
-			case 4:
-				if c.tries == 4 {
-					return protocol.Submitted{}, c.last
-				}
-			case 6:
-				cancel()
-				return protocol.Submitted{}, c.last
-			}
-			return protocol.Submitted{}, errors.New("connection refused")
-		})
-		cancel()
-		require.Equal(t, c.last, err, name)
-		require.Equal(t, c.tries, tries, name)
-	}
 }

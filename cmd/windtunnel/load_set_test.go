@@ -89,5 +89,7 @@ func TestARunningJobIsChanged(t *testing.T) {
 	for path, n := range seen {
 		require.True(t, n == 1 || path == "/users", "%s came %d times", path, n)
 	}
-	require.NoFileExists(t, runningFile(job))
+	cache, err := os.UserCacheDir()
+	require.NoError(t, err)
+	require.NoFileExists(t, filepath.Join(cache, "windtunnel", "running", job))
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,8 +12,6 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
-
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // workflow has the fields of a workflow that the tests check.
@@ -86,46 +83,4 @@ func checkFlags(t *testing.T, recipe, flags string) {
 	require.True(t, cli.Sim.GitHub)
 	require.Equal(t, "$GITHUB_STEP_SUMMARY", cli.Sim.Summary)
 	require.True(t, cli.Sim.SeedOf == commit || cli.Sim.Out == "out", text)
-}
-
-// A failure has one issue, however often the script finds it.
-func TestEveryFailureHasOneIssue(t *testing.T) {
-	bin, folder := t.TempDir(), filepath.Join(t.TempDir(), "out")
-	calls := filepath.Join(bin, "calls")
-	write := func(path, text string, mode os.FileMode) {
-		t.Helper()
-		require.NoError(t, os.WriteFile(path, []byte(text), mode))
-	}
-	write(filepath.Join(bin, "gh"),
-		"#!/bin/sh\n{ echo \"$@\"; cat; } >>\"$CALLS\"\necho https://issue/1\n", 0o755)
-	open := func() string {
-		t.Helper()
-		c := exec.Command("../../.ci/open-issues", folder)
-		c.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "CALLS="+calls)
-		out, err := c.CombinedOutput()
-		require.NoError(t, err, string(out))
-		said, err := os.ReadFile(calls)
-		if !os.IsNotExist(err) {
-			require.NoError(t, err)
-		}
-		return string(said)
-	}
-	require.Empty(t, open(), "there is no folder")
-
-	failure := &explore.Failure{Key: "once", Invariant: true}
-	choices := explore.Choices{"a 1": 2}
-	file := explore.NewFile("everything", "random", 1, explore.Outcome{Failure: failure}, choices)
-	path, err := file.Write(folder)
-	require.NoError(t, err)
-	write(filepath.Join(folder, "results.json"), "{}", 0o600)
-	require.Empty(t, open(), "it has no story")
-
-	write(strings.TrimSuffix(path, ".json")+".txt", "invariant \"once\" broken\nand `more`\n", 0o600)
-	said := open()
-	require.Contains(t, said,
-		`issue create --title sim: everything-0000: invariant "once" broken --body-file -`)
-	require.Contains(t, said, "and `more`\n")
-	require.Contains(t, said, `"a": "1=2"`)
-	require.Equal(t, said, open(), "a second issue was opened")
-	require.FileExists(t, strings.TrimSuffix(path, ".json")+".issue")
 }

@@ -24,69 +24,72 @@
 //
 // docs/reference/commands.md describes the flags and the exit codes of internal/exitcode.
 //
-// It is three products. The names of its files, and the folders of its packages, say to which one they belong:
-//
-//	load tests    load_*.go, internal/load     the commands from run to compare, and target
-//	              node*.go                     the nodes that run them: up, gate, manager, worker, token, ledger
-//	Go tests      test*.go, internal/gotests   test, ops
-//	simulation    sim*.go, internal/sim        sim, replay, doctor, scenarios, vet
-//
-// The other files and packages serve all of them.
+// This package is the command table. The commands are in internal/searchcmd, internal/loadcmd and internal/nodecmd, and
+// their input and output in internal/console. The tests here run the whole command, most of them as a process.
 //
 //simvet:outside a command on a real machine
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime/debug"
-	"strings"
-	"unicode"
 
 	"github.com/alecthomas/kong"
 
-	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/loadcmd"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/nodecmd"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/searchcmd"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/internal/loadtest/live"
-	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
-	"github.com/windtunnel/windtunnel/internal/loadtest/web"
-	"github.com/windtunnel/windtunnel/transport"
+	"github.com/windtunnel/windtunnel/internal/version"
 )
 
 // commands is the command line.
 type commands struct {
-	Run       runCommand       `cmd:"" help:"Run a load test and show its result."`
-	Init      initCommand      `cmd:"" help:"Write a job file to start from."`
-	Report    reportCommand    `cmd:"" help:"Make an HTML page of a result."`
-	Follow    followCommand    `cmd:"" help:"Watch a job that a gate runs, until it has ended."`
-	Status    statusCommand    `cmd:"" help:"Show the state of a job."`
-	Set       setCommand       `cmd:"" help:"Change the rate of a running job, or pause it."`
-	Cancel    cancelCommand    `cmd:"" help:"Cancel a job."`
-	List      listCommand      `cmd:"" help:"List the jobs of a gate, the newest first."`
-	Results   resultsCommand   `cmd:"" help:"List the results that a gate keeps, or fetch one."`
-	Compare   compareCommand   `cmd:"" help:"Compare the results of two runs."`
-	Up        upCommand        `cmd:"" help:"Run a local cluster: a gate, and two datacenters with workers."`
-	Gate      gateCommand      `cmd:"" help:"Run a gate: it accepts jobs and spreads them over datacenters."`
-	Manager   managerCommand   `cmd:"" help:"Run the manager of a datacenter."`
-	Worker    workerCommand    `cmd:"" help:"Run a worker: it sends the load."`
-	Token     tokenCommand     `cmd:"" help:"Print a token, with which a node joins a cluster with certificates."`
-	Ledger    ledgerCommand    `cmd:"" help:"Inspect, verify, compact or back up what a gate has stored."`
-	Target    targetCommand    `cmd:"" help:"Run a small HTTP server to test against."`
-	Test      goTestCommand    `cmd:"" help:"Search ordinary Go tests for races, deadlocks and wrong results."`
-	Ops       opsCommand       `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
-	Sim       simCommand       `cmd:"" help:"Search the control plane for races, in simulation."`
-	Replay    replayCommand    `cmd:"" help:"Replay a recorded failure."`
-	Doctor    doctorCommand    `cmd:"" help:"Find out why a seed has several traces."`
-	Scenarios scenariosCommand `cmd:"" help:"List what can be simulated."`
-	Vet       vetCommand       `cmd:"" help:"Check packages against the determinism rules."`
-	Version   versionCommand   `cmd:"" help:"Print the version."`
+	Sim       searchcmd.SimCommand       `cmd:"" help:"Search the control plane for races, in simulation."`
+	Replay    searchcmd.ReplayCommand    `cmd:"" help:"Replay a recorded failure."`
+	Doctor    searchcmd.DoctorCommand    `cmd:"" help:"Find out why a seed has several traces."`
+	Scenarios searchcmd.ScenariosCommand `cmd:"" help:"List what can be simulated."`
+	Vet       searchcmd.VetCommand       `cmd:"" help:"Check packages against the determinism rules."`
+
+	Test searchcmd.TestCommand `cmd:"" help:"Search ordinary Go tests for races, deadlocks and wrong results."`
+	Ops  searchcmd.OpsCommand  `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
+
+	Run     loadcmd.RunCommand     `cmd:"" help:"Run a load test and show its result."`
+	Init    loadcmd.InitCommand    `cmd:"" help:"Write a job file to start from."`
+	Report  loadcmd.ReportCommand  `cmd:"" help:"Make an HTML page of a result."`
+	Follow  loadcmd.FollowCommand  `cmd:"" help:"Watch a job that a gate runs, until it has ended."`
+	Status  loadcmd.StatusCommand  `cmd:"" help:"Show the state of a job."`
+	Set     loadcmd.SetCommand     `cmd:"" help:"Change the rate of a running job, or pause it."`
+	Cancel  loadcmd.CancelCommand  `cmd:"" help:"Cancel a job."`
+	List    loadcmd.ListCommand    `cmd:"" help:"List the jobs of a gate, the newest first."`
+	Results loadcmd.ResultsCommand `cmd:"" help:"List the results that a gate keeps, or fetch one."`
+	Compare loadcmd.CompareCommand `cmd:"" help:"Compare the results of two runs."`
+	Target  loadcmd.TargetCommand  `cmd:"" help:"Run a small HTTP server to test against."`
+
+	Up      nodecmd.UpCommand      `cmd:"" help:"Run a local cluster: a gate, and two datacenters with workers."`
+	Gate    nodecmd.GateCommand    `cmd:"" help:"Run a gate: it accepts jobs and spreads them over datacenters."`
+	Manager nodecmd.ManagerCommand `cmd:"" help:"Run the manager of a datacenter."`
+	Worker  nodecmd.WorkerCommand  `cmd:"" help:"Run a worker: it sends the load."`
+	Token   nodecmd.TokenCommand   `cmd:"" help:"Print a token, with which a node joins a cluster with certificates."`
+	Ledger  nodecmd.LedgerCommand  `cmd:"" help:"Inspect, verify, compact or back up what a gate has stored."`
+
+	Version versionCommand `cmd:"" help:"Print the version."`
 
 	Completion completionCommand `cmd:"" help:"Print a script that completes commands and flags in a shell."`
 
 	ShowVersion versionFlag `name:"version" env:"-" help:"Print the version."`
+}
+
+// versionCommand prints the version.
+type versionCommand struct{}
+
+// Run executes the command.
+func (versionCommand) Run(c *console.Console) error {
+	c.Printf("windtunnel %s\n", version.String())
+	return nil
 }
 
 // versionFlag is --version, which works like the version command.
@@ -94,8 +97,8 @@ type versionFlag bool
 
 // kong calls BeforeReset if the flag was given.
 func (versionFlag) BeforeReset(app *kong.Kong) error {
-	_ = versionCommand{}.Run(&console{out: app.Stdout})
-	app.Exit(exitcode.Held)
+	_ = versionCommand{}.Run(&console.Console{Out: app.Stdout})
+	app.Exit(exitcode.OK)
 	return nil
 }
 
@@ -105,79 +108,8 @@ func (commands) Help() string {
 		"Exit codes:\n\n" + exitcode.Text()
 }
 
-// console is the input and output of a command.
-type console struct {
-	ctx       context.Context      // canceled by the first interrupt: shut down
-	stopNow   context.Context      // canceled by the second one: stop at once
-	interrupt func()               // has the same effect as a first interrupt
-	out, err  io.Writer            // what people read
-	data      io.Writer            // standard output, for a file's content
-	terminal  *os.File             // where out writes to, if that may be a terminal
-	screen    *live.Screen         // draws a running job there; nil: it is shown as lines
-	title     string               // of the screen
-	step      string               // what follows the title in a step of a search
-	tls       *transport.TLS       // of connections to the gate; nil: they are plain
-	member    *certificates.Member // provides tls; nil without certificates
-	page      *web.Page            // shows the job in a browser; nil: nobody asked for it
-	site      *web.Server          // of the page
-	folds     bool                 // errors are folded to the terminal's width, like what sayf prints
-	local     bool                 // the job runs on this machine, and names no datacenter
-
-	splitValue func(argument string) string // see splitValue
-}
-
-func (c *console) printf(format string, args ...any) {
-	_, _ = io.WriteString(c.out, harmless(fmt.Sprintf(format, args...))) // the reader may be gone
-}
-
-// sayf prints sentences and tables about a job, so that they fit a terminal.
-func (c *console) sayf(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	if c.local {
-		text = outcome.WithoutLocal(text)
-	}
-	c.printf("%s", live.Fold(text, live.Width(c.terminal)))
-}
-
-func (c *console) problem(err error) {
-	text := harmless(fmt.Sprintf("windtunnel: %v\n", err))
-	if c.folds && c.terminal != nil {
-		text = live.Fold(text, live.Width(os.Stderr))
-	}
-	_, _ = io.WriteString(c.err, text)
-}
-
-// harmless replaces characters that could control a terminal: messages have names, reasons and errors of other users.
-func harmless(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\n' && r != '\t' {
-			return '\ufffd'
-		}
-		return r
-	}, text)
-}
-
-// exit is an error with its exit code. An exit without err was already reported.
-type exit struct {
-	code int
-	err  error
-}
-
-func (e *exit) Error() string {
-	if e.err == nil {
-		return fmt.Sprintf("exit code %d", e.code)
-	}
-	return e.err.Error()
-}
-
-func (e *exit) Unwrap() error { return e.err }
-
 func main() {
-	first, interrupt, second := interrupts()
-	c := &console{
-		ctx: first, stopNow: second, interrupt: interrupt, out: os.Stdout, err: os.Stderr, data: os.Stdout,
-		terminal: os.Stdout,
-	}
+	c := console.Standard()
 	os.Exit(codeOf(func() int { return execute(c, os.Args[1:]) }))
 }
 
@@ -194,10 +126,10 @@ func codeOf(command func() int) int {
 }
 
 // execute parses a command line, runs its command and returns the exit code.
-func execute(c *console, args []string) (code int) {
+func execute(c *console.Console, args []string) (code int) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			fmt.Fprintf(c.err, "windtunnel: internal error: %v\n\n%s", cause, debug.Stack())
+			fmt.Fprintf(c.Err, "windtunnel: internal error: %v\n\n%s", cause, debug.Stack())
 			code = exitcode.Crashed
 		}
 	}()
@@ -210,12 +142,12 @@ func execute(c *console, args []string) (code int) {
 	case without:
 		return exitcode.Usage
 	case err != nil:
-		c.problem(err)
+		c.Problem(err)
 		return exitcode.Usage
 	case parsed == nil:
 		return code
 	}
-	return exitCode(c, parsed.Run(c))
+	return c.ExitCode(parsed.Run(c, &remote.Process{Console: c}, loadcmd.NewIO(c)))
 }
 
 // helpShown is the exit code that kong sets after it has shown help.
@@ -223,17 +155,17 @@ type helpShown int
 
 // parse parses the command line. If it returns neither an error nor a command, help was shown and code is the exit
 // code.
-func parse(c *console, args []string) (parsed *kong.Context, code int, err error) {
+func parse(c *console.Console, args []string) (parsed *kong.Context, code int, err error) {
 	var cli commands
 	parser, err := kong.New(&cli,
 		kong.Name("windtunnel"),
 		kong.Description("Distributed load tests whose counts are exact, also when machines fail."),
-		kong.Writers(c.out, c.err),
+		kong.Writers(c.Out, c.Err),
 		kong.Exit(func(code int) { panic(helpShown(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.DefaultEnvars("WINDTUNNEL"),
 		kong.ValueFormatter(func(value *kong.Value) string { return value.Help }),
-		kong.Configuration(loadConfig),
+		kong.Configuration(nodecmd.LoadConfig),
 	)
 	if err != nil {
 		return nil, 0, err
@@ -247,29 +179,11 @@ func parse(c *console, args []string) (parsed *kong.Context, code int, err error
 			panic(cause) // a real panic
 		}
 	}()
-	args = curlArguments(goTestFlags(args))
+	args = loadcmd.CurlArguments(searchcmd.GoTestFlags(args))
 	parsed, err = parser.Parse(args)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w; see `%s`", explainMistake(err, args), helpAfter(err))
 	}
-	c.splitValue = func(argument string) string { return splitValue(parsed, args, argument) }
+	c.SplitValue = func(argument string) string { return splitValue(parsed, args, argument) }
 	return parsed, 0, nil
-}
-
-func exitCode(c *console, err error) int {
-	if err == nil {
-		return exitcode.Held
-	}
-	var e *exit
-	code := exitcode.NotStarted
-	if errors.As(err, &e) {
-		code, err = e.code, e.err
-	}
-	if err != nil {
-		c.problem(err)
-	}
-	if errors.Is(err, transport.ErrTaskPanicked) {
-		code = exitcode.Crashed // the node's log has the stack
-	}
-	return code
 }

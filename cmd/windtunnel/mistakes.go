@@ -3,11 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/loadcmd"
 )
 
 // otherNames are flags under the names that other load-test tools have for them.
@@ -37,7 +38,7 @@ func explainMistake(err error, args []string) error {
 		if whole := splitValue(wrong.Context, args, argument); whole != "" {
 			return fmt.Errorf("unexpected argument %s: put a value with spaces in quotes: %s", argument, whole)
 		}
-		if isURL(argument) {
+		if loadcmd.IsURL(argument) {
 			return fmt.Errorf("unexpected argument %s: write windtunnel run %[1]s", argument)
 		}
 	}
@@ -60,13 +61,6 @@ func helpAfter(err error) string {
 	}
 	return "windtunnel --help"
 }
-
-func isURL(text string) bool {
-	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
-}
-
-// withoutScheme matches a URL as people write it for a browser: localhost:8080/cart.
-var withoutScheme = regexp.MustCompile(`^[A-Za-z0-9.-]+:[0-9]+(/.*)?$`)
 
 // splitValue returns a flag with its value in quotes, if an argument is a part of it that a shell has split off:
 // --rate 100 per second.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
@@ -42,7 +43,7 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 		{[]string{url}, "write windtunnel run " + url},
 	} {
 		var out bytes.Buffer
-		console := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out}
+		console := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
 		require.Equal(t, exitcode.Usage, execute(console, c.args), c.args)
 		require.Contains(t, out.String(), c.want, c.args)
 	}
@@ -72,7 +73,7 @@ func TestACommandLineIsCheckedBeforeFilesAndTheNetwork(t *testing.T) {
 		{[]string{"sim", "--shrink=-1s", "--out", missing}, "--shrink must not be negative"},
 	} {
 		var out bytes.Buffer
-		console := &console{ctx: t.Context(), stopNow: t.Context(), out: &out, err: &out}
+		console := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
 		require.Equal(t, exitcode.Usage, execute(console, c.args), c.args)
 		require.Contains(t, out.String(), c.want, c.args)
 		require.NoDirExists(t, missing)

@@ -11,12 +11,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 )
 
 // accepted checks that the command line accepts arguments, without running them.
 func accepted(t *testing.T, file string, args []string) {
 	t.Helper()
-	c := &console{ctx: t.Context(), stopNow: t.Context(), out: io.Discard, err: io.Discard}
+	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: io.Discard, Err: io.Discard}
 	parsed, code, err := parse(c, args)
 	require.NoError(t, err, "%s: %q", file, args)
 	require.True(t, parsed != nil || code == 0, "%s: %q", file, args)

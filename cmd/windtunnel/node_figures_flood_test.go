@@ -18,6 +18,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -66,11 +68,11 @@ func TestFiguresOfAFlood(t *testing.T) {
 
 // client returns a client with a certificate of that name.
 func (s *secureCluster) client(name string) *client.Client {
-	c := &console{ctx: s.t.Context(), stopNow: s.t.Context()}
-	require.NoError(s.t, connectSecurely(c, s.gate.address, joinFlag{Join: "@" + s.token("client", name)},
-		certificateFlags{}))
+	c := &remote.Process{Console: &console.Console{Ctx: s.t.Context(), StopNow: s.t.Context()}}
+	require.NoError(s.t, c.ConnectSecurely(s.gate.address, remote.JoinFlag{Join: "@" + s.token("client", name)},
+		remote.CertificateFlags{}))
 	silent := slog.New(slog.NewTextHandler(io.Discard, nil))
-	made, stop, err := startClient(c, core.Address(s.gate.address), silent, 0)
+	made, stop, err := c.StartClient(core.Address(s.gate.address), silent, 0)
 	require.NoError(s.t, err)
 	s.t.Cleanup(stop)
 	return made

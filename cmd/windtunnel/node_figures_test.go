@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -93,7 +94,7 @@ func takeover(t *testing.T, role string) time.Duration {
 // a client.
 func maxStandstill(t *testing.T, gates, job string, kill func()) time.Duration {
 	silent := slog.New(slog.NewTextHandler(io.Discard, nil))
-	follower, stop, err := startClient(&console{}, core.Address(gates), silent, 0)
+	follower, stop, err := (&remote.Process{}).StartClient(core.Address(gates), silent, 0)
 	require.NoError(t, err)
 	defer stop()
 	var mu sync.Mutex

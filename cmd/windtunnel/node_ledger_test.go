@@ -45,7 +45,7 @@ func TestALedgerOfTheReleasedVersionIsRead(t *testing.T) {
 		require.Contains(t, problems, "is in use by another process")
 	}
 	code, output, problems := windtunnel(t, "follow", "j5sbghsx", "--gate", gate.address)
-	require.Equal(t, exitcode.Held, code, problems)
+	require.Equal(t, exitcode.OK, code, problems)
 	require.Regexp(t, `requests sent +1568\b`, output, "in 1560 arrivals, of which some have steps")
 	code, _, problems = windtunnel(t, "status", "j4d665xq", "--gate", gate.address)
 	require.Zero(t, code, problems)

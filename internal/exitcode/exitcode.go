@@ -1,6 +1,6 @@
 // Package exitcode has the exit codes of all commands, and what each means.
 //
-// Scripts and CI systems decide by them, so a code keeps its number and its meaning in later versions. Held, Failed and
+// Scripts and CI systems decide by them, so a code keeps its number and its meaning in later versions. OK, Failed and
 // Incomplete are verdicts on what was tested. The others say why there is no verdict, or why it was not written.
 // Package outcome decides which one the result of a load test gets.
 package exitcode
@@ -12,7 +12,7 @@ import (
 
 // Exit codes of all commands.
 const (
-	Held       = 0
+	OK       = 0
 	Failed     = 1
 	Usage      = 2
 	NotStarted = 3
@@ -26,7 +26,7 @@ const (
 // All returns all exit codes with their meaning, ascending. The help, the docs and the tests use this list.
 func All() []Meaning {
 	return []Meaning{
-		{Held, "passed"},
+		{OK, "passed"},
 		{Failed, "failed: a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
 		{Usage, "wrong usage or input; nothing was started"},
 		{NotStarted, "could not start: no gate there, address in use, ..."},

@@ -66,7 +66,7 @@ func restarted(end event) event {
 }
 
 const (
-	whole = exitcode.Held
+	whole = exitcode.OK
 	lacks = exitcode.Incomplete
 )
 

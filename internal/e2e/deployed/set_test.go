@@ -46,7 +46,7 @@ func TestReleasedNodesKeepAJobFromBeingChanged(t *testing.T) {
 			f.startDatacenters("dc-a")
 			job := f.run(steady(5*time.Second, "dc-a")).loaded()
 			output, code := f.launch("set", job.job(), "--pause").end()
-			require.NotEqual(t, exitcode.Held, code)
+			require.NotEqual(t, exitcode.OK, code)
 			require.Regexp(t, role+".* older version of windtunnel", output)
 			job.completes(100)
 		})

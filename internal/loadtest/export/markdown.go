@@ -44,7 +44,7 @@ func Markdown(d *results.Document) ([]byte, error) {
 // Verdict returns the result in a word or two.
 func Verdict(d *results.Document) string {
 	switch d.ExitCode {
-	case exitcode.Held, exitcode.NotWritten:
+	case exitcode.OK, exitcode.NotWritten:
 		return "passed"
 	case exitcode.Incomplete:
 		return "incomplete"

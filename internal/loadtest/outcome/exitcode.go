@@ -11,7 +11,7 @@ import (
 // Verdict returns an exit code for a result in a word or two.
 func Verdict(code int) string {
 	switch code {
-	case exitcode.Held, exitcode.NotWritten:
+	case exitcode.OK, exitcode.NotWritten:
 		return "passed"
 	case exitcode.Incomplete:
 		return "incomplete"
@@ -56,7 +56,7 @@ func (e *Ending) ExitCode() int {
 	}):
 		return exitcode.Failed
 	}
-	return exitcode.Held
+	return exitcode.OK
 }
 
 // byGenerator reports whether a threshold was crossed because of the load generator. Then the other figures say little

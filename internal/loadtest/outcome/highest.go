@@ -24,7 +24,7 @@ func (e *Ending) highestCode() int {
 	case h.Rate == 0:
 		return exitcode.Failed
 	}
-	return exitcode.Held
+	return exitcode.OK
 }
 
 // HighestAnswer returns what a search has found, in a sentence.

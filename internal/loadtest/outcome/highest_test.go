@@ -23,7 +23,7 @@ func TestASearchStatesItsAnswerFirst(t *testing.T) {
 	}{
 		{
 			results.HighestRate{Rate: 200, Low: 195, High: &high, Limit: results.LimitTarget, Steps: steps},
-			"shop: 200/s is the highest rate that holds (95 % interval: 195/s to 207/s)\n", exitcode.Held,
+			"shop: 200/s is the highest rate that holds (95 % interval: 195/s to 207/s)\n", exitcode.OK,
 		},
 		{
 			results.HighestRate{High: &high, Limit: results.LimitTarget},

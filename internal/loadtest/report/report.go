@@ -171,7 +171,7 @@ func verdictOf(d *results.Document) verdict {
 func verdictOfCode(code int) verdict {
 	class := "bad"
 	switch code {
-	case exitcode.Held, exitcode.NotWritten:
+	case exitcode.OK, exitcode.NotWritten:
 		class = "good"
 	case exitcode.Incomplete, exitcode.Cancelled, exitcode.Unreliable:
 		class = "warn"

@@ -1,0 +1,99 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/transport"
+)
+
+// Console is the input and output of a command.
+type Console struct {
+	Ctx       context.Context // canceled by the first interrupt: shut down
+	StopNow   context.Context // canceled by the second one: stop at once
+	Interrupt func()          // has the same effect as a first interrupt
+	Out, Err  io.Writer       // what people read
+	Data      io.Writer       // standard output, for a file's content
+	Terminal  *os.File        // where Out writes to, if that may be a terminal
+
+	Fold       func(message string) string  // breaks the lines of an error message; nil leaves them as they are
+	SplitValue func(argument string) string // quotes the flag value that a shell split into argument; else ""
+}
+
+// Standard returns the console of this process, and starts to handle its signals.
+func Standard() *Console {
+	first, interrupt, second := interrupts()
+	return &Console{
+		Ctx: first, StopNow: second, Interrupt: interrupt, Out: os.Stdout, Err: os.Stderr, Data: os.Stdout,
+		Terminal: os.Stdout,
+	}
+}
+
+// Printf prints sanitized text for people.
+func (c *Console) Printf(format string, args ...any) {
+	_, _ = io.WriteString(c.Out, Sanitize(fmt.Sprintf(format, args...))) // the reader may be gone
+}
+
+// Problem prints an error to standard error.
+func (c *Console) Problem(err error) {
+	text := Sanitize(fmt.Sprintf("windtunnel: %v\n", err))
+	if c.Fold != nil {
+		text = c.Fold(text)
+	}
+	_, _ = io.WriteString(c.Err, text)
+}
+
+// Writer returns a writer that prints like Printf.
+func (c *Console) Writer() io.Writer { return printer{c} }
+
+type printer struct{ c *Console }
+
+func (p printer) Write(text []byte) (int, error) {
+	p.c.Printf("%s", text)
+	return len(text), nil
+}
+
+// Sanitize replaces characters that could control a terminal: messages have names, reasons and errors of other users.
+func Sanitize(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' {
+			return '\ufffd'
+		}
+		return r
+	}, text)
+}
+
+// OneLine replaces all control characters, also those that would begin another line or column of a table.
+func OneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return '\ufffd'
+		}
+		return r
+	}, text)
+}
+
+// ExitCode prints the error of a command, unless it was already reported, and returns its exit code.
+func (c *Console) ExitCode(err error) int {
+	if err == nil {
+		return exitcode.OK
+	}
+	var e *exitcode.Error
+	code := exitcode.NotStarted
+	if errors.As(err, &e) {
+		code, err = e.Code, e.Err
+	}
+	if err != nil {
+		c.Problem(err)
+	}
+	if errors.Is(err, transport.ErrTaskPanicked) {
+		code = exitcode.Crashed // the node's log has the stack
+	}
+	return code
+}

@@ -1,0 +1,245 @@
+package loadcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/findrate"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+)
+
+// searchFlags turn a run into a search for the highest rate.
+type searchFlags struct {
+	FindRate string `sep:"none" placeholder:"TEXT" help:"Find the highest rate at which this holds: 'p99 < 200ms'."`
+}
+
+// How long a search takes: usually, with which it ends within two minutes, and at least.
+const (
+	searchTime     = 110 * time.Second
+	shortestSearch = 20 * time.Second
+)
+
+// checkSearch replaces the conditions of a job by those of --find-rate, or returns why it cannot be searched.
+func (r *RunCommand) checkSearch(job *jobfile.Job) error {
+	for _, f := range []struct {
+		name  string
+		given bool
+		why   string
+	}{
+		{"--once", r.Once, "it sends load"},
+		{"--detach", r.Detach, "it decides after each step what comes next"},
+		{"--key", r.Key != "", "each step is a job of its own"},
+		{"--threshold", len(r.Threshold) > 0, "write what must hold behind --find-rate, joined by and"},
+		{"--warm-up", r.WarmUp > 0, "each step has its own"},
+	} {
+		if f.given {
+			return fmt.Errorf("--find-rate cannot be used with %s: %s", f.name, f.why)
+		}
+	}
+	job.Thresholds.Conditions, job.Thresholds.WarmUp = nil, 0
+	err := job.Require(findrate.SplitCriteria(r.FindRate))
+	if err == nil && !slices.ContainsFunc(job.Thresholds.Conditions, findrate.CountsErrors) {
+		err = job.Require([]string{findrate.FewErrors}) // an overloaded target may refuse requests fast
+	}
+	var mistake *jobspec.Error
+	if errors.As(err, &mistake) {
+		err = errors.New(mistake.Text)
+	}
+	for i := range job.Thresholds.Conditions {
+		if c := &job.Thresholds.Conditions[i]; err == nil {
+			if err = findrate.CheckCriterion(c); err != nil {
+				err = fmt.Errorf("%s %s %w", c.Name, c.Bound, err)
+			}
+		}
+	}
+	if err == nil {
+		_, err = findrate.NewLoad(job.Spec)
+	}
+	if err != nil {
+		return fmt.Errorf("--find-rate: %w", err)
+	}
+	if limit := r.searchTime(job.Spec); limit < shortestSearch {
+		return fmt.Errorf("--for is %v: a search for the highest rate takes %v or longer; %v if left out", limit,
+			shortestSearch, searchTime)
+	}
+	return nil
+}
+
+// searchTime returns how long a search may take: --for, which is in the plans of the job.
+func (r *RunCommand) searchTime(spec protocol.JobSpec) time.Duration {
+	if r.For == "" {
+		return searchTime
+	}
+	return jobspec.LoadDuration(spec.Workflows)
+}
+
+// stepView is what a search adds to the view of one of its steps.
+type stepView struct {
+	windows func([]stats.Window)
+	highest func() *results.HighestRate
+}
+
+// on adds what the search has found so far to the page of the running step.
+func (v *stepView) on(step web.Result) web.Result {
+	if v == nil {
+		return step
+	}
+	return func() *results.Document {
+		d := step()
+		d.HighestRate = v.highest()
+		return d
+	}
+}
+
+// search is a running search for the highest rate.
+type search struct {
+	command    *RunCommand
+	console    *commandIO
+	place      *place
+	load       *findrate.Load
+	thresholds jobfile.Thresholds
+	config     ratesearch.Config
+	steps      []ratesearch.Step
+	ends       []ending // of the steps
+
+	mu      sync.Mutex // guards found, which a page reads
+	found   results.HighestRate
+	stopped bool // from outside
+}
+
+// findRate runs a job at several rates, one after another. It returns the step that shows the highest rate best, and
+// what was found.
+func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thresholds jobfile.Thresholds) (
+	ending, error,
+) {
+	scaled, err := findrate.NewLoad(spec)
+	if err != nil {
+		return ending{}, exitcode.With(exitcode.Usage, err)
+	}
+	s := &search{
+		command: r, console: c, place: p, load: scaled, thresholds: thresholds,
+		config: ratesearch.Config{
+			Start: scaled.Rate, Lowest: min(1, scaled.Rate), Highest: load.MaxRate, For: r.searchTime(spec),
+			Allowed: findrate.SmallestShare(thresholds.Conditions),
+		},
+		found: results.HighestRate{
+			Unit: scaled.Unit(), Criteria: findrate.Text(thresholds.Conditions), Steps: []results.RateStep{},
+		},
+	}
+	c.sayf("looking for the highest rate, for up to %v, at which\n  %s\n\n%s\n", s.config.For, s.found.Criteria,
+		outcome.RateStepHeader())
+	defer context.AfterFunc(c.Ctx, func() {
+		c.sayf("interrupted: ending the search; interrupt again to stop waiting for its step\n")
+	})()
+	next := ratesearch.Plan(s.config, nil)
+	for next.State == ratesearch.Searching && !s.stopped {
+		if err := s.run(next); err != nil {
+			if len(s.steps) == 0 {
+				return ending{}, err
+			}
+			c.Problem(err)
+			s.stopped = true
+		}
+		next = ratesearch.Plan(s.config, s.steps)
+		s.summarize(next)
+	}
+	return s.end(), nil
+}
+
+func (s *search) summarize(next ratesearch.Decision) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	findrate.Summarize(&s.found, next, s.stopped)
+}
+
+// highest returns what was found so far.
+func (s *search) highest() *results.HighestRate {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	found := s.found
+	found.Steps = slices.Clone(found.Steps)
+	return &found
+}
+
+// run runs a step. An interrupt during the step ends the search without it.
+func (s *search) run(next ratesearch.Decision) error {
+	rate := findrate.Rounded(next.Rate)
+	console := *s.console // a line for the whole step says enough
+	console.Out, console.step = io.Discard, " at "+results.PerSecond(rate)
+	thresholds, windows := s.thresholds, &findrate.Windows{}
+	thresholds.WarmUp = next.WarmUp
+	began, used := time.Now(), processorTime()
+	end, err := s.command.runAt(&console, s.place, s.load.At(rate, next.Length), thresholds, &stepView{
+		windows: windows.Add, highest: s.highest,
+	})
+	if err != nil {
+		return err
+	}
+	if end.Interrupted || end.Result.State != protocol.JobCompleted {
+		s.stopped = true
+		s.ends = append(s.ends, end)
+		if !end.Interrupted {
+			return fmt.Errorf("the step at %s ended as %s: %s", results.PerSecond(rate), end.Result.State,
+				end.Result.Message)
+		}
+		return nil
+	}
+	took := time.Since(began)
+	taken := findrate.Taken{
+		Rate: rate, Length: next.Length, WarmUp: next.WarmUp, Took: took, Criteria: s.thresholds.Conditions,
+		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows,
+	}
+	if s.place.group != nil {
+		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
+	}
+	step, row := taken.Measure()
+	s.console.sayf("%s\n", strings.TrimRight(outcome.RateStepLine(&row)+"  "+row.Reason, " "))
+	step.Took += s.coolDown(taken.CoolDown(step))
+	s.mu.Lock()
+	s.found.Steps = append(s.found.Steps, row)
+	s.mu.Unlock()
+	s.steps, s.ends = append(s.steps, step), append(s.ends, end)
+	return nil
+}
+
+// coolDown waits until an overloaded target has probably done what it still had to do.
+func (s *search) coolDown(wait time.Duration) time.Duration {
+	select {
+	case <-time.After(wait):
+	case <-s.console.Ctx.Done():
+		s.stopped = true
+	}
+	return wait
+}
+
+// end returns the result of the step that held nearest to the highest rate, or of the last one if none held, with what
+// was found.
+func (s *search) end() (best ending) {
+	best = s.ends[len(s.ends)-1]
+	nearest := math.Inf(1)
+	for i, row := range s.found.Steps {
+		distance := math.Abs(math.Log(row.Rate / max(s.found.Rate, 1e-9)))
+		if row.Result == results.StepHolds && distance < nearest {
+			best, nearest = s.ends[i], distance
+		}
+	}
+	best.Highest, best.Interrupted = s.highest(), s.console.Ctx.Err() != nil
+	return best
+}

@@ -1,0 +1,42 @@
+package loadcmd
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/internal/loadtest/live"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+)
+
+// commandIO is the console of a command that shows a job, with the views that are open on it.
+type commandIO struct {
+	*remote.Process
+	screen *live.Screen // draws a running job on the terminal; nil: it is shown as lines
+	title  string       // of the screen
+	step   string       // what follows the title in a step of a search
+	page   *web.Page    // shows the job in a browser; nil: nobody asked for it
+	site   *web.Server  // of the page
+	local  bool         // the job runs on this machine, and names no datacenter
+}
+
+// NewIO returns what the Run methods of this package take.
+func NewIO(c *console.Console) *commandIO { return &commandIO{Process: &remote.Process{Console: c}} }
+
+// sayf prints sentences and tables about a job, so that they fit a terminal.
+func (c *commandIO) sayf(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if c.local {
+		text = outcome.WithoutLocal(text)
+	}
+	c.Printf("%s", live.Fold(text, live.Width(c.Terminal)))
+}
+
+// foldProblems makes error messages fit a terminal, too.
+func (c *commandIO) foldProblems() {
+	if c.Terminal != nil {
+		c.Fold = func(message string) string { return live.Fold(message, live.Width(os.Stderr)) }
+	}
+}

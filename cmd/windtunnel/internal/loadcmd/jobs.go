@@ -1,0 +1,248 @@
+package loadcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+)
+
+// jobFlags identify a job at a gate.
+type jobFlags struct {
+	Job string `arg:"" help:"The job's id: see windtunnel list."`
+	gateFlags
+}
+
+// gateFlags say where the gate is, and who asks.
+type gateFlags struct {
+	Gate string `help:"The gate's address, or A,B of several." default:"127.0.0.1:7400" placeholder:"HOST:PORT"`
+	remote.JoinFlag
+	remote.CertificateFlags
+}
+
+// withClient starts a client for one request to the gate. A job that the gate does not know is a usage error.
+func (f *gateFlags) withClient(c *commandIO, request func(context.Context, *client.Client) error) error {
+	gate := core.Address(f.Gate)
+	if err := remote.CheckGates(f.Gate); err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if err := c.ConnectSecurely(f.Gate, f.JoinFlag, f.CertificateFlags); err != nil {
+		return err
+	}
+	gateClient, stop, err := c.StartClient(gate, c.Logger(false), 0)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	ctx, cancel := context.WithTimeout(c.Ctx, remote.ResponseTimeout)
+	defer cancel()
+	err = request(ctx, gateClient)
+	if several := strings.Contains(f.Gate, ","); several && errors.Is(err, rpc.StandBy) {
+		err = f.awaitLeader(c, gateClient, request, err)
+	}
+	err = remote.GateFailure(gate, err)
+	switch {
+	case errors.Is(err, rpc.NotFound), errors.Is(err, rpc.Invalid):
+		return exitcode.With(exitcode.Usage, err)
+	case err != nil && c.Ctx.Err() != nil:
+		return exitcode.With(exitcode.Cancelled, err)
+	}
+	return err
+}
+
+// leaderTimeout is how long a command waits until one of several gates leads. With the default lease, another one does
+// 12 s after the loss of the leader.
+const leaderTimeout = 20 * time.Second
+
+// awaitLeader repeats a request until one of several gates leads. standsBy is the error if none does.
+func (f *gateFlags) awaitLeader(
+	c *commandIO, gateClient *client.Client, request func(context.Context, *client.Client) error, standsBy error,
+) error {
+	fmt.Fprintf(c.Err, "no gate of %s leads at the moment, trying for %v\n", f.Gate, leaderTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, leaderTimeout)
+	defer cancel()
+	for {
+		select {
+		case <-ctx.Done():
+			return standsBy
+		case <-time.After(time.Second / 5):
+		}
+		if err := request(ctx, gateClient); !errors.Is(err, rpc.StandBy) {
+			return err
+		}
+	}
+}
+
+// StatusCommand shows the state of a job.
+type StatusCommand struct {
+	jobFlags
+	JSON bool `help:"Print JSON."`
+}
+
+// Help returns what --help prints besides the flags.
+func (StatusCommand) Help() string {
+	return "Exit codes: 0 shown, 2 the gate has no such job, 3 no answer."
+}
+
+// Run executes the command.
+func (s *StatusCommand) Run(c *commandIO) error {
+	s.findGate()
+	return s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
+		status, err := gateClient.Status(ctx, s.Job)
+		if err != nil {
+			return err
+		}
+		if !s.JSON {
+			c.Printf("%s", outcome.Status(status))
+			return nil
+		}
+		text, err := outcome.StatusJSON(status)
+		_, _ = c.Out.Write(text) // as it is: it is read by programs
+		return err
+	})
+}
+
+// maxReason is how many bytes of a reason a gate accepts.
+const maxReason = 1024
+
+// CancelCommand cancels a job.
+type CancelCommand struct {
+	jobFlags
+	Reason string `help:"Why, for the result: at most 1,024 bytes." placeholder:"TEXT"`
+}
+
+// Help returns what --help prints besides the flags.
+func (CancelCommand) Help() string {
+	return "Exit codes: 0 the job ends CANCELLED, 1 it had ended before, 2 the gate has no such job, 3 no answer."
+}
+
+// Run executes the command.
+func (k *CancelCommand) Run(c *commandIO) error {
+	if len(k.Reason) > maxReason {
+		return exitcode.With(exitcode.Usage,
+			fmt.Errorf("--reason has %d bytes, must have at most %d", len(k.Reason), maxReason))
+	}
+	k.findGate()
+	return k.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
+		answer, err := gateClient.Cancel(ctx, k.Job, k.Reason)
+		switch {
+		case err != nil:
+			return err
+		case !answer.Accepted:
+			return exitcode.With(exitcode.Failed, fmt.Errorf("job %s had ended before: %s", k.Job, answer.State))
+		}
+		c.Printf("job %s is cancelled (it was %s)\n", k.Job, answer.State)
+		return nil
+	})
+}
+
+// FollowCommand shows a job that was submitted earlier.
+type FollowCommand struct {
+	jobFlags
+	After uint64 `help:"Leave out the gate's first reports, up to this number."`
+	thresholdFlags
+	viewFlags
+}
+
+// Help returns what --help prints besides the flags.
+func (FollowCommand) Help() string {
+	return "Ctrl-C ends the view, not the job. The job is judged as by run, with the thresholds of its file and " +
+		"those of --threshold. One with `or abort` cancels the job. Exit codes are those of run, and 2 if the gate " +
+		"has no such job."
+}
+
+// Run executes the command.
+func (f *FollowCommand) Run(c *commandIO) error {
+	c.foldProblems()
+	f.findGate()
+	err := f.check()
+	if err == nil && f.WarmUp < 0 {
+		err = fmt.Errorf("--warm-up is %v, must be 0s or longer", f.WarmUp)
+	}
+	if err == nil {
+		err = errors.Join(remote.CheckGates(f.Gate), f.CertificateFlags.Check(f.JoinFlag))
+	}
+	for _, text := range f.Threshold { // the names of workflows in them are checked when the gate has sent those
+		if _, wrong := jobfile.ParseCondition(text); wrong != nil && err == nil {
+			err = fmt.Errorf("--threshold: %q: %w", text, wrong)
+		}
+	}
+	if err == nil {
+		err = checkOutputs("", f.outputs()...)
+	}
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	c.StopWithReader()
+	c.reserveStandardOutput(f.outputs()...)
+	defer f.openScreen(c, f.Job)()
+	closeWeb, err := f.openWeb(c, f.Job)
+	if err != nil {
+		return err
+	}
+	defer closeWeb()
+	// Reports a wrong gate or job at once, not only after the gate timeout.
+	var judged criteria.Criteria
+	err = f.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
+		status, err := gateClient.Status(ctx, f.Job)
+		if err == nil {
+			judged, err = f.criteria(status)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	end, err := f.follow(c, judged)
+	if err != nil {
+		return err
+	}
+	return f.finish(c, end)
+}
+
+// criteria returns those of the job and of the flags.
+func (f *FollowCommand) criteria(job protocol.JobStatus) (judged criteria.Criteria, err error) {
+	if judged, err = criteria.OfFollowed(job, f.Threshold); err != nil {
+		return judged, exitcode.With(exitcode.Usage, err)
+	}
+	if f.WarmUp > 0 {
+		judged.Thresholds.WarmUp, judged.Recording.WarmUp = f.WarmUp, f.WarmUp
+	}
+	return judged, nil
+}
+
+func (f *FollowCommand) follow(c *commandIO, judged criteria.Criteria) (end ending, err error) {
+	gate := core.Address(f.Gate)
+	gateClient, stop, err := c.StartClient(gate, c.Logger(f.Logs), 0)
+	if err != nil {
+		return end, err
+	}
+	defer stop()
+	end, err = f.watch(c, gate, watchConfig{
+		follow: func(begin func(*client.Session)) *client.Session {
+			return gateClient.AttachWith(f.Job, f.After, begin)
+		},
+		Criteria: judged, control: controlOf(gate, gateClient, f.Job),
+		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
+			if why != "" {
+				return cancelled(c, gate, gateClient, session, why)
+			}
+			return protocol.JobResult{}, fmt.Errorf("interrupted: job %s continues", f.Job)
+		},
+	})
+	if err == nil && end.Result.Name == "" {
+		end.Result.Name = f.Job
+	}
+	return end, err
+}

@@ -1,0 +1,124 @@
+package loadcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+)
+
+// ListCommand lists the jobs of a gate.
+type ListCommand struct {
+	gateFlags
+	Limit uint32 `help:"Number of jobs, 1 to 1000." default:"20"`
+	JSON  bool   `help:"Print JSON, a line a job."`
+}
+
+// Help returns what --help prints besides the flags.
+func (ListCommand) Help() string {
+	return "With certificates, these are the jobs that you may see: yours, and others if the gate has --shared-jobs. " +
+		"Exit codes: 0 listed, 3 no answer."
+}
+
+// Run executes the command.
+func (l *ListCommand) Run(c *commandIO) error {
+	if l.Limit < 1 || l.Limit > protocol.MaxListed {
+		return exitcode.With(exitcode.Usage, fmt.Errorf("--limit is %d, must be 1 to %d", l.Limit, protocol.MaxListed))
+	}
+	return l.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
+		list, err := gateClient.List(ctx, l.Limit)
+		switch {
+		case errors.Is(err, rpc.UnknownMethod):
+			return fmt.Errorf("the gate at %s is of an earlier version, which lists no jobs", l.Gate)
+		case err != nil:
+			return err
+		case l.JSON:
+			return listJSON(c, list, time.Now())
+		}
+		listText(c, list, time.Now())
+		return nil
+	})
+}
+
+func listText(c *commandIO, list protocol.JobList, now time.Time) {
+	if len(list.Jobs) == 0 {
+		c.Printf("no jobs\n")
+		return
+	}
+	table := tabwriter.NewWriter(c.Writer(), 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "job\tstate\tsubmitted\tsent\tplanned\tfailed\towner\tname")
+	for i := range list.Jobs {
+		j := &list.Jobs[i]
+		state, planned, owner := j.State.String(), "-", "-"
+		name := console.OneLine(j.Name)
+		if j.Place > 0 {
+			state += fmt.Sprintf(", place %d", j.Place)
+		}
+		if j.StartsIn > 0 {
+			state += ", starts in about " + about(j.StartsIn)
+		}
+		if j.Place > 0 && j.Message != "" {
+			name += " (" + console.OneLine(j.Message) + ")"
+		}
+		if j.Planned > 0 {
+			planned = fmt.Sprint(j.Planned)
+		}
+		if j.Owner != "" {
+			owner = j.Owner
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%d\t%s\t%s\n", j.Job, state,
+			now.Add(-j.Age).Format(time.DateTime), j.Sent, planned, j.Failed, owner, name)
+	}
+	_ = table.Flush()
+	if list.Older > 0 {
+		c.Printf("%d older jobs are not shown: see --limit\n", list.Older)
+	}
+}
+
+// about returns an estimated time: nobody needs its seconds if it has minutes.
+func about(d time.Duration) string {
+	if d > 2*time.Minute {
+		return jobspec.FormatDuration(d.Round(time.Minute))
+	}
+	return jobspec.FormatDuration(d.Round(time.Second))
+}
+
+// listedJob is a job in the output of --json.
+type listedJob struct {
+	Job       string    `json:"job"`
+	Name      string    `json:"name"`
+	Owner     string    `json:"owner,omitempty"`
+	State     string    `json:"state"`
+	Place     uint32    `json:"place"` // in the queue, 1 is next; 0 if it does not wait
+	Submitted time.Time `json:"submitted"`
+	Planned   uint64    `json:"planned"` // 0 if it is not known
+	Requests  uint64    `json:"requests"`
+	Failed    uint64    `json:"failed"` // with those without an answer
+	Message   string    `json:"message,omitempty"`
+	StartsIn  float64   `json:"starts_in_s,omitempty"` // probably, if it waits
+}
+
+func listJSON(c *commandIO, list protocol.JobList, now time.Time) error {
+	encoder := json.NewEncoder(c.Out)
+	for i := range list.Jobs {
+		j := &list.Jobs[i]
+		err := encoder.Encode(listedJob{
+			Job: j.Job, Name: j.Name, Owner: j.Owner, State: j.State.String(), Place: j.Place,
+			Submitted: now.Add(-j.Age).UTC().Truncate(time.Millisecond), Planned: j.Planned, Requests: j.Sent,
+			Failed: j.Failed, Message: j.Message, StartsIn: j.StartsIn.Round(time.Second).Seconds(),
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

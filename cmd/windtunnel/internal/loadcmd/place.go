@@ -1,0 +1,101 @@
+package loadcmd
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+)
+
+// place is a gate that runs jobs, and a client of it.
+type place struct {
+	gate      core.Address
+	submitter *client.Client
+	group     *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
+	stops     []func()       // in the order in which they were started
+}
+
+// openPlace starts a cluster in this process for jobs like spec, unless the flags name a gate, and a client.
+func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, err error) {
+	p = &place{gate: core.Address(r.Gate)}
+	defer func() {
+		if err != nil {
+			_ = p.close() // err is the error that matters
+		}
+	}()
+	log := c.Logger(r.Logs)
+	if r.Gate != "" {
+		err = c.ConnectSecurely(r.Gate, r.JoinFlag, r.CertificateFlags)
+	} else {
+		err = p.startCluster(c, r, spec, cluster.Local{Log: log, Engine: r.sampled})
+	}
+	if err != nil {
+		return p, err
+	}
+	submitter, stop, err := c.StartClient(p.gate, log, r.unattended())
+	if err == nil {
+		p.submitter, p.stops = submitter, append(p.stops, stop)
+	}
+	return p, err
+}
+
+// localDatacenters returns the datacenters of a job that runs on this machine and names none: those that its thresholds
+// are about, or one.
+func localDatacenters(t jobfile.Thresholds) (names []string) {
+	for _, condition := range t.Conditions {
+		if name := condition.Of.Datacenter; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return []string{outcome.LocalDatacenter}
+	}
+	return names
+}
+
+func (p *place) startCluster(c *commandIO, r *RunCommand, spec *protocol.JobSpec, local cluster.Local) error {
+	local.GateListen, local.Datacenters = "127.0.0.1:0", spec.Datacenters
+	local.Workers, local.Cores = r.Workers, coresOf(*spec, r.Workers)
+	if r.Program != "" {
+		workers, err := newProgram(c, r.Program, coresOf(*spec, 1))
+		if err != nil {
+			return exitcode.With(exitcode.Usage, err)
+		}
+		p.stops = append(p.stops, workers.stop)
+		local.StartWorkers = workers.start
+	}
+	group, address, err := local.Start()
+	if err != nil {
+		return exitcode.With(exitcode.NotStarted, err)
+	}
+	p.group, p.gate = group, address
+	p.stops = append(p.stops, func() { remote.StopSoon(group.Stop) }) // what a node loses now does not matter
+	return nil
+}
+
+// close stops everything, and returns why nodes in this process have failed: a bug in windtunnel.
+func (p *place) close() (crashed error) {
+	if p.group != nil {
+		crashed = p.group.Err()
+	}
+	for i := len(p.stops) - 1; i >= 0; i-- {
+		p.stops[i]()
+	}
+	return crashed
+}
+
+// IsURL reports whether an argument is an HTTP URL.
+func IsURL(text string) bool {
+	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
+}
+
+// withoutScheme matches a URL as people write it for a browser: localhost:8080/cart.
+var withoutScheme = regexp.MustCompile(`^[A-Za-z0-9.-]+:[0-9]+(/.*)?$`)

@@ -1,0 +1,65 @@
+package loadcmd
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// The first status of a job may already be the one in which it stays.
+func TestAJobThatWaitsSaysWhatFor(t *testing.T) {
+	var out bytes.Buffer
+	p := newProgress(NewIO(&console.Console{Out: &out}), "j1", nil)
+	now := time.Now()
+	p.update(protocol.JobStatus{Job: "j1", State: protocol.JobQueued, Message: "waiting for datacenter dc-b"}, now)
+	p.tick(now.Add(500*time.Millisecond), 0)
+	require.Equal(t, "job j1 starting\n", out.String())
+	p.tick(now.Add(time.Second), 0)
+	p.tick(now.Add(2*time.Second), 0)
+	require.Equal(t, "job j1 starting\njob j1 QUEUED: waiting for datacenter dc-b\n", out.String())
+}
+
+// Everybody who reaches a gate can name a reason for a cancel. It must not control the terminals of others.
+func TestTextOfUsersDoesNotControlTheTerminal(t *testing.T) {
+	var out, problems bytes.Buffer
+	c := NewIO(&console.Console{Out: &out, Err: &problems})
+	newProgress(c, "j1", nil).update(protocol.JobStatus{
+		Job: "j1", State: protocol.JobRunning, Message: "\x1b[2J\x1b]0;title\a\u009b1A é\tdone",
+	}, time.Now())
+	require.Equal(t, "job j1 RUNNING: \ufffd[2J\ufffd]0;title\ufffd\ufffd1A é\tdone\n", out.String())
+	c.Problem(errors.New("two\nlines\x1b[2J"))
+	require.Equal(t, "windtunnel: two\nlines\ufffd[2J\n", problems.String())
+}
+
+func TestLinesOfALargeJobFitEightyColumns(t *testing.T) {
+	var out bytes.Buffer
+	p := newProgress(NewIO(&console.Console{Out: &out}), "j1", nil)
+	p.status = protocol.JobStatus{Planned: 3_600_000, Totals: stats.Counts{OK: 3_599_000}}
+	for _, elapsed := range []time.Duration{3598 * time.Second, 3599 * time.Second} {
+		p.recent.Add(310 * time.Microsecond)
+		p.answers = 100_000
+		p.line(elapsed)
+	}
+	require.Contains(t, out.String(), "3599000 of 3600000")
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		require.LessOrEqual(t, len(line), 80, line)
+	}
+}
+
+func TestAJobOnOneMachineWaitsForNoDatacenter(t *testing.T) {
+	var out bytes.Buffer
+	local := NewIO(&console.Console{Out: &out})
+	local.local = true
+	newProgress(local, "j1", nil).update(protocol.JobStatus{
+		Job: "j1", State: protocol.JobRunning, Message: "datacenter local has no workers",
+	}, time.Now())
+	require.Equal(t, "job j1 RUNNING: this machine has no workers\n", out.String())
+}

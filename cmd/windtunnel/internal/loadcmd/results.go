@@ -1,0 +1,202 @@
+package loadcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// ResultsCommand lists the results that gates keep, or fetches one.
+type ResultsCommand struct {
+	Job   string `arg:"" optional:"" help:"Fetch the result of this job, instead of a list."`
+	Name  string `help:"List those of jobs with this name." placeholder:"NAME"`
+	Limit uint32 `help:"Number of results, 1 to 1000." default:"20"`
+	Out   string `help:"Write the result to this file; standard output if left out." placeholder:"FILE"`
+	JSON  bool   `help:"List as JSON, a line a result."`
+	gateFlags
+}
+
+// Help returns what --help prints besides the flags.
+func (ResultsCommand) Help() string {
+	return "A gate keeps results if it is started with --results DIR. `windtunnel compare JOB1 JOB2 --gate " +
+		"HOST:PORT` compares two of them, and `windtunnel report` makes a page of a file.\n\n" +
+		"Exit codes: 0 shown, 2 there is no such result, 3 no answer, 5 not written."
+}
+
+// Run executes the command.
+func (r *ResultsCommand) Run(c *commandIO) error {
+	switch {
+	case r.Job == "" && r.Out != "":
+		return exitcode.With(exitcode.Usage,
+			errors.New("--out needs the id of a job: windtunnel results JOB --out FILE"))
+	case r.Limit < 1 || r.Limit > protocol.MaxKeptListed:
+		return exitcode.With(exitcode.Usage,
+			fmt.Errorf("--limit is %d, must be 1 to %d", r.Limit, protocol.MaxKeptListed))
+	case r.Job == "":
+		return r.list(c)
+	}
+	file, err := r.fetchKept(c, r.Job)
+	if err != nil {
+		return err
+	}
+	if r.Out == "" {
+		_, err = c.Out.Write(file)
+	} else {
+		err = os.WriteFile(r.Out, file, 0o644) //nolint:gosec // like every results.json
+	}
+	if err != nil {
+		return exitcode.With(exitcode.NotWritten, err)
+	}
+	return nil
+}
+
+// eachGate makes a request to each gate, because each has the results of jobs that ended while it led. It returns an
+// error if none has answered it.
+func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client.Client) error) error {
+	var errs []error
+	all := strings.Split(f.Gate, ",")
+	for _, gate := range all {
+		one := *f
+		one.Gate = gate
+		if err := one.withClient(c, request); err != nil {
+			errs = append(errs, err)
+		}
+	}
+	if len(errs) < len(all) {
+		return nil
+	}
+	return errs[0]
+}
+
+// fetchKept returns the file results.json that a gate has kept of a job.
+func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error) {
+	err = f.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
+		if file != nil {
+			return nil
+		}
+		file, err = gateClient.KeptFile(ctx, job)
+		return keptFailure(err)
+	})
+	return file, err
+}
+
+func keptFailure(err error) error {
+	var refusal *rpc.RemoteError
+	switch {
+	case errors.Is(err, rpc.UnknownMethod):
+		return errors.New("the gate is of an earlier version, which keeps no results")
+	case errors.Is(err, rpc.NotFound) && errors.As(err, &refusal):
+		return remote.Sentence(refusal.Detail, err)
+	}
+	return err
+}
+
+func (r *ResultsCommand) list(c *commandIO) error {
+	found := map[string]protocol.KeptResult{}
+	older := uint32(0)
+	err := r.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
+		list, err := gateClient.Kept(ctx, r.Name, r.Limit)
+		for _, kept := range list.Results {
+			found[kept.Job] = kept
+		}
+		older += list.Older
+		return keptFailure(err)
+	})
+	if err != nil {
+		return err
+	}
+	list := make([]protocol.KeptResult, 0, len(found))
+	for _, kept := range found {
+		list = append(list, kept)
+	}
+	slices.SortFunc(list, func(a, b protocol.KeptResult) int {
+		return cmp.Or(cmp.Compare(b.Started, a.Started), cmp.Compare(a.Job, b.Job))
+	})
+	if shown := min(len(list), int(r.Limit)); shown < len(list) {
+		older += uint32(len(list) - shown)
+		list = list[:shown]
+	}
+	if r.JSON {
+		return keptJSON(c, list)
+	}
+	keptText(c, list)
+	if older > 0 {
+		c.Printf("%d older results are not shown: see --limit\n", older)
+	}
+	return nil
+}
+
+func keptText(c *commandIO, list []protocol.KeptResult) {
+	if len(list) == 0 {
+		c.Printf("no results\n")
+		return
+	}
+	table := tabwriter.NewWriter(c.Writer(), 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "job\tstarted\tresult\trequests\terrors\tp50\tp99\tname")
+	for i := range list {
+		k := &list[i]
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", k.Job,
+			time.Unix(0, k.Started).Format(time.DateTime), outcome.Verdict(int(k.Code)), k.Requests, k.Errors,
+			outcome.Duration(k.P50), outcome.Duration(k.P99), console.OneLine(k.Name))
+	}
+	_ = table.Flush()
+}
+
+// keptResult is a result in the output of --json.
+type keptResult struct {
+	Job      string    `json:"job"`
+	Name     string    `json:"name"`
+	Owner    string    `json:"owner,omitempty"`
+	State    string    `json:"state"`
+	ExitCode uint32    `json:"exit_code"`
+	Started  time.Time `json:"started"`
+	Elapsed  float64   `json:"elapsed_ms"`
+	Requests uint64    `json:"requests"`
+	Errors   uint64    `json:"errors"` // with those without an answer
+	P50      float64   `json:"p50_ms"`
+	P99      float64   `json:"p99_ms"`
+}
+
+func keptJSON(c *commandIO, list []protocol.KeptResult) error {
+	encoder := json.NewEncoder(c.Out)
+	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+	for _, k := range list {
+		err := encoder.Encode(keptResult{
+			Job: k.Job, Name: k.Name, Owner: k.Owner, State: k.State, ExitCode: k.Code,
+			Started: time.Unix(0, k.Started).UTC(), Elapsed: ms(k.Elapsed), Requests: k.Requests, Errors: k.Errors,
+			P50: ms(k.P50), P99: ms(k.P99),
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// document reads a result: from a file, or the one that a gate has kept of a job.
+func (f *gateFlags) document(c *commandIO, fileOrJob string) (*results.Document, error) {
+	if _, err := os.Stat(fileOrJob); fileOrJob == "-" || err == nil || strings.ContainsAny(fileOrJob, `./\`) {
+		return results.Read(fileOrJob)
+	}
+	file, err := f.fetchKept(c, fileOrJob)
+	if err != nil {
+		return nil, fmt.Errorf("there is no file %s: %w", fileOrJob, err)
+	}
+	return results.Parse(fileOrJob, file)
+}

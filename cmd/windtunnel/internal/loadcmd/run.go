@@ -1,0 +1,433 @@
+package loadcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+)
+
+// RunCommand submits a job and follows it to its end.
+type RunCommand struct {
+	Job     string        `arg:"" optional:"" help:"Job file (YAML or JSON); - for standard input. Or a URL."`
+	Gate    string        `help:"Address of a gate; without it, a cluster runs here." placeholder:"HOST:PORT"`
+	Once    bool          `env:"-" help:"A try: send each workflow once, and print requests and answers."`
+	Detach  bool          `help:"Submit the job to the gate, print its id and leave it running."`
+	Report  string        `help:"Write what a built-in target received to this file, or -." placeholder:"FILE"`
+	Key     string        `help:"Idempotency key: the same key and job twice is one job." placeholder:"TEXT"`
+	Workers int           `help:"Workers of a cluster in this process." default:"2"`
+	Program string        `help:"Your worker in Go (package or program), for jobs with functions." placeholder:"PATH"`
+	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
+	Connect time.Duration `help:"How long to try to submit the job." default:"30s"`
+
+	sampled func(load.Engine) load.Engine // adds a row to the samples for each request; nil: there are none
+
+	remote.JoinFlag
+	remote.CertificateFlags
+	thresholdFlags
+	searchFlags
+	viewFlags
+	requestFlags `group:"One request; --rate, --for and --users also change the load of a job file:"`
+}
+
+// thresholdFlags are conditions for a job besides those of its file.
+type thresholdFlags struct {
+	Threshold []string      `sep:"none" placeholder:"TEXT" help:"What must hold: 'p95 < 400ms'; may be repeated."`
+	WarmUp    time.Duration `placeholder:"10s" help:"First part of the load, which --threshold leaves out."`
+}
+
+// requestFlags describe a job without a file. They are not read from the environment, where other tools use such
+// names.
+type requestFlags struct {
+	URL        string   `env:"-" placeholder:"URL" help:"Where to send it."`
+	Rate       string   `env:"-" placeholder:"10/s" help:"How often: 100/s, 5/m; 10/s if left out."`
+	For        string   `env:"-" placeholder:"10s" help:"For how long; 10s if left out."`
+	Stages     string   `env:"-" placeholder:"0..100/s:30s,100/s:1m" help:"Ramps and steps, instead of a rate."`
+	Arrivals   string   `env:"-" placeholder:"even" help:"Or poisson: at random, like independent users."`
+	Users      string   `env:"-" placeholder:"20" help:"Instead of --rate: users who each wait for their answer."`
+	Pause      string   `env:"-" placeholder:"1s" help:"Of each of the users, after an answer."`
+	Iterations string   `env:"-" placeholder:"100" help:"Requests of each of the users, who then ends."`
+	Method     string   `env:"-" short:"X" placeholder:"GET" help:"Its method; POST with a body."`
+	Header     []string `env:"-" short:"H" sep:"none" placeholder:"NAME: VALUE" help:"A header; may be repeated."`
+	Data       string   `env:"-" short:"d" placeholder:"TEXT" help:"Its body; @FILE for the content of a file."`
+	httpFlags
+}
+
+// job reads the job file, or makes the job from the flags.
+func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
+	if IsURL(r.Job) && r.URL == "" {
+		r.Job, r.URL = "", r.Job
+	}
+	f := r.requestFlags
+	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users}
+	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Iterations+f.Method+f.Data != "" || len(f.Header) > 0 ||
+		f.httpFlags != (httpFlags{})
+	if f.Iterations != "" && f.Rate+f.Stages == "" {
+		f.Users = cmp.Or(f.Users, "1")
+	}
+	if f.Stages == "" && f.Users == "" {
+		f.Rate = cmp.Or(f.Rate, "10/s")
+	}
+	if f.Stages == "" && !strings.ContainsAny(f.Users, ":") && (f.Iterations == "" || f.Users == "") {
+		f.For = cmp.Or(f.For, "10s")
+	}
+	http, checks := f.settings()
+	_, missing := os.Stat(r.Job)
+	switch {
+	case missing != nil && withoutScheme.MatchString(r.Job):
+		return nil, fmt.Errorf("there is no file %s: for a URL, write http://%[1]s", r.Job)
+	case r.Job == "" && !byFlags && load == (jobfile.Override{}):
+		return nil, errors.New("what to send? Name a job file (`windtunnel init` writes one), or a --url")
+	case r.Job == "":
+		job, err := jobfile.Request{
+			URL: f.URL, Rate: f.Rate, For: f.For, Stages: f.Stages, Arrivals: f.Arrivals, Users: f.Users,
+			Pause: f.Pause, Iterations: f.Iterations,
+			Method: f.Method, Headers: f.Header, Body: f.Data, HTTP: http, Checks: checks,
+		}.Job()
+		if err == nil && r.Gate == "" {
+			job.Spec.Datacenters = []string{outcome.LocalDatacenter}
+		}
+		return job, err
+	case byFlags && missing != nil && c.SplitValue(r.Job) != "":
+		return nil, fmt.Errorf("unexpected argument %s: put a value with spaces in quotes: %s", r.Job,
+			c.SplitValue(r.Job))
+	case byFlags:
+		return nil, fmt.Errorf("the request is described by %s: leave out --url and the flags about it; "+
+			"--rate, --for and --users change its load", r.Job)
+	}
+	job, err := jobfile.Read(r.Job)
+	if err != nil || load == (jobfile.Override{}) {
+		return job, err
+	}
+	notes, err := load.Apply(job)
+	for _, note := range notes {
+		fmt.Fprintln(c.Err, note)
+	}
+	return job, err
+}
+
+// addThresholds adds the thresholds of the flags to the job.
+func (r *RunCommand) addThresholds(job *jobfile.Job) error {
+	if r.WarmUp < 0 {
+		return fmt.Errorf("--warm-up is %v, must be 0s or longer", r.WarmUp)
+	}
+	if r.WarmUp > 0 {
+		job.Thresholds.WarmUp = r.WarmUp
+	}
+	err := job.Require(r.Threshold)
+	var mistake *jobspec.Error
+	switch {
+	case errors.As(err, &mistake) && mistake.Field == "warm_up":
+		return fmt.Errorf("--warm-up: %s", mistake.Text)
+	case errors.As(err, &mistake):
+		return fmt.Errorf("--threshold: %s", mistake.Text)
+	case err != nil:
+		return fmt.Errorf("--threshold: %w", err)
+	}
+	return nil
+}
+
+// Help returns what --help prints besides the flags.
+func (RunCommand) Help() string {
+	return "One request, without a job file:\n\n" +
+		"    windtunnel run http://127.0.0.1:8080/ --rate 100/s --for 30s\n\n" +
+		"A job file (`windtunnel init` writes one with every key):\n\n" + indented(jobfile.Example()) + `
+Ctrl-C cancels the job and waits for its result; pressed again, it stops waiting. A job whose client is gone
+is cancelled after ` + unattended.String() + `, unless somebody else follows it; --detach leaves it running.`
+}
+
+// indented indents each line by four spaces, so that help shows the text unchanged.
+func indented(text string) string {
+	return "    " + strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n    ") + "\n"
+}
+
+// Run executes the command.
+func (r *RunCommand) Run(c *commandIO) error {
+	c.foldProblems()
+	stop := c.ExitOnInterrupt()
+	job, err := r.job(c)
+	if err == nil {
+		err = r.addThresholds(job)
+	}
+	if err == nil && r.FindRate != "" {
+		err = r.checkSearch(job)
+	}
+	stop()
+	check := r.check
+	if r.Once {
+		check = r.checkOnce
+	}
+	if err == nil {
+		err = check(job)
+	}
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if r.Once {
+		return r.once(c, job)
+	}
+	c.StopWithReader()
+	c.reserveStandardOutput(append(r.outputs(), r.report(), r.samples())...)
+	defer r.openScreen(c, job.Spec.Name)()
+	closeWeb, err := r.openWeb(c, job.Spec.Name)
+	if err != nil {
+		return err
+	}
+	defer closeWeb()
+	closeSamples := r.openSamples(c, &job.Spec)
+	end, err := r.runWithTarget(c, job)
+	unwritten := closeSamples()
+	if err != nil || r.Detach {
+		return err
+	}
+	if unwritten != nil {
+		end.unwritten = append(end.unwritten, unwritten)
+	}
+	return r.finish(c, end)
+}
+
+func (r *RunCommand) report() output { return output{"--report", r.Report} }
+
+func (r *RunCommand) check(job *jobfile.Job) error {
+	for _, w := range job.Spec.Workflows {
+		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is && r.Gate == "" && r.Program == "" {
+			return fmt.Errorf("workflow %s runs the Go function %q, which only workers of yours have: name their "+
+				"package with --program ./PATH, or start them and name the gate with --gate "+
+				"(docs/load/workloads-in-go.md)", w.Name, name)
+		}
+	}
+	switch {
+	case r.Workers < 1 || r.Workers > 100:
+		return fmt.Errorf("--workers is %d, must be 1 to 100", r.Workers)
+	case r.Connect < time.Millisecond || r.Connect > time.Hour:
+		return fmt.Errorf("--connect is %v, must be 1ms to 1h", r.Connect)
+	case r.Program != "" && r.Gate != "":
+		return errors.New("--program starts workers for a cluster in this process: leave out --gate, or start the " +
+			"program with -manager HOST:PORT")
+	case r.Samples != "" && r.Gate+r.Program != "":
+		return errors.New("--samples needs the workers in this process: leave out --gate and --program, or use --csv " +
+			"for a row a second")
+	case r.Report != "" && !job.Builtin:
+		return errors.New("--report needs a job with target: builtin")
+	case r.Detach && (r.Gate == "" || job.Builtin):
+		return errors.New("--detach needs a --gate, and a target that stays when this command has ended")
+	case r.Detach && r.Out+r.HTML+r.Markdown+r.JUnit+r.CSV+r.JSON != "":
+		return errors.New("--detach does not wait for a result: use `windtunnel follow JOB --out FILE`")
+	}
+	if r.Gate != "" {
+		if err := errors.Join(remote.CheckGates(r.Gate), r.CertificateFlags.Check(r.JoinFlag)); err != nil {
+			return err
+		}
+	}
+	if err := r.viewFlags.check(); err != nil {
+		return err
+	}
+	return checkOutputs(r.Job, append(r.outputs(), r.report(), r.samples())...)
+}
+
+// runWithTarget runs the job, with a built-in target if the job asks for one. The target is stopped last, because
+// everything sent must arrive.
+func (r *RunCommand) runWithTarget(c *commandIO, job *jobfile.Job) (ending, error) {
+	if !job.Builtin {
+		return r.runJob(c, job.Spec, job.Thresholds)
+	}
+	target, err := startTarget(c, r.report())
+	if err != nil {
+		return ending{}, exitcode.With(exitcode.NotStarted, err)
+	}
+	end, err := r.runJob(c, job.WithTarget(target.address), job.Thresholds)
+	if unwritten := target.stop(); unwritten != nil {
+		end.unwritten = append(end.unwritten, unwritten)
+	}
+	return end, err
+}
+
+// runJob starts what the job needs, runs it and then stops everything.
+func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds jobfile.Thresholds) (
+	end ending, err error,
+) {
+	if r.Gate == "" && len(spec.Datacenters) == 0 {
+		spec.Datacenters = localDatacenters(thresholds)
+	}
+	c.local = r.Gate == "" && slices.Equal(spec.Datacenters, []string{outcome.LocalDatacenter})
+	p, err := r.openPlace(c, &spec)
+	if err != nil {
+		return end, err
+	}
+	defer func() { end.crashed = p.close() }()
+	if r.FindRate != "" {
+		return r.findRate(c, p, spec, thresholds)
+	}
+	return r.runAt(c, p, spec, thresholds, nil)
+}
+
+// runAt runs a job. step is nil unless the job is a step of a search.
+func (r *RunCommand) runAt(
+	c *commandIO, p *place, spec protocol.JobSpec, thresholds jobfile.Thresholds, step *stepView,
+) (end ending, err error) {
+	gate, submitter := p.gate, p.submitter
+	judged := criteria.Of(spec, thresholds)
+	spec.Criteria = judged.Text()
+	submitted, err := r.submit(c, gate, submitter, spec)
+	if err != nil {
+		return end, err
+	}
+	if r.Detach {
+		c.Printf("%s\n", submitted.Job) // alone, for scripts
+		fmt.Fprintf(c.Err, "the job is submitted: windtunnel follow %s --gate %s\n", submitted.Job, gate)
+		return end, nil
+	}
+	var control web.Control
+	if step == nil { // a search chooses its rates itself
+		if control = controlOf(gate, submitter, submitted.Job); p.group != nil {
+			defer announce(submitted.Job, gate)()
+		}
+	}
+	end, err = r.watch(c, gate, watchConfig{
+		follow: func(begin func(*client.Session)) *client.Session {
+			return submitter.FollowWith(submitted, begin)
+		},
+		Criteria: judged, step: step, control: control,
+		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
+			return cancelled(c, gate, submitter, session, why)
+		},
+	})
+	if err == nil {
+		end.Result.Name = spec.Name // a result that was not sent by the gate lacks it
+	}
+	return end, err
+}
+
+// unattended is how long a job continues when nobody follows it. It is longer than a client takes to reconnect, and
+// short enough that a forgotten job does no harm.
+const unattended = 30 * time.Second
+
+func (r *RunCommand) unattended() time.Duration {
+	if r.Detach {
+		return 0 // without a limit
+	}
+	return unattended
+}
+
+// coresOf returns how many cores each of a datacenter's workers must offer so that all workflows fit at once.
+func coresOf(spec protocol.JobSpec, workers int) uint32 {
+	sum := uint32(0)
+	for _, w := range spec.Workflows {
+		sum += w.Cores
+	}
+	return (sum + uint32(workers) - 1) / uint32(workers)
+}
+
+// submit submits the job to the gate.
+func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.Client, spec protocol.JobSpec) (
+	protocol.Submitted, error,
+) {
+	key := r.Key
+	if key == "" {
+		key = fmt.Sprintf("%s-%d-%d", spec.Name, os.Getpid(), time.Now().UnixNano())
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, r.Connect)
+	defer cancel()
+	trying := time.AfterFunc(2*time.Second, func() {
+		c.sayf("no gate at %s has accepted the job yet, trying for %v\n", gate, r.Connect)
+	})
+	defer trying.Stop()
+	submitted, err := untilDecided(ctx, func() (protocol.Submitted, error) {
+		return submitter.Submit(ctx, key, spec)
+	})
+	switch {
+	case err == nil:
+		return submitted, refuseOldGate(ctx, gate, submitter, submitted, spec)
+	case errors.Is(err, rpc.Invalid), errors.Is(err, rpc.Conflict):
+		return submitted, exitcode.With(exitcode.Usage, remote.GateFailure(gate, err))
+	case c.Ctx.Err() != nil:
+		return submitted, exitcode.With(exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s answered; "+
+			"if it has accepted the job, it cancels it in %v", gate, unattended))
+	}
+	return submitted, exitcode.With(exitcode.NotStarted, remote.GateFailure(gate, err))
+}
+
+// untilDecided repeats a submission until a gate accepts or refuses it, or ctx ends. One submission ends after several
+// tries, which take a few seconds.
+func untilDecided(ctx context.Context, submit func() (protocol.Submitted, error)) (protocol.Submitted, error) {
+	for {
+		submitted, err := submit()
+		if err == nil || ctx.Err() != nil || rpc.IsPermanent(err) || errors.Is(err, core.ErrRefused) {
+			return submitted, err
+		}
+	}
+}
+
+// refuseOldGate cancels a job whose gate has an older version, which has lost a part of it: the load would be another
+// one.
+func refuseOldGate(
+	ctx context.Context, gate core.Address, submitter *client.Client, submitted protocol.Submitted,
+	spec protocol.JobSpec,
+) error {
+	for i := range spec.Workflows {
+		edition, key := spec.Workflows[i].Needs()
+		if submitted.Edition >= edition {
+			continue
+		}
+		err := fmt.Errorf("the gate at %s has an older version of windtunnel, which ignores %s of workflow %s: "+
+			"upgrade the gate", gate, key, spec.Workflows[i].Name)
+		if _, failed := submitter.Cancel(ctx, submitted.Job, "its gate ignores "+key); failed != nil {
+			err = fmt.Errorf("%w. Job %s could not be cancelled: %w",
+				err, submitted.Job, remote.GateFailure(gate, failed))
+		}
+		return exitcode.With(exitcode.Usage, err)
+	}
+	return nil
+}
+
+// maxResultWait bounds the wait for the result of a job that is being cancelled: the gate first waits for
+// outstanding measurements.
+const maxResultWait = 30 * time.Second
+
+// cancelled cancels a job and waits for its result. why is empty if the user interrupted the command.
+func cancelled(c *commandIO, gate core.Address, submitter *client.Client, s *client.Session, why string) (
+	protocol.JobResult, error,
+) {
+	job, again := s.Job(), ""
+	if why == "" {
+		why, again = "interrupted", "; interrupt again to stop waiting"
+	}
+	c.sayf("%s: cancelling job %s and waiting for its result%s\n", why, job, again)
+	ctx, cancel := context.WithTimeout(c.StopNow, maxResultWait)
+	defer cancel()
+	_, err := submitter.Cancel(ctx, job, why)
+	if errors.Is(err, rpc.NotPermitted) {
+		c.sayf("the job belongs to another client: waiting for its end\n")
+		return s.Wait(c.Ctx)
+	}
+	if err != nil {
+		return protocol.JobResult{}, fmt.Errorf("job %s may still be running, for %v at most: %w", job, unattended,
+			remote.GateFailure(gate, err))
+	}
+	result, err := s.Wait(ctx)
+	switch {
+	case err == nil:
+	case c.StopNow.Err() != nil:
+		err = fmt.Errorf("job %s is cancelled; its result was not waited for", job)
+	default:
+		err = fmt.Errorf("job %s is cancelled, but its result did not come: %w", job, remote.GateFailure(gate, err))
+	}
+	return result, err
+}

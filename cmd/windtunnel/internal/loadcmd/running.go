@@ -1,0 +1,38 @@
+package loadcmd
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+var plainName = regexp.MustCompile(`^\w+$`)
+
+// runningFile returns the file in which `run` leaves the address of its own gate while a job runs there, or "" if the
+// user has no folder for it.
+func runningFile(job string) string {
+	cache, err := os.UserCacheDir()
+	if err != nil || !plainName.MatchString(job) {
+		return ""
+	}
+	return filepath.Join(cache, "windtunnel", "running", job)
+}
+
+// announce lets other commands of this user find the gate of a job that runs in this process, until withdraw. If that
+// fails, the job runs all the same.
+func announce(job string, gate core.Address) (withdraw func()) {
+	file := runningFile(job)
+	if file == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil || os.WriteFile(file, []byte(gate), 0o600) != nil {
+		return func() {}
+	}
+	return func() { _ = os.Remove(file) } // one that stays names a job that nobody asks for
+}
+
+// findGate chooses the gate of `run` for a job that it runs on this machine. That gate has no certificates.
+func (f *jobFlags) findGate() {
+	if gate, err := os.ReadFile(runningFile(f.Job)); err == nil {
+		f.gateFlags = gateFlags{Gate: string(gate)}
+	}
+}

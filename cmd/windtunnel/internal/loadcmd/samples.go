@@ -1,0 +1,58 @@
+package loadcmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/samples"
+	"github.com/windtunnel/windtunnel/internal/outfile"
+)
+
+func (r *RunCommand) samples() output { return output{"--samples", r.Samples} }
+
+// openSamples starts the table of single requests, if --samples is given. close returns why it could not be written.
+func (r *RunCommand) openSamples(c *commandIO, spec *protocol.JobSpec) (close func() error) {
+	if r.Samples == "" {
+		return func() error { return nil }
+	}
+	write := func(fill func(io.Writer) error) error { return outfile.Fill(r.Samples, fill) }
+	if r.Samples == standardOutput {
+		write = func(fill func(io.Writer) error) error { return fill(c.Data) }
+	}
+	table := samples.Create(write, hasNamesBeyondASCII(spec))
+	r.sampled = table.Engine
+	return func() error {
+		if err := table.Close(); err != nil {
+			return fmt.Errorf("--samples: %w", err)
+		}
+		return nil
+	}
+}
+
+// hasNamesBeyondASCII reports whether such characters may be in the cells of a table about a job.
+func hasNamesBeyondASCII(spec *protocol.JobSpec) bool {
+	var names []string
+	for i := range spec.Workflows {
+		w := &spec.Workflows[i]
+		names = append(names, w.Name)
+		for _, request := range w.Target.Requests() {
+			for _, check := range request.Checks {
+				names = append(names, check.Failure())
+			}
+		}
+		if w.Target.Iteration != nil {
+			for _, step := range w.Target.Iteration.Steps {
+				names = append(names, step.Name)
+			}
+		}
+	}
+	for _, name := range append(names, spec.Datacenters...) {
+		for _, r := range name {
+			if r >= 0x80 {
+				return true
+			}
+		}
+	}
+	return false
+}

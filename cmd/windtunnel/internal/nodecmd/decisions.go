@@ -1,0 +1,136 @@
+package nodecmd
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+)
+
+// decisionHandler keeps the records about who may do what apart from a node's log. Refusals are in both. Who is refused
+// tries again, so the same refusal is logged once a minute.
+type decisionHandler struct {
+	log, decisions slog.Handler // decisions is nil without a file
+	refusals       *refusals
+}
+
+// refusals remembers which refusals were logged.
+type refusals struct {
+	mu   sync.Mutex
+	last map[[sha256.Size]byte]*refusal // by the sum of their attributes, which a stranger can make long
+}
+
+type refusal struct {
+	at      time.Time // when it was logged
+	omitted int       // how often it was not, since then
+}
+
+const (
+	refusalInterval = time.Minute
+	maxRefusals     = 10_000 // beyond that they are forgotten, and logged again
+)
+
+// admit reports whether a refusal is to be logged, and how many like it were omitted before.
+func (r *refusals) admit(record slog.Record) (omitted int, ok bool) {
+	sum := sha256.New()
+	record.Attrs(func(a slog.Attr) bool {
+		_, _ = io.WriteString(sum, a.String()+"\n")
+		return true
+	})
+	key := [sha256.Size]byte(sum.Sum(nil))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := r.last[key]
+	if before != nil && record.Time.Sub(before.at) < refusalInterval {
+		before.omitted++
+		return 0, false
+	}
+	if before != nil {
+		omitted = before.omitted
+	}
+	if r.last == nil || len(r.last) >= maxRefusals {
+		r.last = map[[sha256.Size]byte]*refusal{}
+	}
+	r.last[key] = &refusal{at: record.Time}
+	return omitted, true
+}
+
+// Enabled implements slog.Handler.
+func (d decisionHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	return d.log.Enabled(ctx, level) || d.decisions != nil && d.decisions.Enabled(ctx, level)
+}
+
+// Handle implements slog.Handler.
+func (d decisionHandler) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message == core.DecisionMessage {
+		if r.Level >= slog.LevelWarn {
+			omitted, ok := d.refusals.admit(r)
+			if !ok {
+				return nil
+			}
+			if omitted > 0 {
+				r = r.Clone()
+				r.AddAttrs(slog.Int("omitted", omitted))
+			}
+		}
+		if d.decisions != nil {
+			_ = d.decisions.Handle(ctx, r.Clone()) // a full disk must not stop the node
+		}
+		if r.Level < slog.LevelWarn {
+			return nil
+		}
+	}
+	if !d.log.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return d.log.Handle(ctx, r)
+}
+
+// WithAttrs implements slog.Handler.
+func (d decisionHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return d.with(func(h slog.Handler) slog.Handler { return h.WithAttrs(attrs) })
+}
+
+// WithGroup implements slog.Handler.
+func (d decisionHandler) WithGroup(name string) slog.Handler {
+	return d.with(func(h slog.Handler) slog.Handler { return h.WithGroup(name) })
+}
+
+func (d decisionHandler) with(change func(slog.Handler) slog.Handler) slog.Handler {
+	d.log = change(d.log)
+	if d.decisions != nil {
+		d.decisions = change(d.decisions)
+	}
+	return d
+}
+
+// logger returns the logger of a node, and a function that closes its log of decisions.
+func (n *nodeFlags) logger(c *remote.Process) (*slog.Logger, func(), error) {
+	handler := decisionHandler{log: nodeLogger(c, n.Verbose).Handler(), refusals: &refusals{}}
+	if n.Decisions == "" {
+		return slog.New(handler), func() {}, nil
+	}
+	file, err := os.OpenFile(n.Decisions, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, nil, exitcode.With(exitcode.Usage, fmt.Errorf("--decisions: %w", err))
+	}
+	handler.decisions = slog.NewJSONHandler(file, nil)
+	return slog.New(handler), func() { _ = file.Close() }, nil
+}
+
+// nodeLogger returns the logger for a node in its own process, whose operator reads its messages.
+func nodeLogger(c *remote.Process, verbose bool) *slog.Logger {
+	level := slog.LevelInfo
+	if verbose {
+		level = slog.LevelDebug
+	}
+	return slog.New(slog.NewTextHandler(c.Err, &slog.HandlerOptions{Level: level}))
+}

@@ -1,0 +1,300 @@
+package nodecmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/report"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+	"github.com/windtunnel/windtunnel/internal/version"
+)
+
+// webFlag is the flag of nodes that can be looked at in a browser, and by Prometheus.
+type webFlag struct {
+	Web string `help:"Serve /metrics for Prometheus here, and a gate's jobs: PORT or HOST:PORT." placeholder:"ADDR"`
+}
+
+func (w *webFlag) check() error {
+	if w.Web == "" {
+		return nil
+	}
+	return remote.CheckAddress("--web", web.Address(w.Web))
+}
+
+// serve starts the web server for the nodes of this process, if --web is given. gateAt is the address of the gate among
+// them.
+func (w *webFlag) serve(c *remote.Process, gateAt core.Address, nodes ...*cluster.Node) (stop func(), err error) {
+	if w.Web == "" {
+		return func() {}, nil
+	}
+	process := metrics.Process{Version: version.String()}
+	if c.Member != nil {
+		process.CertificateEnds = c.Member.Ends
+	}
+	all := make([]metrics.Node, len(nodes))
+	mux, pages := http.NewServeMux(), (*jobPages)(nil)
+	for i, n := range nodes {
+		all[i] = metrics.Of(process, n.Name(), n.Role())
+		if g, is := n.Role().(*gate.Gate); is {
+			pages = newJobPages(c, g, gateAt)
+			pages.register(mux)
+		}
+	}
+	mux.Handle("GET /metrics", metrics.Handler(all...))
+	mux.Handle("GET /readyz", metrics.Ready(all...))
+	mux.HandleFunc("GET /healthz", metrics.Alive)
+	server, err := web.Start(web.Address(w.Web), mux)
+	if err != nil {
+		return nil, remote.StartFailure(err)
+	}
+	c.WarnIfOpen(web.Address(w.Web))
+	if pages == nil {
+		c.Printf("see %smetrics\n", server.URL())
+		return server.Stop, nil
+	}
+	c.Printf("see %s\n", server.URL())
+	return func() {
+		server.Stop()
+		pages.stop()
+	}, nil
+}
+
+// jobPages shows the jobs of a gate. A job is followed while somebody looks at its page, like by `windtunnel follow`.
+type jobPages struct {
+	console *remote.Process
+	gate    *gate.Gate
+	address core.Address
+	ended   chan struct{}
+
+	mu         sync.Mutex
+	client     *client.Client // nil before the first page of a job
+	stopClient func()
+	open       map[string]*web.Page // by job
+}
+
+// Bounds of the pages of a gate.
+const (
+	maxListed = 100         // jobs in the list: the newest
+	maxOpen   = 32          // pages of jobs, each with its own recording
+	maxUnseen = time.Minute // how long a job is followed that nobody looks at
+)
+
+func newJobPages(c *remote.Process, g *gate.Gate, address core.Address) *jobPages {
+	return &jobPages{
+		console: c, gate: g, address: address, ended: make(chan struct{}), open: map[string]*web.Page{},
+		stopClient: func() {},
+	}
+}
+
+func (p *jobPages) register(mux *http.ServeMux) {
+	list := web.NewPage(web.List(p.list))
+	mux.Handle("GET /{$}", list)
+	mux.Handle("GET /events", list)
+	job := func(w http.ResponseWriter, r *http.Request) {
+		id := r.PathValue("job")
+		page, err := p.page(id)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusNotFound)
+			return
+		}
+		http.StripPrefix("/jobs/"+id, page).ServeHTTP(w, r)
+	}
+	mux.HandleFunc("GET /jobs/{job}", job)
+	mux.HandleFunc("GET /jobs/{job}/events", job)
+	if kept := p.gate.Results(); kept != nil {
+		mux.HandleFunc("GET /results", func(w http.ResponseWriter, r *http.Request) {
+			showPage(w, func(out io.Writer) error { return report.WriteRuns(out, r.FormValue("name"), kept.List()) })
+		})
+		mux.HandleFunc("GET /results/{job}", func(w http.ResponseWriter, r *http.Request) {
+			showKept(w, r.PathValue("job"), kept)
+		})
+	}
+}
+
+// showKept shows the result of a job that has ended, maybe long ago.
+func showKept(w http.ResponseWriter, job string, kept gate.Results) {
+	file, _, ok := kept.Read(job)
+	if !ok {
+		http.Error(w, fmt.Sprintf("this gate has no result of job %q", job), http.StatusNotFound)
+		return
+	}
+	showPage(w, func(out io.Writer) error {
+		document, err := results.Parse(job, file)
+		if err != nil {
+			return err
+		}
+		return report.Write(out, document)
+	})
+}
+
+func showPage(w http.ResponseWriter, write func(io.Writer) error) {
+	var page bytes.Buffer
+	if err := write(&page); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = w.Write(page.Bytes()) // the reader may be gone
+}
+
+func (p *jobPages) stop() {
+	close(p.ended)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopClient()
+}
+
+// list returns the newest jobs, the last one first, and the datacenters.
+func (p *jobPages) list() report.List {
+	jobs := p.gate.Jobs(maxListed)
+	slices.Reverse(jobs)
+	out := make([]report.Job, len(jobs))
+	for i := range jobs {
+		s := &jobs[i].Status
+		requests, _, planned := s.InRequests()
+		out[i] = report.Job{
+			ID: s.Job, Name: jobs[i].Name, State: s.State.String(), Place: s.Place, Elapsed: s.Elapsed,
+			Planned: planned, Requests: requests.Sent(), Errors: requests.Errors(), Message: s.Message,
+			Client: jobs[i].Owner,
+		}
+		if l := &jobs[i].Measures.Latency; l.Count() > 0 {
+			out[i].P50, out[i].P99 = milliseconds(l, 0.5), milliseconds(l, 0.99)
+		}
+	}
+	list := report.List{Jobs: out, StandsBy: p.gate.StandsBy(), Keeps: p.gate.Results() != nil}
+	for _, d := range p.gate.Datacenters() {
+		manager, _, _ := strings.Cut(string(d.Manager), "#") // a name, and a number for its process
+		list.Datacenters = append(list.Datacenters, report.Datacenter{
+			Name: d.Name, Manager: manager, Cores: d.Cores, Free: d.Free, Leaving: d.Leaving,
+		})
+	}
+	return list
+}
+
+func milliseconds(s *stats.Sketch, quantile float64) *float64 {
+	ms := float64(s.Quantile(quantile)) / float64(time.Millisecond)
+	return &ms
+}
+
+// page returns the page of a job, and follows the job if nobody looked at it before.
+func (p *jobPages) page(id string) (*web.Page, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if page := p.open[id]; page != nil {
+		page.Seen() // under the lock: follow must not end it now
+		return page, nil
+	}
+	job, known := p.gate.Job(id)
+	switch {
+	case !known && p.gate.StandsBy() != "":
+		return nil, fmt.Errorf("this gate stands by, and has no jobs: %s", p.gate.StandsBy())
+	case !known:
+		return nil, fmt.Errorf("this gate has no job %q", id)
+	case len(p.open) == maxOpen:
+		return nil, fmt.Errorf("the pages of %d jobs are open, the most at once: close one and wait a minute", maxOpen)
+	}
+	return p.openPage(id, job)
+}
+
+// openPage begins to follow a job. Called under the lock. The gate may forget the job meanwhile: then the page says so.
+func (p *jobPages) openPage(id string, job gate.JobReport) (*web.Page, error) {
+	if p.client == nil {
+		gateClient, stop, err := p.console.StartClient(p.address, p.console.Logger(false), 0)
+		if err != nil {
+			return nil, errors.New("the job cannot be followed: " + err.Error())
+		}
+		p.client, p.stopClient = gateClient, stop
+	}
+	recorder := series.New(series.Config{})
+	var err error
+	session := p.client.AttachWith(id, 0, func(s *client.Session) {
+		_, err = s.Subscribe("series", recorder.Callbacks())
+	})
+	if err != nil {
+		session.Close()
+		return nil, err
+	}
+	page := web.NewPage(criteria.StateOf(session, job.Name, job.Status, nil, recorder))
+	p.open[id] = page
+	go p.follow(id, job.Name, session, recorder, page)
+	return page, nil
+}
+
+// follow ends a page with its job, and stops following the job when nobody looks at it any more.
+func (p *jobPages) follow(id, name string, s *client.Session, recorder *series.Recorder, page *web.Page) {
+	defer s.Close()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	failed := make(chan error, 1)
+	go func() {
+		if _, err := s.Wait(ctx); err != nil {
+			failed <- err
+		}
+	}()
+	ended := recorder.Ended()
+	ticker := time.NewTicker(maxUnseen / 6)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-p.ended:
+			return
+		case err := <-failed: // there will be no result
+			failed, ended = nil, nil
+			p.end(name, s, recorder, page, err)
+		case <-ended:
+			failed, ended = nil, nil
+			p.end(name, s, recorder, page, nil)
+		case <-ticker.C:
+			if p.forgetUnseen(id, s, page) {
+				return
+			}
+		}
+	}
+}
+
+// end shows a job's result, or what is known of it and why there will be no result.
+func (p *jobPages) end(name string, s *client.Session, recorder *series.Recorder, page *web.Page, err error) {
+	result := s.ResultSoFar()
+	result.Name = name
+	if err != nil {
+		result.Message = remote.GateFailure(p.address, err).Error()
+	}
+	end := outcome.Ending{
+		Result: &result, Status: s.Books().Status, Course: recorder, Windtunnel: version.String(),
+		Started: time.Now().Add(-result.Elapsed),
+	}
+	page.End(end.Document())
+}
+
+// forgetUnseen forgets a page that nobody has looked at for a while. Who asks for the job from now on gets a new page:
+// the old one no longer changes.
+func (p *jobPages) forgetUnseen(id string, s *client.Session, page *web.Page) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if page.Unseen() <= maxUnseen {
+		return false
+	}
+	s.Close() // now, or a new page would continue this session
+	delete(p.open, id)
+	return true
+}

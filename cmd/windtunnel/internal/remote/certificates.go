@@ -1,0 +1,96 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+)
+
+// CertificateFlags name a certificate that somebody else has issued.
+type CertificateFlags struct {
+	TLSCert string `name:"tls-cert" help:"This node's certificate, PEM." placeholder:"FILE"`
+	TLSKey  string `name:"tls-key" help:"Its private key, PEM." placeholder:"FILE"`
+	TLSCA   string `name:"tls-ca" help:"The authorities that issue certificates of nodes, PEM." placeholder:"FILE"`
+}
+
+// JoinFlag is the token with which a node gets a certificate.
+type JoinFlag struct {
+	Join string `help:"Token of the cluster, or @FILE with it: see windtunnel token." placeholder:"TOKEN"`
+}
+
+// Check returns an error if the flags contradict each other, or are incomplete.
+func (f CertificateFlags) Check(join JoinFlag) error {
+	switch {
+	case f == CertificateFlags{}:
+		return nil
+	case f.TLSCert == "" || f.TLSKey == "" || f.TLSCA == "":
+		return errors.New("--tls-cert, --tls-key and --tls-ca are needed together")
+	case join.Join != "":
+		return errors.New("--join (or WINDTUNNEL_JOIN) gets a certificate: leave out that, or --tls-cert")
+	}
+	return nil
+}
+
+// Member returns a process's part in a cluster with certificates; nil if no flag asks for that.
+func (f CertificateFlags) Member(ctx context.Context, config certificates.Config, join JoinFlag) (
+	*certificates.Member, error,
+) {
+	if err := f.Check(join); err != nil {
+		return nil, exitcode.With(exitcode.Usage, err)
+	}
+	switch {
+	case f != CertificateFlags{}:
+		m, err := certificates.FromFiles(config, certificates.Files{
+			Certificate: f.TLSCert, Key: f.TLSKey, Authorities: f.TLSCA,
+		})
+		if err != nil {
+			return nil, exitcode.With(exitcode.Usage, err)
+		}
+		return m, nil
+	case join.Join == "":
+		return nil, nil
+	}
+	text, err := certificates.TokenText(join.Join)
+	if err != nil {
+		return nil, exitcode.With(exitcode.Usage, fmt.Errorf("--join: %w", err))
+	}
+	token, err := certificates.ParseToken(text)
+	if err != nil {
+		return nil, exitcode.With(exitcode.Usage, fmt.Errorf("--join: %w", err))
+	}
+	m, err := certificates.Join(ctx, config, token)
+	if err != nil {
+		return nil, exitcode.With(exitcode.NotStarted, err)
+	}
+	return m, nil
+}
+
+// Use makes the connections of this process those of a member, if there is one, and renews its certificate.
+func (c *Process) Use(m *certificates.Member) {
+	if m != nil {
+		c.Member, c.TLS = m, m.TLS()
+		go m.Run(c.StopNow)
+	}
+}
+
+// ConnectSecurely prepares connections to a gate by a client's flags.
+func (c *Process) ConnectSecurely(gate string, join JoinFlag, files CertificateFlags) error {
+	if c.TLS != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, ResponseTimeout)
+	defer cancel()
+	m, err := files.Member(ctx, certificates.Config{
+		Role: certificates.Client, Name: certificates.Client, Via: strings.Split(gate, ","), Now: time.Now,
+		Log: c.Logger(false),
+	}, join)
+	if err == nil {
+		c.Use(m)
+	}
+	return err
+}

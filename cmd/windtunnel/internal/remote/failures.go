@@ -1,0 +1,90 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/transport"
+)
+
+// sentence is an error as one sentence for the user. It wraps the original, whose text names every layer that it
+// passed.
+type sentence struct {
+	text string
+	err  error
+}
+
+// Sentence returns an error that reads as text and wraps err.
+func Sentence(text string, err error) error { return &sentence{text, err} }
+
+func (e *sentence) Error() string { return e.text }
+
+func (e *sentence) Unwrap() error { return e.err }
+
+// GateFailure returns err as a sentence about the gate.
+func GateFailure(gate core.Address, err error) error {
+	var (
+		unreachable *core.UnreachableError
+		remote      *rpc.RemoteError
+		known       *sentence
+		text        string
+	)
+	switch {
+	case err == nil, errors.As(err, &known):
+		return err
+	case errors.As(err, &remote) && remote.Code == rpc.NotFound:
+		text = fmt.Sprintf("the gate at %s has no such job: it forgets a job some time after its end "+
+			"(gate --retention), and when it restarts", gate)
+	case errors.As(err, &remote) && remote.Code == rpc.StandBy && strings.Contains(string(gate), ","):
+		text = fmt.Sprintf("none of the gates at %s leads: the logs of the gates say whether etcd answers, "+
+			"for which a majority of its members must run", gate)
+	case errors.As(err, &remote) && remote.Code == rpc.StandBy:
+		text = fmt.Sprintf("the gate at %s stands by, and %s: give --gate the addresses of all gates", gate,
+			remote.Detail)
+	case errors.As(err, &remote):
+		text = fmt.Sprintf("the gate at %s refused: %s", gate, remote.Detail)
+	case errors.As(err, &unreachable):
+		text = fmt.Sprintf("no gate at %s: %s", gate, unreachable.Reason)
+		if strings.Contains(unreachable.Reason, transport.NeedsCertificate) {
+			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
+				"(docs/operating/security.md)", gate)
+		}
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
+		text = fmt.Sprintf("no answer from the gate at %s", gate)
+	case errors.Is(err, client.ErrNotFinished):
+		text = fmt.Sprintf("the gate at %s was restarted and has lost the job", gate)
+	default:
+		return err
+	}
+	return &sentence{text, err}
+}
+
+// withoutCall returns a network error without the name of the system call: "connection refused".
+func withoutCall(err error) error {
+	var call *os.SyscallError
+	if errors.As(err, &call) {
+		return call.Err
+	}
+	return err
+}
+
+// StartFailure returns why a node did not start, in one sentence. Without an error of the network, a flag has a value
+// out of its bounds.
+func StartFailure(err error) error {
+	var network *net.OpError
+	if !errors.As(err, &network) {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if network.Op == "listen" {
+		err = &sentence{fmt.Sprintf("cannot listen on %v: %v", network.Addr, withoutCall(network.Err)), err}
+	}
+	return exitcode.With(exitcode.NotStarted, err)
+}

@@ -1,0 +1,69 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/transport"
+)
+
+// Process is the console of a command that connects to nodes, with its certificate.
+type Process struct {
+	*console.Console
+	TLS    *transport.TLS       // of its connections; nil: they are plain
+	Member *certificates.Member // provides TLS; nil without certificates
+}
+
+// ResponseTimeout is the timeout for a gate's response.
+const ResponseTimeout = 10 * time.Second
+
+// CloseTimeout is the time that nodes get in addition to their work, to write what is queued and to close.
+const CloseTimeout = 5 * time.Second
+
+// StartClient starts a client of a gate. stop stops it after everything queued has been shown. Jobs that it submits
+// are cancelled when nobody has followed them for the time unattended; 0: never.
+func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended time.Duration) (
+	gateClient *client.Client, stop func(), err error,
+) {
+	config := client.DefaultConfig()
+	config.Gate = gate
+	config.StopWithin, config.CancelUnattended = CloseTimeout/2, unattended
+	// Clients on several machines may follow one job, and its gate distinguishes them by their names.
+	name := fmt.Sprintf("client-%d-%08x", os.Getpid(), rand.Uint32())
+	host := cluster.Host{Log: log, TLS: c.TLS}
+	node, err := cluster.Start(name, "client", host, func(env core.Env) (cluster.Role, error) {
+		gateClient, err = client.New(env, config)
+		return gateClient, err
+	})
+	if err != nil {
+		return nil, nil, exitcode.With(exitcode.NotStarted, err)
+	}
+	return gateClient, func() { StopSoon(node.Stop) }, nil
+}
+
+// StopSoon stops what is no longer needed, within closeTimeout.
+func StopSoon(stop func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(context.Background(), CloseTimeout)
+	defer cancel()
+	_ = stop(ctx)
+}
+
+// Logger returns the logger for the nodes of a command that shows a job: errors go to the error output, the rest
+// only with --logs.
+func (c *Process) Logger(all bool) *slog.Logger {
+	level := slog.LevelError
+	if all {
+		level = slog.LevelDebug
+	}
+	return slog.New(slog.NewTextHandler(c.Err, &slog.HandlerOptions{Level: level}))
+}

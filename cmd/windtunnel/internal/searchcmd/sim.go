@@ -1,0 +1,306 @@
+package searchcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// SimCommand runs a campaign.
+type SimCommand struct {
+	Scenarios []string      `arg:"" optional:"" help:"Scenarios to run; all by default."`
+	Seeds     int           `help:"Number of runs, divided evenly among the scenarios; 1000 without --for."`
+	For       time.Duration `help:"Stop after this real time, instead of after a number of runs."`
+	Seed      uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
+	SeedOf    string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
+	Strategy  string        `help:"random, portfolio, pos, pct, surw, delay, round-robin or guided." default:"random"`
+	Parallel  int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
+	StopEarly bool          `help:"Stop at the first new failure."`
+	Out       string        `help:"Directory for failure files." default:"out" placeholder:"DIR"`
+	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
+	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
+	Verbose   bool          `short:"v" help:"Also show what every scenario covered and missed."`
+	simReports
+}
+
+// Help returns what --help prints besides the flags.
+func (*SimCommand) Help() string {
+	return "Each distinct failure is printed when it is first found, with a file in --out that `windtunnel replay` " +
+		"reproduces. When the search ends, it is shrunk and reported in full. Failures are the same if they break " +
+		"the same invariant, or fail in the same function, of one scenario.\n\n" +
+		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
+		"command again to continue a campaign. To merge campaigns, copy their failure files into one directory. " +
+		"The guided strategy also continues from guided.jsonl in --out; to merge several, concatenate them.\n\n" +
+		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, 130 interrupted.\n"
+}
+
+// Run executes the command.
+func (s *SimCommand) Run(c *console.Console) error {
+	chosen, err := chosenScenarios(s.Scenarios)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	search, err := s.search(chosen)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if err := s.writable(s.Out); err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	demands := map[string]explore.Demands{}
+	for _, sc := range chosen {
+		demands[sc.ID] = demandsOf(sc)
+	}
+	return s.play(c, search, demands)
+}
+
+// demandsOf returns the states and faults that the runs of a scenario must cover.
+func demandsOf(sc *scenarios.Scenario) explore.Demands {
+	d := explore.Demands{Sometimes: sc.Sometimes}
+	for _, kind := range sc.Faults {
+		d.Faults = append(d.Faults, kind.String())
+	}
+	return d
+}
+
+// search returns the campaign that the flags describe.
+func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, error) {
+	strategy, err := explore.StrategyNamed(s.Strategy)
+	if err != nil {
+		return explore.Campaign{}, err
+	}
+	if s.Seeds < 0 || s.For < 0 || s.Parallel < 0 || s.Shrink < 0 {
+		return explore.Campaign{}, errors.New("--seeds, --for, --parallel and --shrink must not be negative")
+	}
+	search := explore.Campaign{
+		Strategy: strategy, Base: s.Seed, For: s.For, Parallel: s.Parallel, Collect: true,
+	}
+	if s.SeedOf != "" {
+		if search.Base, err = seedOf(s.SeedOf); err != nil {
+			return explore.Campaign{}, err
+		}
+	}
+	for search.Base == 0 {
+		search.Base = randomSeed()
+	}
+	if s.Seeds == 0 && s.For == 0 {
+		s.Seeds = 1000
+	}
+	if strategy.Name == explore.Guided.Name {
+		if search.Kept, err = campaign.ReadGuided(s.Out); err != nil {
+			return explore.Campaign{}, err
+		}
+	}
+	search.Seeds = (s.Seeds + len(chosen) - 1) / len(chosen)
+	for _, sc := range chosen {
+		search.Scenarios = append(search.Scenarios, check.Scenario(sc.ID, sc.Play))
+	}
+	return search, nil
+}
+
+// play replays the kept failures, runs the campaign and reports both. demands has the coverage that each scenario
+// requires.
+func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
+	if !s.JSON {
+		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
+	}
+	kept, unreadable := s.replayKept(c, search.Scenarios)
+	defer collectLessOften()()
+	started := time.Now()
+	reports, early, err := s.explore(c, search, demands, kept)
+	if err != nil {
+		return exitcode.With(exitcode.NotStarted, err)
+	}
+	result := campaign.Result{
+		Base: search.Base, Strategy: search.Strategy.Name, Took: time.Since(started),
+		Rare: scenarios.RareBranches(), Unreadable: unreadable,
+	}
+	for i, report := range reports {
+		result.Scenarios = append(result.Scenarios, campaign.Scenario{
+			Report: report, Demands: demands[report.Scenario],
+			Failures: s.failures(c, search.Scenarios[i].Body, report, kept[report.Scenario], early),
+		})
+	}
+	unwritten := errors.Join(s.report(c, result), s.keepGuided(search.Kept, reports))
+	switch {
+	case c.Ctx.Err() != nil:
+		return exitcode.With(exitcode.Cancelled, unwritten)
+	case result.Failed():
+		return exitcode.With(exitcode.Failed, unwritten)
+	case unwritten != nil:
+		return exitcode.With(exitcode.NotWritten, unwritten)
+	}
+	return nil
+}
+
+// collectLessOften lets the heap grow to nine times the live memory before it is collected, unless the user has set
+// GOGC. Runs need little memory, but leave much garbage: with Go's default, collecting it takes a third of a
+// campaign's time. The returned function restores the previous value.
+func collectLessOften() (restore func()) {
+	if os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	previous := debug.SetGCPercent(800)
+	return func() { debug.SetGCPercent(previous) }
+}
+
+// keepGuided writes the runs that the next guided campaign starts from. Scenarios that were not in this campaign keep
+// the runs they had.
+func (s *SimCommand) keepGuided(before campaign.Guided, reports []explore.Report) error {
+	kept, guided := campaign.Guided{}, false
+	maps.Copy(kept, before)
+	for _, report := range reports {
+		if report.Guidance != nil {
+			kept[report.Scenario], guided = report.Guidance.Kept, true
+		}
+	}
+	if !guided {
+		return nil
+	}
+	return kept.Write(s.Out)
+}
+
+// explore runs the campaign, shows its progress, and reports each new failure at once.
+func (s *SimCommand) explore(
+	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, kept map[string]replayed,
+) ([]explore.Report, *earlyFailures, error) {
+	ctx, stop := context.WithCancel(c.Ctx)
+	defer stop()
+	watch := campaign.NewWatch(c.Out, onTerminal(c.Out), demands, time.Now())
+	defer watch.End()
+	early := &earlyFailures{command: s, console: c, base: search.Base, began: time.Now()}
+	search.NewFailure = func(scenario string, found explore.Found) {
+		if kept[scenario].find(found.Outcome.Failure) == nil {
+			watch.End()
+			early.report(scenario, found)
+		}
+	}
+	search.Each = func(ran explore.Ran) {
+		if s.JSON {
+			printRun(c, ran)
+		} else {
+			watch.Saw(ran, time.Now())
+		}
+		failure := ran.Outcome.Failure
+		if s.StopEarly && failure != nil && kept[ran.Scenario].find(failure) == nil {
+			stop()
+		}
+	}
+	reports, err := search.Explore(ctx)
+	return reports, early, err
+}
+
+// onTerminal reports whether out is a terminal, where a line can be rewritten.
+func onTerminal(out io.Writer) bool {
+	file, ok := out.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// commitDigits is how many digits of a commit's hash make its seed. The seed stays below 2^53, which every JSON reader
+// keeps exact.
+const commitDigits = 12
+
+// seedOf returns the base seed of a git commit, the same for its abbreviations.
+func seedOf(commit string) (uint64, error) {
+	if len(commit) >= commitDigits {
+		seed, err := strconv.ParseUint(commit[:commitDigits], 16, 64)
+		if err == nil && seed > 0 {
+			return seed, nil
+		}
+	}
+	return 0, fmt.Errorf("--seed-of %s: must be a commit's hash, or at least its first %d hexadecimal digits",
+		commit, commitDigits)
+}
+
+// randomSeed returns a seed below 2^53, which every JSON reader keeps exact.
+func randomSeed() uint64 {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // it never fails
+	return binary.LittleEndian.Uint64(b[:]) >> 11
+}
+
+// chosenScenarios finds scenarios by name. The error for an unknown name lists similar ones.
+func chosenScenarios(names []string) ([]*scenarios.Scenario, error) {
+	all := scenarios.All()
+	if len(names) == 0 {
+		return all, nil
+	}
+	var chosen []*scenarios.Scenario
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == name })
+		if i < 0 {
+			return nil, fmt.Errorf("no scenario %q; %s", name, similarScenarios(all, name))
+		}
+		chosen = append(chosen, all[i])
+	}
+	return chosen, nil
+}
+
+// similarScenarios names the scenarios that share a word with name, or the beginning of a word, and the command that
+// lists all.
+func similarScenarios(all []*scenarios.Scenario, name string) string {
+	shared := func(word string) bool {
+		return slices.ContainsFunc(strings.Split(name, "-"), func(given string) bool {
+			return given != "" && (strings.HasPrefix(word, given) || strings.HasPrefix(given, word))
+		})
+	}
+	var similar []string
+	for _, s := range all {
+		if slices.ContainsFunc(strings.Split(s.ID, "-"), shared) {
+			similar = append(similar, s.ID)
+		}
+	}
+	list := fmt.Sprintf("`windtunnel scenarios` lists all %d", len(all))
+	if len(similar) == 0 {
+		return list
+	}
+	return "similar names are " + strings.Join(similar, ", ") + "; " + list
+}
+
+// printRun prints a run as a line of JSON.
+func printRun(c *console.Console, ran explore.Ran) {
+	line := struct {
+		Scenario  string `json:"scenario"`
+		Seed      uint64 `json:"seed"`
+		Mutated   bool   `json:"mutated,omitempty"` // the seed alone does not reproduce it
+		TraceHash string `json:"trace_hash"`
+		Steps     uint64 `json:"steps"`
+		VirtualMS int64  `json:"virtual_ms"`
+		Failure   string `json:"failure,omitempty"`
+		Message   string `json:"message,omitempty"`
+	}{
+		ran.Scenario, ran.Seed, ran.Mutated(), fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
+		ran.Outcome.Virtual.Milliseconds(), "", "",
+	}
+	if ran.Outcome.Failure != nil {
+		line.Failure, line.Message = ran.Outcome.Failure.Key, ran.Outcome.Failure.Message
+	}
+	text, err := json.Marshal(line)
+	if err != nil {
+		c.Problem(err) // impossible: the line has only numbers and strings
+		return
+	}
+	c.Printf("%s\n", text)
+}

@@ -1,0 +1,80 @@
+package searchcmd
+
+import (
+	"bytes"
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// lateReader fails when its one task is more than a millisecond late at +1s.
+func lateReader(r *check.Run) {
+	w := r.World(sim.Config{})
+	w.Workload(w.AddNode("n1", func(core.Env) {}), "read", func(env core.Env) {
+		_ = env.Sleep(env.Context(), core.Instant(time.Second).Sub(env.Now()))
+		if w.Now() > time.Second+time.Millisecond {
+			r.Fatalf("read at +%v", w.Now())
+		}
+	})
+	w.Run()
+}
+
+func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
+	scenario := check.Scenario("late", lateReader)
+	search := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 5, Seeds: 5000, Collect: true}
+	var out, problems bytes.Buffer
+	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
+	c := &console.Console{Ctx: context.Background(), Out: &out, Err: &problems}
+	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Contains(t, problems.String(), " choices matters; ")
+	require.Regexp(t, `\+1\.000s  n1/read  is late by 10ms\n`, problems.String())
+
+	paths, err := filepath.Glob(filepath.Join(s.Out, "late-*.json"))
+	require.NoError(t, err)
+	require.Len(t, paths, 1)
+	require.Contains(t, problems.String(), "replay: windtunnel replay "+paths[0]+"\n")
+	file, err := explore.ReadFile(paths[0])
+	require.NoError(t, err)
+	require.Equal(t, explore.Choices{"stall n1#0/read 1": 3}, file.Choices)
+	answer, err := explore.Replay(file, scenario.Body)
+	require.NoError(t, err)
+	require.Equal(t, explore.Identical, answer.Verdict)
+
+	s.Shrink = 0
+	s.Out = t.TempDir()
+	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Contains(t, problems.String(), " choices were not the default\n")
+}
+
+func TestStoppedReplayFailsOnlyWhenItFailedBefore(t *testing.T) {
+	file := explore.File{Scenario: "late", Choices: explore.Choices{"stall n1#0/read 1": 3}}
+	stop := func(text string) (out bytes.Buffer, code int) {
+		c := &console.Console{Ctx: context.Background(), Out: &out, Err: &out}
+		r := ReplayCommand{Break: text}
+		return out, c.ExitCode(r.stop(c, file, lateReader))
+	}
+	_, code := stop("never")
+	require.Equal(t, 1, code)
+	_, code = stop("read at +1.01s")
+	require.Zero(t, code, "it stopped in the step that fails")
+}
+
+func TestReplayReportsItsSearchOnceASecond(t *testing.T) {
+	var problems bytes.Buffer
+	now := time.Time{}
+	progress := nearbyProgress(&console.Console{Err: &problems}, func() time.Time { return now })
+	for tried := range 4 {
+		now = now.Add(400 * time.Millisecond)
+		progress(tried)
+	}
+	require.Equal(t, "the recorded choices pass; tried 2 of 200 similar schedules\n", problems.String())
+}

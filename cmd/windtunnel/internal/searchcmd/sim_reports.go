@@ -1,0 +1,100 @@
+package searchcmd
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// simReports are the flags for the reports that CI systems read.
+type simReports struct {
+	JUnit   string `name:"junit" help:"Write a JUnit XML report." placeholder:"FILE"`
+	Summary string `help:"Write a Markdown summary: runs, failures and missing coverage." placeholder:"FILE"`
+	GitHub  bool   `name:"github" help:"Also print failures as GitHub annotations."`
+}
+
+// writable returns an error if the reports, or the failure files of a folder, certainly cannot be written.
+func (r simReports) writable(failures string) error {
+	folder := failures
+	for parent := filepath.Dir(folder); parent != folder; parent = filepath.Dir(folder) {
+		if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		folder = parent // it is created with the first failure
+	}
+	if err := outfile.Check(filepath.Join(folder, "failure.json")); err != nil {
+		return fmt.Errorf("failure files: %w", err)
+	}
+	for _, path := range []string{r.JUnit, r.Summary} {
+		if path == "" {
+			continue
+		}
+		if err := outfile.Check(path); err != nil {
+			return fmt.Errorf("report: %w", err)
+		}
+	}
+	return nil
+}
+
+func (r simReports) write(c *console.Console, result campaign.Result) error {
+	if r.GitHub {
+		campaign.Annotations(c.Err, result)
+	}
+	return errors.Join(
+		writeReport(r.JUnit, result, campaign.JUnit), writeReport(r.Summary, result, campaign.Markdown))
+}
+
+func writeReport[R any](path string, result R, write func(io.Writer, R) error) error {
+	if path == "" {
+		return nil
+	}
+	var b bytes.Buffer
+	if err := write(&b, result); err != nil {
+		return err
+	}
+	if err := outfile.Write(path, b.Bytes()); err != nil {
+		return fmt.Errorf("report: %w", err)
+	}
+	return nil
+}
+
+// explainDivergence returns a divergence as an error, with the command that finds its cause if there is one.
+func (s *SimCommand) explainDivergence(d *explore.Divergence) error {
+	if d.Mutated { // the doctor reproduces runs from their seed only
+		return fmt.Errorf("%s: %w", d.Scenario, d)
+	}
+	return fmt.Errorf("%s: %w\nto find the cause, run: windtunnel doctor %s --seed %d --strategy %s",
+		d.Scenario, d, d.Scenario, d.Seed, s.Strategy)
+}
+
+// report prints what could not be decided, what the campaign covered and may have missed, and writes the reports.
+func (s *SimCommand) report(c *console.Console, result campaign.Result) error {
+	for _, scenario := range result.Scenarios {
+		if scenario.Diverged != nil {
+			c.Problem(s.explainDivergence(scenario.Diverged))
+		}
+		for _, unknown := range scenario.Unknown {
+			c.Problem(fmt.Errorf("%s: a history took too long to check: %s", scenario.Scenario, unknown))
+		}
+	}
+	switch {
+	case s.JSON:
+	case s.Verbose:
+		campaign.Table(c.Out, result)
+		for _, line := range campaign.Missed(result) {
+			c.Printf("%s\n", line)
+		}
+	default:
+		campaign.Summary(c.Out, result)
+	}
+	return s.write(c, result)
+}

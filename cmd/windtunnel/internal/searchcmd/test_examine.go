@@ -1,0 +1,287 @@
+package searchcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// listTests returns the tests that the flags select. Packages without a usable test binary are reported.
+func (s *testSearch) listTests() ([]gotest.Test, error) {
+	var all []gotest.Test
+	usable := false
+	for _, p := range s.packages {
+		var names []string
+		if p.Problem == "" {
+			var err error
+			if names, err = p.Tests(s.c.Ctx, s.Pattern); err != nil {
+				p.Problem = err.Error()
+			}
+		}
+		if p.Problem != "" {
+			s.exclude(gotest.Searchable{Package: p.Path, Reason: p.Problem})
+			continue
+		}
+		usable = true
+		for _, name := range names {
+			if top, _, _ := strings.Cut(name, "/"); !gotest.Skips(s.Without, top) {
+				all = append(all, s.test(p, name))
+			}
+		}
+	}
+	switch {
+	case !usable:
+		return nil, errors.New("none of these packages can be searched")
+	case len(all) == 0 && s.Without != "":
+		return nil, fmt.Errorf("no test matches %q and not %q", s.Pattern, s.Without)
+	case len(all) == 0:
+		return nil, fmt.Errorf("no test matches %q", s.Pattern)
+	}
+	return all, nil
+}
+
+// maxExcluded is how many tests that are not searched are printed.
+const maxExcluded = 30
+
+// exclude notes why a test, or a whole package, is not searched, and prints it.
+func (s *testSearch) exclude(excluded gotest.Searchable) {
+	s.result.Tests = append(s.result.Tests, excluded)
+	number := 0
+	for _, t := range s.result.Tests {
+		if t.Reason != "" {
+			number++
+		}
+	}
+	switch {
+	case number <= maxExcluded:
+		s.c.Printf("not searched: %s: %s\n", excluded.Name(), excluded.Reason)
+	case number == maxExcluded+1:
+		s.c.Printf("and more that are not searched; --json and --summary list all\n")
+	}
+}
+
+// examine runs each test twice without delays, prints which cannot be searched and why, and returns the others. It
+// takes at most half of the time of the search. What an earlier call has found out is not examined again.
+func (s *testSearch) examine(all []gotest.Test) []gotest.Searched {
+	began := time.Now()
+	left := func() time.Duration { return s.For/2 + s.programs.Took() - time.Since(began) }
+	defer func() { s.spent = s.For/2 - left() }()
+	examined := make([]*gotest.Examined, len(all))
+	before := map[string]gotest.Files{}
+	for _, p := range s.packages {
+		before[p.Path] = p.Files()
+	}
+	for i, test := range all {
+		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
+			examined[i] = &r.Examined
+		}
+	}
+	// In a random order, so that another call reaches other tests if there is no time for all.
+	order := rand.New(rand.NewPCG(s.base, 0)).Perm(len(all))
+	inParallel(s.Parallel, len(all), func(i int) {
+		if left := left(); left > 0 && examined[order[i]] == nil && s.c.Ctx.Err() == nil {
+			e := all[order[i]].Examine(s.c.Ctx, max(left, 10*time.Second))
+			examined[order[i]] = &e
+		}
+	})
+	for _, p := range s.packages {
+		s.examineAgain(p, p.Written(before[p.Path]), all, examined, left)
+	}
+	if s.c.Ctx.Err() != nil {
+		return nil
+	}
+	return s.searchable(all, examined)
+}
+
+// examineAgain examines the tests of a package that had a problem once more, without others beside them. If that helps,
+// or if a test has written a file in the folder of the package, the tests run one at a time from now on.
+func (s *testSearch) examineAgain(
+	p gotest.Package, written string, all []gotest.Test, examined []*gotest.Examined,
+	left func() time.Duration,
+) {
+	memory := s.memory[p.Path]
+	reason := memory.Alone
+	if written != "" {
+		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
+	}
+	for i, test := range all {
+		e := examined[i]
+		if test.Package.Path != p.Path || e == nil || e.Problem == "" || s.c.Ctx.Err() != nil {
+			continue
+		}
+		if left := left(); left > 0 {
+			if again := test.Examine(s.c.Ctx, max(left, 10*time.Second)); again.Problem == "" {
+				*e = again
+				reason = cmp.Or(reason, "its tests disturb each other")
+			}
+		}
+	}
+	if reason == "" {
+		return
+	}
+	s.c.Printf("%s: %s, so they run one at a time\n", p.Path, reason)
+	p.Alone()
+	if memory.Alone = reason; memory.Tests != nil {
+		s.memory[p.Path] = memory
+	}
+	for i := range all {
+		if all[i].Package.Path == p.Path {
+			all[i].Package = p
+		}
+	}
+}
+
+// searchable returns the tests that were examined without a problem.
+func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) []gotest.Searched {
+	var searched []gotest.Searched
+	for i, test := range all {
+		e := examined[i]
+		if e == nil {
+			s.result.Tests = append(s.result.Tests, gotest.Searchable{
+				Package: test.Package.Path, Test: test.Name, Reason: noTime,
+			})
+			continue
+		}
+		s.tally.Add(e.Assertions)
+		if len(e.Notes) > 0 {
+			s.c.Printf("%s.%s wanted from outside: %s\n", test.Package.Path, test.Name, strings.Join(e.Notes, ", "))
+		}
+		if e.Problem != "" {
+			excluded := searchableOf(test, *e)
+			excluded.Reason = e.Problem
+			s.exclude(excluded)
+			continue
+		}
+		test.Timeout, test.Points = e.TimeoutOf(), e.Points
+		test.EndsAll = e.EndsAll || s.Leaks && len(e.Left) > 0
+		test.Programs, test.Cluster, test.MaxSteps = e.Programs, e.Cluster, e.MaxSteps()
+		name := test.ScenarioName()
+		s.tests[name], s.examined[name] = test, *e
+		if e.Found != nil {
+			s.atOnce = append(s.atOnce, explore.Report{Scenario: name, Runs: 1, Found: []explore.Found{*e.Found}})
+			continue
+		}
+		searched = append(searched, gotest.Searched{
+			Test: test, Took: e.Took, Alone: e.Alone,
+			Before: s.memory[test.Package.Path].Tests[test.Name].Progress,
+		})
+	}
+	s.c.Printf("%d of %d tests repeat exactly\n", len(searched), len(all))
+	s.leftBehind(searched)
+	return searched
+}
+
+func searchableOf(test gotest.Test, e gotest.Examined) gotest.Searchable {
+	return gotest.Searchable{
+		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
+		Alone: e.Alone,
+	}
+}
+
+// maxLeft is how many places are printed at which goroutines are left.
+const maxLeft = 10
+
+// leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
+// reports them.
+func (s *testSearch) leftBehind(searched []gotest.Searched) {
+	if s.Leaks {
+		return
+	}
+	first, more := map[string]string{}, map[string]int{} // tests by place
+	var places []string
+	for _, test := range searched {
+		for _, place := range s.examined[test.Test.ScenarioName()].Left {
+			place = test.Test.Package.Path + ": " + place
+			if first[place] == "" {
+				places = append(places, place)
+				first[place] = test.Test.Name
+				continue
+			}
+			more[place]++
+		}
+	}
+	if len(places) == 0 {
+		return
+	}
+	s.c.Printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
+	for i, place := range places {
+		if i == maxLeft {
+			s.c.Printf("  and at %s; --json lists all\n", campaign.Plural(len(places)-i, "more place"))
+			return
+		}
+		by := first[place]
+		if more[place] > 0 {
+			by += " and " + campaign.Plural(more[place], "more test")
+		}
+		s.c.Printf("  %s, by %s\n", place, by)
+	}
+}
+
+const noTime = "no time was left for it"
+
+// outOfTime says that tests were left out for lack of time.
+func (s *testSearch) outOfTime() {
+	tests := 0
+	for _, t := range s.result.Tests {
+		if t.Reason == noTime {
+			tests++
+		}
+	}
+	if tests == 0 {
+		return
+	}
+	advice := "use a longer --for, or name packages"
+	if len(s.memory) > 0 {
+		advice = "the next call begins with what is left"
+	}
+	s.c.Printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, "test"), advice)
+}
+
+// recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.
+func (s *testSearch) recall() {
+	s.memory = map[string]gotest.Memory{}
+	if s.Seed != 0 || s.SeedOf != "" {
+		return
+	}
+	for _, p := range s.packages {
+		if p.Binary == "" {
+			continue
+		}
+		flags := slices.Concat(s.test(p, "").Args, []string{fmt.Sprint(s.Outside, s.Leaks)})
+		memory, err := p.Recall(s.cache, flags)
+		if err != nil {
+			s.c.Problem(err)
+			continue
+		}
+		s.memory[p.Path] = memory
+	}
+}
+
+// remember stores what was searched for the next call.
+func (s *testSearch) remember(reports []gotest.Report, known map[string][]knownFailure) {
+	for _, report := range reports {
+		test := s.tests[report.Scenario]
+		failed := report.Diverged != nil || len(report.Unknown) > 0
+		for _, found := range report.Found {
+			k := findKnown(known[report.Scenario], found.Outcome.Failure)
+			failed = failed || k == nil || k.finding.Accepted == ""
+		}
+		if memory := s.memory[test.Package.Path]; memory.Tests != nil {
+			memory.Note(test.Name, s.examined[report.Scenario], report.Progress, failed)
+		}
+	}
+	for _, memory := range s.memory {
+		if err := memory.Write(); err != nil {
+			s.c.Problem(fmt.Errorf("the next call will not know what was searched: %w", err))
+			return
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package searchcmd
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// problem notes and prints what makes the search fail although no test did.
+func (s *testSearch) problem(err error) {
+	s.result.Problems = append(s.result.Problems, err)
+	s.c.Problem(err)
+}
+
+// finding returns what is known of a failure without another run.
+func (s *testSearch) finding(test gotest.Test, cause *explore.Failure, choices explore.Choices) gotest.Finding {
+	return gotest.Finding{
+		Package: test.Package.Path, Test: test.Name, Kind: gotest.KindOf(cause, choices), Key: cause.Key,
+		Function: cause.Function, Message: cause.Message, Stack: cause.Stack,
+	}
+}
+
+// search runs the tests under many schedules and prints the failures, those first that are most likely faults of the
+// program.
+func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFailure) error {
+	started := time.Now()
+	watch := searchWatch{search: s, known: known, started: started, printed: started, noticed: map[string]bool{}}
+	reports, err := gotest.Search{
+		Base: s.base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
+		Each: watch.saw, NewFailure: watch.newFailure, Tally: &s.tally,
+	}.Explore(s.c.Ctx, tests)
+	if err != nil {
+		return err
+	}
+	s.result.Base, s.result.Took = s.base, time.Since(started)
+	s.remember(reports, known)
+	all := slices.Clone(s.atOnce)
+	for _, report := range reports {
+		all = append(all, report.Report)
+	}
+	s.account(all, tests)
+	if s.result.Assertions, err = gotest.CountAssertions(&s.tally, &s.binaries, s.packages); err != nil {
+		s.problem(err)
+	}
+	s.c.Printf("%s%s", faultsOf(all), assertions.Describe(s.result.Assertions, s.tally.Runs))
+	s.c.Printf("%s\n%s of %s in %v from base seed %d\n", s.result.Coverage(),
+		campaign.Plural(watch.runs, "run"), campaign.Plural(s.result.Searched(), "test"),
+		s.result.Took.Round(time.Second), s.base)
+	s.reportAll(all, known)
+	return nil
+}
+
+// faultsOf returns how often the machines of clusters had each kind of fault, and how often it took effect.
+func faultsOf(reports []explore.Report) string {
+	disturbed := slices.DeleteFunc(slices.Clone(reports), func(r explore.Report) bool { return len(r.Faults) == 0 })
+	return explore.DescribeDemands(disturbed, make([]explore.Demands, len(disturbed)))
+}
+
+// account adds how much each test was searched to the result.
+func (s *testSearch) account(reports []explore.Report, tests []gotest.Searched) {
+	earlier := map[string]int{}
+	for _, test := range tests {
+		earlier[test.Test.ScenarioName()] = test.Before.Runs
+	}
+	for _, report := range reports {
+		searched := searchableOf(s.tests[report.Scenario], s.examined[report.Scenario])
+		searched.Runs, searched.Earlier = report.Runs, earlier[report.Scenario]
+		switch {
+		case s.c.Ctx.Err() != nil:
+		case report.Diverged != nil:
+			searched.Reason = "two runs with one seed were different"
+			s.c.Printf("not searched to the end: %s: %s\n", searched.Name(), searched.Reason)
+		case report.Runs+searched.Earlier == 0 && !searched.Alone:
+			searched.Reason = noTime
+		default:
+			for _, unknown := range report.Unknown {
+				s.problem(fmt.Errorf("%s: there are runs without a result: %s", report.Scenario, unknown))
+			}
+		}
+		s.result.Tests = append(s.result.Tests, searched)
+	}
+	s.outOfTime()
+}
+
+// searchWatch prints what happens during a search.
+type searchWatch struct {
+	search           *testSearch
+	known            map[string][]knownFailure
+	started, printed time.Time
+	runs, failed     int
+	noticed          map[string]bool // by package and key: many tests may fail in one place
+}
+
+// saw is called with each run.
+func (w *searchWatch) saw(ran explore.Ran) {
+	w.runs++
+	if ran.Outcome.Failure != nil {
+		w.failed++
+		w.search.failing.add(ran)
+	}
+	if time.Since(w.printed) > 5*time.Second {
+		w.printed = time.Now()
+		fmt.Fprintf(w.search.c.Err, "%v: %s, %d of them failed\n",
+			time.Since(w.started).Round(time.Second), campaign.Plural(w.runs, "run"), w.failed)
+	}
+}
+
+// newFailure is called with the first failure of each key of a test.
+func (w *searchWatch) newFailure(scenario string, found explore.Found) {
+	cause := found.Outcome.Failure
+	place := w.search.tests[scenario].Package.Path + " " + cause.Key
+	if found.Diverged == nil && findKnown(w.known[scenario], cause) == nil && !w.noticed[place] {
+		w.noticed[place] = true
+		w.search.notice(scenario, found, time.Since(w.started))
+	}
+}
+
+// failingRuns has the seeds of failing runs, by test and key.
+type failingRuns map[string][]failingRun
+
+type failingRun struct {
+	seed   uint64
+	delays int
+}
+
+// maxFailingRuns is how many are kept of each failure: those with the fewest delays, which are the easiest to reduce.
+const maxFailingRuns = 4
+
+func (f *failingRuns) add(ran explore.Ran) {
+	if *f == nil {
+		*f = failingRuns{}
+	}
+	key := ran.Scenario + " " + ran.Outcome.Failure.Key
+	runs := slices.Concat((*f)[key], []failingRun{{ran.Seed, ran.Outcome.NonDefault}})
+	slices.SortStableFunc(runs, func(a, b failingRun) int { return cmp.Compare(a.delays, b.delays) })
+	(*f)[key] = runs[:min(len(runs), maxFailingRuns)]
+}
+
+// others returns the seeds of other runs with a failure.
+func (f *failingRuns) others(scenario string, found explore.Found) []uint64 {
+	var seeds []uint64
+	for _, run := range (*f)[scenario+" "+found.Outcome.Failure.Key] {
+		if run.seed != found.Seed {
+			seeds = append(seeds, run.seed)
+		}
+	}
+	return seeds
+}
+
+// notice prints a new failure while the search continues. When it ends, the failure is reduced and reported.
+func (s *testSearch) notice(scenario string, found explore.Found, after time.Duration) {
+	test, cause := s.tests[scenario], found.Outcome.Failure
+	message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
+	fmt.Fprintf(s.c.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", after.Round(time.Second), scenario,
+		cause.Key, console.Sanitize(message), s.seedCommand(test, found.Seed))
+}
+
+// seedCommand returns the command that repeats the run of a seed.
+func (t *TestCommand) seedCommand(test gotest.Test, seed uint64) string {
+	return t.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds 1",
+		test.Package.Path, shellQuote(test.Pattern()), seed))
+}
+
+// replayCommand returns the command that replays a failure file.
+func (t *TestCommand) replayCommand(path string) string {
+	return t.withFlags("windtunnel test --replay " + shellQuote(shortPath(path)))
+}
+
+// withFlags adds the flags that decide what a test does.
+func (t *TestCommand) withFlags(command string) string {
+	for _, flag := range []struct{ name, value string }{{"tags", t.Tags}, {"skip", t.Without}} {
+		if flag.value != "" {
+			command += " --" + flag.name + "=" + shellQuote(flag.value)
+		}
+	}
+	for _, flag := range []struct {
+		name string
+		set  bool
+	}{{"race", t.Race}, {"short", t.Short}, {"outside", t.Outside}} {
+		if flag.set {
+			command += " --" + flag.name
+		}
+	}
+	return command
+}
+
+// shortPath returns a path relative to the working directory, if it is below it.
+func shortPath(path string) string {
+	if short, err := filepath.Rel(workingFolder(), path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}

@@ -1,0 +1,176 @@
+package criteria
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+	"github.com/windtunnel/windtunnel/internal/version"
+)
+
+// Criteria are what a command needs, besides what the gate reports, to judge a job and to describe it.
+type Criteria struct {
+	Thresholds jobfile.Thresholds
+	Recording  series.Config
+	Plan       []results.Plan
+}
+
+// Of returns the criteria of a job that this command submits.
+func Of(spec protocol.JobSpec, thresholds jobfile.Thresholds) Criteria {
+	config := series.Config{
+		Window: spec.Windows.Size, Datacenters: spec.Datacenters, Plans: map[string]load.Plan{},
+		WarmUp: thresholds.WarmUp,
+	}
+	for _, w := range spec.Workflows {
+		config.Plans[w.Name] = w.Plan
+		if len(w.After) > 0 {
+			config.Later = append(config.Later, w.Name)
+		}
+	}
+	return Criteria{thresholds, config, outcome.Plan(spec)}
+}
+
+// keptCriteria are criteria as the gate keeps them for those who follow the job: protocol.JobSpec.Criteria. Ledgers
+// have them, so the names of the fields stay.
+type keptCriteria struct {
+	Require     []string           `json:"require,omitempty"` // as in a job file
+	Limits      map[string]float64 `json:"limits,omitempty"`  // shares of 1, and nanoseconds
+	WarmUp      time.Duration      `json:"warm_up,omitempty"`
+	Window      time.Duration      `json:"window,omitempty"`
+	Datacenters []string           `json:"datacenters,omitempty"`
+	Plans       map[string][]byte  `json:"plans,omitempty"` // encoded load.Plan, by workflow
+	Later       []string           `json:"later,omitempty"` // workflows that start after others
+	Plan        []results.Plan     `json:"plan,omitempty"`
+}
+
+// limits returns the thresholds that every job has, by their names in a job file.
+func limits(t *jobfile.Thresholds) map[string]*float64 {
+	return map[string]*float64{
+		"unwindowed": &t.Unwindowed, "worker_lost": &t.WorkerLost, "no_resources": &t.NoResources,
+		"not_started": &t.NotStarted, "failed": &t.Failed,
+	}
+}
+
+// sendLag is the one that is a duration.
+const sendLag = "send_lag_p99"
+
+// Text returns the criteria as the gate keeps them.
+func (c *Criteria) Text() string {
+	kept := keptCriteria{
+		Limits: map[string]float64{}, WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window,
+		Datacenters: c.Recording.Datacenters, Plans: map[string][]byte{}, Plan: c.Plan,
+		Later: c.Recording.Later,
+	}
+	for i := range c.Thresholds.Conditions {
+		condition := &c.Thresholds.Conditions[i]
+		text := condition.Name + " " + condition.Bound
+		if condition.Abort {
+			text += " or abort after " + jobspec.FormatDuration(condition.After)
+		}
+		kept.Require = append(kept.Require, text)
+	}
+	for name, limit := range limits(&c.Thresholds) {
+		if c.Thresholds.Stated[name] {
+			kept.Limits[name] = *limit
+		}
+	}
+	if c.Thresholds.Stated[sendLag] {
+		kept.Limits[sendLag] = float64(c.Thresholds.SendLagP99)
+	}
+	for name, plan := range c.Recording.Plans {
+		kept.Plans[name] = wire.Marshal(&plan)
+	}
+	text, _ := json.Marshal(kept) // all of it can be encoded
+	if len(text) > protocol.MaxCriteria {
+		kept.Plans = nil // the thresholds matter more, and some need the tags in Plan
+		text, _ = json.Marshal(kept)
+	}
+	if len(text) > protocol.MaxCriteria {
+		kept.Plan = nil
+		text, _ = json.Marshal(kept)
+	}
+	return string(text)
+}
+
+// OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job of an older client
+// or gate has none of its own.
+func OfFollowed(job protocol.JobStatus, more []string) (c Criteria, err error) {
+	var kept keptCriteria
+	if job.Criteria != "" {
+		if err := json.Unmarshal([]byte(job.Criteria), &kept); err != nil {
+			return c, fmt.Errorf("the thresholds of job %s cannot be read: %w", job.Job, err)
+		}
+	}
+	workflows := make([]string, len(job.Workflows))
+	for i, w := range job.Workflows {
+		workflows[i] = w.Name
+	}
+	var tags []jobfile.WorkflowTags
+	for _, p := range kept.Plan {
+		steps := map[string]map[string]string{}
+		for step, own := range p.StepTags {
+			steps[step] = own
+		}
+		tags = append(tags, jobfile.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
+	}
+	own, err := jobfile.ThresholdsOf(workflows, tags, kept.Require)
+	if err != nil {
+		return c, fmt.Errorf("this version of windtunnel does not know a threshold of job %s: %w", job.Job, err)
+	}
+	added, err := jobfile.ThresholdsOf(workflows, tags, more)
+	if err != nil {
+		return c, fmt.Errorf("--threshold: %w", err)
+	}
+	own.Conditions = append(own.Conditions, added.Conditions...)
+	own.Stated = map[string]bool{}
+	for name, limit := range limits(&own) {
+		if stated, ok := kept.Limits[name]; ok {
+			*limit, own.Stated[name] = stated, true
+		}
+	}
+	if stated, ok := kept.Limits[sendLag]; ok {
+		own.SendLagP99, own.Stated[sendLag] = time.Duration(stated), true
+	}
+	own.WarmUp = kept.WarmUp
+	c = Criteria{own, series.Config{
+		Window: kept.Window, Datacenters: kept.Datacenters, Plans: map[string]load.Plan{}, WarmUp: kept.WarmUp,
+		Later: kept.Later,
+	}, kept.Plan}
+	for name, encoded := range kept.Plans {
+		var plan load.Plan
+		if err := wire.Unmarshal(encoded, &plan); err != nil {
+			return c, fmt.Errorf("the plan of job %s cannot be read: %w", job.Job, err)
+		}
+		c.Recording.Plans[name] = plan
+	}
+	return c, nil
+}
+
+// StateOf returns the state of a running job, for a page. first is its status until the session has received one.
+func StateOf(
+	s *client.Session, name string, first protocol.JobStatus, plan []results.Plan, recorder *series.Recorder,
+) web.Result {
+	return func() *results.Document {
+		result, status := s.ResultSoFar(), s.Books().Status
+		if result.State == protocol.JobUnknown {
+			result.State, result.Message, status = first.State, first.Message, first
+			result.Planned, result.Elapsed = first.Planned, first.Elapsed
+		}
+		result.Name = name
+		now := outcome.Ending{
+			Result: &result, Status: status, Started: time.Now().Add(-status.Elapsed), Course: recorder,
+			Windtunnel: version.String(), Plan: plan,
+		}
+		return now.Document()
+	}
+}

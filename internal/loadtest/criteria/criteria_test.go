@@ -1,0 +1,58 @@
+package criteria
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+)
+
+func TestWhoFollowsAJobJudgesItLikeRun(t *testing.T) {
+	job, err := jobfile.Parse("job.yaml", []byte(`
+name: shop
+target: http://127.0.0.1:9
+datacenters: [a, b]
+warm_up: 2s
+thresholds:
+  require: [p95 < 400ms, "p99{team:bank} < 1s or abort", "error_rate{datacenter:a} <= 1% or abort after 3s"]
+  failed: 5%
+  send_lag_p99: 20ms
+workflows:
+  - {name: browse, rate: 30/s, duration: 10s, http: {url: /}}
+  - {name: pay, stages: "0..20/s:5s, 20/s:5s", http: {url: /pay}, tags: {team: bank}}
+`))
+	require.NoError(t, err)
+	mine := Of(job.Spec, job.Thresholds)
+	status := protocol.JobStatus{
+		Criteria: mine.Text(), Workflows: []protocol.WorkflowStatus{{Name: "browse"}, {Name: "pay"}},
+	}
+	theirs, err := OfFollowed(status, []string{"p50 < 1s"})
+	require.NoError(t, err)
+	require.Equal(t, "p50", theirs.Thresholds.Conditions[3].Name)
+	theirs.Thresholds.Conditions = theirs.Thresholds.Conditions[:3]
+	delete(mine.Thresholds.Stated, "require") // it has no default
+	require.Equal(t, mine, theirs)
+}
+
+// Ledgers have the criteria of jobs that were submitted by earlier versions.
+func TestKeptCriteriaStayReadable(t *testing.T) {
+	status := protocol.JobStatus{
+		Criteria: `{"require":["p95{pay} < 400ms or abort after 5s"],` +
+			`"limits":{"failed":0.05,"send_lag_p99":20000000},` +
+			`"warm_up":2000000000,"window":1000000000,"datacenters":["a"]}`,
+		Workflows: []protocol.WorkflowStatus{{Name: "pay"}},
+	}
+	c, err := OfFollowed(status, nil)
+	require.NoError(t, err)
+	require.Equal(t, "pay", c.Thresholds.Conditions[0].Of.Workflow)
+	require.Equal(t, 5*time.Second, c.Thresholds.Conditions[0].After)
+	require.Equal(t, 0.05, c.Thresholds.Failed)
+	require.Equal(t, 20*time.Millisecond, c.Thresholds.SendLagP99)
+	require.Equal(t, 2*time.Second, c.Thresholds.WarmUp)
+	require.Equal(t, time.Second, c.Recording.Window)
+	_, err = OfFollowed(protocol.JobStatus{}, []string{"p95 < 1s"})
+	require.NoError(t, err, "a job of an earlier version has none")
+}
