@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -29,10 +31,10 @@ func staleLevel() *Scenario {
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 4,
 			Manager: func(s *Stage, dc int, c *manager.Config) {
 				c.Heartbeat = 200 * time.Millisecond
-				c.ExtraFill = s.readBy(dc, s.pressure("pressure on "+managerName(dc), 16))
+				c.ExtraFill = s.audit.ReadBy(dc, s.pressure("pressure on "+topo.Manager(dc), 16))
 			},
 		},
-		Invariants: []string{checkNoPushUnderReject, checkConservation, checkCapacity},
+		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation, invariant.Capacity},
 		Sometimes: []string{
 			"the level rose to REJECT", "the level fell from REJECT", "held windows were pushed after REJECT",
 		},
@@ -57,16 +59,17 @@ func withheldProgress() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2,
 			Manager: func(s *Stage, dc int, c *manager.Config) {
 				c.Heartbeat = 200 * time.Millisecond
-				readings := check.Draw(s.Run, "readings of "+managerName(dc), 0, 25, 60, 1000)
-				c.ExtraFill = s.readBy(dc, func() float64 {
-					if readings--; readings < 0 {
+				readings := check.Draw(s.Run, "readings of "+topo.Manager(dc), 0, 25, 60, 1000)
+				c.ExtraFill = s.audit.ReadBy(dc, func() float64 {
+					readings--
+					if readings < 0 {
 						return 0
 					}
 					return 1
 				})
 			},
 		},
-		Invariants: []string{checkLiveness, checkNoPushUnderReject, checkConservation},
+		Invariants: []string{invariant.Liveness, invariant.NoPushUnderReject, invariant.Conservation},
 		Sometimes:  []string{"the level rose to REJECT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -117,7 +120,7 @@ func slowGate() *Scenario {
 			sim.FaultPause, sim.FaultSlowCPU, sim.FaultSlowLink, sim.FaultNarrowLink, sim.FaultHold,
 		},
 		Aim:        controlPlane(2),
-		Invariants: []string{checkConservation, checkOnce, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.Liveness},
 		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -133,9 +136,9 @@ func slowGate() *Scenario {
 
 // controlPlane aims every fault at the gate and the managers.
 func controlPlane(datacenters int) func(f *sim.Faults) {
-	nodes := []string{gateName}
+	nodes := []string{topo.Gate}
 	for dc := range datacenters {
-		nodes = append(nodes, managerName(dc))
+		nodes = append(nodes, topo.Manager(dc))
 	}
 	return func(f *sim.Faults) { targetNodes(f, nodes...) }
 }
@@ -162,16 +165,19 @@ func slowMerger() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultSlowCPU, sim.FaultNarrowLink, sim.FaultPause},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 5 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateName)
+			targetNodes(f, topo.Gate)
 			f.Intensity = 2
 		},
-		Invariants: []string{checkCapacity, checkConservation, checkOneOutcome, checkNoPushUnderReject, checkLiveness},
+		Invariants: []string{
+			invariant.Capacity, invariant.Conservation, invariant.OneOutcome, invariant.NoPushUnderReject,
+			invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a full queue refused", "the level rose to REJECT", "a cancel was accepted",
 			"a job was CANCELLED", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
-			s.slow(gateName)
+			s.slow(topo.Gate)
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					first := s.inSmallWindows("j-"+number(i)+"-1", 3*time.Second)

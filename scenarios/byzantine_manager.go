@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -8,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
 // The Byzantine manager's node, its datacenter and its incarnation as a worker.
@@ -26,7 +28,7 @@ type byzantineManager struct {
 	boot            uint64
 	breaks          bool // whether it breaks its own streams, by entries that contradict themselves
 	gateIncarnation uint64
-	shares          orderedMap[string, byzantineShare] // by job
+	shares          map[string]*byzantineShare // by job
 }
 
 // byzantineShare is the Byzantine manager's part of one job.
@@ -54,8 +56,8 @@ func (s *Stage) bootByzantineManager(breaks bool) {
 			return
 		}
 		r := &byzantineManager{
-			stage: s, env: env, node: node, gate: core.Address(s.Host.Address(gateName)),
-			boot: env.Rand().Uint64() | 1, breaks: breaks,
+			stage: s, env: env, node: node, gate: core.Address(s.Host.Address(topo.Gate)),
+			boot: env.Rand().Uint64() | 1, breaks: breaks, shares: map[string]*byzantineShare{},
 		}
 		rpc.HandleInline(node, protocol.MethodDispatch, r.dispatch)
 		rpc.HandleInline(node, protocol.MethodOpen, r.open)
@@ -81,7 +83,8 @@ func (r *byzantineManager) register() {
 		ctx, cancel := rpc.WithTimeout(r.env, r.env.Context(), time.Second)
 		answer, err := rpc.Call[protocol.GateHello](ctx, r.node, r.gate, core.Critical, method, hello)
 		cancel()
-		if registered = err == nil; registered {
+		registered = err == nil
+		if registered {
 			r.gateIncarnation = answer.Incarnation
 			r.stage.sleep(r.env, time.Second)
 			continue
@@ -91,7 +94,8 @@ func (r *byzantineManager) register() {
 }
 
 func (r *byzantineManager) dispatch(_ core.Address, in *protocol.Dispatch, to rpc.Responder) {
-	share := r.shares.get(in.Job)
+	share := cmp.Or(r.shares[in.Job], &byzantineShare{})
+	r.shares[in.Job] = share
 	share.windows, share.arrivals = in.Windows, in.Workflow.Plan.Arrivals()
 	share.stream = stats.Stream{
 		Job: in.Job, Datacenter: byzantineDatacenter, Workflow: in.Workflow.Name, Attempt: 1,
@@ -109,7 +113,7 @@ func (r *byzantineManager) end(_ core.Address, _ *protocol.JobEnd, to rpc.Respon
 
 func (r *byzantineManager) open(_ core.Address, in *protocol.Open, to rpc.Responder) {
 	to.Reply(&protocol.Taken{})
-	if share := r.shares.find(in.Job); share != nil && !share.started {
+	if share := r.shares[in.Job]; share != nil && !share.started {
 		share.started = true
 		r.env.Go("share/"+in.Job, func() { r.play(share) })
 	}
@@ -153,11 +157,11 @@ func (r *byzantineManager) inOrder(share *byzantineShare, final bool) {
 		e.Delta.OK = 1
 		e.Measures.Add(stats.Sample{Outcome: stats.OK, Latency: took, Service: took})
 		e.Causes = stats.Causes{{Outcome: stats.OK, Status: 200, Count: 1}}
-		r.stage.Truth.change(share.stream, byzantineName, 0, func(t *Executed) {
+		r.stage.audit.Record(share.stream, byzantineName, 0, func(t *Executed) {
 			t.Latencies, t.Released = append(t.Latencies, took), t.Released+1
 		})
 	}
-	r.stage.Truth.change(share.stream, byzantineName, 0, func(t *Executed) {
+	r.stage.audit.Record(share.stream, byzantineName, 0, func(t *Executed) {
 		t.Counts, _ = t.Counts.Add(e.Delta)
 		t.Causes.Merge(e.Causes)
 	})
@@ -182,13 +186,15 @@ func (r *byzantineManager) foreign(share *byzantineShare, act int) {
 	e.Delta.OK, e.Cumulative.OK, e.Position = 1, 1, 1
 	switch act {
 	case 5: // another worker's
-		e.Stream.Datacenter = datacenterName(0)
+		e.Stream.Datacenter = topo.Datacenter(0)
 	case 6: // of an unknown shard or job
-		if e.Stream.Shard = 99; r.env.Rand().IntN(2) == 0 {
+		e.Stream.Shard = 99
+		if r.env.Rand().IntN(2) == 0 {
 			e.Stream.Job = "nobody's"
 		}
 	default: // its own, but not the next: one already applied, or one far ahead
-		if e.N = share.n; r.env.Rand().IntN(2) == 0 || share.n == 0 {
+		e.N = share.n
+		if r.env.Rand().IntN(2) == 0 || share.n == 0 {
 			e.N = share.n + 9
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -23,7 +24,7 @@ func stuckCallbacks() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,
 			Client: func(c *client.Config) { c.Queue = 4 },
 		},
-		Invariants: []string{checkCallbackIsolation, checkClientOrder, checkTerminalState},
+		Invariants: []string{invariant.CallbackIsolation, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes: []string{
 			"a callback panicked", "a callback never returned", "a callback slept",
 			"a stuck subscription's pushes were dropped",
@@ -88,7 +89,8 @@ func (s *Stage) drawMisbehaviors() []misbehavior {
 func (m misbehavior) callbacks(s *Stage, env core.Env) client.Callbacks {
 	calls := 0
 	misbehave := func() {
-		if calls++; calls >= m.from {
+		calls++
+		if calls >= m.from {
 			m.do(s, env)
 		}
 	}

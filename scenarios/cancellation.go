@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -24,7 +26,7 @@ func cancellation() []*Scenario {
 
 // cancelAndWait cancels a job, and waits until the outcome is known.
 func (s *Stage) cancelAndWait(env core.Env, c *client.Client, job string) {
-	if _, err := s.cancel(env, c, job, "by the script"); err != nil {
+	if _, err := s.audit.Cancel(env, c, job, "by the script"); err != nil {
 		env.Log().Info("not cancelled", "job", job, "error", err)
 	}
 }
@@ -46,9 +48,12 @@ func cancelRunning() *Scenario {
 		ID: "cancel-running", Family: cancelFamily,
 		Line: "a job is cancelled while it sends load: " +
 			"the load stops within two heartbeats, and what was measured until then is kept",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkConservation, checkTerminalState, checkNoResidue},
-		Sometimes:  []string{"a cancel was accepted", "a job was CANCELLED"},
+		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Conservation, invariant.TerminalState,
+			invariant.NoResidue,
+		},
+		Sometimes: []string{"a cancel was accepted", "a job was CANCELLED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.cancelAfter(env, c, s.job("j", 60, 10*time.Second), 2*time.Second)
@@ -70,7 +75,9 @@ func cancelAtAnyMoment() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultSlowCPU},
 		FaultsFrom: time.Second, FaultsUntil: 5 * time.Second,
-		Invariants: []string{checkOneOutcome, checkTerminalState, checkAggregateOnce, checkConservation},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.TerminalState, invariant.AggregateOnce, invariant.Conservation,
+		},
 		Sometimes: []string{
 			"a cancel was accepted", "a cancel came too late", "a job was CANCELLED", "a job was COMPLETED",
 		},
@@ -78,7 +85,7 @@ func cancelAtAnyMoment() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for n := range 3 {
-						label := clientName(i) + " cancels job " + number(n) + " after"
+						label := topo.Client(i) + " cancels job " + number(n) + " after"
 						after := check.Draw(s.Run, label, 1000, 0, 5, 200, 1050, 1100, 1200, 1300)
 						spec := s.job("j-"+number(i)+"-"+number(n), 40, time.Second)
 						spec.Workflows[0].Cores = 1
@@ -94,10 +101,12 @@ func cancelAtAnyMoment() *Scenario {
 func cancelQueued() *Scenario {
 	return &Scenario{
 		ID: "cancel-queued", Family: cancelFamily,
-		Line:       "jobs are cancelled while they wait in the queue: the jobs behind them move up in order",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
-		Invariants: []string{checkOneOutcome, checkInTurn, checkNoStrayLoad, checkNoResidue, checkLiveness},
-		Sometimes:  []string{"a job was QUEUED", "a cancel was accepted", "a start waited for its turn"},
+		Line:  "jobs are cancelled while they wait in the queue: the jobs behind them move up in order",
+		Shape: Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.InTurn, invariant.NoStrayLoad, invariant.NoResidue, invariant.Liveness,
+		},
+		Sometimes: []string{"a job was QUEUED", "a cancel was accepted", "a start waited for its turn"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				group := core.NewGroup(env, env.Context())
@@ -129,10 +138,12 @@ func cancelDispatching() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultCut, sim.FaultReset},
 		FaultsFrom: 300 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0), managerName(1), managerName(2))
+			targetNodes(f, topo.Manager(0), topo.Manager(1), topo.Manager(2))
 			f.Intensity = 4
 		},
-		Invariants: []string{checkOneOutcome, checkCapacity, checkNoStrayLoad, checkNoResidue, checkLiveness},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.Capacity, invariant.NoStrayLoad, invariant.NoResidue, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a job was cancelled before it ran", "a job was CANCELLED", "a job was COMPLETED",
 		},
@@ -144,7 +155,7 @@ func cancelDispatching() *Scenario {
 						time.Duration(after)*time.Millisecond)
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("last", 30, time.Second)})
-				s.sleep(env, defaultNoticeDelay) // load that still runs after this is stray
+				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
 				s.waitForRemoval(env)
 			})
 		},
@@ -162,7 +173,7 @@ func cancelAgainstSuccessor() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: 700 * time.Millisecond, FaultsUntil: 5 * time.Second,
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkConservation, checkCapacity},
+		Invariants: []string{invariant.OneOutcome, invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity},
 		Sometimes:  []string{"a successor was opened", "a cancel was accepted", "a stream was closed"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -170,7 +181,7 @@ func cancelAgainstSuccessor() *Scenario {
 				spec := s.job("j", 20, time.Minute)
 				spec.LostWorkers = check.Draw(s.Run, "policy", protocol.LostRedispatch, protocol.LostFail)
 				s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)
-				s.sleep(env, defaultNoticeDelay) // load that still runs after this is stray
+				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
 				s.waitForRemoval(env)
 			})
 		},
@@ -185,21 +196,21 @@ func cancelStorm() *Scenario {
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 3, Cores: 2, Client: shortRetries},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultHalfOpen, sim.FaultHold},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, gateName, clientName(0), clientName(1), clientName(2)) },
-		Invariants: []string{checkOneOutcome, checkTerminalState, checkOneKeyOneJob},
+		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Gate, topo.Client(0), topo.Client(1), topo.Client(2)) },
+		Invariants: []string{invariant.OneOutcome, invariant.TerminalState, invariant.OneKeyOneJob},
 		Sometimes:  []string{"a cancel was accepted", "a cancel came twice", "a job was CANCELLED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					spec := s.job("j", 20, 5*time.Second)
-					job, err := s.register(env, c, spec)
+					job, err := s.audit.Register(env, c, spec)
 					if err != nil {
 						env.Log().Info("not submitted", "error", err)
 						return
 					}
 					session := c.Follow(job)
 					for range 3 {
-						wait := check.Draw(s.Run, clientName(i)+" waits", 400*time.Millisecond, time.Second)
+						wait := check.Draw(s.Run, topo.Client(i)+" waits", 400*time.Millisecond, time.Second)
 						s.sleep(env, wait)
 						s.cancelAndWait(env, c, job.Job)
 					}
@@ -223,11 +234,13 @@ func cancelCutOff() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPartition, sim.FaultPartitionPartial, sim.FaultPartitionOneWay},
 		FaultsFrom: time.Second, FaultsUntil: 22 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(1))
+			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkOneOutcome, checkConservation, checkTerminalState, checkLiveness},
-		Sometimes:  []string{"a cancel was accepted", "a job was CANCELLED", "a result was revised"},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.Conservation, invariant.TerminalState, invariant.Liveness,
+		},
+		Sometimes: []string{"a cancel was accepted", "a job was CANCELLED", "a result was revised"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.cancelAfter(env, c, s.job("j", 20, 12*time.Second), 4*time.Second)
@@ -247,7 +260,9 @@ func cancelThenAgain() *Scenario {
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: shortCancelWait},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultSlowCPU},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
-		Invariants: []string{checkOneOutcome, checkOnce, checkConservation, checkNoStrayLoad, checkCapacity},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.Once, invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity,
+		},
 		Sometimes: []string{
 			"a start waited for room", "a job was CANCELLED", "a job was COMPLETED",
 		},
@@ -275,10 +290,12 @@ func cancelThenAgain() *Scenario {
 func cancelDependents() *Scenario {
 	return &Scenario{
 		ID: "cancel-dependents", Family: cancelFamily,
-		Line:       "a job of several workflows is cancelled: workflows that still wait for others never start",
-		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
-		Invariants: []string{checkOneOutcome, checkDependenciesFirst, checkNoStrayLoad, checkConservation},
-		Sometimes:  []string{"a workflow was CANCELLED", "a workflow was COMPLETED", "a job was CANCELLED"},
+		Line:  "a job of several workflows is cancelled: workflows that still wait for others never start",
+		Shape: Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.DependenciesFirst, invariant.NoStrayLoad, invariant.Conservation,
+		},
+		Sometimes: []string{"a workflow was CANCELLED", "a workflow was COMPLETED", "a job was CANCELLED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 3 {

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -30,7 +32,8 @@ func clientFloods() *Scenario {
 			Client: func(c *client.Config) { c.SubmitTries = 1 },
 		},
 		Invariants: []string{
-			checkInTurn, checkAsSubmitted, checkBounded, checkCapacity, checkConservation, checkLiveness,
+			invariant.InTurn, invariant.AsSubmitted, invariant.Bounded, invariant.Capacity, invariant.Conservation,
+			invariant.Liveness,
 		},
 		Sometimes: []string{
 			"a submission was refused for now", "a start waited for its turn",
@@ -48,7 +51,7 @@ func clientFloods() *Scenario {
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for n := range 4 {
-						s.sleep(env, check.Draw(s.Run, clientName(i)+" waits", time.Second, 0, 100*time.Millisecond,
+						s.sleep(env, check.Draw(s.Run, topo.Client(i)+" waits", time.Second, 0, 100*time.Millisecond,
 							3*time.Second))
 						s.mustKeepPace(env, c, "calm-"+number(i)+"-"+number(n))
 					}
@@ -64,7 +67,7 @@ func clientFloods() *Scenario {
 func (s *Stage) submitFlood(env core.Env, c *client.Client, name string) {
 	spec := s.job(name, 10, 500*time.Millisecond)
 	spec.Workflows[0].Cores, spec.Deadline = 4, time.Minute
-	_, err := s.register(env, c, spec)
+	_, err := s.audit.Register(env, c, spec)
 	var refused *rpc.RemoteError
 	switch {
 	case err == nil:
@@ -88,7 +91,7 @@ func (s *Stage) mustKeepPace(env core.Env, c *client.Client, name string) {
 		s.Run.Unreachable("refused because of a flood", "%s: %v", name, err)
 		return
 	}
-	s.expectCompleted(session.Job())
+	s.audit.ExpectCompleted(session.Job())
 	s.await(env, session, longEnough)
 	took := s.World.Now() - began
 	s.Run.Watermark("time of a job beside a flood, ms", took.Milliseconds())
@@ -105,8 +108,10 @@ func gatesKnowOwners() *Scenario {
 		ID: "gates-know-owners", Family: severalGatesFamily, InWorld: true,
 		Line: "a client tries to follow, query, list, cancel and resubmit the job of another one, " +
 			"before and after a takeover: it is refused, and the job completes",
-		Shape:      shape,
-		Invariants: []string{checkSingleOwner, checkOneKeyOneJob, checkTerminalState, checkConservation},
+		Shape: shape,
+		Invariants: []string{
+			invariant.SingleOwner, invariant.OneKeyOneJob, invariant.TerminalState, invariant.Conservation,
+		},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a client was refused the job of another",
 		},

@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -27,15 +29,15 @@ func skewedClocks() *Scenario {
 		// stream.
 		FaultsFrom: time.Millisecond, FaultsUntil: 15 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 12 },
-		Invariants: []string{checkLateEntries, checkConservation},
+		Invariants: []string{invariant.LateEntries, invariant.Conservation},
 		Sometimes: []string{
 			"an entry was late", "an entry was too old for its window", "an entry was too far ahead",
 		},
 		Body: func(s *Stage) {
 			for dc := range s.Shape.Datacenters {
-				skew := check.Draw(s.Run, "skew in "+datacenterName(dc), 0,
+				skew := check.Draw(s.Run, "skew in "+topo.Datacenter(dc), 0,
 					-20*time.Second, -2*time.Second, -100*time.Millisecond, 2*time.Second, 20*time.Second)
-				s.World.Node(workerName(dc, 0)).SkewWall(skew)
+				s.World.Node(topo.Worker(dc, 0)).SkewWall(skew)
 			}
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 3 {
@@ -56,21 +58,24 @@ func datacenterClocks() *Scenario {
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
 		Faults:     []sim.FaultKind{sim.FaultWallJump, sim.FaultWallDrift},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Invariants: []string{checkLateEntries, checkConservation, checkAggregateOnce, checkNoStrayLoad, checkLiveness},
+		Invariants: []string{
+			invariant.LateEntries, invariant.Conservation, invariant.AggregateOnce, invariant.NoStrayLoad,
+			invariant.Liveness,
+		},
 		Sometimes: []string{
 			"an entry was too old for its window", "an entry was too far ahead", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
 			for dc := range s.Shape.Datacenters {
-				off := check.Draw(s.Run, datacenterName(dc)+" is off by", 0, -5*time.Minute, 3*time.Minute,
+				off := check.Draw(s.Run, topo.Datacenter(dc)+" is off by", 0, -5*time.Minute, 3*time.Minute,
 					-time.Second, 40*time.Second)
-				s.World.Node(managerName(dc)).SkewWall(off)
+				s.World.Node(topo.Manager(dc)).SkewWall(off)
 				for i := range s.Shape.Workers {
-					s.World.Node(workerName(dc, i)).SkewWall(off)
+					s.World.Node(topo.Worker(dc, i)).SkewWall(off)
 				}
 			}
-			alone := check.Draw(s.Run, workerName(0, 1)+" is off by", 0, -10*time.Minute, 10*time.Minute)
-			s.World.Node(workerName(0, 1)).JumpWall(alone)
+			alone := check.Draw(s.Run, topo.Worker(0, 1)+" is off by", 0, -10*time.Minute, 10*time.Minute)
+			s.World.Node(topo.Worker(0, 1)).JumpWall(alone)
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{
 					s.job("j-1", 30, 3*time.Second), s.inSmallWindows("j-2", 2*time.Second),

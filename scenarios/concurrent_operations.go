@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -26,9 +28,11 @@ func sameJobsAtOnce() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultHalfOpen, sim.FaultHold, sim.FaultPause},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateName, clientName(0), clientName(1), clientName(2), clientName(3))
+			targetNodes(f, topo.Gate, topo.Client(0), topo.Client(1), topo.Client(2), topo.Client(3))
 		},
-		Invariants: []string{checkJobRegistry, checkOneKeyOneJob, checkOneOutcome, checkTerminalState},
+		Invariants: []string{
+			invariant.JobRegistry, invariant.OneKeyOneJob, invariant.OneOutcome, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"a key was known", "a cancel was accepted", "a cancel came too late", "a cancel came twice",
 			"a job was CANCELLED", "a job was COMPLETED", "a forgotten job was asked for",
@@ -49,8 +53,10 @@ func clientsGiveUp() *Scenario {
 		}},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultPause},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, gateName, clientName(0), clientName(1), clientName(2)) },
-		Invariants: []string{checkJobRegistry, checkOneKeyOneJob, checkOneOutcome, checkTerminalState},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Gate, topo.Client(0), topo.Client(1), topo.Client(2)) },
+		Invariants: []string{
+			invariant.JobRegistry, invariant.OneKeyOneJob, invariant.OneOutcome, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"what a client gave up happened", "what a client gave up never happened",
 			"a job was CANCELLED", "a job was COMPLETED",
@@ -67,7 +73,7 @@ func atOnce(load time.Duration, operations ...string) func(*Stage) {
 		for i := range s.Shape.Clients {
 			s.Client(i, func(env core.Env, c *client.Client) {
 				for n := range 10 {
-					label := clientName(i) + " operation " + number(n)
+					label := topo.Client(i) + " operation " + number(n)
 					spec := s.job(check.Draw(s.Run, label+" on", "j-1", "j-2"), 20, load)
 					s.operate(env, c, jobs, spec, check.Draw(s.Run, label, operations...))
 					s.sleep(env, check.Draw(s.Run, label+" waits", 200*time.Millisecond, 0, 0,
@@ -85,16 +91,16 @@ func (s *Stage) operate(env core.Env, c *client.Client, jobs map[string]string, 
 	var err error
 	switch {
 	case !known || what == "submit":
-		submitted, failed := s.register(env, c, spec)
+		submitted, failed := s.audit.Register(env, c, spec)
 		if err = failed; err == nil {
 			jobs[spec.Name] = submitted.Job
 		}
 	case what == "cancel":
-		_, err = s.cancel(env, c, job, "somebody wants it so")
+		_, err = s.audit.Cancel(env, c, job, "somebody wants it so")
 	case what == "list":
-		err = s.list(env, c, jobs)
+		err = s.audit.List(env, c, jobs)
 	default:
-		_, err = s.status(env, c, job)
+		_, err = s.audit.Status(env, c, job)
 	}
 	if errors.Is(err, rpc.NotFound) {
 		s.Run.Reached("a forgotten job was asked for")

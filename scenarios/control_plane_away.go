@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -39,10 +41,12 @@ func managersWithoutAGate() *Scenario {
 		Shape: briefWithoutGate(onSlowDisk(Shape{
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
 		})),
-		Invariants: []string{checkMeasured, checkConservation, checkNoStrayLoad, checkNoDoubleBooking},
-		Sometimes:  []string{"a restarted gate continued a job", "a successor was opened", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.Measured, invariant.Conservation, invariant.NoStrayLoad, invariant.NoDoubleBooking,
+		},
+		Sometimes: []string{"a restarted gate continued a job", "a successor was opened", "a job was COMPLETED"},
 		Body: measuredWithoutControl(func(s *Stage, env core.Env, away time.Duration) {
-			s.crashFor(env, gateName, away)
+			s.crashFor(env, topo.Gate, away)
 		}),
 	}
 }
@@ -52,10 +56,12 @@ func managersWithoutALedger() *Scenario {
 		ID: "managers-without-a-ledger", Family: standbyFamily, InWorld: true,
 		Line: "the gates' ledger does not answer, and no gate leads, until load has stopped and workers would " +
 			"count as lost: everything that they measured counts",
-		Shape:      briefWithoutGate(threeGates(1)),
-		Invariants: []string{checkMeasured, checkSingleOwner, checkConservation, checkNoDoubleBooking},
-		Sometimes:  []string{"a restarted gate continued a job", "a job was COMPLETED"},
-		Body:       measuredWithoutControl((*Stage).failLedger),
+		Shape: briefWithoutGate(threeGates(1)),
+		Invariants: []string{
+			invariant.Measured, invariant.SingleOwner, invariant.Conservation, invariant.NoDoubleBooking,
+		},
+		Sometimes: []string{"a restarted gate continued a job", "a job was COMPLETED"},
+		Body:      measuredWithoutControl((*Stage).failLedger),
 	}
 }
 
@@ -68,7 +74,7 @@ func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Dur
 				s.Run.Errorf("not submitted: %v", err)
 				return
 			}
-			s.expectMeasured(session.Job())
+			s.audit.ExpectMeasured(session.Job())
 			s.awaitLoad(env, c, session.Job())
 			s.sleep(env, time.Second)
 			s.disturb(env, func() {
@@ -89,7 +95,7 @@ func jobEndsWithAFullDisk() *Scenario {
 		Shape: onSlowDisk(Shape{
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 		}),
-		Invariants: []string{checkLiveness, checkMeasured, checkConservation, checkTerminalState},
+		Invariants: []string{invariant.Liveness, invariant.Measured, invariant.Conservation, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -100,8 +106,8 @@ func jobEndsWithAFullDisk() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectCompleted(session.Job())
-				s.expectMeasured(session.Job())
+				s.audit.ExpectCompleted(session.Job())
+				s.audit.ExpectMeasured(session.Job())
 				s.awaitLoad(env, c, session.Job())
 				s.disturb(env, func() {
 					s.failLedger(env, check.Draw(s.Run, "the disk is full for", 12*time.Second, 4*time.Second,

@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -25,9 +27,11 @@ func deadlineExtended() *Scenario {
 		ID: "deadline-extended", Family: deadlineFamily,
 		Line: "a job waits for cores for longer than its deadline, which counts from its start: " +
 			"it is extended while there is progress, each time by less",
-		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
-		Invariants: []string{checkLiveness, checkConservation, checkTerminalState, checkNoStrayLoad},
-		Sometimes:  []string{"a deadline was put off", "a job was COMPLETED", "a job was QUEUED"},
+		Shape: Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
+		Invariants: []string{
+			invariant.Liveness, invariant.Conservation, invariant.TerminalState, invariant.NoStrayLoad,
+		},
+		Sometimes: []string{"a deadline was put off", "a job was COMPLETED", "a job was QUEUED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				first := s.job("j-1", 20, 4*time.Second)
@@ -41,7 +45,7 @@ func deadlineExtended() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectCompleted(session.Job())
+				s.audit.ExpectCompleted(session.Job())
 				s.awaitLoad(env, c, session.Job()) // only its load may delay the second job, not a late registration
 				s.mustComplete(env, c, []protocol.JobSpec{second})
 				s.await(env, session, longEnough)
@@ -62,9 +66,11 @@ func deadlineExtendedLate() *Scenario {
 			sim.FaultSlowLink, sim.FaultHold, sim.FaultPartitionPartial, sim.FaultPause,
 		},
 		FaultsFrom: 2 * time.Second, FaultsUntil: 8 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, managerName(0), workerName(1, 0)) },
-		Invariants: []string{checkLiveness, checkConservation, checkTerminalState, checkNoStrayLoad},
-		Sometimes:  []string{"a deadline was put off", "a job was COMPLETED"},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Manager(0), topo.Worker(1, 0)) },
+		Invariants: []string{
+			invariant.Liveness, invariant.Conservation, invariant.TerminalState, invariant.NoStrayLoad,
+		},
+		Sometimes: []string{"a deadline was put off", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.job("j", 20, 6*time.Second)
@@ -86,7 +92,8 @@ func deadlinePasses() *Scenario {
 			Engines: []Engine{{"hangs", load.Script{HangAt: 5}}},
 		},
 		Invariants: []string{
-			checkLiveness, checkAsSubmitted, checkConservation, checkTerminalState, checkAggregateOnce,
+			invariant.Liveness, invariant.AsSubmitted, invariant.Conservation, invariant.TerminalState,
+			invariant.AggregateOnce,
 		},
 		Sometimes: []string{"a job was TIMEOUT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
@@ -112,8 +119,10 @@ func workflowStuck() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,
 			Engines: []Engine{{"hangs", load.Script{HangAt: 3}}},
 		},
-		Invariants: []string{checkLiveness, checkConservation, checkTerminalState, checkDependenciesFirst},
-		Sometimes:  []string{"a workflow was stuck", "a workflow was SKIPPED", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.Liveness, invariant.Conservation, invariant.TerminalState, invariant.DependenciesFirst,
+		},
+		Sometimes: []string{"a workflow was stuck", "a workflow was SKIPPED", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				stuck := s.chain("stuck", 2)
@@ -129,7 +138,7 @@ func workflowStuck() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectEndWithin(session.Job(), 20*time.Second)
+				s.audit.ExpectEndWithin(session.Job(), 20*time.Second)
 				s.mustComplete(env, c, []protocol.JobSpec{rare})
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)

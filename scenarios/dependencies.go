@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -56,9 +58,11 @@ func dependentWorkflows() *Scenario {
 		ID: "dependent-workflows", Family: dependencyFamily,
 		Line: "a workflow starts only after those that it depends on have completed in all datacenters, " +
 			"and receives the values that they provided",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 2},
-		Invariants: []string{checkDependenciesFirst, checkConservation, checkCapacity, checkAggregateOnce},
-		Sometimes:  []string{"a dependent was opened", "a context was made", "a job was COMPLETED"},
+		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 2},
+		Invariants: []string{
+			invariant.DependenciesFirst, invariant.Conservation, invariant.Capacity, invariant.AggregateOnce,
+		},
+		Sometimes: []string{"a dependent was opened", "a context was made", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
@@ -81,8 +85,10 @@ func dependentSkipped() *Scenario {
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2,
 			Engines: []Engine{{"broken", load.Script{BreakAt: 3}}},
 		},
-		Invariants: []string{checkDependenciesFirst, checkConservation, checkAggregateOnce, checkLiveness},
-		Sometimes:  []string{"a workflow was SKIPPED", "a workflow was FAILED", "a job was PARTIAL"},
+		Invariants: []string{
+			invariant.DependenciesFirst, invariant.Conservation, invariant.AggregateOnce, invariant.Liveness,
+		},
+		Sometimes: []string{"a workflow was SKIPPED", "a workflow was FAILED", "a job was PARTIAL"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.diamond("j")
@@ -105,7 +111,7 @@ func dependentDisturbed() *Scenario {
 			sim.FaultSlowLink, sim.FaultHold, sim.FaultCut, sim.FaultReset, sim.FaultPause, sim.FaultSlowCPU,
 		},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
-		Invariants: []string{checkDependenciesFirst, checkConservation, checkOnce, checkLiveness},
+		Invariants: []string{invariant.DependenciesFirst, invariant.Conservation, invariant.Once, invariant.Liveness},
 		Sometimes:  []string{"a dependent was opened", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -126,11 +132,13 @@ func dependentLacksDatacenter() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPartition, sim.FaultPartitionPartial, sim.FaultPause},
 		FaultsFrom: time.Second, FaultsUntil: 16 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(1))
+			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkDependenciesFirst, checkAggregateOnce, checkConservation, checkTerminalState},
-		Sometimes:  []string{"a workflow was PARTIAL", "a workflow was SKIPPED", "a workflow was COMPLETED"},
+		Invariants: []string{
+			invariant.DependenciesFirst, invariant.AggregateOnce, invariant.Conservation, invariant.TerminalState,
+		},
+		Sometimes: []string{"a workflow was PARTIAL", "a workflow was SKIPPED", "a workflow was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 3 {
@@ -154,7 +162,7 @@ func dependentAfterLoss() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: 700 * time.Millisecond, FaultsUntil: 4 * time.Second,
-		Invariants: []string{checkDependenciesFirst, checkConservation, checkNoStrayLoad},
+		Invariants: []string{invariant.DependenciesFirst, invariant.Conservation, invariant.NoStrayLoad},
 		Sometimes:  []string{"a successor was opened", "a dependent was opened", "a stream was closed"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {

@@ -5,12 +5,12 @@
 // the invariants that it checks in particular, and the coverage states that a suite must reach in it, so that a
 // pass means something.
 //
-//	Stage        where a scenario's body runs: a cluster that boots on a Host
-//	Host         a simulated World, or this machine over TCP; the bodies are the same
-//	Truth        what reached the target, from the taps of the scripted engines
-//	invariants   one file each, invariant_*.go; all of them are on in every run
-//	coverage     coverage states that follow from noted facts
-//	rare         seldom taken branches of core (core.Env.Rare); every second run takes some of them
+// The files of this package are the scenarios, by family. A body runs on a Stage, whose cluster boots on a Host: a
+// simulated World, or this machine over TCP. Every second run takes some rare branches of core (core.Env.Rare). Below:
+//
+//	internal/invariant  what must hold, one file each, and the coverage states; all are on in every run
+//	internal/harness    boots gates, managers, workers and clients
+//	internal/topo       the names of the nodes
 //
 // Invariants compare what the roles note (package core/fact) with the truth; none queries a node about itself.
 // Durations, and the order within one step, are checked in a World only.

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -27,7 +29,7 @@ func shortResend(_ *Stage, c *worker.Config) { c.Resend = 150 * time.Millisecond
 
 // onWorkerLinks aims every fault at some workers and the links that end there.
 func onWorkerLinks(f *sim.Faults) {
-	targetNodes(f, workerName(0, 0), workerName(0, 1), workerName(1, 0))
+	targetNodes(f, topo.Worker(0, 0), topo.Worker(0, 1), topo.Worker(1, 0))
 }
 
 // inSmallWindows returns a job whose windows are small, so that many entries are in transit.
@@ -47,7 +49,7 @@ func marksLost() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultHold, sim.FaultSlowLink},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 4 * time.Second,
 		Aim:        onWorkerLinks,
-		Invariants: []string{checkOnce, checkConservation, checkQuantiles, checkLiveness},
+		Invariants: []string{invariant.Once, invariant.Conservation, invariant.Quantiles, invariant.Liveness},
 		Sometimes:  []string{"an entry came twice", "a mark was lost", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			every := check.Draw(s.Run, "of so many marks one is lost", 3, 2, 7)
@@ -57,7 +59,8 @@ func marksLost() *Scenario {
 				if !marks || s.World.Now() > 4*time.Second {
 					return sim.NextRule()
 				}
-				if seen++; seen%every != 0 {
+				seen++
+				if seen%every != 0 {
 					return sim.NextRule()
 				}
 				s.Run.Reached("a mark was lost")
@@ -85,7 +88,7 @@ func sendFailsAfterCut() *Scenario {
 			onWorkerLinks(f)
 			f.Intensity = 12
 		},
-		Invariants: []string{checkConservation, checkOnce, checkQuantiles, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.Quantiles, invariant.Liveness},
 		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -107,7 +110,7 @@ func windowsOverSlowLinks() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultNarrowLink, sim.FaultHold},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 5 * time.Second,
 		Aim:        onWorkerLinks,
-		Invariants: []string{checkLateEntries, checkOnce, checkConservation, checkClientOrder},
+		Invariants: []string{invariant.LateEntries, invariant.Once, invariant.Conservation, invariant.ClientOrder},
 		Sometimes:  []string{"an entry was late", "a window was taken again, revised", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -131,7 +134,7 @@ func lastWindowRaces() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultSlowCPU, sim.FaultReset},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 6 },
-		Invariants: []string{checkAggregateOnce, checkConservation, checkOnce, checkOneOutcome},
+		Invariants: []string{invariant.AggregateOnce, invariant.Conservation, invariant.Once, invariant.OneOutcome},
 		Sometimes:  []string{"a result came before its last entries", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
@@ -160,10 +163,10 @@ func nameTakenWhileCutOff() *Scenario {
 		},
 		FaultsFrom: time.Second, FaultsUntil: 7 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, workerName(0, 0))
+			targetNodes(f, topo.Worker(0, 0))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkOnce, checkCapacity},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Once, invariant.Capacity},
 		Sometimes: []string{
 			"a worker was displaced", "refused load was counted", "a successor was opened",
 			"a job was COMPLETED",
@@ -178,7 +181,7 @@ func nameTakenWhileCutOff() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, time.Second,
 					3*time.Second))
 				s.Host.Boot("w-other", func(env core.Env) {
-					s.runWorkerAs(env, 0, "w-other", workerName(0, 0))
+					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
 				s.await(env, session, longEnough)
 				s.sleep(env, 3*time.Second)

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -111,8 +112,8 @@ func targetAllButGate(f *sim.Faults) {
 
 // randomPressure puts pressure on some of the managers.
 func randomPressure(s *Stage, dc int, c *manager.Config) {
-	if check.Draw(s.Run, "pressure on "+managerName(dc), false, false, true) {
-		c.ExtraFill = s.pressure("pressure on "+managerName(dc), 12)
+	if check.Draw(s.Run, "pressure on "+topo.Manager(dc), false, false, true) {
+		c.ExtraFill = s.pressure("pressure on "+topo.Manager(dc), 12)
 	}
 }
 
@@ -124,7 +125,7 @@ func (s *Stage) bootLateWorker() {
 	}
 	s.World.After(delay, "late worker", func() {
 		s.Host.Boot(lateWorkerName, func(env core.Env) {
-			s.runWorkerAs(env, 0, lateWorkerName, lateWorkerName)
+			s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName)
 		})
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -60,7 +61,7 @@ func sometimes[T any](a *randomClient, kind operation, name string, values ...T)
 
 // play submits a few jobs, one after another or together, and waits for all.
 func (a *randomClient) play() {
-	jobs := check.Draw(a.Run, "jobs of "+clientName(a.index), 1, 2, 3)
+	jobs := check.Draw(a.Run, "jobs of "+topo.Client(a.index), 1, 2, 3)
 	var sessions []*client.Session
 	for n := range jobs {
 		label := "client " + number(a.index) + " job " + number(n)
@@ -73,7 +74,7 @@ func (a *randomClient) play() {
 		*a.known = append(*a.known, followable{a.index, session.Job(), spec})
 		sessions = append(sessions, session)
 		every := check.Draw(a.Run, label+" reads every", time.Second, 70*time.Millisecond)
-		a.readStatus(a.env, a.client, session.Job(), every)
+		a.audit.ReadStatus(a.env, a.client, session.Job(), every)
 		a.maybeCancel(session.Job(), label)
 		a.followAnother(label)
 		if sometimes(a, withConcurrentJobs, label+" is waited for", true, false) {
@@ -84,7 +85,7 @@ func (a *randomClient) play() {
 	for _, session := range sessions {
 		a.await(a.env, session, longEnough)
 	}
-	if a.Truth.ran(lateWorkerName) {
+	if a.audit.Ran(lateWorkerName) {
 		a.Run.Reached("a late worker ran load")
 	}
 	a.waitForRemoval(a.env)
@@ -123,7 +124,8 @@ func (a *randomClient) maybeCancel(job, label string) {
 		return
 	}
 	a.env.Go("cancel/"+job, func() {
-		if a.sleep(a.env, after); a.env.Context().Err() == nil {
+		a.sleep(a.env, after)
+		if a.env.Context().Err() == nil {
 			a.cancelAndWait(a.env, a.client, job)
 		}
 	})
@@ -132,12 +134,12 @@ func (a *randomClient) maybeCancel(job, label string) {
 // followAnother attaches to the newest job of another client, if that still runs.
 func (a *randomClient) followAnother(label string) {
 	for _, other := range slices.Backward(*a.known) {
-		if other.client == a.index || a.followed[other.job] || a.Truth.ended(other.job) {
+		if other.client == a.index || a.followed[other.job] || a.audit.Ended(other.job) {
 			continue
 		}
 		if sometimes(a, withFollowers, label+" follows another", false, true) {
 			a.followed[other.job] = true
-			a.witness(a.attach(a.client, other.job, 0), other.spec)
+			a.audit.Witness(a.attach(a.client, other.job, 0), other.spec)
 			a.Run.Reached("a job was followed from elsewhere")
 		}
 		return

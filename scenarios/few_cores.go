@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -20,9 +21,11 @@ func inParallel() *Scenario {
 		ID: "workflows-in-parallel", Family: "capacity and core allocation",
 		Line: "jobs have more workflows than there are cores, and some need cores of their own: " +
 			"those that do not wait for each other start together",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 2},
-		Invariants: []string{checkTogether, checkCapacity, checkInTurn, checkConservation, checkLiveness},
-		Sometimes:  []string{"a start waited for room", "a job was COMPLETED"},
+		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 2},
+		Invariants: []string{
+			invariant.Together, invariant.Capacity, invariant.InTurn, invariant.Conservation, invariant.Liveness,
+		},
+		Sometimes: []string{"a start waited for room", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
@@ -58,7 +61,7 @@ func takenOverWithoutCores() *Scenario {
 		Shape:      withShortShutdown(shortTimeoutShape(3, 1)),
 		Faults:     []sim.FaultKind{sim.FaultCrashForGood, sim.FaultStop},
 		FaultsFrom: time.Second, FaultsUntil: 3 * time.Second,
-		Invariants: []string{checkConservation, checkCapacity, checkNoStrayLoad, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes:  []string{"a successor was opened", "a stream was closed"},
 		Body: oneJob(30, 10*time.Second, func(_ *Stage, spec *protocol.JobSpec) {
 			spec.Workflows[0].Cores = 3

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -59,8 +61,11 @@ func resumesAfterTheLast() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultCut},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(0), clientName(1)) },
-		Invariants: []string{checkClientOrder, checkPushLog, checkConservation, checkTerminalState, checkLiveness},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0), topo.Client(1)) },
+		Invariants: []string{
+			invariant.ClientOrder, invariant.PushLog, invariant.Conservation, invariant.TerminalState,
+			invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a session began in the middle", "a gap was announced", "a job was COMPLETED",
 		},
@@ -68,7 +73,7 @@ func resumesAfterTheLast() *Scenario {
 			var id string
 			seen := uint64(0)
 			s.World.Observe(func(o check.Observation) {
-				if f, ok := o.Event.(fact.PushIn); ok && o.Node == clientName(0) && !f.Skipped {
+				if f, ok := o.Event.(fact.PushIn); ok && o.Node == topo.Client(0) && !f.Skipped {
 					seen = max(seen, f.Number)
 				}
 			})
@@ -79,7 +84,7 @@ func resumesAfterTheLast() *Scenario {
 				job := s.waitForJobID(env, &id)
 				s.sleep(env, check.Draw(s.Run, "the first dies after", time.Second, 2*time.Second,
 					100*time.Millisecond))
-				s.World.Node(clientName(0)).Crash()
+				s.World.Node(topo.Client(0)).Crash()
 				s.sleep(env, check.Draw(s.Run, "the next is there after", 0, time.Second, 3*time.Second))
 				session := s.attach(c, job, seen)
 				s.subscribe(session, "gaps", client.Callbacks{Gap: func(protocol.Gap) {
@@ -98,7 +103,7 @@ func joinsInTheMiddle() *Scenario {
 		Line: "two clients attach to a job by its id: " +
 			"one reaches the same totals as the submitter, the other receives every push after a given number",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 3, Cores: 2},
-		Invariants: []string{checkClientOrder, checkConservation, checkAggregateOnce},
+		Invariants: []string{invariant.ClientOrder, invariant.Conservation, invariant.AggregateOnce},
 		Sometimes: []string{
 			"a session began in the middle", "a client joined after the end", "a job was COMPLETED",
 		},
@@ -109,11 +114,11 @@ func joinsInTheMiddle() *Scenario {
 			s.Client(1, func(env core.Env, c *client.Client) {
 				job := s.waitForJobID(env, &id)
 				s.sleep(env, check.Draw(s.Run, "it joins after", time.Second, 4200*time.Millisecond, 0))
-				if s.Truth.ended(job) {
+				if s.audit.Ended(job) {
 					s.Run.Reached("a client joined after the end")
 				}
 				session := s.attach(c, job, 0)
-				s.witness(session, spec)
+				s.audit.Witness(session, spec)
 				s.await(env, session, longEnough)
 			})
 			s.Client(2, func(env core.Env, c *client.Client) {
@@ -144,8 +149,10 @@ func twoPlaces() *Scenario {
 			sim.FaultPause, sim.FaultSlowCPU, sim.FaultNarrowLink, sim.FaultPartition, sim.FaultCrashForGood,
 		},
 		FaultsFrom: time.Second, FaultsUntil: 7 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(2)) },
-		Invariants: []string{checkClientOrder, checkCallbackIsolation, checkConservation, checkLiveness},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(2)) },
+		Invariants: []string{
+			invariant.ClientOrder, invariant.CallbackIsolation, invariant.Conservation, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a gap was announced", "a stuck subscription's pushes were dropped", "a job was COMPLETED",
 		},
@@ -157,8 +164,8 @@ func twoPlaces() *Scenario {
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					session := s.attach(c, s.waitForJobID(env, &id), 0)
-					s.witness(session, spec)
-					takes := check.Draw(s.Run, clientName(i)+" takes", 0, 300*time.Millisecond)
+					s.audit.Witness(session, spec)
+					takes := check.Draw(s.Run, topo.Client(i)+" takes", 0, 300*time.Millisecond)
 					s.subscribe(session, "slow", client.Callbacks{
 						Windows: func([]stats.Window) { s.sleep(env, takes) },
 						Gap:     func(protocol.Gap) { s.Run.Reached("a gap was announced") },
@@ -179,8 +186,10 @@ func submitsAndLeaves() *Scenario {
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2, Cores: 2, Client: shortRetries},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHalfOpen, sim.FaultHold},
 		FaultsFrom: 20 * time.Millisecond, FaultsUntil: 1500 * time.Millisecond, // while it submits
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(0)) },
-		Invariants: []string{checkOneKeyOneJob, checkJobRegistry, checkNoResidue, checkLiveness, checkCapacity},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0)) },
+		Invariants: []string{
+			invariant.OneKeyOneJob, invariant.JobRegistry, invariant.NoResidue, invariant.Liveness, invariant.Capacity,
+		},
 		Sometimes: []string{
 			"a key was known", "a job was COMPLETED", "a job was forgotten that nobody followed",
 		},
@@ -191,7 +200,7 @@ func submitsAndLeaves() *Scenario {
 				for n := range 10 {
 					storm.Go("same/"+number(n), func(context.Context) error {
 						for env.Now() < core.Instant(1200*time.Millisecond) {
-							if job, err := s.register(env, c, s.job("j", 20, time.Second)); err == nil {
+							if job, err := s.audit.Register(env, c, s.job("j", 20, time.Second)); err == nil {
 								id = job.Job
 							}
 							s.sleep(env, 100*time.Millisecond)
@@ -200,11 +209,11 @@ func submitsAndLeaves() *Scenario {
 					})
 				}
 				_ = storm.Wait()
-				s.World.Node(clientName(0)).Crash()
+				s.World.Node(topo.Client(0)).Crash()
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
 				for job := s.waitForJobID(env, &id); env.Now() < core.Instant(longEnough); {
-					if _, err := s.status(env, c, job); errors.Is(err, rpc.NotFound) {
+					if _, err := s.audit.Status(env, c, job); errors.Is(err, rpc.NotFound) {
 						s.Run.Reached("a job was forgotten that nobody followed")
 						break
 					}

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -34,7 +36,7 @@ func gateNeverReturns() *Scenario {
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Manager: shortGateTimeout, Worker: shortWorkerTimeouts,
 		},
-		Invariants: []string{checkNoStrayLoad, checkNoResidue, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.NoResidue, invariant.Liveness},
 		Sometimes:  []string{"load stopped without a gate", "a client gave its gate up"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -45,20 +47,20 @@ func gateNeverReturns() *Scenario {
 				}
 				s.sleep(env, check.Draw(s.Run, "the gate stalls after", time.Second, 300*time.Millisecond))
 				if check.Draw(s.Run, "the gate dies", false, true) {
-					s.World.Node(gateName).Crash()
+					s.World.Node(topo.Gate).Crash()
 				} else {
-					s.World.Node(gateName).Pause()
+					s.World.Node(topo.Gate).Pause()
 				}
 				if check.Draw(s.Run, "a manager dies, too", false, true) {
 					s.sleep(env, check.Draw(s.Run, "after another", time.Second, 3*time.Second))
-					s.World.Node(managerName(0)).Restart()
+					s.World.Node(topo.Manager(0)).Restart()
 				}
 				// A restarted manager starts its timeout again. Its next call detects that the timeout is over, after
 				// a wait and a call of up to 3.4 s. The worker's next heartbeat to the manager returns that.
 				s.sleep(env, gateTimeout+4*shortHeartbeat+4*time.Second)
-				sent := s.Truth.released()
+				sent := s.audit.Released()
 				s.sleep(env, 10*time.Second)
-				if after := s.Truth.released(); after != sent {
+				if after := s.audit.Released(); after != sent {
 					s.Run.Errorf("%d requests were sent after the gate had been gone for its timeout", after-sent)
 				}
 				if sent > 0 {
@@ -85,7 +87,9 @@ func gateBackInTheLastMoment() *Scenario {
 		Shape: Shape{
 			Datacenters: 1, Workers: 3, Clients: 1, Cores: 4, Manager: shortGateTimeout, Worker: shortWorkerTimeouts,
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkOnce, checkCapacity, checkLiveness},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Once, invariant.Capacity, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a worker that was cut off stopped by itself", "a successor was opened", "a job was COMPLETED",
 		},
@@ -98,12 +102,12 @@ func gateBackInTheLastMoment() *Scenario {
 				}
 				for n := range 2 {
 					s.sleep(env, time.Second)
-					s.World.Node(gateName).Pause()
+					s.World.Node(topo.Gate).Pause()
 					s.sleep(env, gateTimeout+check.Draw(s.Run, "outage "+number(n)+" is longer by", 0,
 						-200*time.Millisecond, 100*time.Millisecond, 200*time.Millisecond, 300*time.Millisecond,
 						400*time.Millisecond, 600*time.Millisecond, 2*time.Second))
-					s.World.Node(gateName).Resume()
-					s.disturbed = s.World.Now()
+					s.World.Node(topo.Gate).Resume()
+					s.audit.Disturbed = s.World.Now()
 				}
 				whole := s.job("whole", 20, 2*time.Second)
 				whole.Workflows[0].Cores = 1
@@ -124,7 +128,7 @@ func timesDiffer() *Scenario {
 		Shape: Shape{
 			Datacenters: 1, Workers: 3, Clients: 1, Cores: 2,
 			Manager: func(s *Stage, dc int, c *manager.Config) {
-				if s.World.Node(managerName(dc)).Incarnation()%2 == 0 {
+				if s.World.Node(topo.Manager(dc)).Incarnation()%2 == 0 {
 					shortTimeouts(s, dc, c)
 				} else {
 					c.Dead, c.Grace = 4*time.Second, time.Second
@@ -136,22 +140,14 @@ func timesDiffer() *Scenario {
 		},
 		FaultsFrom: time.Second, FaultsUntil: 12 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, workerName(0, 0), workerName(0, 1), workerName(0, 2))
-			f.Nodes[sim.FaultCrash] = []string{managerName(0)}
+			targetNodes(f, topo.Worker(0, 0), topo.Worker(0, 1), topo.Worker(0, 2))
+			f.Nodes[sim.FaultCrash] = []string{topo.Manager(0)}
 			f.Intensity = 4
 		},
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes: []string{
 			"a successor was opened", "a manager adopted attempts", "a worker that was cut off stopped by itself",
 		},
 		Body: oneJob(30, 20*time.Second, nil),
 	}
-}
-
-// released returns the number of requests sent to the target so far.
-func (t *Truth) released() (n uint64) {
-	for _, e := range t.Streams() {
-		n += e.Released
-	}
-	return n
 }

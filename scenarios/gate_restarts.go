@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -28,7 +30,7 @@ func gateRestarts() []*Scenario {
 // onlyGate targets the gate with crashes.
 func onlyGate(intensity int) func(f *sim.Faults) {
 	return func(f *sim.Faults) {
-		targetNodes(f, gateName)
+		targetNodes(f, topo.Gate)
 		f.Intensity = intensity
 	}
 }
@@ -45,7 +47,7 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 					env.Log().Info("not submitted", "job", spec.Name, "error", err)
 					continue
 				}
-				s.expectCompleted(session.Job())
+				s.audit.ExpectCompleted(session.Job())
 				sessions = append(sessions, session)
 			}
 			for _, session := range sessions {
@@ -74,7 +76,7 @@ func gateRestartsInMidRun() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim:        onlyGate(3),
-		Invariants: []string{checkConservation, checkOnce, checkClientOrder, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.job("j", 30, 10*time.Second)}
@@ -94,10 +96,12 @@ func gateAndOthersRestart() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateName, managerName(0), managerName(1), workerName(0, 0), workerName(1, 0))
+			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1), topo.Worker(0, 0), topo.Worker(1, 0))
 			f.Intensity = 4
 		},
-		Invariants: []string{checkConservation, checkOnce, checkNoStrayLoad, checkCapacity, checkLiveness},
+		Invariants: []string{
+			invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",
 			"a manager adopted attempts",
@@ -117,8 +121,11 @@ func gateRestartsAtTheEnds() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Aim:        onlyGate(6),
-		Invariants: []string{checkTerminalState, checkAggregateOnce, checkOneKeyOneJob, checkJobRegistry, checkPushLog},
+		Aim: onlyGate(6),
+		Invariants: []string{
+			invariant.TerminalState, invariant.AggregateOnce, invariant.OneKeyOneJob, invariant.JobRegistry,
+			invariant.PushLog,
+		},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a restarted gate had a result",
 		},
@@ -146,7 +153,7 @@ func gateRestartsWithAQueue() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
 		Aim:        onlyGate(4),
-		Invariants: []string{checkCapacity, checkConservation, checkLiveness},
+		Invariants: []string{invariant.Capacity, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) (specs []protocol.JobSpec) {
 			for n := range 4 {
@@ -173,7 +180,7 @@ func gateRestartsDuringCancel() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 4 * time.Second,
 		Aim:        onlyGate(6),
-		Invariants: []string{checkOneOutcome, checkTerminalState, checkConservation},
+		Invariants: []string{invariant.OneOutcome, invariant.TerminalState, invariant.Conservation},
 		Sometimes:  []string{"a job was CANCELLED", "a restarted gate continued a job"},
 		Body:       cancelled,
 	}
@@ -189,7 +196,7 @@ func cancelled(s *Stage) {
 		}
 		s.sleep(env, check.Draw(s.Run, "the cancel comes after", 1500*time.Millisecond, time.Second,
 			1200*time.Millisecond, 2*time.Second, 2500*time.Millisecond))
-		if _, err := s.cancel(env, c, session.Job(), "enough"); err != nil {
+		if _, err := s.audit.Cancel(env, c, session.Job(), "enough"); err != nil {
 			env.Log().Info("not cancelled", "error", err)
 		}
 		s.await(env, session, longEnough)
@@ -208,7 +215,7 @@ func gateRestartsBetweenWorkflows() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
 		Aim:        onlyGate(5),
-		Invariants: []string{checkDependenciesFirst, checkAggregateOnce, checkConservation},
+		Invariants: []string{invariant.DependenciesFirst, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: oneJob(20, 2*time.Second, func(_ *Stage, spec *protocol.JobSpec) {
 			first := spec.Workflows[0]
@@ -235,7 +242,7 @@ func gateWithABadDisk() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
 		Aim:        onlyGate(3),
-		Invariants: []string{checkConservation, checkOnce, checkClientOrder, checkTerminalState},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body:       oneJob(30, 6*time.Second, nil),
 	}
@@ -255,7 +262,7 @@ func gateRestartsWhileCutOff() *Scenario {
 		},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim:        onlyGate(4),
-		Invariants: []string{checkConservation, checkOnce, checkClientOrder, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body:       oneJob(30, 10*time.Second, nil),
 	}
@@ -273,12 +280,14 @@ func cancelWithAFullDisk() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateName, managerName(0), managerName(1))
+			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
 		},
-		Invariants: []string{checkOneOutcome, checkTerminalState, checkConservation, checkJobRegistry},
-		Sometimes:  []string{"a job was CANCELLED", "load was stopped before the ledger had it"},
-		Body:       cancelled,
+		Invariants: []string{
+			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.JobRegistry,
+		},
+		Sometimes: []string{"a job was CANCELLED", "load was stopped before the ledger had it"},
+		Body:      cancelled,
 	}
 }
 
@@ -292,7 +301,7 @@ func gateAwayAtTheDeadline() *Scenario {
 			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second },
 			Disk:    &memory.Faults{Latency: 20 * time.Millisecond},
 		},
-		Invariants: []string{checkConservation, checkOnce, checkOneOutcome, checkTerminalState},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.OneOutcome, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -303,15 +312,15 @@ func gateAwayAtTheDeadline() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectCompleted(session.Job())
+				s.audit.ExpectCompleted(session.Job())
 				s.awaitLoad(env, c, session.Job())
 				s.sleep(env, check.Draw(s.Run, "the gate crashes after", 2*time.Second, time.Second,
 					2800*time.Millisecond))
-				gate := s.World.Node(gateName)
+				gate := s.World.Node(topo.Gate)
 				gate.Crash()
 				s.sleep(env, check.Draw(s.Run, "it is down for", 8*time.Second, 5*time.Second, 12*time.Second))
 				gate.Restart()
-				s.disturbed = s.World.Now()
+				s.audit.Disturbed = s.World.Now()
 				if result, ok := s.await(env, session, longEnough); ok && result.State != protocol.JobCompleted {
 					s.Run.Errorf("the job is %v, must be COMPLETED: %s", result.State, result.Message)
 				}

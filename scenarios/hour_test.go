@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -78,10 +79,10 @@ func (s *Stage) disturbedRound(env core.Env, c *client.Client, round int) {
 		node string
 		end  func(*sim.Node)
 	}{
-		{workerName(0, 0), (*sim.Node).Crash}, {managerName(1), (*sim.Node).Crash},
-		{workerName(1, 1), (*sim.Node).Stop}, {"visitor", (*sim.Node).Crash},
+		{topo.Worker(0, 0), (*sim.Node).Crash}, {topo.Manager(1), (*sim.Node).Crash},
+		{topo.Worker(1, 1), (*sim.Node).Stop}, {"visitor", (*sim.Node).Crash},
 	} {
-		s.disturbed = s.World.Now() + 10*time.Second
+		s.audit.Disturbed = s.World.Now() + 10*time.Second
 		group := core.NewGroup(env, env.Context())
 		group.Go("disturb/"+way.node, func(context.Context) error {
 			s.sleep(env, 1500*time.Millisecond)
@@ -137,7 +138,7 @@ func (s *Stage) runAndClose(
 
 // visit submits a job and follows it to its end, unless the node crashes before.
 func (s *Stage) visit(env core.Env) {
-	c, err := s.newClient(env, "visitor", 0)
+	c, err := s.cluster.NewClient(env, "visitor", 0)
 	if err != nil {
 		s.Run.Errorf("visitor: %v", err)
 		return
@@ -176,19 +177,12 @@ func TestAnHourLeavesNoResidue(t *testing.T) {
 // playAlone runs the hour without invariants, since the memory that they use grows with the run.
 func (h hour) playAlone(r *check.Run) {
 	sc := h.scenario()
-	s := newStage(r, sc.Shape, simulated{r.World(sim.Config{UnwindCrashed: true}), false})
-	s.World = s.Host.(simulated).world
-	s.forget()
-	s.boot()
+	s := newSimulatedStage(r, sc.Shape, r.World(sim.Config{UnwindCrashed: true}), nil)
+	s.configure()
+	s.audit.Forget()
+	s.cluster.Boot()
 	sc.Body(s)
 	_ = s.World.Run()
-}
-
-// forget drops what the Stage itself keeps about a run.
-func (s *Stage) forget() {
-	s.Truth, s.witnesses, s.plans = newTruth(), nil, orderedMap[workflowKey, load.Plan]{}
-	s.submissions, s.undisturbed = submissions{}, nil
-	_ = Invariants(s) // replaces those that the Stage refers to, with their data
 }
 
 // After an hour no role keeps more than after ten minutes, and the heap has grown by no more than the task names
@@ -200,7 +194,7 @@ func TestAnHourLeavesMemoryFlat(t *testing.T) {
 	}
 	prints := map[int]footprint{first: {}, last: {}} // by round
 	alone := hour{rounds: last, after: func(s *Stage, round int) {
-		s.forget()
+		s.audit.Forget()
 		if _, looked := prints[round]; looked {
 			prints[round] = footprintOf(s)
 			t.Logf("after %d minutes: %+v", round, prints[round])
@@ -231,7 +225,7 @@ type footprint struct {
 
 func footprintOf(s *Stage) footprint {
 	f := footprint{kept: map[string]int{}}
-	for node, r := range s.roles {
+	for node, r := range s.cluster.Roles() {
 		f.kept[node] = elements(reflect.ValueOf(r), map[unsafe.Pointer]bool{})
 	}
 	var memory runtime.MemStats

@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -21,7 +22,7 @@ func rogueEntries() *Scenario {
 		Line: "a peer sends entries that are malformed, out of order, " +
 			"or of streams that are unknown or not its own: no entries of other nodes are lost",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 4},
-		Invariants: []string{checkConservation, checkOnce, checkTerminalState, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.TerminalState, invariant.Liveness},
 		Sometimes: []string{
 			"a malformed entry was refused", "an entry of an unknown stream was refused",
 			"an entry of a foreign worker was refused", "an entry came before its turn",

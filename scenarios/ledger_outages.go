@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -25,14 +27,14 @@ func ledgerOutages() []*Scenario {
 // failLedger has every write to the ledger fail for a while. That of several gates does not answer.
 func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	if s.Shape.Gates > 0 {
-		s.World.Node(ledgerName).Pause()
+		s.World.Node(topo.Ledger).Pause()
 		s.sleep(env, lasts)
-		s.World.Node(ledgerName).Resume()
+		s.World.Node(topo.Ledger).Resume()
 		return
 	}
-	s.disk.Faults.Full = 1000
+	s.audit.Disk.Faults.Full = 1000
 	s.sleep(env, lasts)
-	s.disk.Faults.Full = 0
+	s.audit.Disk.Faults.Full = 0
 }
 
 // crashFor crashes a node, and starts it again after a while.
@@ -44,7 +46,7 @@ func (s *Stage) crashFor(env core.Env, node string, down time.Duration) {
 
 // disturb runs faults that the invariants about durations must know of.
 func (s *Stage) disturb(env core.Env, faults ...func()) {
-	s.disturbed = s.World.Now() + time.Hour
+	s.audit.Disturbed = s.World.Now() + time.Hour
 	group := core.NewGroup(env, env.Context())
 	for n, fault := range faults {
 		group.Go("fault/"+number(n), func(context.Context) error {
@@ -53,14 +55,14 @@ func (s *Stage) disturb(env core.Env, faults ...func()) {
 		})
 	}
 	_ = group.Wait()
-	s.disturbed = s.World.Now()
+	s.audit.Disturbed = s.World.Now()
 }
 
 // cancelUntilAnswered cancels a job until the gate answers. It returns false if the job ended before: a gate that takes
 // over may not know of a cancellation that its predecessor could not store, if the managers were restarted, too.
 func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) (accepted bool) {
 	for range 5 {
-		if answer, err := s.cancel(env, c, job, "by the script"); err == nil {
+		if answer, err := s.audit.Cancel(env, c, job, "by the script"); err == nil {
 			return answer.Accepted
 		}
 	}
@@ -124,8 +126,11 @@ func cancelWithoutLedger() *Scenario {
 		ID: "cancel-without-ledger", Family: restartFamily, InWorld: true,
 		Line: "a job is cancelled while its gate cannot write, and a manager registers only then: " +
 			"the load stops, the job ends CANCELLED, and its cores are free",
-		Shape:      shape,
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkCapacity, checkTerminalState, checkNoResidue},
+		Shape: shape,
+		Invariants: []string{
+			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
+			invariant.NoResidue,
+		},
 		Sometimes: []string{
 			"a job was CANCELLED", "a job was COMPLETED", "load was stopped before the ledger had it",
 			"a manager adopted a job",
@@ -142,8 +147,10 @@ func gatesWithoutLedgerUnderCancel() *Scenario {
 		ID: "gates-without-ledger-under-cancel", Family: severalGatesFamily, InWorld: true,
 		Line: "a job is cancelled while the gates' ledger does not answer, and a manager registers only then: " +
 			"the load stops, and its cores are free",
-		Shape:      shape,
-		Invariants: []string{checkSingleOwner, checkNoStrayLoad, checkCapacity, checkTerminalState},
+		Shape: shape,
+		Invariants: []string{
+			invariant.SingleOwner, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"a job was CANCELLED", "a job was COMPLETED", "a restarted gate continued a job", "a manager adopted a job",
 		},
@@ -162,8 +169,10 @@ func gatesForgetCancel() *Scenario {
 		ID: "gates-forget-a-cancel", Family: severalGatesFamily, InWorld: true,
 		Line: "a job is cancelled while the gates' ledger does not answer, and nobody repeats the request: " +
 			"the next gate ends the job as CANCELLED, if its load was stopped",
-		Shape:      shape,
-		Invariants: []string{checkSingleOwner, checkNoStrayLoad, checkCapacity, checkTerminalState},
+		Shape: shape,
+		Invariants: []string{
+			invariant.SingleOwner, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"a job was CANCELLED", "load was stopped before the ledger had it", "a restarted gate continued a job",
 		},
@@ -182,7 +191,7 @@ func gatesForgetCancel() *Scenario {
 					s.sleep(env, check.Draw(s.Run, "the cancel comes after", 2*time.Second, time.Second, 4*time.Second))
 					ctx, stop := env.WithTimeout(env.Context(), 500*time.Millisecond)
 					defer stop()
-					_, _ = s.cancelled(session.Job(), func() (protocol.Cancelling, error) {
+					_, _ = s.audit.Cancelled(session.Job(), func() (protocol.Cancelling, error) {
 						return c.Cancel(ctx, session.Job(), "by the script")
 					})
 				})
@@ -208,7 +217,7 @@ func cancelledWithoutLedger(s *Stage) {
 			s.failLedger(env, check.Draw(s.Run, "the ledger fails for",
 				4*time.Second, time.Second, 9*time.Second))
 		}, func() {
-			s.crashFor(env, managerName(0), check.Draw(s.Run, "the manager is down for",
+			s.crashFor(env, topo.Manager(0), check.Draw(s.Run, "the manager is down for",
 				500*time.Millisecond, 0, 2*time.Second, 7*time.Second))
 		}, func() {
 			s.sleep(env, check.Draw(s.Run, "the cancel comes after", 200*time.Millisecond, 0, time.Second,
@@ -231,8 +240,11 @@ func cancelHandedOver() *Scenario {
 		ID: "cancel-handed-over", Family: restartFamily, InWorld: true,
 		Line: "a job is cancelled, its gate restarts, and managers are replaced while the gate hands the job " +
 			"over: the load stops, and its cores are free",
-		Shape:      shape,
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkCapacity, checkTerminalState, checkNoResidue},
+		Shape: shape,
+		Invariants: []string{
+			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
+			invariant.NoResidue,
+		},
 		Sometimes: []string{
 			"a job was CANCELLED", "a job was COMPLETED", "a restarted gate continued a job", "a manager took over",
 			"a manager adopted a job",
@@ -246,16 +258,16 @@ func cancelHandedOver() *Scenario {
 				const ms = time.Millisecond
 				s.disturb(env, func() {
 					s.sleep(env, check.Draw(s.Run, "the gate crashes after", 20*ms, 0, ms, 5*ms, 100*ms))
-					s.crashFor(env, gateName, check.Draw(s.Run, "the gate is down for", 100*ms, 0, time.Second))
+					s.crashFor(env, topo.Gate, check.Draw(s.Run, "the gate is down for", 100*ms, 0, time.Second))
 				}, func() {
 					s.sleep(env, check.Draw(s.Run, "the first manager crashes after",
 						100*ms, 0, 20*ms, 120*ms, time.Second))
-					s.crashFor(env, managerName(0), check.Draw(s.Run, "the first manager is down for",
+					s.crashFor(env, topo.Manager(0), check.Draw(s.Run, "the first manager is down for",
 						0, 20*ms, time.Second, 7*time.Second))
 				}, func() {
 					s.sleep(env, check.Draw(s.Run, "the second manager crashes after",
 						time.Second, 4*time.Second, 5*time.Second, 6*time.Second))
-					s.crashFor(env, standbyName(0, 0), check.Draw(s.Run, "the second manager is down for",
+					s.crashFor(env, topo.Standby(0, 0), check.Draw(s.Run, "the second manager is down for",
 						0, 20*ms, time.Second))
 				}, func() { s.cancelUntilAnswered(env, c, session.Job()) })
 				s.await(env, session, longEnough)
@@ -274,7 +286,10 @@ func revisionWithoutLedger() *Scenario {
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 30 * time.Second },
 		}),
-		Invariants: []string{checkAggregateOnce, checkConservation, checkOnce, checkTerminalState, checkClientOrder},
+		Invariants: []string{
+			invariant.AggregateOnce, invariant.Conservation, invariant.Once, invariant.TerminalState,
+			invariant.ClientOrder,
+		},
 		Sometimes: []string{
 			"a job was PARTIAL", "a result was revised", "a result came after the end", "a restarted gate had a result",
 		},
@@ -285,7 +300,7 @@ func revisionWithoutLedger() *Scenario {
 					return
 				}
 				s.disturb(env, func() {
-					s.World.Partition([]string{gateName}, []string{managerName(1)})
+					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 					s.await(env, session, longEnough)
 					s.World.Heal()
 					s.failLedger(env, check.Draw(s.Run, "the ledger fails for", 2*time.Second, 500*time.Millisecond,
@@ -294,7 +309,7 @@ func revisionWithoutLedger() *Scenario {
 					after := check.Draw(s.Run, "the gate crashes after", 0, 4*time.Second, 5*time.Second, 6*time.Second)
 					if after > 0 {
 						s.sleep(env, after)
-						s.crashFor(env, gateName, 100*time.Millisecond)
+						s.crashFor(env, topo.Gate, 100*time.Millisecond)
 					}
 				})
 				s.sleep(env, 12*time.Second)

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -39,11 +41,13 @@ func managerRestarts() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetCrashes(f, managerName(0), managerName(1))
+			targetCrashes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkConservation, checkCapacity, checkNoStrayLoad, checkOnce, checkLiveness},
-		Sometimes:  []string{"a manager adopted attempts", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad, invariant.Once, invariant.Liveness,
+		},
+		Sometimes: []string{"a manager adopted attempts", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{
@@ -70,8 +74,8 @@ func managerRestartsWithAQueue() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
-		Aim:        func(f *sim.Faults) { targetCrashes(f, managerName(0)) },
-		Invariants: []string{checkConservation, checkCapacity, checkNoResidue, checkLiveness},
+		Aim:        func(f *sim.Faults) { targetCrashes(f, topo.Manager(0)) },
+		Invariants: []string{invariant.Conservation, invariant.Capacity, invariant.NoResidue, invariant.Liveness},
 		Sometimes:  []string{"a manager adopted a job", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -98,11 +102,13 @@ func managerRestartsWhileDispatching() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultSlowLink, sim.FaultHold},
 		FaultsFrom: 450 * time.Millisecond, FaultsUntil: 5 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0), managerName(1))
+			targetNodes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 6
 		},
-		Invariants: []string{checkCapacity, checkNoStrayLoad, checkConservation, checkNoResidue, checkLiveness},
-		Sometimes:  []string{"a manager adopted a job", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.NoResidue, invariant.Liveness,
+		},
+		Sometimes: []string{"a manager adopted a job", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 4 {
@@ -128,8 +134,11 @@ func managerNeverReturns() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
-		Aim:        func(f *sim.Faults) { targetCrashes(f, managerName(0)) },
-		Invariants: []string{checkLiveness, checkConservation, checkNoStrayLoad, checkTerminalState, checkNoResidue},
+		Aim: func(f *sim.Faults) { targetCrashes(f, topo.Manager(0)) },
+		Invariants: []string{
+			invariant.Liveness, invariant.Conservation, invariant.NoStrayLoad, invariant.TerminalState,
+			invariant.NoResidue,
+		},
 		Sometimes: []string{
 			"a worker that was cut off stopped by itself", "a job was PARTIAL", "a job was COMPLETED",
 		},
@@ -152,10 +161,12 @@ func managerCutOff() *Scenario {
 		},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0))
+			targetNodes(f, topo.Manager(0))
 			f.Intensity = 3
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkCapacity, checkOnce, checkLiveness},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a successor was opened", "an entry came twice", "a job was COMPLETED",
 			"a worker that was cut off stopped by itself",
@@ -176,12 +187,13 @@ func managerAndWorkersDie() *Scenario {
 		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
 		Aim: func(f *sim.Faults) {
 			f.Nodes[sim.FaultCrash] = []string{
-				managerName(0), managerName(1), workerName(0, 0), workerName(0, 1), workerName(1, 0),
+				topo.Manager(0), topo.Manager(1), topo.Worker(0, 0), topo.Worker(0, 1), topo.Worker(1, 0),
 			}
 			f.Intensity = 8
 		},
 		Invariants: []string{
-			checkConservation, checkNoStrayLoad, checkCapacity, checkOnce, checkLiveness, checkNoResidue,
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
+			invariant.NoResidue,
 		},
 		Sometimes: []string{"a manager adopted attempts", "a successor was opened", "a job was COMPLETED"},
 		Body:      oneJob(30, 12*time.Second, nil),
@@ -198,10 +210,10 @@ func oldManagerReturns() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0))
+			targetNodes(f, topo.Manager(0))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkOnce, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.NoStrayLoad, invariant.Once, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a manager adopted a job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -211,7 +223,7 @@ func oldManagerReturns() *Scenario {
 					return
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 4*time.Second))
-				s.Host.Boot("m-other", func(env core.Env) { s.runManagerAt(env, 0, "m-other") })
+				s.Host.Boot("m-other", func(env core.Env) { s.cluster.RunManager(env, 0, "m-other") })
 				s.await(env, session, longEnough)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("j-2", 20, time.Second)})
 				s.waitForRemoval(env)
@@ -229,17 +241,20 @@ func managerRestartsUnderCancel() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetCrashes(f, managerName(0))
+			targetCrashes(f, topo.Manager(0))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkCapacity, checkConservation, checkNoResidue},
-		Sometimes:  []string{"a cancel was accepted", "a job was CANCELLED", "a manager adopted a job"},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Capacity, invariant.Conservation,
+			invariant.NoResidue,
+		},
+		Sometimes: []string{"a cancel was accepted", "a job was CANCELLED", "a manager adopted a job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				after := check.Draw(s.Run, "cancel after", 3*time.Second, 2*time.Second, 4*time.Second)
 				s.cancelAfter(env, c, s.job("j", 20, time.Minute), after)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.sleep(env, defaultNoticeDelay) // load that still runs after this is stray
+				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
 				s.waitForRemoval(env)
 			})
 		},
@@ -255,7 +270,7 @@ func managerReplacedAfterCancel() *Scenario {
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2,
 			Disk: &memory.Faults{Latency: 200 * time.Millisecond},
 		},
-		Invariants: []string{checkLiveness, checkOneOutcome, checkConservation, checkCapacity},
+		Invariants: []string{invariant.Liveness, invariant.OneOutcome, invariant.Conservation, invariant.Capacity},
 		Sometimes:  []string{"a job was CANCELLED", "a manager adopted attempts after the end of their job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -264,14 +279,14 @@ func managerReplacedAfterCancel() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectEndWithin(session.Job(), 7*time.Second) // without results it would take 10 s
+				s.audit.ExpectEndWithin(session.Job(), 7*time.Second) // without results it would take 10 s
 				s.sleep(env, 2*time.Second)
-				manager := s.World.Node(managerName(0))
+				manager := s.World.Node(topo.Manager(0))
 				manager.Crash()
-				_, _ = s.cancel(env, c, session.Job(), "enough")
+				_, _ = s.audit.Cancel(env, c, session.Job(), "enough")
 				s.sleep(env, check.Draw(s.Run, "it is down for", 500*time.Millisecond, 0, time.Second))
 				manager.Restart()
-				s.disturbed = s.World.Now()
+				s.audit.Disturbed = s.World.Now()
 				s.await(env, session, longEnough)
 			})
 		},
@@ -286,7 +301,10 @@ func managerLostAfterTheEnd() *Scenario {
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 		},
-		Invariants: []string{checkAggregateOnce, checkConservation, checkCapacity, checkNoStrayLoad, checkClientOrder},
+		Invariants: []string{
+			invariant.AggregateOnce, invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad,
+			invariant.ClientOrder,
+		},
 		Sometimes: []string{
 			"a job was PARTIAL", "a result was revised", "a manager adopted attempts after the end of their job",
 		},
@@ -297,12 +315,12 @@ func managerLostAfterTheEnd() *Scenario {
 					return
 				}
 				s.disturb(env, func() {
-					s.World.Partition([]string{gateName}, []string{managerName(1)})
+					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 					s.await(env, session, longEnough)
-					s.World.Node(managerName(1)).Crash()
+					s.World.Node(topo.Manager(1)).Crash()
 					s.World.Heal()
 					s.sleep(env, check.Draw(s.Run, "it is down for", time.Second, 0, 3*time.Second))
-					s.World.Node(managerName(1)).Restart()
+					s.World.Node(topo.Manager(1)).Restart()
 				})
 				s.sleep(env, 8*time.Second)
 				if final := session.Books().Final; final == nil || final.Revision < 2 || !final.Books.Balanced() {

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -25,8 +27,8 @@ func datacenterCutOff() *Scenario {
 		Faults: []sim.FaultKind{
 			sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial, sim.FaultHalfOpen,
 		},
-		Aim:        func(f *sim.Faults) { targetNodes(f, managerName(0), managerName(1)) },
-		Invariants: []string{checkConservation, checkOnce, checkNoStrayLoad, checkLiveness},
+		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0), topo.Manager(1)) },
+		Invariants: []string{invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
 		Body:       twoRounds,
 	}
@@ -49,10 +51,13 @@ func ownAuthority() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPartitionPartial, sim.FaultPartition},
 		FaultsFrom: time.Second, FaultsUntil: 13 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(1))
+			targetNodes(f, topo.Manager(1))
 			f.Intensity = 1
 		},
-		Invariants: []string{checkConservation, checkAggregateOnce, checkTerminalState, checkLiveness, checkOnce},
+		Invariants: []string{
+			invariant.Conservation, invariant.AggregateOnce, invariant.TerminalState, invariant.Liveness,
+			invariant.Once,
+		},
 		Sometimes: []string{
 			"a result came after the end", "a job was PARTIAL", "a job was COMPLETED", "a result was revised",
 		},

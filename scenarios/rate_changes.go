@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -28,10 +30,10 @@ func rateChanges() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPartitionPartial, sim.FaultCut},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateName, managerName(0), workerName(0, 0), workerName(0, 1))
+			targetNodes(f, topo.Gate, topo.Manager(0), topo.Worker(0, 0), topo.Worker(0, 1))
 			f.Intensity = 3
 		},
-		Invariants: []string{checkAsChanged, checkConservation, checkNoStrayLoad, checkLiveness},
+		Invariants: []string{invariant.AsChanged, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",
 			"a manager adopted attempts", "all changes were confirmed",
@@ -53,7 +55,7 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 		env.Log().Info("not submitted", "error", err)
 		return
 	}
-	s.willChange(session.Job())
+	s.audit.WillChange(session.Job())
 	confirmed := true
 	for _, change := range []protocol.Change{
 		{Workflow: "wf", Rate: load.PerSecond(5)}, {Action: load.Pause}, {Action: load.Resume},
@@ -67,16 +69,17 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 		change.Job = session.Job()
 		missed := change.Action == load.Pause && check.Draw(s.Run, "a worker misses the pause", false, false, true)
 		if missed {
-			s.World.Partition([]string{workerName(0, 0)}, []string{managerName(0)})
+			s.World.Partition([]string{topo.Worker(0, 0)}, []string{topo.Manager(0)})
 		}
 		ctx, cancel := env.WithTimeout(env.Context(), 4*time.Second)
 		answer, err := c.Change(ctx, change)
 		cancel()
-		s.changed(change.Job, answer)
-		if confirmed = confirmed && err == nil; missed {
+		s.audit.Changed(change.Job, answer)
+		confirmed = confirmed && err == nil
+		if missed {
 			s.sleep(env, shortDead+shortGrace)
 			s.World.Heal()
-			s.disturbed = s.World.Now()
+			s.audit.Disturbed = s.World.Now()
 		}
 	}
 	if confirmed {

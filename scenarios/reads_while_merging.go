@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
 // readsWhileMerging returns the scenarios in which statistics are read while they are merged.
@@ -18,10 +20,10 @@ func secondReader() *Scenario {
 		ID: "second-reader", Family: "merging",
 		Line:       "clients read a job's statistics while entries are merged: no read returns part of a merge",
 		Shape:      Shape{Datacenters: 2, Workers: 3, Clients: 3, Cores: 4},
-		Invariants: []string{checkWholeSnapshots, checkConservation, checkQuantiles},
+		Invariants: []string{invariant.WholeSnapshots, invariant.Conservation, invariant.Quantiles},
 		Sometimes:  []string{"statistics were read while a job ran"},
 		Body: func(s *Stage) {
-			s.slow(gateName)
+			s.slow(topo.Gate)
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{s.twoWorkflows("j")})
 				s.waitForRemoval(env)
@@ -43,7 +45,7 @@ func (s *Stage) twoWorkflows(name string) protocol.JobSpec {
 
 // read finds a job by its key and reads its statistics until it is terminal.
 func (s *Stage) read(env core.Env, c *client.Client, spec protocol.JobSpec) {
-	job, err := s.register(env, c, spec)
+	job, err := s.audit.Register(env, c, spec)
 	if err != nil {
 		s.Run.Errorf("the job's reader did not find it: %v", err)
 		return

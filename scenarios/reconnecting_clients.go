@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -36,9 +38,11 @@ func brokenConnections() *Scenario {
 			sim.FaultPartitionPartial,
 		},
 		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(0), clientName(1)) },
-		Invariants: []string{checkClientOrder, checkPushLog, checkConservation, checkTerminalState},
-		Sometimes:  []string{"a push came twice", "a gap was announced", "a job was COMPLETED"},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0), topo.Client(1)) },
+		Invariants: []string{
+			invariant.ClientOrder, invariant.PushLog, invariant.Conservation, invariant.TerminalState,
+		},
+		Sometimes: []string{"a push came twice", "a gap was announced", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
@@ -70,9 +74,11 @@ func clientDies() *Scenario {
 		Faults: []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood, sim.FaultSlowLink},
 		// All clients but the last may crash while the job runs.
 		FaultsFrom: 300 * time.Millisecond, FaultsUntil: 5 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(0), clientName(1)) },
-		Invariants: []string{checkOneKeyOneJob, checkClientOrder, checkConservation, checkNoResidue},
-		Sometimes:  []string{"a key was known", "a job was taken over", "a job was COMPLETED"},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0), topo.Client(1)) },
+		Invariants: []string{
+			invariant.OneKeyOneJob, invariant.ClientOrder, invariant.Conservation, invariant.NoResidue,
+		},
+		Sometimes: []string{"a key was known", "a job was taken over", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			submitted := false
 			for i := range s.Shape.Clients {
@@ -107,8 +113,8 @@ func clientResumes() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 4 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, clientName(0), clientName(1)) },
-		Invariants: []string{checkClientOrder, checkLiveness, checkTerminalState},
+		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Client(0), topo.Client(1)) },
+		Invariants: []string{invariant.ClientOrder, invariant.Liveness, invariant.TerminalState},
 		Sometimes:  []string{"a session began in the middle", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			var first *client.Session

@@ -40,7 +40,8 @@ var flawedPrograms = map[string]func(*check.Run){
 		for _, letter := range []string{"a", "b", "c"} {
 			w.Workload(n, letter, func(core.Env) { order += letter })
 		}
-		if w.Run(); order == "cab" {
+		w.Run()
+		if order == "cab" {
 			r.Unreachable("the last task runs first", "the order is %s", order)
 		}
 	},

@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -33,7 +35,7 @@ func resultsTwice() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHold, sim.FaultSlowLink},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
 		Aim:        controlPlane(2),
-		Invariants: []string{checkDuplicates, checkAggregateOnce, checkConservation},
+		Invariants: []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes: []string{
 			"a result was sent twice", "a result was duplicated on its way", "two results conflicted",
 		},
@@ -55,7 +57,7 @@ func resultsTwice() *Scenario {
 func (s *Stage) bootForger() {
 	var copied [][]byte
 	s.World.AddRule("copy results", func(p sim.Packet) sim.Verdict {
-		stated := p.Link.To == gateName && bytes.Contains(p.Body, []byte(protocol.MethodResult))
+		stated := p.Link.To == topo.Gate && bytes.Contains(p.Body, []byte(protocol.MethodResult))
 		if stated && p.Link.From != "forger" {
 			copied = append(copied, bytes.Clone(p.Body))
 		}
@@ -86,7 +88,7 @@ func (s *Stage) bootForger() {
 
 func (s *Stage) forge(env core.Env, endpoint core.Endpoint, body []byte) {
 	s.sleep(env, time.Duration(env.Rand().Int64N(int64(2*time.Millisecond))))
-	to := core.Address(s.Host.Address(gateName))
+	to := core.Address(s.Host.Address(topo.Gate))
 	_ = endpoint.Send(env.Context(), to, core.Message{Class: core.High, Body: body})
 }
 
@@ -104,10 +106,12 @@ func lateDatacenter() *Scenario {
 		},
 		FaultsFrom: 1200 * time.Millisecond, FaultsUntil: 5 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(1))
+			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkAggregateOnce, checkConservation, checkLateEntries, checkTerminalState},
+		Invariants: []string{
+			invariant.AggregateOnce, invariant.Conservation, invariant.LateEntries, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"a result came after the end", "an aggregate was revised", "an entry was applied after the end",
 			"a job was PARTIAL", "a job was COMPLETED",
@@ -144,8 +148,11 @@ func datacenterFails() *Scenario {
 				}
 			},
 		},
-		Invariants: []string{checkAggregateOnce, checkConservation, checkTerminalState, checkOneOutcome, checkLiveness},
-		Sometimes:  []string{"a job was PARTIAL", "a workflow was SKIPPED"},
+		Invariants: []string{
+			invariant.AggregateOnce, invariant.Conservation, invariant.TerminalState, invariant.OneOutcome,
+			invariant.Liveness,
+		},
+		Sometimes: []string{"a job was PARTIAL", "a workflow was SKIPPED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for _, spec := range []protocol.JobSpec{s.job("j-1", 30, time.Second), s.chain("j-2", 2)} {
@@ -155,9 +162,9 @@ func datacenterFails() *Scenario {
 						return
 					}
 					result, ok := s.await(env, session, longEnough)
-					if ok && (result.State != protocol.JobPartial || !blames(result, datacenterName(1))) {
+					if ok && (result.State != protocol.JobPartial || !blames(result, topo.Datacenter(1))) {
 						s.Run.Errorf("job %s is %v: %q, and %s has failed", session.Job(), result.State,
-							result.Message, datacenterName(1))
+							result.Message, topo.Datacenter(1))
 					}
 				}
 				s.waitForRemoval(env)

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -32,13 +34,13 @@ func sameName() *Scenario {
 		Shape:      shape,
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultHold},
 		FaultsFrom: 2 * time.Second, FaultsUntil: 5 * time.Second,
-		Invariants: []string{checkLiveness, checkCapacity},
+		Invariants: []string{invariant.Liveness, invariant.Capacity},
 		Sometimes:  []string{"an older worker ended", "a manager stood by", "a job was COMPLETED"},
 		Body: func(s *Stage) {
-			older, newer := workerName(0, 0), "w-other"
+			older, newer := topo.Worker(0, 0), "w-other"
 			ofWorker := check.Draw(s.Run, "a worker is started twice", true, false)
 			if !ofWorker {
-				older, newer = managerName(0), otherManager
+				older, newer = topo.Manager(0), otherManager
 			}
 			registered := !ofWorker // either manager may be the first
 			s.World.Observe(func(o check.Observation) {
@@ -53,9 +55,9 @@ func sameName() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "the other boots after", time.Second, 10*time.Millisecond))
 				s.Host.Boot(newer, func(env core.Env) {
 					if ofWorker {
-						s.runWorkerAs(env, 0, newer, older)
+						s.cluster.RunWorker(env, 0, newer, older)
 					} else {
-						s.runManagerAt(env, 0, newer)
+						s.cluster.RunManager(env, 0, newer)
 					}
 				})
 				s.World.SetPeerName(s.World.Node(newer), older)

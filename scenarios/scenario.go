@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
@@ -11,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -56,9 +56,6 @@ type Shape struct {
 	Client  func(c *client.Config)
 }
 
-// durable reports whether a gate's jobs survive it.
-func (s *Shape) durable() bool { return s.Disk != nil || s.Gates > 0 }
-
 // Engine is an additional engine of every worker, and the name by which a job chooses it.
 type Engine struct {
 	Name   string
@@ -73,14 +70,7 @@ func (sc *Scenario) Play(r *check.Run) {
 		config.Rare = ""
 	}
 	world := r.World(config)
-	s := newStage(r, sc.Shape, simulated{world, sc.Shape.Certificates})
-	s.World = world
-	if !slices.ContainsFunc(sc.Faults, func(kind sim.FaultKind) bool {
-		return kind != sim.FaultCrash && kind != sim.FaultCrashForGood
-	}) {
-		s.maxNoticeDelay = noticeDelayAfterCrash
-	}
-	s.Truth.watch(world)
+	s := newSimulatedStage(r, sc.Shape, world, sc.Faults)
 	sc.start(s)
 	if len(sc.Faults) > 0 {
 		if err := world.Inject(sc.faults(s)); err != nil {
@@ -102,24 +92,9 @@ func (sc *Scenario) start(s *Stage) {
 	if sc.Vary != nil {
 		sc.Vary(s)
 	}
-	for _, invariant := range Invariants(s) {
-		if invariant.Name() == checkSingleOwner {
-			s.Run.Hold(invariant) // it sees all gates as they are
-			continue
-		}
-		if s.Shape.durable() {
-			invariant = onDisk(invariant)
-		}
-		if s.Shape.Gates > 0 {
-			if !holdsAcrossGates(invariant.Name()) {
-				continue
-			}
-			invariant = &leadingGate{Invariant: invariant, ledger: &s.ledger}
-		}
-		s.Run.Hold(invariant)
-	}
-	s.Run.Hold(newCoverage(s.Run))
-	s.boot()
+	s.configure()
+	s.audit.Hold()
+	s.cluster.Boot()
 	sc.Body(s)
 }
 
@@ -128,7 +103,7 @@ func (sc *Scenario) faults(s *Stage) sim.Faults {
 	var workers []string
 	for dc := range s.Shape.Datacenters {
 		for i := range s.Shape.Workers {
-			workers = append(workers, workerName(dc, i))
+			workers = append(workers, topo.Worker(dc, i))
 		}
 	}
 	f := sim.Faults{

@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -24,8 +25,10 @@ func priorities() *Scenario {
 		ID: "priorities", Family: priorityFamily,
 		Line: "jobs of higher priority start before jobs that were submitted earlier, " +
 			"but never overtake one that has begun to start",
-		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 3, Cores: 2},
-		Invariants: []string{checkInTurn, checkAsSubmitted, checkCapacity, checkConservation, checkLiveness},
+		Shape: Shape{Datacenters: 2, Workers: 1, Clients: 3, Cores: 2},
+		Invariants: []string{
+			invariant.InTurn, invariant.AsSubmitted, invariant.Capacity, invariant.Conservation, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a start waited for its turn", "a start overtook an earlier one", "a job was COMPLETED",
 		},
@@ -51,12 +54,10 @@ func priorities() *Scenario {
 func largeIsNotOvertaken() *Scenario {
 	return &Scenario{
 		ID: "large-job-waits", Family: priorityFamily,
-		Line:  "a job that needs all cores waits for them: a stream of small jobs behind it does not starve it",
-		Shape: Shape{Datacenters: 1, Workers: 2, Clients: 2, Cores: 2},
-		Invariants: []string{
-			checkInTurn, checkCapacity, checkConservation, checkLiveness,
-		},
-		Sometimes: []string{"a start waited for room", "a start waited for its turn", "a job was COMPLETED"},
+		Line:       "a job that needs all cores waits for them: a stream of small jobs behind it does not starve it",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 2, Cores: 2},
+		Invariants: []string{invariant.InTurn, invariant.Capacity, invariant.Conservation, invariant.Liveness},
+		Sometimes:  []string{"a start waited for room", "a start waited for its turn", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 6 {
@@ -86,7 +87,7 @@ func targetLock() *Scenario {
 		ID: "one-target", Family: priorityFamily,
 		Line:       "jobs send load to the same target at the same time only if all of them allow it",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 4},
-		Invariants: []string{checkInTurn, checkNoStrayLoad, checkConservation, checkLiveness},
+		Invariants: []string{invariant.InTurn, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a start waited for its target", "a target was shared", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
@@ -112,11 +113,9 @@ func lateWorker() *Scenario {
 		ID: "late-worker", Family: "capacity and core allocation",
 		Line: "a job needs more cores than there are: " +
 			"it waits until another worker joins, and then runs on that worker, too",
-		Shape: Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 2},
-		Invariants: []string{
-			checkCapacity, checkInTurn, checkConservation, checkLiveness,
-		},
-		Sometimes: []string{"a start waited for its place", "a late worker ran load", "a job was COMPLETED"},
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 2},
+		Invariants: []string{invariant.Capacity, invariant.InTurn, invariant.Conservation, invariant.Liveness},
+		Sometimes:  []string{"a start waited for its place", "a late worker ran load", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				large := s.job("large", 20, 2*time.Second)
@@ -128,10 +127,10 @@ func lateWorker() *Scenario {
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("small", 20, time.Second)})
 				s.Host.Boot(lateWorkerName, func(env core.Env) {
-					s.runWorkerAs(env, 0, lateWorkerName, lateWorkerName)
+					s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName)
 				})
 				s.await(env, sessions, longEnough)
-				if s.Truth.ran(lateWorkerName) {
+				if s.audit.Ran(lateWorkerName) {
 					s.Run.Reached("a late worker ran load")
 				}
 				s.waitForRemoval(env)
@@ -148,7 +147,7 @@ func absentDatacenter() *Scenario {
 		Line: "a job names a datacenter that never registers: " +
 			"it waits until its deadline, reports what it waits for, and delays no other job",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
-		Invariants: []string{checkInTurn, checkLiveness, checkConservation, checkNoResidue},
+		Invariants: []string{invariant.InTurn, invariant.Liveness, invariant.Conservation, invariant.NoResidue},
 		Sometimes:  []string{"a start waited for its place", "a job was TIMEOUT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -175,7 +174,8 @@ func queueDisturbed() *Scenario {
 		},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
 		Invariants: []string{
-			checkInTurn, checkCapacity, checkNoStrayLoad, checkConservation, checkLiveness, checkNoResidue,
+			invariant.InTurn, invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness,
+			invariant.NoResidue,
 		},
 		Sometimes: []string{"a start waited for its turn", "a start waited for room", "a job was COMPLETED"},
 		Body: func(s *Stage) {

@@ -166,7 +166,7 @@ func (s *script) cancelJob(d *datadriven.TestData) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	answer, err := s.cancel(s.env, s.client, j.id, "the script says so")
+	answer, err := s.audit.Cancel(s.env, s.client, j.id, "the script says so")
 	if err != nil {
 		return "", err
 	}
@@ -182,7 +182,7 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	status, err := s.status(s.env, s.client, j.id)
+	status, err := s.audit.Status(s.env, s.client, j.id)
 	if err != nil {
 		return "", err
 	}

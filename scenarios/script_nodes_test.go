@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
@@ -16,7 +17,7 @@ import (
 func (s *script) node(d *datadriven.TestData) (*sim.Node, error) {
 	name := words(d)
 	node := s.World.Node(name)
-	if node == nil || name == clientName(0) {
+	if node == nil || name == topo.Client(0) {
 		return nil, fmt.Errorf("%s is no node that a script may disturb", name)
 	}
 	return node, nil
@@ -47,7 +48,7 @@ func (s *script) resume(d *datadriven.TestData) (string, error) { return s.then(
 func (s *script) duplicate(d *datadriven.TestData) (string, error) {
 	return s.then(d, func(node *sim.Node) {
 		dc, other := int(node.Name()[len("w-")]-'a'), node.Name()+"-duplicate"
-		s.Host.Boot(other, func(env core.Env) { s.runWorkerAs(env, dc, other, node.Name()) })
+		s.Host.Boot(other, func(env core.Env) { s.cluster.RunWorker(env, dc, other, node.Name()) })
 		s.World.SetPeerName(s.World.Node(other), node.Name())
 	})
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -43,7 +45,8 @@ func TestScriptIsHeldToTheInvariants(t *testing.T) {
 				Job: "j", From: protocol.WorkflowPending, To: protocol.WorkflowCancelled,
 			}
 			moves := func(s *script, _ *datadriven.TestData) (string, error) {
-				if s.env.Note(move); twice {
+				s.env.Note(move)
+				if twice {
 					s.env.Note(move)
 				}
 				return "", nil
@@ -52,7 +55,7 @@ func TestScriptIsHeldToTheInvariants(t *testing.T) {
 			require.Equal(t, "ok\n", p.do(t, &datadriven.TestData{Cmd: "cluster"}))
 			p.do(t, &datadriven.TestData{Cmd: "move"})
 			if f := p.end(); twice {
-				require.Equal(t, checkDependenciesFirst, f.Key)
+				require.Equal(t, invariant.DependenciesFirst, f.Key)
 			} else {
 				require.Nil(t, f)
 			}
@@ -157,7 +160,7 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 	}
 	shape.Cores = uint32(cores)
 	shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
-		c.ExtraFill = func() float64 { return s.fills[managerName(dc)] }
+		c.ExtraFill = func() float64 { return s.fills[topo.Manager(dc)] }
 	}
 	p.commands, p.answers, p.over = make(chan *datadriven.TestData), make(chan string), make(chan struct{})
 	scenario := &Scenario{ID: d.Pos, Shape: shape, Body: func(stage *Stage) { p.play(s, stage) }}
@@ -205,9 +208,9 @@ func (s *script) disturb() {
 		disturbed = disturbed || !node.Up() || node.Paused()
 	}
 	if disturbed {
-		s.disturbed = muchLater
-	} else if s.disturbed == muchLater {
-		s.disturbed = s.World.Now()
+		s.audit.Disturbed = muchLater
+	} else if s.audit.Disturbed == muchLater {
+		s.audit.Disturbed = s.World.Now()
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -43,7 +45,7 @@ func gatesCrash() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
 		Aim:        onlyGates(4),
-		Invariants: []string{checkSingleOwner, checkConservation, checkOnce, checkClientOrder},
+		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.job("j", 30, 12*time.Second)}
@@ -58,7 +60,7 @@ func gatesCrashInTakeover() *Scenario {
 		Line: "a gate crashes while it takes over from one that has crashed, before it has stored anything: " +
 			"the next one continues the job, and every request counts once",
 		Shape:      threeGates(2),
-		Invariants: []string{checkSingleOwner, checkConservation, checkOnce, checkClientOrder},
+		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a gate was replaced during its takeover",
 		},
@@ -76,7 +78,7 @@ func gatesCrashInTakeover() *Scenario {
 						s.sleep(env, check.Draw(s.Run, "takeover "+number(n-1)+" lasts", 0, time.Millisecond,
 							2*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond, 300*time.Millisecond))
 					}
-					gate := s.World.Node(s.leaders.node)
+					gate := s.World.Node(s.audit.Leader().Node)
 					gate.Crash()
 					env.Go("restart", func() {
 						s.sleep(env, 5*time.Second)
@@ -92,7 +94,7 @@ func gatesCrashInTakeover() *Scenario {
 
 // awaitTakeover waits until another gate begins to lead.
 func (s *Stage) awaitTakeover(env core.Env) {
-	for before := s.leaders.token; s.leaders.token == before && env.Context().Err() == nil; {
+	for before := s.audit.Leader(); s.audit.Leader() == before && env.Context().Err() == nil; {
 		s.sleep(env, time.Millisecond)
 	}
 }
@@ -105,9 +107,12 @@ func gatesPause() *Scenario {
 		Shape:      threeGates(1),
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSteadyDrift, sim.FaultSlowCPU},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
-		Aim:        onlyGates(4),
-		Invariants: []string{checkSingleOwner, checkConservation, checkOnce, checkClientOrder, checkJobRegistry},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
+		Aim: onlyGates(4),
+		Invariants: []string{
+			invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder,
+			invariant.JobRegistry,
+		},
+		Sometimes: []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.job("j", 30, 12*time.Second)}
 		}),
@@ -121,7 +126,7 @@ func gatesCutOff() *Scenario {
 		Line: "the gate that leads is cut off from the ledger, from clients or from managers, in one or both " +
 			"directions: the job completes, and every request counts once",
 		Shape:      threeGates(2),
-		Invariants: []string{checkSingleOwner, checkConservation, checkOnce, checkClientOrder},
+		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -131,12 +136,12 @@ func gatesCutOff() *Scenario {
 					s.Run.Errorf("not submitted: %v", err)
 					return
 				}
-				s.expectCompleted(session.Job())
+				s.audit.ExpectCompleted(session.Job())
 				s.sleep(env,
 					check.Draw(s.Run, "the cut comes after", time.Second, 1500*time.Millisecond, 3*time.Second))
-				leader := []string{s.leaders.node}
-				others := check.Draw(s.Run, "the gate is cut off from", []string{ledgerName},
-					[]string{clientName(0)}, []string{managerName(0)}, []string{managerName(0), managerName(1)})
+				leader := []string{s.audit.Leader().Node}
+				others := check.Draw(s.Run, "the gate is cut off from", []string{topo.Ledger},
+					[]string{topo.Client(0)}, []string{topo.Manager(0)}, []string{topo.Manager(0), topo.Manager(1)})
 				switch check.Draw(s.Run, "what is lost", "everything", "what it sends", "what is sent to it") {
 				case "everything":
 					s.World.Partition(leader, others)
@@ -147,7 +152,7 @@ func gatesCutOff() *Scenario {
 				}
 				s.sleep(env, check.Draw(s.Run, "the cut lasts", 6*time.Second, 2*time.Second, 9*time.Second))
 				s.World.Heal()
-				s.disturbed = s.World.Now()
+				s.audit.Disturbed = s.World.Now()
 				s.awaitCompleted(env, session)
 				s.waitForRemoval(env)
 			})
@@ -165,7 +170,8 @@ func gatesCrashAtTheEnds() *Scenario {
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
 		Aim: onlyGates(6),
 		Invariants: []string{
-			checkSingleOwner, checkTerminalState, checkAggregateOnce, checkOneKeyOneJob, checkJobRegistry,
+			invariant.SingleOwner, invariant.TerminalState, invariant.AggregateOnce, invariant.OneKeyOneJob,
+			invariant.JobRegistry,
 		},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a restarted gate had a result",
@@ -189,7 +195,7 @@ func gatesChangeDuringCancel() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPause},
 		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Aim:        onlyGates(6),
-		Invariants: []string{checkSingleOwner, checkTerminalState, checkJobRegistry},
+		Invariants: []string{invariant.SingleOwner, invariant.TerminalState, invariant.JobRegistry},
 		Sometimes:  []string{"a job was CANCELLED", "a restarted gate continued a job"},
 		Body:       cancelled,
 	}
@@ -207,19 +213,22 @@ func gatesAndLedgerFail() *Scenario {
 		},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, gateNumber(0), gateNumber(1), gateNumber(2), ledgerName)
+			targetNodes(f, topo.GateNumber(0), topo.GateNumber(1), topo.GateNumber(2), topo.Ledger)
 			f.Intensity = 4
 		},
-		Invariants: []string{checkSingleOwner, checkConservation, checkOnce, checkClientOrder, checkTerminalState},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body:       oneJob(30, 12*time.Second, nil),
+		Invariants: []string{
+			invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder,
+			invariant.TerminalState,
+		},
+		Sometimes: []string{"a job was COMPLETED", "a restarted gate continued a job"},
+		Body:      oneJob(30, 12*time.Second, nil),
 	}
 }
 
 // onlyGates targets three gates.
 func onlyGates(intensity int) func(f *sim.Faults) {
 	return func(f *sim.Faults) {
-		targetNodes(f, gateNumber(0), gateNumber(1), gateNumber(2))
+		targetNodes(f, topo.GateNumber(0), topo.GateNumber(1), topo.GateNumber(2))
 		f.Intensity = intensity
 	}
 }

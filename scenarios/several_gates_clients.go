@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -24,8 +26,10 @@ func gatesOneSubmission() *Scenario {
 		ID: "gates-one-submission", Family: severalGatesFamily, InWorld: true,
 		Line: "two clients submit the same job to different gates at about the same time, while another gate takes " +
 			"over: there is one job, and both clients learn its id and its result",
-		Shape:      clientsOfThreeGates(2),
-		Invariants: []string{checkSingleOwner, checkOneKeyOneJob, checkJobRegistry, checkAggregateOnce},
+		Shape: clientsOfThreeGates(2),
+		Invariants: []string{
+			invariant.SingleOwner, invariant.OneKeyOneJob, invariant.JobRegistry, invariant.AggregateOnce,
+		},
 		Sometimes: []string{
 			"a job was COMPLETED", "a key was known", "two gates accepted one submission",
 			"a restarted gate continued a job",
@@ -69,10 +73,10 @@ func (s *Stage) submitSame(env core.Env, c *client.Client, jobs map[string]strin
 func (s *Stage) failLeader(env core.Env, label string) {
 	s.sleep(env, check.Draw(s.Run, label+": the gate fails after", 2*time.Millisecond, 0, time.Millisecond,
 		3*time.Millisecond, 5*time.Millisecond, 10*time.Millisecond, 30*time.Millisecond))
-	if s.leaders.node == "" {
+	if s.audit.Leader().Node == "" {
 		s.awaitTakeover(env) // none has led yet
 	}
-	name := s.leaders.node
+	name := s.audit.Leader().Node
 	gate := s.World.Node(name)
 	lasts := check.Draw(s.Run, label+": it fails for", 3*time.Second, time.Second, 5*time.Second)
 	switch check.Draw(s.Run, label+": the gate", "crashes", "pauses", "is cut off from the ledger",
@@ -86,11 +90,11 @@ func (s *Stage) failLeader(env core.Env, label string) {
 		s.sleep(env, lasts)
 		gate.Resume()
 	case "is cut off from the ledger":
-		s.World.Partition([]string{name}, []string{ledgerName})
+		s.World.Partition([]string{name}, []string{topo.Ledger})
 		s.sleep(env, lasts)
 		s.World.Heal()
 	default:
-		s.World.PartitionOneWay([]string{name}, []string{clientName(0), clientName(1)})
+		s.World.PartitionOneWay([]string{name}, []string{topo.Client(0), topo.Client(1)})
 		s.sleep(env, lasts)
 		s.World.Heal()
 	}
@@ -109,8 +113,10 @@ func gatesJobRegistry() *Scenario {
 			sim.FaultCrash, sim.FaultPause, sim.FaultPartition, sim.FaultPartitionOneWay,
 		},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 10 * time.Second,
-		Aim:        onlyGates(6),
-		Invariants: []string{checkJobRegistry, checkSingleOwner, checkOneKeyOneJob, checkTerminalState},
+		Aim: onlyGates(6),
+		Invariants: []string{
+			invariant.JobRegistry, invariant.SingleOwner, invariant.OneKeyOneJob, invariant.TerminalState,
+		},
 		Sometimes: []string{
 			"a key was known", "a cancel was accepted", "a cancel came too late", "a cancel came twice",
 			"a job was CANCELLED", "a job was COMPLETED", "a listed job had ended",

@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -55,10 +57,12 @@ func workerLeaves() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultStop},
 		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
 		Aim: func(f *sim.Faults) {
-			f.Nodes[sim.FaultStop] = []string{workerName(0, 0), workerName(0, 1)}
+			f.Nodes[sim.FaultStop] = []string{topo.Worker(0, 0), topo.Worker(0, 1)}
 			f.Intensity = 3
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkCapacity, checkLiveness, checkNoResidue},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness, invariant.NoResidue,
+		},
 		Sometimes: []string{
 			"a worker that leaves handed its load over", "a successor was opened", "a node left in order",
 			"a job was COMPLETED",
@@ -82,16 +86,18 @@ func idleWorkerLeaves() *Scenario {
 			"the job does not wait for it, and completes without a lost worker",
 		// Not with a short shutdown: the worker may accept load before it learns of its shutdown, and must have time
 		// to finish that.
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkCapacity, checkLiveness, checkNoResidue},
-		Sometimes:  []string{"a node left in order", "a job was COMPLETED", "a successor was opened"},
+		Shape: Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness, invariant.NoResidue,
+		},
+		Sometimes: []string{"a node left in order", "a job was COMPLETED", "a successor was opened"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.sleep(env, time.Second)
-				s.World.Node(workerName(0, 0)).Stop()
+				s.World.Node(topo.Worker(0, 0)).Stop()
 				s.sleep(env, check.Draw(s.Run, "the job follows after", 0, time.Millisecond, time.Second))
 				jobs := []protocol.JobSpec{s.job("j", 20, 2*time.Second)}
-				if s.tookRareBranch("worker/short-stop") { // it may end before its last measurements have arrived
+				if s.audit.TookRareBranch("worker/short-stop") { // it may end before its last measurements have arrived
 					s.runTogether(env, c, jobs)
 					return
 				}
@@ -110,10 +116,12 @@ func managerLeaves() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultStop},
 		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
 		Aim: func(f *sim.Faults) {
-			f.Nodes[sim.FaultStop] = []string{managerName(0), managerName(1)}
+			f.Nodes[sim.FaultStop] = []string{topo.Manager(0), topo.Manager(1)}
 			f.Intensity = 2
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkCapacity, checkOnce, checkLiveness},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a node that leaves waited", "a node left in order", "a manager adopted a job",
 			"a job was COMPLETED",
@@ -139,7 +147,9 @@ func gateLeaves() *Scenario {
 		Shape:      withShortShutdown(Shape{Datacenters: 2, Workers: 1, Clients: 2, Cores: 4}),
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultSlowCPU},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Invariants: []string{checkOneOutcome, checkTerminalState, checkConservation, checkNoStrayLoad},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.NoStrayLoad,
+		},
 		Sometimes: []string{
 			"a node that leaves waited", "a node left in order", "a job was CANCELLED",
 			"a job was COMPLETED", "a job was refused by a gate that leaves",
@@ -158,7 +168,7 @@ func gateLeaves() *Scenario {
 					if i == 0 {
 						wait := check.Draw(s.Run, "the gate is stopped after", time.Second, 3*time.Second)
 						s.sleep(env, wait)
-						s.World.Node(gateName).Stop()
+						s.World.Node(topo.Gate).Stop()
 						s.sleep(env, 500*time.Millisecond)
 						s.refusedByLeaving(env, c)
 					}
@@ -201,15 +211,16 @@ func rollingRestart() *Scenario {
 		FaultsFrom: time.Second, FaultsUntil: 18 * time.Second,
 		Aim: func(f *sim.Faults) {
 			for dc := range 2 {
-				f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], managerName(dc))
+				f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], topo.Manager(dc))
 				for i := range 3 {
-					f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], workerName(dc, i))
+					f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], topo.Worker(dc, i))
 				}
 			}
 			f.Intensity = 10
 		},
 		Invariants: []string{
-			checkConservation, checkNoStrayLoad, checkCapacity, checkOnce, checkLiveness, checkNoResidue,
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
+			invariant.NoResidue,
 		},
 		Sometimes: []string{
 			"a node left in order", "a successor was opened", "a manager adopted a job",

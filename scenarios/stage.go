@@ -1,17 +1,20 @@
 package scenarios
 
 import (
+	"cmp"
 	"errors"
-	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/harness"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -19,34 +22,13 @@ import (
 // Stage is where a scenario's body runs: a booting cluster on some host. The body starts the workload and
 // returns; the host then runs everything until the workload has ended.
 type Stage struct {
-	Run   *check.Run
-	Shape Shape
-	Host  Host
-	World *sim.World // nil over TCP; what only a simulation can do is skipped then
-	Truth *Truth
-	disk  memory.Disk // of the gate, if Shape.Disk is set
-
-	ledger  memory.Server // of several gates
-	leaders leaders
-
-	mu             sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	witnesses      []*witness
-	plans          orderedMap[workflowKey, load.Plan] // of the workflows of the witnesses' jobs
-	policies       map[string]protocol.LostPolicy     // of the same jobs
-	undisturbed    []string                           // jobs whose workers and managers run on, see expectMeasured
-	silence        time.Duration                      // maximum of dead + grace over the workers
-	kept           time.Duration                      // maximum retention of the workers
-	gateTimeout    time.Duration                      // maximum of the managers with standbys
-	reads          *wholeSnapshots
-	registry       *jobRegistry
-	submissions    submissions
-	changes        asChanged
-	pressures      orderedMap[string, reading] // by datacenter
-	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
-	lives          *liveness
-	order          *clientOrder
-	roles          map[string]role // by node, the latest; for tests that inspect them
-	disturbed      time.Duration   // until when nodes are down or unreachable for reasons other than injected faults
+	Run     *check.Run
+	Shape   Shape
+	Host    Host
+	World   *sim.World // nil over TCP; what only a simulation can do is skipped then
+	Truth   *Truth
+	audit   *invariant.Audit
+	cluster *harness.Cluster
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -59,41 +41,69 @@ type Host interface {
 	Address(name string) string
 }
 
+// Truth is what reached the target, as the engines' taps saw it: by stream, and by the worker process that sent it.
+type Truth = invariant.Truth
+
+// Executed is what one attempt really did.
+type Executed = invariant.Executed
+
 func newStage(r *check.Run, shape Shape, host Host) *Stage {
-	if shape.Cores == 0 {
-		shape.Cores = 2
+	shape.Cores = cmp.Or(shape.Cores, 2)
+	audit := invariant.NewAudit(r)
+	return &Stage{Run: r, Shape: shape, Host: host, Truth: audit.Truth, audit: audit}
+}
+
+// newSimulatedStage returns a Stage in a World, which will have some kinds of faults.
+func newSimulatedStage(r *check.Run, shape Shape, world *sim.World, faults []sim.FaultKind) *Stage {
+	s := newStage(r, shape, nil)
+	s.Host, s.World = harness.Simulated{World: world, Certificates: &s.Shape.Certificates}, world
+	s.audit.Watch(world, faults)
+	return s
+}
+
+// configure passes the Shape on to the audit and the cluster. It does not change afterwards.
+func (s *Stage) configure() {
+	shape := &s.Shape
+	s.audit.Shape = topo.Shape{
+		Datacenters: shape.Datacenters, Workers: shape.Workers, Standbys: shape.Standbys, Gates: shape.Gates,
+		Cores: shape.Cores, Disk: shape.Disk != nil, Certificates: shape.Certificates,
 	}
-	return &Stage{
-		Run: r, Shape: shape, Host: host, Truth: newTruth(), policies: map[string]protocol.LostPolicy{},
-		roles: map[string]role{}, maxNoticeDelay: defaultNoticeDelay,
+	if shape.Gate != nil {
+		shape.Gate(&s.audit.Gate)
+	}
+	s.cluster = &harness.Cluster{
+		Host: s.Host, Audit: s.audit, Disk: shape.Disk,
+		Engines: []harness.Engine{{Name: "scripted", Script: shape.Script}},
+		Manager: func(dc int, c *manager.Config) {
+			if shape.Manager != nil {
+				shape.Manager(s, dc, c)
+			}
+		},
+		Worker: func(c *worker.Config) {
+			if shape.Worker != nil {
+				shape.Worker(s, c)
+			}
+		},
+		Client: func(c *client.Config) {
+			if shape.Client != nil {
+				shape.Client(c)
+			}
+		},
+	}
+	for _, e := range shape.Engines {
+		s.cluster.Engines = append(s.cluster.Engines, harness.Engine(e))
 	}
 }
 
-// simulated is a Host in a World.
-type simulated struct {
-	world        *sim.World
-	certificates bool
-}
-
-func (h simulated) Boot(name string, boot func(core.Env)) {
-	if node := h.world.AddNode(name, boot); h.certificates {
-		roles := map[byte]string{'c': "client", 'g': "gate", 'm': "manager", 'w': "worker"}
-		node.SetIdentity(name, roles[name[0]])
-	}
-}
-
-func (h simulated) Workload(node, name string, f func(core.Env)) {
-	h.world.Workload(h.world.Node(node), name, f)
-}
-
-func (h simulated) Address(name string) string { return name + ":7400" }
+// Invariants returns a new set of all invariants, for one run.
+func Invariants(s *Stage) []check.Invariant { return s.audit.All() }
 
 // Client boots a client's node and runs script on it, as workload.
 func (s *Stage) Client(i int, script func(env core.Env, c *client.Client)) {
-	name := clientName(i)
+	name := topo.Client(i)
 	s.Host.Boot(name, func(core.Env) {})
 	s.Host.Workload(name, "script", func(env core.Env) {
-		c, err := s.newClient(env, name, i)
+		c, err := s.cluster.NewClient(env, name, i)
 		if err != nil {
 			s.Run.Fatalf("%s: %v", name, err)
 		}
@@ -127,25 +137,20 @@ func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.J
 		spec.ResultWait = 20 * time.Second
 	}
 	for dc := range s.Shape.Datacenters {
-		spec.Datacenters = append(spec.Datacenters, datacenterName(dc))
+		spec.Datacenters = append(spec.Datacenters, topo.Datacenter(dc))
 	}
 	return spec
-}
-
-// tookRareBranch reports whether nodes take a rare branch in this run.
-func (s *Stage) tookRareBranch(point string) bool {
-	return s.World != nil && slices.Contains(s.World.RareBranches(), sim.RareBranch{Point: point, Taken: true})
 }
 
 // submit submits a job, and follows it as a witness. The key is the job's name, so that each script's jobs have
 // their own keys.
 func (s *Stage) submit(env core.Env, c *client.Client, spec protocol.JobSpec) (*client.Session, error) {
-	job, err := s.register(env, c, spec)
+	job, err := s.audit.Register(env, c, spec)
 	if err != nil {
 		return nil, err
 	}
 	session := c.Follow(job)
-	s.witness(session, spec)
+	s.audit.Witness(session, spec)
 	return session, nil
 }
 
@@ -154,7 +159,7 @@ func (s *Stage) attach(c *client.Client, job string, after uint64) *client.Sessi
 	if after > 0 {
 		s.Run.Reached("a session began in the middle")
 	}
-	s.order.resumes[job] = after
+	s.audit.ExpectResume(job, after)
 	return c.Attach(job, after)
 }
 
@@ -163,7 +168,7 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 	ctx, cancel := env.WithTimeout(env.Context(), bound)
 	defer cancel()
 	result, err := session.Wait(ctx)
-	if errors.Is(err, client.ErrNotFinished) && s.Truth.ended(session.Job()) {
+	if errors.Is(err, client.ErrNotFinished) && s.audit.Ended(session.Job()) {
 		return result, false // disconnected for longer than the gate keeps an ended job
 	}
 	if errors.Is(err, client.ErrGateGone) {
@@ -175,14 +180,15 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 	return result, err == nil
 }
 
-// waitForRemoval waits until the cluster must have removed all that it keeps of ended jobs.
-func (s *Stage) waitForRemoval(env core.Env) { s.sleep(env, retention+6*time.Second) }
-
-// recordRole records the role that a node runs now.
-func (s *Stage) recordRole(node string, r role) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.roles[node] = r
+// awaitCompleted waits for a job that must complete. With one gate, the liveness invariant checks that.
+func (s *Stage) awaitCompleted(env core.Env, session *client.Session) {
+	result, ok := s.await(env, session, longEnough)
+	if s.Shape.Gates > 0 && ok && result.State != protocol.JobCompleted {
+		s.Run.Errorf("job %s is %v, must be COMPLETED: %s", session.Job(), result.State, result.Message)
+	}
 }
+
+// waitForRemoval waits until the cluster must have removed all that it keeps of ended jobs.
+func (s *Stage) waitForRemoval(env core.Env) { s.sleep(env, invariant.Retention+6*time.Second) }
 
 func number(i int) string { return strconv.Itoa(i + 1) }

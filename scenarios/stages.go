@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -20,9 +21,11 @@ func stagesResumed() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
-		Aim:        func(f *sim.Faults) { f.Intensity = 2 },
-		Invariants: []string{checkConservation, checkQuantiles, checkNoStrayLoad, checkCapacity, checkLiveness},
-		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
+		Aim: func(f *sim.Faults) { f.Intensity = 2 },
+		Invariants: []string{
+			invariant.Conservation, invariant.Quantiles, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness,
+		},
+		Sometimes: []string{"a successor was opened", "a job was COMPLETED"},
 		Body: oneJob(1, 10*time.Second, func(s *Stage, spec *protocol.JobSpec) {
 			plan := load.WithStages(time.Second,
 				load.Stage{From: 0, To: 61, For: 4 * time.Second}, load.Stage{For: time.Second},

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -51,7 +53,7 @@ func withShortStandbys(workers int) Shape {
 // allManagers returns the names of all managers of a number of datacenters with one standby each.
 func allManagers(datacenters int) (names []string) {
 	for dc := range datacenters {
-		names = append(names, managerName(dc), standbyName(dc, 0))
+		names = append(names, topo.Manager(dc), topo.Standby(dc, 0))
 	}
 	return names
 }
@@ -64,8 +66,11 @@ func managersOneDies() *Scenario {
 		Shape:      withStandbys(1, 2),
 		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 12 * time.Second,
-		Aim:        func(f *sim.Faults) { targetCrashes(f, managerName(0)) },
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkNoStrayLoad, checkOnce, checkLiveness},
+		Aim: func(f *sim.Faults) { targetCrashes(f, topo.Manager(0)) },
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Once,
+			invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a manager stood by", "a manager took over", "a manager adopted attempts", "a job was COMPLETED",
 		},
@@ -87,9 +92,12 @@ func managersTakeTurns() *Scenario {
 			targetNodes(f, allManagers(1)...)
 			f.Intensity = 6
 		},
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkNoStrayLoad, checkOnce, checkLiveness},
-		Sometimes:  []string{"a manager took over", "a manager adopted attempts", "a job was COMPLETED"},
-		Body:       oneJob(20, 45*time.Second, nil),
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Once,
+			invariant.Liveness,
+		},
+		Sometimes: []string{"a manager took over", "a manager adopted attempts", "a job was COMPLETED"},
+		Body:      oneJob(20, 45*time.Second, nil),
 	}
 }
 
@@ -105,8 +113,11 @@ func managersAtTheEnds() *Scenario {
 			targetNodes(f, allManagers(1)...)
 			f.Intensity = 8
 		},
-		Invariants: []string{checkNoDoubleBooking, checkAggregateOnce, checkCapacity, checkNoResidue, checkLiveness},
-		Sometimes:  []string{"a manager took over", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.AggregateOnce, invariant.Capacity, invariant.NoResidue,
+			invariant.Liveness,
+		},
+		Sometimes: []string{"a manager took over", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 6 {
@@ -135,8 +146,11 @@ func managersDispatching() *Scenario {
 			targetNodes(f, allManagers(2)...)
 			f.Intensity = 8
 		},
-		Invariants: []string{checkNoDoubleBooking, checkCapacity, checkNoStrayLoad, checkLiveness, checkNoResidue},
-		Sometimes:  []string{"a manager took over", "a manager adopted a job", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Capacity, invariant.NoStrayLoad, invariant.Liveness,
+			invariant.NoResidue,
+		},
+		Sometimes: []string{"a manager took over", "a manager adopted a job", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 4 {
@@ -166,9 +180,12 @@ func managersCutOff() *Scenario {
 			targetNodes(f, allManagers(1)...)
 			f.Intensity = 6
 		},
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkNoStrayLoad, checkOnce, checkLiveness},
-		Sometimes:  []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
-		Body:       oneJob(20, 55*time.Second, nil),
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Once,
+			invariant.Liveness,
+		},
+		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
+		Body:      oneJob(20, 55*time.Second, nil),
 	}
 }
 
@@ -181,11 +198,13 @@ func managersLeave() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultStop},
 		FaultsFrom: 2 * time.Second, FaultsUntil: 12 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0))
+			targetNodes(f, topo.Manager(0))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkNoStrayLoad, checkLiveness},
-		Sometimes:  []string{"a manager took over", "a node left in order", "a job was COMPLETED"},
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness,
+		},
+		Sometimes: []string{"a manager took over", "a node left in order", "a job was COMPLETED"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.job("j", 30, 14*time.Second)}
 		}),
@@ -201,12 +220,15 @@ func managersAndWorkersDie() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPause},
 		FaultsFrom: time.Second, FaultsUntil: 50 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, append(allManagers(1), workerName(0, 0), workerName(0, 1))...)
+			targetNodes(f, append(allManagers(1), topo.Worker(0, 0), topo.Worker(0, 1))...)
 			f.Intensity = 8
 		},
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkNoStrayLoad, checkOnce, checkLiveness},
-		Sometimes:  []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
-		Body:       oneJob(20, 55*time.Second, nil),
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Once,
+			invariant.Liveness,
+		},
+		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
+		Body:      oneJob(20, 55*time.Second, nil),
 	}
 }
 
@@ -222,14 +244,16 @@ func managersUnderCancel() *Scenario {
 			targetNodes(f, allManagers(1)...)
 			f.Intensity = 4
 		},
-		Invariants: []string{checkOneOutcome, checkNoStrayLoad, checkNoDoubleBooking, checkNoResidue},
-		Sometimes:  []string{"a cancel was accepted", "a job was CANCELLED", "a manager took over"},
+		Invariants: []string{
+			invariant.OneOutcome, invariant.NoStrayLoad, invariant.NoDoubleBooking, invariant.NoResidue,
+		},
+		Sometimes: []string{"a cancel was accepted", "a job was CANCELLED", "a manager took over"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				after := check.Draw(s.Run, "cancel after", 6*time.Second, 3*time.Second, 9*time.Second)
 				s.cancelAfter(env, c, s.job("j", 20, time.Minute), after)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.sleep(env, defaultNoticeDelay)
+				s.sleep(env, invariant.NoticeDelay)
 				s.waitForRemoval(env)
 			})
 		},
@@ -245,10 +269,13 @@ func managersAndGateRestart() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 25 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, append(allManagers(1), gateName)...)
+			targetNodes(f, append(allManagers(1), topo.Gate)...)
 			f.Intensity = 6
 		},
-		Invariants: []string{checkNoDoubleBooking, checkConservation, checkOnce, checkNoStrayLoad, checkLiveness},
+		Invariants: []string{
+			invariant.NoDoubleBooking, invariant.Conservation, invariant.Once, invariant.NoStrayLoad,
+			invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a manager took over", "a restarted gate continued a job", "a job was COMPLETED",
 		},

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -34,16 +36,17 @@ func registrationStorm() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSlowCPU},
 		FaultsFrom: time.Millisecond, FaultsUntil: time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, managerName(0)) },
-		Invariants: []string{checkCapacity, checkNoStrayLoad, checkConservation, checkLiveness},
+		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
+		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a registration was made again", "a job was COMPLETED"},
 		Body: func(s *Stage) {
-			sent, registered := orderedMap[string, int]{}, orderedMap[string, bool]{}
+			sent, registered := map[string]int{}, map[string]bool{}
 			s.World.Observe(func(o check.Observation) {
 				if f, ok := o.Event.(fact.Heartbeat); ok {
-					if *sent.get(o.Node)++; f.Answered {
-						*registered.get(o.Node) = true
-					} else if *sent.get(o.Node) > 1 && registered.find(o.Node) == nil {
+					sent[o.Node]++
+					if f.Answered {
+						registered[o.Node] = true
+					} else if sent[o.Node] > 1 && !registered[o.Node] {
 						s.Run.Reached("a registration was made again")
 					}
 				}
@@ -52,10 +55,10 @@ func registrationStorm() *Scenario {
 				spec := s.job("j", 40, time.Second)
 				spec.Workflows[0].Cores = 4
 				s.runTogether(env, c, []protocol.JobSpec{spec})
-				for len(registered.order) < s.Shape.Workers && env.Now() < core.Instant(stormBound) {
+				for len(registered) < s.Shape.Workers && env.Now() < core.Instant(stormBound) {
 					s.sleep(env, 100*time.Millisecond)
 				}
-				if n := len(registered.order); n < s.Shape.Workers {
+				if n := len(registered); n < s.Shape.Workers {
 					s.Run.Errorf("%d of %d workers are registered after %v", n, s.Shape.Workers, stormBound)
 				}
 			})
@@ -82,7 +85,8 @@ func reconnectFlood() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultReset},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
 		Invariants: []string{
-			checkConservation, checkOnce, checkNoStrayLoad, checkClientOrder, checkCapacity, checkLiveness,
+			invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.ClientOrder, invariant.Capacity,
+			invariant.Liveness,
 		},
 		Sometimes: []string{
 			"an entry came twice", "a full queue refused", "a job was COMPLETED",
@@ -118,12 +122,12 @@ func (s *Stage) breakAll(halfOpen bool) {
 		how = s.World.HalfOpen
 	}
 	for i := range s.Shape.Clients {
-		how(gateName, clientName(i))
+		how(topo.Gate, topo.Client(i))
 	}
 	for dc := range s.Shape.Datacenters {
-		how(gateName, managerName(dc))
+		how(topo.Gate, topo.Manager(dc))
 		for i := range s.Shape.Workers {
-			how(managerName(dc), workerName(dc, i))
+			how(topo.Manager(dc), topo.Worker(dc, i))
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -34,8 +36,8 @@ func sameKey() *Scenario {
 			sim.FaultCut, sim.FaultReset, sim.FaultSlowLink, sim.FaultHold, sim.FaultHalfOpen,
 		},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 4 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, gateName, clientName(0), clientName(1)) },
-		Invariants: []string{checkOneKeyOneJob, checkCapacity, checkNoResidue},
+		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Gate, topo.Client(0), topo.Client(1)) },
+		Invariants: []string{invariant.OneKeyOneJob, invariant.Capacity, invariant.NoResidue},
 		Sometimes: []string{
 			"a key was known", "another payload was refused", "the key of a forgotten job was known",
 		},
@@ -55,9 +57,10 @@ func sameKey() *Scenario {
 					})
 					_ = storm.Wait()
 					// After 6 s the job is forgotten and its key is not; after 30 s both are.
-					after := check.Draw(s.Run, clientName(i)+" asks again after",
+					after := check.Draw(s.Run, topo.Client(i)+" asks again after",
 						0, 6*time.Second, 30*time.Second)
-					if s.sleep(env, after); after > 0 {
+					s.sleep(env, after)
+					if after > 0 {
 						s.submitOnce(env, c, s.job("j", 20, time.Second))
 					}
 					s.waitForRemoval(env)
@@ -69,7 +72,7 @@ func sameKey() *Scenario {
 
 // submitOnce submits a job and, if it is accepted, waits for its end.
 func (s *Stage) submitOnce(env core.Env, c *client.Client, spec protocol.JobSpec) {
-	job, err := s.register(env, c, spec)
+	job, err := s.audit.Register(env, c, spec)
 	if errors.Is(err, rpc.Conflict) {
 		s.Run.Reached("another payload was refused")
 	}
@@ -98,10 +101,10 @@ func dispatchAgain() *Scenario {
 		},
 		FaultsFrom: 300 * time.Millisecond, FaultsUntil: 4 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, managerName(0), managerName(1))
+			targetNodes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
 		},
-		Invariants: []string{checkCapacity, checkNoStrayLoad, checkConservation, checkLiveness},
+		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -123,7 +126,7 @@ func moreThanFits() *Scenario {
 		ID: "more-than-fits", Family: "capacity and core allocation",
 		Line:       "jobs need more cores than there are: they wait for their turn, and no core is allocated twice",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 3, Cores: 2},
-		Invariants: []string{checkCapacity, checkNoStrayLoad, checkConservation, checkNoResidue},
+		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.NoResidue},
 		Sometimes:  []string{"a job was QUEUED", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {

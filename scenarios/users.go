@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -22,7 +23,7 @@ func usersResumed() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 2 },
-		Invariants: []string{checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
 		Body: oneJob(1, 8*time.Second, func(s *Stage, spec *protocol.JobSpec) {
 			w := &spec.Workflows[0]

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -30,7 +32,7 @@ func oneJobFails() *Scenario {
 			tail := check.Draw(s.Run, "the wide job's tail", 0, 0, ms, 20*ms, 200*ms)
 			s.Shape.Engines = []Engine{{"wide", load.Script{Latency: ms, Tail: tail}}}
 		},
-		Invariants: []string{checkNoPushUnderReject, checkConservation},
+		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation},
 		Sometimes:  []string{"a push failed", "another job was pushed after one had failed"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
@@ -63,12 +65,12 @@ func twoTakers() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 2, Cores: 8,
 			Gate: func(c *gate.Config) { c.PushInterval = 20 * time.Millisecond },
 		},
-		Invariants: []string{checkOnce, checkConservation},
+		Invariants: []string{invariant.Once, invariant.Conservation},
 		Sometimes: []string{
 			"push and flush both took windows of a job", "a window was taken again, revised",
 		},
 		Body: func(s *Stage) {
-			s.slow(gateName)
+			s.slow(topo.Gate)
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec

@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -53,10 +55,10 @@ func deathBeforeAnswer() *Scenario {
 		FaultsFrom: 450 * time.Millisecond, FaultsUntil: 1600 * time.Millisecond,
 		Aim: func(f *sim.Faults) {
 			f.Intensity = 3
-			f.Nodes[sim.FaultSlowLink] = []string{workerName(0, 0), workerName(0, 1)}
+			f.Nodes[sim.FaultSlowLink] = []string{topo.Worker(0, 0), topo.Worker(0, 1)}
 			f.Nodes[sim.FaultHold] = f.Nodes[sim.FaultSlowLink]
 		},
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes:  []string{"a successor was opened", "a job was COMPLETED", "a stream was closed"},
 		Body: oneJob(20, 5*time.Second, func(s *Stage, spec *protocol.JobSpec) {
 			spec.Workflows[0].Cores = 2
@@ -72,10 +74,12 @@ func deathInMidRun() *Scenario {
 		Shape:      shortTimeoutShape(3, 2),
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 5 * time.Second,
-		Aim:        func(f *sim.Faults) { f.Intensity = 2 },
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkOnce, checkCapacity, checkLiveness},
-		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
-		Body:       oneJob(30, 10*time.Second, nil),
+		Aim: func(f *sim.Faults) { f.Intensity = 2 },
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.Once, invariant.Capacity, invariant.Liveness,
+		},
+		Sometimes: []string{"a successor was opened", "a job was COMPLETED"},
+		Body:      oneJob(30, 10*time.Second, nil),
 	}
 }
 
@@ -89,13 +93,15 @@ func deathAfterLastEntry() *Scenario {
 		FaultsFrom: 1300 * time.Millisecond, FaultsUntil: 2300 * time.Millisecond,
 		Aim: func(f *sim.Faults) {
 			for _, kind := range []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold} {
-				f.Nodes[kind] = []string{managerName(0)}
+				f.Nodes[kind] = []string{topo.Manager(0)}
 			}
 			f.Intensity = 2
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkAggregateOnce, checkLiveness},
-		Sometimes:  []string{"a stream was closed", "a job was COMPLETED"},
-		Body:       oneJob(40, time.Second, nil),
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.AggregateOnce, invariant.Liveness,
+		},
+		Sometimes: []string{"a stream was closed", "a job was COMPLETED"},
+		Body:      oneJob(40, time.Second, nil),
 	}
 }
 
@@ -108,7 +114,7 @@ func successorsDie() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 800 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 8 },
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness},
 		Sometimes:  []string{"a successor had a successor", "a job was COMPLETED"},
 		Body:       oneJob(20, 16*time.Second, nil),
 	}
@@ -125,11 +131,11 @@ func suspectedAndBack() *Scenario {
 		},
 		FaultsFrom: time.Second, FaultsUntil: 7 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, workerName(0, 0), workerName(0, 1), workerName(0, 2))
-			f.Nodes[sim.FaultWallJump] = append([]string{managerName(0)}, f.Nodes[sim.FaultPause]...)
+			targetNodes(f, topo.Worker(0, 0), topo.Worker(0, 1), topo.Worker(0, 2))
+			f.Nodes[sim.FaultWallJump] = append([]string{topo.Manager(0)}, f.Nodes[sim.FaultPause]...)
 			f.Intensity = 4
 		},
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes: []string{
 			"a suspected worker came back", "a worker was thought dead", "a successor was opened",
 		},
@@ -154,10 +160,10 @@ func zombies() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPartitionPartial, sim.FaultPartitionOneWay, sim.FaultHold},
 		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, workerName(0, 0), workerName(0, 1))
+			targetNodes(f, topo.Worker(0, 0), topo.Worker(0, 1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkOnce, checkCapacity},
+		Invariants: []string{invariant.Conservation, invariant.NoStrayLoad, invariant.Once, invariant.Capacity},
 		Sometimes: []string{
 			"a worker was thought dead", "refused load was counted", "a successor was opened",
 			"an entry came after its stream was closed",
@@ -175,10 +181,12 @@ func neverReplaced() *Scenario {
 		Shape:      shortTimeoutShape(2, 1),
 		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 3 * time.Second,
-		Aim:        func(f *sim.Faults) { f.Nodes[sim.FaultCrashForGood] = []string{workerName(0, 0)} },
-		Invariants: []string{checkConservation, checkLiveness, checkTerminalState, checkNoResidue},
-		Sometimes:  []string{"a stream was closed", "a job was COMPLETED"},
-		Body:       oneJob(20, 6*time.Second, nil),
+		Aim: func(f *sim.Faults) { f.Nodes[sim.FaultCrashForGood] = []string{topo.Worker(0, 0)} },
+		Invariants: []string{
+			invariant.Conservation, invariant.Liveness, invariant.TerminalState, invariant.NoResidue,
+		},
+		Sometimes: []string{"a stream was closed", "a job was COMPLETED"},
+		Body:      oneJob(20, 6*time.Second, nil),
 	}
 }
 
@@ -192,7 +200,10 @@ func lostPolicies() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
-		Invariants: []string{checkConservation, checkNoStrayLoad, checkTerminalState, checkLiveness, checkOneOutcome},
+		Invariants: []string{
+			invariant.Conservation, invariant.NoStrayLoad, invariant.TerminalState, invariant.Liveness,
+			invariant.OneOutcome,
+		},
 		Sometimes: []string{
 			"a job was FAILED", "a job was COMPLETED", "a successor was opened", "a stream was closed",
 		},
@@ -224,7 +235,7 @@ func remainderOfShares() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
 		FaultsFrom: time.Second, FaultsUntil: 3 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 1 },
-		Invariants: []string{checkConservation, checkQuantiles, checkNoStrayLoad, checkCapacity},
+		Invariants: []string{invariant.Conservation, invariant.Quantiles, invariant.NoStrayLoad, invariant.Capacity},
 		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
 		Body: oneJob(37, 7*time.Second, func(s *Stage, spec *protocol.JobSpec) {
 			spec.Workflows[0].Cores = check.Draw(s.Run, "cores", uint32(5), 4)
@@ -239,7 +250,7 @@ func sameNameTwice() *Scenario {
 		Line: "a second worker registers under the name of one that runs load: " +
 			"the newer one stays, the older one stops, and no load is sent twice",
 		Shape:      shortTimeoutShape(2, 2),
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes:  []string{"a worker was displaced", "a successor was opened", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -251,10 +262,10 @@ func sameNameTwice() *Scenario {
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 100*time.Millisecond))
 				s.Host.Boot("w-other", func(env core.Env) {
-					s.runWorkerAs(env, 0, "w-other", workerName(0, 0))
+					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
 				if s.World != nil { // as if both had one configuration: answers go by connection, not by name
-					s.World.SetPeerName(s.World.Node("w-other"), workerName(0, 0))
+					s.World.SetPeerName(s.World.Node("w-other"), topo.Worker(0, 0))
 				}
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)
@@ -273,8 +284,10 @@ func replacedWithEmptyState() *Scenario {
 		Shape:      shortTimeoutShape(3, 2),
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold},
 		FaultsFrom: time.Second, FaultsUntil: 7 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, managerName(0)) },
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkOnce, checkCapacity, checkLiveness},
+		Aim: func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
+		Invariants: []string{
+			invariant.NoStrayLoad, invariant.Conservation, invariant.Once, invariant.Capacity, invariant.Liveness,
+		},
 		Sometimes: []string{
 			"a stream was closed", "a successor was opened", "an entry came after its stream was closed",
 			"a job was COMPLETED",
@@ -288,7 +301,7 @@ func replacedWithEmptyState() *Scenario {
 				}
 				for n := range 4 {
 					s.sleep(env, time.Duration(env.Rand().Int64N(int64(1800*time.Millisecond))))
-					node := s.World.Node(workerName(0, n%3))
+					node := s.World.Node(topo.Worker(0, n%3))
 					if n > 0 && check.Draw(s.Run, "replaced "+number(n), true, true, false) {
 						node.Restart()
 					} else if n == 0 {
@@ -316,9 +329,11 @@ func workerDies() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Invariants: []string{checkConservation, checkCauses, checkCapacity, checkNoStrayLoad, checkLiveness},
-		Sometimes:  []string{"a stream was closed", "a worker was thought dead", "a job was COMPLETED"},
-		Body:       twoRounds,
+		Invariants: []string{
+			invariant.Conservation, invariant.Causes, invariant.Capacity, invariant.NoStrayLoad, invariant.Liveness,
+		},
+		Sometimes: []string{"a stream was closed", "a worker was thought dead", "a job was COMPLETED"},
+		Body:      twoRounds,
 	}
 }
 
@@ -336,10 +351,10 @@ func workerCutOff() *Scenario {
 		},
 		FaultsFrom: time.Second, FaultsUntil: 60 * time.Second,
 		Aim: func(f *sim.Faults) {
-			targetNodes(f, workerName(0, 0), workerName(1, 1))
+			targetNodes(f, topo.Worker(0, 0), topo.Worker(1, 1))
 			f.Intensity = 2
 		},
-		Invariants: []string{checkNoStrayLoad, checkConservation, checkCapacity, checkLiveness},
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes: []string{
 			"a suspected worker came back", "a worker was thought dead",
 			"a worker that was cut off stopped by itself", "refused load was counted",

@@ -10,13 +10,13 @@ import (
 func TestEveryScenarioAndInvariantIsRegistered(t *testing.T) {
 	made, called := map[string]string{}, map[string]bool{}
 	for _, s := range ours(t) {
-		if s.folder() != "scenarios" || s.test {
+		if !strings.HasPrefix(s.name, "scenarios/") || s.test {
 			continue
 		}
 		ast.Inspect(s.syntax, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
-				invariant := strings.HasPrefix(s.name, "scenarios/invariant_") && strings.HasPrefix(n.Name.Name, "new")
+				invariant := s.folder() == "scenarios/internal/invariant" && strings.HasPrefix(n.Name.Name, "new")
 				if n.Recv == nil && !n.Name.IsExported() && (invariant || makesScenarios(n)) {
 					made[n.Name.Name] = s.name
 				}
@@ -33,7 +33,7 @@ func TestEveryScenarioAndInvariantIsRegistered(t *testing.T) {
 	}
 	for name, file := range made {
 		if !called[name] {
-			t.Errorf("%s: %s is never called: add it to its family, or to All (catalog.go) or Invariants (registry.go)",
+			t.Errorf("%s: %s is never called: add it to its family, or to All (catalog.go) or Audit.All",
 				file, name)
 		}
 	}

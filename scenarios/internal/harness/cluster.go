@@ -1,0 +1,237 @@
+// Package harness boots the cluster of a scenario: real gates, managers, workers and clients, with engines whose target
+// is a script.
+//
+// A [Cluster] runs on a [Host], which is a simulated World or this machine. It tells its audit what the invariants have
+// to know of the nodes' configurations.
+package harness
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// Host runs nodes. It has the methods of scenarios.Host.
+type Host interface {
+	Boot(name string, boot func(core.Env))
+	Workload(node, name string, f func(core.Env))
+	Address(name string) string
+}
+
+// Simulated is a Host in a World.
+type Simulated struct {
+	World        *sim.World
+	Certificates *bool // whether nodes have some; it is read when they boot
+}
+
+// Boot implements Host.
+func (h Simulated) Boot(name string, boot func(core.Env)) {
+	if node := h.World.AddNode(name, boot); *h.Certificates {
+		roles := map[byte]string{'c': "client", 'g': "gate", 'm': "manager", 'w': "worker"}
+		node.SetIdentity(name, roles[name[0]])
+	}
+}
+
+// Workload implements Host.
+func (h Simulated) Workload(node, name string, f func(core.Env)) {
+	h.World.Workload(h.World.Node(node), name, f)
+}
+
+// Address implements Host.
+func (h Simulated) Address(name string) string { return name + ":7400" }
+
+// Engine is an engine of every worker, and the name by which a job chooses it.
+type Engine struct {
+	Name   string
+	Script load.Script
+}
+
+// Cluster is the nodes of one run. Its shape and the configuration of its gates are those of the Audit.
+type Cluster struct {
+	Host    Host
+	Audit   *invariant.Audit
+	Engines []Engine
+	Disk    *memory.Faults // of a gate with a ledger of its own
+
+	// These change the configuration of a node that boots.
+	Manager func(datacenter int, c *manager.Config)
+	Worker  func(c *worker.Config)
+	Client  func(c *client.Config)
+
+	mu    sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	roles map[string]Role
+}
+
+// Role is what a node of a cluster runs.
+type Role interface{ Run() error }
+
+// Roles returns the latest role of each node, for tests that inspect them.
+func (c *Cluster) Roles() map[string]Role {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return maps.Clone(c.roles)
+}
+
+// Boot starts the gates, the managers and the workers. The workload starts the clients.
+func (c *Cluster) Boot() {
+	shape := c.Audit.Shape
+	if shape.Gates > 0 {
+		c.bootGates()
+	} else {
+		c.bootGate()
+	}
+	for dc := range shape.Datacenters {
+		for _, name := range shape.ManagersOf(topo.Datacenter(dc)) {
+			c.Host.Boot(name, func(env core.Env) {
+				if name != topo.Manager(dc) {
+					_ = env.Sleep(env.Context(), 50*time.Millisecond) // the first one leads
+				}
+				c.RunManager(env, dc, name)
+			})
+		}
+		for i := range shape.Workers {
+			name := topo.Worker(dc, i)
+			c.Host.Boot(name, func(env core.Env) { c.RunWorker(env, dc, name, name) })
+		}
+	}
+}
+
+// bootGate starts a gate without peers.
+func (c *Cluster) bootGate() {
+	c.Host.Boot(topo.Gate, func(env core.Env) {
+		config, disk := c.Audit.Gate, &c.Audit.Disk
+		config.Listen = c.Host.Address(topo.Gate)
+		if c.Disk == nil {
+			c.serve(env, topo.Gate, func() (Role, error) { return gate.New(env, config) })
+			return
+		}
+		disk.Faults = memory.Faults{Latency: c.Disk.Latency} // a gate that cannot write at its first start ends
+		config.Ledger = disk.Open(env)
+		c.serve(env, topo.Gate, func() (Role, error) {
+			defer func() { disk.Faults = *c.Disk }()
+			return gate.New(env, config)
+		})
+	})
+}
+
+// bootGates starts several gates, and the ledger that they share.
+func (c *Cluster) bootGates() {
+	ledger := c.Host.Address(topo.Ledger)
+	c.Host.Boot(topo.Ledger, func(env core.Env) { _ = c.Audit.Ledger.Run(env, ledger) })
+	for _, name := range c.Audit.Shape.GateNames() {
+		c.Host.Boot(name, func(env core.Env) {
+			config := c.Audit.Gate
+			config.Listen = c.Host.Address(name)
+			shared, err := memory.Dial(env, name+":7500", core.Address(ledger))
+			if err != nil {
+				c.Audit.Run.Errorf("%s: %v", name, err)
+				return
+			}
+			config.Ledger = shared
+			c.serve(env, name, func() (Role, error) { return gate.New(env, config) })
+		})
+	}
+}
+
+// gateAddresses returns the addresses of all gates, as a configuration has them. The list begins with the gate of the
+// given number, or with that number modulo the number of gates.
+func (c *Cluster) gateAddresses(first int) core.Address {
+	names := c.Audit.Shape.GateNames()
+	first %= len(names)
+	var addresses []string
+	for _, name := range slices.Concat(names[first:], names[:first]) {
+		addresses = append(addresses, c.Host.Address(name))
+	}
+	return core.Address(strings.Join(addresses, ","))
+}
+
+// RunManager runs a manager of a datacenter on a node.
+func (c *Cluster) RunManager(env core.Env, dc int, node string) {
+	config := manager.DefaultConfig()
+	config.Datacenter = topo.Datacenter(dc)
+	config.Listen, config.Gate = c.Host.Address(node), c.gateAddresses(0)
+	config.Retention = invariant.Retention
+	c.Manager(dc, &config)
+	if c.Audit.Shape.Standbys > 0 {
+		c.Audit.RecordGateTimeout(cmp.Or(config.GateTimeout, 30*time.Second))
+	}
+	c.serve(env, node, func() (Role, error) { return manager.New(env, config) })
+}
+
+// RunWorker runs a worker of a datacenter on a node, under a name.
+func (c *Cluster) RunWorker(env core.Env, dc int, node, name string) {
+	config := worker.DefaultConfig()
+	config.Name, config.Cores = name, c.Audit.Shape.Cores
+	config.Listen, config.Manager = c.Host.Address(node), core.Address(c.Host.Address(topo.Manager(dc)))
+	for i := range c.Audit.Shape.Standbys {
+		config.Standbys = append(config.Standbys, core.Address(c.Host.Address(topo.Standby(dc, i))))
+	}
+	// Entries and marks that were lost are resent well before the worker drops them.
+	config.Retention, config.Resend = invariant.Retention, invariant.Retention/4
+	tap := c.Audit.NewTap(node)
+	for _, e := range c.Engines {
+		engine, err := load.NewScripted(load.ScriptedConfig{Script: e.Script, Tap: tap})
+		if err != nil {
+			c.Audit.Run.Errorf("%s: %v", config.Name, err)
+			return
+		}
+		config.Engines = append(config.Engines, worker.Engine{Name: e.Name, Engine: engine})
+	}
+	c.Worker(&config)
+	tap.Configured(&config)
+	c.serve(env, node, func() (Role, error) { return worker.New(env, config) })
+}
+
+// NewClient makes a client on its node and serves it in a task. first is the number of the gate that it calls first.
+func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Client, error) {
+	config := client.DefaultConfig()
+	config.Listen, config.Gate = c.Host.Address(name), c.gateAddresses(first)
+	c.Client(&config)
+	made, err := client.New(env, config)
+	if err != nil {
+		return nil, err
+	}
+	c.record(name, made)
+	c.Audit.RecordClient(made, name)
+	env.Go("client", func() {
+		if err := made.Run(); err != nil {
+			env.Log().Error("client ended", "error", err)
+		}
+	})
+	return made, nil
+}
+
+// serve makes a role and runs it until the node stops.
+func (c *Cluster) serve(env core.Env, node string, newRole func() (Role, error)) {
+	r, err := newRole()
+	if err == nil {
+		c.record(node, r)
+		err = r.Run()
+	}
+	if err != nil {
+		env.Log().Error("node ended", "error", err)
+	}
+}
+
+func (c *Cluster) record(node string, r Role) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.roles == nil {
+		c.roles = map[string]Role{}
+	}
+	c.roles[node] = r
+}

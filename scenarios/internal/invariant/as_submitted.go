@@ -1,0 +1,244 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// asSubmitted compares what the gate states of each job with what its client submitted, and was answered. Other
+// invariants go by the gate's statements: that a job begins in its turn means little if the gate has forgotten whose
+// turn it is.
+//
+// A job has the priority, datacenters, limits and targets of its specification, and belongs to who submitted it. One
+// whose submission was answered before that of another was sent has a lower order. Workflows do not run for longer than
+// the job's deadline, with the extensions that the gate has granted. Time in which the job only waits in the queue does
+// not count.
+type asSubmitted struct {
+	timing
+	audit *Audit
+	jobs  orderedMap[string, statedJob]
+}
+
+// submittedJob is a job as its client knows it.
+type submittedJob struct {
+	job    string
+	client string
+	spec   protocol.JobSpec
+	// began is when the first submission under its key began, and answered when the first one was answered that made
+	// the job, or found it.
+	began, answered time.Duration
+}
+
+// statedJob is what the gate and the workers state of a job.
+type statedJob struct {
+	job        string
+	gate       life
+	planned    *fact.Planned
+	queued     *fact.StartQueued
+	shared     *bool     // it shares its targets; nil: it has taken none
+	running    int       // workflows
+	load       stopwatch // since the load of the last workflow began, while any is running
+	extensions uint32
+	ended      time.Duration
+	took       time.Duration // the longest time that load measured, without the delays of the gate
+	state      protocol.JobState
+}
+
+func newAsSubmitted(a *Audit) check.Invariant { return &asSubmitted{timing: a.timing(), audit: a} }
+
+// Name implements check.Invariant.
+func (c *asSubmitted) Name() string { return AsSubmitted }
+
+// Observe implements check.Invariant.
+func (c *asSubmitted) Observe(o check.Observation) error {
+	switch f := o.Event.(type) {
+	case fact.Planned:
+		j := c.job(f.Job)
+		j.planned, j.gate = &f, life{o.Node, o.Incarnation}
+	case fact.StartQueued:
+		c.job(f.Job).queued = &f
+	case fact.StartBegan:
+		c.job(f.Job).queued = &fact.StartQueued{
+			Job: f.Job, Priority: f.Priority, Order: f.Order, Owner: f.Owner, Datacenters: f.Datacenters,
+		}
+	case fact.TargetTaken:
+		c.job(f.Job).shared = &f.Shared
+	case fact.LoadAccepted:
+		if j := c.job(f.Stream.Job); f.Stream.Attempt == 1 && j.running > 0 {
+			j.load = c.start(topo.Gate, o.At)
+		}
+	case fact.WorkflowMoved:
+		c.workflowMoved(c.job(f.Job), f, o.At)
+	case fact.Extended:
+		c.job(f.Job).extensions++
+	case fact.State:
+		if j := c.job(f.Job); f.To.Terminal() {
+			j.state, j.ended = f.To, o.At
+			c.stopLoad(j, o.At)
+		}
+	}
+	return nil
+}
+
+func (c *asSubmitted) workflowMoved(j *statedJob, f fact.WorkflowMoved, at time.Duration) {
+	if f.To == protocol.WorkflowRunning {
+		j.running++
+	}
+	if f.From == protocol.WorkflowRunning {
+		j.running--
+		if j.running == 0 {
+			c.stopLoad(j, at)
+		}
+	}
+}
+
+// stopLoad records how long workflows of a job ran, when none does any more.
+func (c *asSubmitted) stopLoad(j *statedJob, at time.Duration) {
+	if c.measured() && j.load.at > 0 {
+		j.took = max(j.took, c.taken(j.load, topo.Gate, at))
+	}
+	j.load = stopwatch{}
+}
+
+func (c *asSubmitted) job(id string) *statedJob {
+	j := c.jobs.get(id)
+	j.job = id
+	return j
+}
+
+// End implements check.Invariant. Only then all clients have their answers.
+func (c *asSubmitted) End() error {
+	all := c.audit.allSubmissions()
+	for i := range all {
+		j := c.jobs.find(all[i].job)
+		if j == nil {
+			continue
+		}
+		if err := c.checkStated(&all[i], j); err != nil {
+			return err
+		}
+		if err := c.checkDeadline(&all[i].spec, j); err != nil {
+			return err
+		}
+	}
+	return c.checkOrder(all)
+}
+
+func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
+	if p := j.planned; p != nil && s.spec.Deadline > 0 && p.Deadline != s.spec.Deadline {
+		return fmt.Errorf("job %s has a deadline of %v, %s submitted %v", j.job, p.Deadline, s.client, s.spec.Deadline)
+	}
+	if p := j.planned; p != nil && s.spec.ResultWait > 0 && p.ResultWait != s.spec.ResultWait {
+		return fmt.Errorf("job %s waits %v for results, %s submitted %v", j.job, p.ResultWait, s.client,
+			s.spec.ResultWait)
+	}
+	if j.shared != nil && *j.shared != s.spec.ShareTarget {
+		return fmt.Errorf("job %s shares its targets: %v, %s submitted %v", j.job, *j.shared, s.client,
+			s.spec.ShareTarget)
+	}
+	q := j.queued
+	switch {
+	case q == nil:
+	case q.Priority != s.spec.Priority:
+		return fmt.Errorf("job %s has priority %d, %s submitted %d", j.job, q.Priority, s.client, s.spec.Priority)
+	case len(s.spec.Datacenters) > 0 && !slices.Equal(q.Datacenters, s.spec.Datacenters):
+		return fmt.Errorf("job %s runs in %v, %s submitted %v", j.job, q.Datacenters, s.client, s.spec.Datacenters)
+	case c.audit.Shape.Certificates && q.Owner != s.client:
+		return fmt.Errorf("job %s belongs to %q, %s submitted it", j.job, q.Owner, s.client)
+	}
+	return nil
+}
+
+// checkDeadline checks a job whose gate has no ledger: another one waits longer after a restart, and while it cannot
+// write. After a cancellation, or a failure, the gate waits for what was measured.
+func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error {
+	if !c.measured() || c.audit.Shape.Durable() || spec.Deadline == 0 || j.took == 0 {
+		return nil
+	}
+	within := spec.Deadline
+	for n := range j.extensions {
+		within += jobspec.Extension(spec.Extension, n)
+	}
+	if j.state == protocol.JobCancelled || j.state == protocol.JobFailed {
+		within += c.audit.Gate.CancelWait
+	}
+	if j.extensions > spec.Extensions || j.took > drifted(within)+deadlineSlack {
+		return fmt.Errorf("job %s ended %v, %v after its load had begun and with %d extensions: its client was "+
+			"promised %v", j.job, j.state, j.took, j.extensions, within)
+	}
+	return nil
+}
+
+// deadlineSlack is for the tasks of the gate to notice that a deadline has passed.
+const deadlineSlack = 2 * time.Second
+
+// checkOrder checks the order of jobs that the same gate accepted, or one that continues its jobs.
+func (c *asSubmitted) checkOrder(all []submittedJob) error {
+	if !c.measured() {
+		return nil
+	}
+	for _, a := range all {
+		for _, b := range all {
+			first, second := c.jobs.find(a.job), c.jobs.find(b.job)
+			if a.answered >= b.began || first == nil || second == nil || first.queued == nil || second.queued == nil ||
+				first.gate != second.gate && !c.audit.Shape.Durable() {
+				continue
+			}
+			if first.queued.Order >= second.queued.Order {
+				return fmt.Errorf("job %s has order %d, and its client had its answer before job %s was submitted, "+
+					"which has %d", a.job, first.queued.Order, b.job, second.queued.Order)
+			}
+		}
+	}
+	return nil
+}
+
+// submissions are those that were answered, and when the first one under each key began.
+type submissions struct {
+	began orderedMap[string, time.Duration]
+	all   []submittedJob
+}
+
+// elapsed returns the virtual time; 0 over TCP.
+func (a *Audit) elapsed() time.Duration {
+	if a.World == nil {
+		return 0
+	}
+	return a.World.Now()
+}
+
+// submitting records that a submission begins.
+func (a *Audit) submitting(key string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.submissions.began.find(key) == nil {
+		*a.submissions.began.get(key) = a.elapsed()
+	}
+}
+
+// submitted records the answer to a submission.
+func (a *Audit) submitted(by *client.Client, job string, spec protocol.JobSpec) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	node := a.clients[by]
+	if slices.ContainsFunc(a.submissions.all, func(other submittedJob) bool { return other.job == job }) {
+		return
+	}
+	a.submissions.all = append(a.submissions.all, submittedJob{
+		job: job, client: node, spec: spec, began: *a.submissions.began.get(spec.Name), answered: a.elapsed(),
+	})
+}
+
+func (a *Audit) allSubmissions() []submittedJob {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.submissions.all)
+}

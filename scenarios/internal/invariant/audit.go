@@ -1,0 +1,241 @@
+// Package invariant has what must hold in every run of every scenario, one invariant a file.
+//
+// An [Audit] is what the invariants of one run share: the [Truth] about what reached the target, what clients have
+// submitted and were told, and what the script expects. Invariants compare what the roles note (package core/fact)
+// with these; none queries a node about itself. Durations, and the order within one step, are checked in a World only.
+package invariant
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// The names of the invariants, which scenarios list as those that they check. They are the keys of failures.
+const (
+	Conservation      = "conservation"
+	Measured          = "what is measured counts"
+	Once              = "once"
+	NoPushUnderReject = "no push under REJECT"
+	WholeSnapshots    = "whole snapshots"
+	LateEntries       = "late is loud"
+	CallbackIsolation = "callback isolation"
+	Duplicates        = "duplicates are seen"
+	AggregateOnce     = "aggregate once"
+	TerminalState     = "terminal is terminal"
+	ClientOrder       = "client order"
+	PushLog           = "push log"
+	NoStrayLoad       = "no stray load"
+	Capacity          = "capacity"
+	NoDoubleBooking   = "no double booking"
+	OneKeyOneJob      = "one key, one job"
+	Quantiles         = "honest quantiles"
+	Causes            = "causes add up"
+	NoResidue         = "no residue"
+	Liveness          = "liveness"
+	OneOutcome        = "one outcome"
+	DependenciesFirst = "dependencies first"
+	InTurn            = "in turn"
+	Together          = "together"
+	Bounded           = "bounded"
+	AsSubmitted       = "as submitted"
+	AsChanged         = "as changed"
+	JobRegistry       = "job registry"
+	SingleOwner       = "single owner"
+)
+
+// Audit is what the invariants of one run share. Set its fields before All or Hold is called.
+type Audit struct {
+	Run   *check.Run
+	World *sim.World // nil over TCP
+	Truth *Truth
+	Shape topo.Shape
+	Gate  gate.Config
+
+	Disk   memory.Disk   // of the gate, if Shape.Disk is set
+	Ledger memory.Server // of several gates
+
+	// Disturbed is until when nodes are down or unreachable for reasons other than injected faults.
+	Disturbed time.Duration
+
+	leaders leaders
+
+	mu             sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	clients        map[*client.Client]string
+	witnesses      []*witness
+	plans          orderedMap[workflowKey, load.Plan] // of the workflows of the witnesses' jobs
+	policies       map[string]protocol.LostPolicy     // of the same jobs
+	undisturbed    []string                           // jobs whose workers and managers run on, see expectMeasured
+	silence        time.Duration                      // maximum of dead + grace over the workers
+	kept           time.Duration                      // maximum retention of the workers
+	gateTimeout    time.Duration                      // maximum of the managers with standbys
+	reads          *wholeSnapshots
+	registry       *jobRegistry
+	submissions    submissions
+	changes        asChanged
+	pressures      orderedMap[string, reading] // by datacenter
+	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
+	lives          *liveness
+	order          *clientOrder
+}
+
+// Retention is how long a simulated cluster keeps what has ended; it is short, so that a run covers the removal.
+const Retention = 2 * time.Second
+
+// NewAudit returns the audit of a run with a gate of short retention.
+func NewAudit(r *check.Run) *Audit {
+	config := gate.DefaultConfig()
+	config.Retention, config.KeyMemory, config.QueueWait = Retention, Retention, time.Minute
+	return &Audit{
+		Run: r, Truth: newTruth(), Gate: config, maxNoticeDelay: NoticeDelay,
+		clients: map[*client.Client]string{}, policies: map[string]protocol.LostPolicy{},
+	}
+}
+
+// Watch tells the audit its World, and the kinds of faults that are injected there.
+func (a *Audit) Watch(world *sim.World, faults []sim.FaultKind) {
+	a.World = world
+	if !slices.ContainsFunc(faults, func(kind sim.FaultKind) bool {
+		return kind != sim.FaultCrash && kind != sim.FaultCrashForGood
+	}) {
+		a.maxNoticeDelay = noticeDelayAfterCrash
+	}
+	a.Truth.watch(world)
+}
+
+// All returns a new set of all invariants.
+func (a *Audit) All() []check.Invariant {
+	return []check.Invariant{
+		a.Truth,
+		newConservation(a),
+		newMeasured(a),
+		newOnce(),
+		newWholeSnapshots(a),
+		newLateEntries(a),
+		newNoStrayLoad(a),
+		newCapacity(a),
+		newNoDoubleBooking(),
+		newHonestQuantiles(a),
+		newCausesAddUp(a),
+		newNoPushUnderReject(a),
+		newCallbackIsolation(a),
+		newDuplicatesAreSeen(),
+		newAggregateOnce(),
+		newTerminalIsTerminal(),
+		newClientOrder(a),
+		newPushLog(a),
+		newOneKeyOneJob(a),
+		newOneOutcome(a),
+		newDependenciesFirst(),
+		newInTurn(a),
+		newTogether(a),
+		newBounded(a),
+		newAsSubmitted(a),
+		newAsChanged(a),
+		newJobRegistry(a),
+		newNoResidue(a),
+		newLiveness(a),
+		&a.leaders,
+	}
+}
+
+// Hold has the run check all invariants, as they apply to its gates, and record its coverage states.
+func (a *Audit) Hold() {
+	for _, invariant := range a.All() {
+		if invariant.Name() == SingleOwner {
+			a.Run.Hold(invariant) // it sees all gates as they are
+			continue
+		}
+		if a.Shape.Durable() {
+			invariant = onDisk(invariant)
+		}
+		if a.Shape.Gates > 0 {
+			if !holdsAcrossGates(invariant.Name()) {
+				continue
+			}
+			invariant = &leadingGate{Invariant: invariant, ledger: &a.Ledger}
+		}
+		a.Run.Hold(invariant)
+	}
+	a.Run.Hold(newCoverage(a.Run))
+}
+
+// Forget drops what the audit has recorded, for a long run that holds no invariants.
+func (a *Audit) Forget() {
+	*a.Truth = *newTruth()
+	a.witnesses, a.plans = nil, orderedMap[workflowKey, load.Plan]{}
+	a.submissions, a.undisturbed = submissions{}, nil
+	clear(a.clients)
+	_ = a.All() // replaces those that the audit refers to, with their data
+}
+
+// Term is a gate that leads, and its token.
+type Term struct {
+	Node  string
+	Token uint64
+}
+
+// Leader returns the latest term. It is empty if the gate has no peers.
+func (a *Audit) Leader() Term { return Term{a.leaders.node, a.leaders.token} }
+
+// RecordClient records the node of a client.
+func (a *Audit) RecordClient(c *client.Client, node string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.clients[c] = node
+}
+
+// ExpectResume requires that the next session of a job continues right after a push.
+func (a *Audit) ExpectResume(job string, after uint64) { a.order.resumes[job] = after }
+
+// recordWorker records how long a worker may be without an answer, and how long it keeps entries that nobody takes; the
+// maximum of all workers counts.
+func (a *Audit) recordWorker(c *worker.Config) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.silence, a.kept = max(a.silence, c.Dead+c.Grace), max(a.kept, c.Retention)
+}
+
+// RecordGateTimeout records how long a manager with a standby answers workers although no gate answers it.
+func (a *Audit) RecordGateTimeout(d time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.gateTimeout = max(a.gateTimeout, d)
+}
+
+// earlierLeaders returns for how long a new leader waits until the one before it has certainly stopped.
+func (a *Audit) earlierLeaders() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.gateTimeout + a.gateTimeout/10
+}
+
+// keptByWorkers returns how long workers keep entries of ended attempts that nobody takes.
+func (a *Audit) keptByWorkers() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.kept
+}
+
+// givenUpAfter returns how long after its last answer a worker is considered lost, at the latest.
+func (a *Audit) givenUpAfter() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.silence + a.silence*time.Duration(manager.DefaultConfig().Margin)/100
+}
+
+// TookRareBranch reports whether nodes take a rare branch in this run.
+func (a *Audit) TookRareBranch(point string) bool {
+	return a.World != nil && slices.Contains(a.World.RareBranches(), sim.RareBranch{Point: point, Taken: true})
+}

@@ -1,0 +1,54 @@
+package invariant
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// drained is the part of capacity about workers that leave: once a worker has an answer to a heartbeat that it
+// sent after it began to leave, no manager assigns a new attempt to that process, not even one that shares cores. Load
+// that runs there already may get cores that others of its job have freed.
+type drained struct {
+	world   *sim.World // nil over TCP, where the process behind a worker's name is unknown
+	workers orderedMap[life, shutdownNotice]
+}
+
+// shutdownNotice records whether a worker that leaves has notified its manager.
+type shutdownNotice struct {
+	requested bool
+	sent      core.Instant // time of the first heartbeat that reports it
+	notified  bool
+}
+
+func (d *drained) observe(o check.Observation) error {
+	if d.world == nil {
+		return nil
+	}
+	switch f := o.Event.(type) {
+	case fact.Leaving:
+		d.workers.get(life{o.Node, o.Incarnation}).requested = true
+	case fact.Heartbeat:
+		w := d.workers.find(life{o.Node, o.Incarnation})
+		switch {
+		case w == nil || !w.requested:
+		case !f.Answered && w.sent == 0:
+			w.sent = f.At
+		case f.Answered && w.sent != 0 && f.At >= w.sent:
+			w.notified = true
+		}
+	case fact.Assigned:
+		node := d.world.Node(f.Worker)
+		if node == nil || !node.Up() {
+			return nil
+		}
+		if w := d.workers.find(life{f.Worker, node.Incarnation()}); w != nil && w.notified {
+			return fmt.Errorf("%s assigned %v to %s, although that worker had reported its shutdown",
+				o.Node, f.Stream, f.Worker)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// inTurn checks the order of starts. Among those that wait for their turn or for cores in a datacenter, the one
+// with the highest priority begins first; with equal priorities, the one whose job was accepted first. A start
+// that waits for anything else, such as a target or a missing datacenter, delays no other. Two jobs never use one
+// target at a time, unless both share it.
+//
+// In a cluster with certificates, clients take turns: while the first job of a client waits, only one job of each other
+// client begins, however many of them were accepted earlier. That is not checked with a ledger, whose jobs are observed
+// with a delay.
+type inTurn struct {
+	onDisk  bool
+	gate    int // the gate's incarnation; a restarted gate reports its queue and its targets again
+	starts  orderedMap[workflowKey, start]
+	targets orderedMap[string, []holder] // by target, in the order in which they took it
+}
+
+// start is a workflow that waits to be dispatched, as last reported.
+type start struct {
+	key         workflowKey
+	priority    uint32
+	order       uint64
+	owner       string
+	datacenters []string
+	waits       string                     // the reason; empty if it does not wait
+	overtaking  orderedMap[string, string] // by owner: the job that began while this one was the first of its own owner
+}
+
+// isBefore reports whether a start must begin before another one of the same owner or of lower priority.
+func (s *start) isBefore(f fact.StartBegan) bool {
+	return s.priority > f.Priority || s.priority == f.Priority && s.owner == f.Owner && s.order < f.Order
+}
+
+// holder is a job that has a target.
+type holder struct {
+	job    string
+	shared bool
+}
+
+func newInTurn(a *Audit) check.Invariant { return &inTurn{onDisk: a.Shape.Durable()} }
+
+// Name implements check.Invariant.
+func (c *inTurn) Name() string { return "in turn" }
+
+// Observe implements check.Invariant.
+func (c *inTurn) Observe(o check.Observation) error {
+	if o.Node == topo.Gate && o.Incarnation != c.gate {
+		*c = inTurn{gate: o.Incarnation, onDisk: c.onDisk}
+	}
+	switch f := o.Event.(type) {
+	case fact.StartQueued:
+		key := workflowKey{f.Job, f.Workflow}
+		s := c.starts.get(key)
+		s.key, s.priority, s.order, s.owner = key, f.Priority, f.Order, f.Owner
+		s.datacenters, s.waits = f.Datacenters, f.Why
+		if !s.waitsBehind() {
+			s.overtaking = orderedMap[string, string]{}
+		}
+		if f.Why == "" {
+			return c.overtake(fact.StartBegan{
+				Job: f.Job, Workflow: f.Workflow, Priority: f.Priority, Order: f.Order, Owner: f.Owner,
+				Datacenters: f.Datacenters,
+			})
+		}
+		c.takeBack(f.Job, f.Owner)
+	case fact.StartBegan:
+		return c.begin(f)
+	case fact.StartDropped:
+		c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
+	case fact.WorkflowMoved:
+		if s := c.starts.find(workflowKey{f.Job, f.Workflow}); s != nil && f.To.Ended() {
+			s.waits = ""
+		}
+	case fact.State:
+		if f.To.Terminal() {
+			c.end(f.Job)
+		}
+	case fact.TargetTaken:
+		return c.take(f)
+	case fact.TargetFreed:
+		c.free(f.Job, f.Target)
+	}
+	return nil
+}
+
+func (c *inTurn) begin(f fact.StartBegan) error {
+	c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
+	for _, s := range c.starts.order {
+		if s.waitsBehind() && overlap(s.datacenters, f.Datacenters) && s.isBefore(f) {
+			return fmt.Errorf("the start of %s/%s (priority %d, accepted as %d) begins while that of %s/%s "+
+				"(priority %d, accepted as %d) waits for its %s", f.Job, f.Workflow, f.Priority, f.Order,
+				s.key.job, s.key.workflow, s.priority, s.order, s.waits)
+		}
+	}
+	return c.overtake(f)
+}
+
+// overtake checks that the owner of a start which begins, or has cores, lets those of others have their turns.
+func (c *inTurn) overtake(f fact.StartBegan) error {
+	c.serve(f.Owner)
+	for _, s := range c.starts.order {
+		if !s.waitsBehind() || !overlap(s.datacenters, f.Datacenters) || s.priority != f.Priority ||
+			s.owner == f.Owner || c.onDisk || !c.isFirst(s) {
+			continue
+		}
+		earlier := s.overtaking.get(f.Owner)
+		if *earlier != "" && *earlier != f.Job {
+			return fmt.Errorf("jobs %s and %s of %s began while job %s of %s waited for its %s: clients take turns",
+				*earlier, f.Job, f.Owner, s.key.job, s.owner, s.waits)
+		}
+		*earlier = f.Job
+	}
+	return nil
+}
+
+// takeBack records that a start waits again, without cores: its job has overtaken nobody.
+func (c *inTurn) takeBack(job, owner string) {
+	for _, s := range c.starts.order {
+		if earlier := s.overtaking.find(owner); earlier != nil && *earlier == job {
+			*earlier = ""
+		}
+	}
+}
+
+// serve records that a job of an owner begins or has cores: those that wait for longer than its next one go first.
+func (c *inTurn) serve(owner string) {
+	for _, s := range c.starts.order {
+		if s.owner == owner {
+			s.overtaking = orderedMap[string, string]{}
+		}
+	}
+}
+
+// waitsBehind reports whether a start waits behind others, or for cores that others have.
+func (s *start) waitsBehind() bool { return s.waits == waitsForTurn || s.waits == waitsForRoom }
+
+// isFirst reports whether no earlier start of the same owner waits.
+func (c *inTurn) isFirst(s *start) bool {
+	return !slices.ContainsFunc(c.starts.order, func(other *start) bool {
+		return other.owner == s.owner && other.waits != "" && other.order < s.order
+	})
+}
+
+// Reasons for which a start waits behind others.
+const (
+	waitsForTurn = "turn"
+	waitsForRoom = "room"
+)
+
+func overlap(a, b []string) bool {
+	return slices.ContainsFunc(a, func(dc string) bool { return slices.Contains(b, dc) })
+}
+
+func (c *inTurn) take(f fact.TargetTaken) error {
+	holders := c.targets.get(f.Target)
+	for _, h := range *holders {
+		if h.job != f.Job && !(h.shared && f.Shared) {
+			return fmt.Errorf("target %s was taken by %s while %s had it, and not both share it",
+				f.Target, f.Job, h.job)
+		}
+	}
+	*holders = append(*holders, holder{f.Job, f.Shared})
+	return nil
+}
+
+func (c *inTurn) free(job, target string) {
+	holders := c.targets.get(target)
+	*holders = slices.DeleteFunc(*holders, func(h holder) bool { return h.job == job })
+}
+
+// end records a job's end: it no longer waits for anything, and releases its targets.
+func (c *inTurn) end(job string) {
+	for _, s := range c.starts.order {
+		if s.key.job == job {
+			s.waits = ""
+		}
+	}
+	for _, holders := range c.targets.order {
+		*holders = slices.DeleteFunc(*holders, func(h holder) bool { return h.job == job })
+	}
+}
+
+// End implements check.Invariant.
+func (c *inTurn) End() error { return nil }

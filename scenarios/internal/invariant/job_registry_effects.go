@@ -1,0 +1,63 @@
+package invariant
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// unanswered has what clients have requested under a key, to find out what happened to requests without an answer:
+// the gate notes what it does, but not for which client. A repeated request that it only recognized has changed
+// nothing.
+type unanswered struct {
+	submits, cancels []*check.Operation
+	ambiguous        bool // one action of the gate could belong to several requests
+}
+
+// add records an operation that may change something.
+func (a *unanswered) add(op *check.Operation) {
+	switch op.Input.(type) {
+	case submit:
+		a.submits = append(a.submits, op)
+	case cancel:
+		a.cancels = append(a.cancels, op)
+	}
+}
+
+// takeEffect marks the operation that the gate has just done as having taken effect: the only one without an answer.
+// again means that it had taken effect before: then the gate has just handled a retry of it as a new request.
+func (a *unanswered) takeEffect(operations []*check.Operation) (again bool) {
+	var one *check.Operation
+	for _, op := range operations {
+		if op.Ending == trace.Open {
+			a.ambiguous = a.ambiguous || one != nil
+			one = op
+		}
+	}
+	if one == nil || a.ambiguous {
+		a.ambiguous = true
+		return false
+	}
+	again = hasEffect(one)
+	one.TookEffect()
+	return again
+}
+
+// mayHaveEffect reports whether an operation has taken effect, as far as that is known.
+func (a *unanswered) mayHaveEffect(op *check.Operation) bool { return a.ambiguous || hasEffect(op) }
+
+func hasEffect(op *check.Operation) bool { return op.Effect != (trace.Stamp{}) }
+
+// resolve decides, once a run is over, whether requests whose clients gave up took effect.
+func (k *keyHistory) resolve(r *check.Run) {
+	k.history.Resolve()
+	for _, op := range slices.Concat(k.submits, k.cancels) {
+		switch op.Ending {
+		case trace.Open:
+			r.Reached("what a client gave up happened")
+		case trace.Void:
+			r.Reached("what a client gave up never happened")
+		}
+	}
+}

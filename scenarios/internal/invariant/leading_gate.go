@@ -1,0 +1,132 @@
+package invariant
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// leaders checks that gates lead one after another: what a gate writes once another one has begun to lead is not in the
+// ledger.
+type leaders struct {
+	node   string // the gate that leads, or has led last
+	token  uint64
+	stored orderedMap[checkpointOf, uint64] // the token of the last leader when a gate began to write a checkpoint
+}
+
+// checkpointOf names a checkpoint of a job by a gate.
+type checkpointOf struct {
+	gate, job string
+	number    uint64
+}
+
+// Name implements check.Invariant.
+func (c *leaders) Name() string { return SingleOwner }
+
+// Observe implements check.Invariant.
+func (c *leaders) Observe(o check.Observation) error {
+	switch f := o.Event.(type) {
+	case fact.TermBegan:
+		if f.Token == c.token {
+			return fmt.Errorf("%s and %s lead with token %d", c.node, o.Node, f.Token)
+		}
+		if f.Token > c.token {
+			c.node, c.token = o.Node, f.Token
+		}
+	case fact.Stored:
+		*c.stored.get(checkpointOf{o.Node, f.Job, f.Number}) = c.token
+	case fact.Saved:
+		began := *c.stored.get(checkpointOf{o.Node, f.Job, f.Number})
+		if c.token != 0 && o.Node != c.node && began == c.token { // a gate whose ledger has no lease notes no term
+			return fmt.Errorf("%s wrote checkpoint %d of job %s after %s had begun to lead", o.Node, f.Number, f.Job,
+				c.node)
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *leaders) End() error { return nil }
+
+// leadingGate shows an invariant one gate that is restarted, instead of several that lead one after another. What a
+// gate notes that does not lead any more is left out: its ledger refuses it.
+type leadingGate struct {
+	check.Invariant
+	ledger *memory.Server
+	node   string
+	token  uint64
+	terms  int
+	stored orderedMap[string, storedJob]
+}
+
+// storedJob is a job that the ledger has had.
+type storedJob struct {
+	id        string
+	forgotten bool
+}
+
+// Observe implements check.Invariant.
+func (c *leadingGate) Observe(o check.Observation) error {
+	if !topo.IsGate(o.Node) {
+		return c.Invariant.Observe(o)
+	}
+	if f, is := o.Event.(fact.TermBegan); is && f.Token > c.token {
+		c.node, c.token = o.Node, f.Token
+		c.terms++
+	}
+	if o.Node != c.node {
+		return nil
+	}
+	o.Node, o.Incarnation = topo.Gate, c.terms
+	if err := c.Invariant.Observe(o); err != nil {
+		return err
+	}
+	switch f := o.Event.(type) {
+	case fact.Saved:
+		c.stored.get(f.Job).id = f.Job
+	case fact.Restored:
+		c.stored.get(f.Job).id = f.Job
+	case fact.Forgotten:
+		c.stored.get(f.Job).forgotten = true
+	case fact.TermBegan:
+		return c.forgetRemoved(o)
+	}
+	return nil
+}
+
+// forgetRemoved notes that jobs are forgotten that the gate before had removed from the ledger when it failed, and did
+// not come to note.
+func (c *leadingGate) forgetRemoved(o check.Observation) error {
+	for _, j := range c.stored.order {
+		if j.forgotten || c.ledger.Has("job/"+j.id+"/state") {
+			continue
+		}
+		j.forgotten = true
+		o.Event = fact.Forgotten{Job: j.id}
+		if err := c.Invariant.Observe(o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Scan implements check.Scanner.
+func (c *leadingGate) Scan() error {
+	if scanner, ok := c.Invariant.(check.Scanner); ok {
+		return scanner.Scan()
+	}
+	return nil
+}
+
+// holdsAcrossGates reports whether an invariant applies to several gates. Those that do not measure how fast one gate
+// reacts.
+func holdsAcrossGates(name string) bool {
+	switch name {
+	case NoPushUnderReject, Liveness, NoResidue, OneOutcome:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,304 @@
+package invariant
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// liveness checks that everything ends. Once faults stop, a job is terminal within its deadline, including
+// extensions, + dead + grace + its result wait + 10 s, unless its gate is gone. That counts from the last start of its
+// load; a job that has to wait in the queue may do so for its queue wait. Every client that follows it
+// learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it learns
+// that the job is unknown. A deadline is extended only after progress. No attempt is forgotten (see attemptLiveness).
+// Each job ends as its scenario expects, and a node whose shutdown was requested stops in time. All this is about
+// durations, so nothing is checked over TCP.
+type liveness struct {
+	timing
+	silence  time.Duration // dead + grace
+	jobs     orderedMap[string, running]
+	follows  orderedMap[sessionKey, following]
+	leaving  orderedMap[life, departure]
+	attempts attemptLiveness
+	next     time.Duration // no scan is due before
+}
+
+// scanInterval is the virtual time between scans; the bounds are seconds. The cost of a scan grows with the cluster,
+// and so does the number of steps: scans at a fixed number of steps would cost its square.
+const scanInterval = 100 * time.Millisecond
+
+// departure is a node whose shutdown was requested.
+type departure struct {
+	life  life
+	since stopwatch
+	done  bool // the shutdown waits for nothing more
+}
+
+// maxShutdownTime is the maximum duration of a shutdown: the default maximum of the roles, and some time to report it.
+const maxShutdownTime = 30*time.Second + 5*time.Second
+
+type running struct {
+	job      string
+	since    time.Duration // time of its acceptance, later of its last start, and then of its end
+	bound    time.Duration
+	wait     time.Duration // that it may wait in the queue
+	waited   bool          // it had to
+	terminal bool
+	result   bool // there is a result to push
+	progress bool // something was counted since its deadline was last extended
+	complete bool // its scenario expects that it completes
+	gate     life
+	gone     time.Duration // when its gate was first seen to be gone; 0 if it is up
+	delayed  time.Duration // delay of its gate when it was accepted
+}
+
+type following struct {
+	key     sessionKey
+	job     *running
+	learned bool
+	gone    bool // closed, or notified that the job is unknown
+}
+
+// NoticeDelay is the maximum time after a job's end, and after the last fault, until a running client learns of
+// the end. The client notices a broken connection by its call's timeout or by silence, 5 s each, and retries
+// after at most 2 s. If a fault left a connection half-open, that may happen twice.
+const NoticeDelay = 30 * time.Second
+
+func newLiveness(a *Audit) check.Invariant {
+	defaults := worker.DefaultConfig()
+	c := &liveness{timing: a.timing(), silence: defaults.Dead + defaults.Grace}
+	c.attempts = attemptLiveness{timing: c.timing, audit: a}
+	a.lives = c
+	return c
+}
+
+// ExpectCompleted requires that a job, if accepted, ends COMPLETED: its script knows that nothing prevents that.
+func (a *Audit) ExpectCompleted(job string) { a.lives.jobs.get(job).complete = true }
+
+// ExpectEndWithin requires that a job, if accepted, ends within d.
+func (a *Audit) ExpectEndWithin(job string, d time.Duration) {
+	j := a.lives.jobs.get(job)
+	j.bound, j.wait = drifted(d), 0
+}
+
+// Name implements check.Invariant.
+func (c *liveness) Name() string { return "liveness" }
+
+// Observe implements check.Invariant.
+func (c *liveness) Observe(o check.Observation) error {
+	if !c.measured() {
+		return nil
+	}
+	c.attempts.observe(o)
+	switch f := o.Event.(type) {
+	case fact.Planned:
+		*c.jobs.get(f.Job) = running{
+			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
+			bound: drifted(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: drifted(f.QueueWait),
+		}
+	case fact.Restored:
+		j := c.jobs.get(f.Job)
+		j.gate, j.gone, j.delayed, j.terminal = life{o.Node, o.Incarnation}, 0, c.delayed(o.Node), f.State.Terminal()
+	case fact.Applied:
+		j := c.jobs.get(f.Stream.Job)
+		j.progress = j.progress || f.Delta.Planned() > 0
+	case fact.StartQueued:
+		if j := c.jobs.get(f.Job); f.Why != "" {
+			j.waited = true
+		}
+	case fact.Opened:
+		if f.Stream.Attempt == 1 {
+			c.jobs.get(f.Stream.Job).since = o.At
+		}
+	case fact.Extended:
+		return c.extend(f)
+	case fact.Leaving:
+		d := c.leaving.get(life{o.Node, o.Incarnation})
+		if d.life.node == "" {
+			*d = departure{life: life{o.Node, o.Incarnation}, since: c.start(o.Node, o.At)}
+		}
+		d.done = f.Waits == ""
+		if d.done {
+			return c.leftInOrder(d.life)
+		}
+	case fact.State:
+		if j := c.jobs.get(f.Job); f.To.Terminal() {
+			j.terminal, j.since = true, o.At
+			if j.complete && f.To != protocol.JobCompleted {
+				return fmt.Errorf("job %s ended %v, and nothing kept it from completing", f.Job, f.To)
+			}
+		}
+	case fact.Ended:
+		c.jobs.get(f.Job).result = true
+		lacks := f.Totals.NotSent[stats.Cancelled] + f.LostAtMost + f.Missing
+		j := c.jobs.get(f.Job)
+		j.result = true
+		if j.complete && lacks > 0 {
+			return fmt.Errorf("result %d of job %s lacks %d arrivals, and nothing kept it from completing",
+				f.Revision, f.Job, lacks)
+		}
+	case fact.Followed:
+		key := sessionKey{life{o.Node, o.Incarnation}, f.Job}
+		*c.follows.get(key) = following{key: key, job: c.jobs.get(f.Job)}
+	case fact.Learned:
+		c.session(o, f.Job).learned = true
+	case fact.Unfollowed:
+		c.session(o, f.Job).gone = true
+	case fact.GateGone:
+		return c.gaveUp(c.session(o, f.Job), o.At)
+	case fact.NotFinished:
+		return c.lost(c.session(o, f.Job), o.At)
+	}
+	return nil
+}
+
+// extend checks the extension of a deadline.
+func (c *liveness) extend(f fact.Extended) error {
+	j := c.jobs.get(f.Job)
+	j.bound += drifted(f.By)
+	if !j.progress {
+		return fmt.Errorf("the deadline of %s was put off for the %d. time, and nothing was counted since "+
+			"the last", f.Job, f.Count)
+	}
+	j.progress = false
+	return nil
+}
+
+func (c *liveness) session(o check.Observation, job string) *following {
+	return c.follows.get(sessionKey{life{o.Node, o.Incarnation}, job})
+}
+
+// lost checks a client that was notified that its job is unknown. Only a fault may have kept it from learning the
+// job's end.
+func (c *liveness) lost(f *following, at time.Duration) error {
+	f.gone = true
+	switch {
+	case f.learned, f.job.gate.node != "" && !c.isRunning(f.job.gate):
+		return nil
+	case !f.job.terminal:
+		return fmt.Errorf("%s is told that nobody knows job %s, which runs", f.key.node, f.key.job)
+	case f.job.since > c.faultsEnd()+NoticeDelay && c.delayed(f.key.node) == 0:
+		return fmt.Errorf("%s is told at +%v that nobody knows job %s, whose end at +%v it never learnt",
+			f.key.node, at, f.key.job, f.job.since)
+	}
+	return nil
+}
+
+// A client gives up its gate after clientPatience without an answer. gateGoneWithin also includes the silence
+// before its call, and the call that fails.
+const (
+	clientPatience = 45 * time.Second
+	gateGoneWithin = clientPatience + 15*time.Second
+)
+
+// gaveUp checks a client that gave up its gate: the gate must be gone, or a fault or a pause must have delayed
+// its answers.
+func (c *liveness) gaveUp(f *following, at time.Duration) error {
+	gate := f.job.gate
+	disturbed := c.faultsEnd()+clientPatience > at ||
+		max(c.delayed(topo.Gate), c.delayed(f.key.node)) > clientPatience/2
+	if gate.node == "" || !c.isRunning(gate) || c.left(gate) || disturbed {
+		return nil
+	}
+	return fmt.Errorf("%s gave up the gate of job %s at +%v, but the gate runs and the last fault was over at +%v",
+		f.key.node, f.key.job, at, c.faultsEnd())
+}
+
+// stillWaits checks that a client whose gate is gone for good gives up in time.
+func (c *liveness) stillWaits(f *following, now time.Duration) error {
+	if f.learned || f.gone || f.job.gone == 0 || !c.isRunning(f.key.life) {
+		return nil
+	}
+	if elapsed := now - max(f.job.gone, c.faultsEnd()); elapsed > drifted(gateGoneWithin)+c.delayed(f.key.node) {
+		return fmt.Errorf("%s still waits for job %s, %v after its gate was gone, must give up within %v", f.key.node,
+			f.key.job, elapsed, gateGoneWithin)
+	}
+	return nil
+}
+
+// Scan implements check.Scanner.
+func (c *liveness) Scan() error {
+	if !c.measured() {
+		return nil
+	}
+	now, faultsEnded := c.now(), c.faultsEnd()
+	if now < c.next {
+		return nil
+	}
+	c.next = now + scanInterval
+	if err := c.attempts.scan(now, faultsEnded); err != nil {
+		return err
+	}
+	for _, j := range c.jobs.order {
+		if j.gone == 0 && j.gate.node != "" && !c.isRunning(j.gate) {
+			j.gone = now
+		}
+		if j.terminal || !c.isRunning(j.gate) {
+			continue
+		}
+		bound := j.bound
+		if j.waited {
+			bound += j.wait
+		}
+		if elapsed := now - max(j.since, faultsEnded) - (c.delayed(topo.Gate) - j.delayed); elapsed > bound {
+			return fmt.Errorf(
+				"job %s is not terminal %v after its last start and the last fault, must be after %v",
+				j.job, elapsed, bound)
+		}
+	}
+	for _, f := range c.follows.order {
+		if err := c.stillWaits(f, now); err != nil {
+			return err
+		}
+		if f.learned || f.gone || !f.job.terminal || !c.isRunning(f.key.life) || c.left(f.job.gate) {
+			continue
+		}
+		if elapsed := now - max(f.job.since, faultsEnded); elapsed > NoticeDelay+c.delayed(f.key.node) {
+			return fmt.Errorf(
+				"%s has not learnt the end of job %s %v after it and the last fault, must within %v",
+				f.key.node, f.key.job, elapsed, NoticeDelay)
+		}
+	}
+	return c.departed(now)
+}
+
+// left reports whether a node is gone, or has completed a requested shutdown and sends nothing more.
+func (c *liveness) left(l life) bool {
+	d := c.leaving.find(l)
+	return d != nil && d.done || !c.isRunning(l)
+}
+
+// leftInOrder checks the jobs of a gate that has shut down. No job outlives its gate, so each must have ended and
+// have a result.
+func (c *liveness) leftInOrder(l life) error {
+	for _, j := range c.jobs.order {
+		if j.gate == l && !(j.terminal && j.result) {
+			return fmt.Errorf("%s has shut down, but job %s has not ended or has no result",
+				l.node, j.job)
+		}
+	}
+	return nil
+}
+
+// departed checks that nodes whose shutdown was requested stop in time.
+func (c *liveness) departed(now time.Duration) error {
+	for _, d := range c.leaving.order {
+		if d.done || !c.isRunning(d.life) {
+			continue
+		}
+		if took := c.taken(d.since, d.life.node, now); took > drifted(maxShutdownTime) {
+			return fmt.Errorf("%s still runs %v after its shutdown was requested, must end within %v",
+				d.life.node, took, maxShutdownTime)
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *liveness) End() error { return nil }

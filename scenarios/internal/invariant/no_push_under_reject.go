@@ -1,0 +1,149 @@
+package invariant
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// noPushUnderReject checks the gate's pushes against the level in force in the step in which it decides: no
+// periodic push starts under REJECT, and none is held under any other level. The level itself must follow what
+// the managers read, soon after they read it. Once the level has fallen, held windows are pushed within two
+// intervals of the level then in force, not counting time in which the gate was paused or its tasks were delayed.
+// Windows that close while no level holds them are pushed within the same bound, whatever happens to other jobs'
+// pushes. Durations are checked in a World only.
+type noPushUnderReject struct {
+	timing
+	audit    *Audit
+	interval time.Duration // at NONE
+	jobs     orderedMap[string, pushState]
+}
+
+// maxInitialDelay is by how much a job's task may already be late when its windows are listed. That delay was counted
+// before, so the stopwatch does not deduct it.
+const maxInitialDelay = 200 * time.Millisecond
+
+// pushState is the state of one job's pushes at the gate.
+type pushState struct {
+	job     string
+	gate    life // that owns the job
+	level   backpressure.Level
+	held    int  // windows that are held
+	falling bool // the level fell, and held windows must be pushed
+	listed  bool // windows have closed since the last push, and must be pushed
+	since   stopwatch
+}
+
+func newNoPushUnderReject(a *Audit) check.Invariant {
+	return &noPushUnderReject{timing: a.timing(), audit: a, interval: a.Gate.PushInterval}
+}
+
+// Name implements check.Invariant.
+func (c *noPushUnderReject) Name() string { return "no push under REJECT" }
+
+// Observe implements check.Invariant.
+func (c *noPushUnderReject) Observe(o check.Observation) error {
+	switch f := o.Event.(type) {
+	case fact.Accepted:
+		c.of(f.Job).gate = life{o.Node, o.Incarnation}
+	case fact.Restored:
+		*c.of(f.Job) = pushState{job: f.Job, gate: life{o.Node, o.Incarnation}}
+	case fact.Level:
+		return c.change(f, o)
+	case fact.PushHeld:
+		p := c.of(f.Job)
+		if p.level != backpressure.Reject {
+			return fmt.Errorf("job %s: windows are held at level %v, only REJECT holds any", f.Job, p.level)
+		}
+		p.held = max(p.held, f.Windows)
+	case fact.WindowsEvicted:
+		p := c.of(f.Job)
+		p.held -= min(p.held, int(f.Count))
+	case fact.PushListed:
+		if p := c.of(f.Job); !p.listed && !p.falling {
+			p.listed, p.since = true, c.start(o.Node, o.At)
+		}
+	case fact.PushStarted:
+		return c.push(f, o)
+	case fact.State:
+		if p := c.of(f.Job); f.To.Terminal() {
+			p.listed, p.falling = false, false // the final flush included all windows
+		}
+	}
+	return nil
+}
+
+func (c *noPushUnderReject) of(job string) *pushState {
+	p := c.jobs.get(job)
+	p.job = job
+	return p
+}
+
+func (c *noPushUnderReject) change(f fact.Level, o check.Observation) error {
+	p := c.of(f.Job)
+	if f.From != p.level {
+		return fmt.Errorf("job %s: the level went from %v to %v, but it was %v", f.Job, f.From, f.To, p.level)
+	}
+	p.level = f.To
+	p.falling = f.To != backpressure.Reject && p.held > 0
+	p.since = c.start(o.Node, o.At)
+	return nil
+}
+
+func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error {
+	p := c.of(f.Job)
+	if dc := c.audit.mustHold(f.Job, o.At); f.Periodic && dc != "" {
+		return fmt.Errorf("job %s: push %d started, and the manager of %s has been at REJECT for more than %v",
+			f.Job, f.Number, dc, maxLevelDelay)
+	}
+	switch {
+	case f.Periodic && p.level == backpressure.Reject:
+		return fmt.Errorf("job %s: push %d of %d windows started under REJECT", f.Job, f.Number, f.Windows)
+	case f.Windows < p.held:
+		return fmt.Errorf("job %s: push %d brings %d windows, %d were held",
+			f.Job, f.Number, f.Windows, p.held)
+	}
+	err := c.overdue(p, o.At)
+	p.held, p.falling, p.listed = 0, false, false
+	return err
+}
+
+// overdue returns an error if windows of a job should have been pushed by now.
+func (c *noPushUnderReject) overdue(p *pushState, at time.Duration) error {
+	if !p.falling && (!p.listed || p.level == backpressure.Reject) || !c.measured() {
+		return nil
+	}
+	bound := drifted(2 * p.level.Interval(c.interval))
+	if !p.falling {
+		bound += maxInitialDelay
+	}
+	if taken := c.taken(p.since, topo.Gate, at); taken > bound {
+		return fmt.Errorf(
+			"job %s: %d windows that were held, and those that closed, are not out after %v at level %v, "+
+				"must be after %v", p.job, p.held, taken, p.level, bound)
+	}
+	return nil
+}
+
+// Scan implements check.Scanner. It finds pushes that never start.
+func (c *noPushUnderReject) Scan() error {
+	if !c.measured() {
+		return nil
+	}
+	for _, p := range c.jobs.order {
+		if p.gate.node != "" && !c.isRunning(p.gate) {
+			continue // its jobs were lost with it
+		}
+		if err := c.overdue(p, c.now()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *noPushUnderReject) End() error { return nil }

@@ -1,0 +1,205 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// noResidue checks that every node forgets what has ended: retention + 5 s after a job ended at the gate, after
+// its manager learned of that or gave the job up, or after an attempt ended on its worker, and 5 s after a
+// session was closed. A manager has longer, because it keeps a job until its workers have ended their load, or are
+// considered dead, and each fault can keep it from learning that. By then the node must have noted that it forgot the
+// job, and none of its tasks may have the job's name, except those that send a stop to a worker until it answers or is
+// considered dead. Time in which a node was paused or its tasks were delayed does not count. The invariant inspects
+// tasks, so it checks nothing over TCP.
+type noResidue struct {
+	timing
+	tasks     func(node string) []string
+	givenUp   func() time.Duration // time after which a silent worker is considered dead
+	workers   func() time.Duration // how long workers keep entries that nobody takes
+	retention time.Duration
+	jobs      orderedMap[string, fact.Planned]
+	kept      orderedMap[keptKey, keeping]
+	left      []*keeping // those that still have to be checked
+}
+
+// keptKey identifies what a node keeps: a job, or an attempt on a worker.
+type keptKey struct {
+	life
+	what string
+}
+
+type keeping struct {
+	key       keptKey
+	due       time.Duration // when it must be gone, unless the node is delayed
+	since     stopwatch
+	workers   bool // it may also wait for workers
+	forgotten bool
+	done      bool
+}
+
+const removalTime = 5 * time.Second
+
+func newNoResidue(a *Audit) check.Invariant {
+	return &noResidue{
+		timing: a.timing(), retention: a.Gate.Retention,
+		tasks:   func(node string) []string { return a.World.Node(node).Tasks() },
+		givenUp: a.givenUpAfter, workers: a.keptByWorkers,
+	}
+}
+
+// Name implements check.Invariant.
+func (c *noResidue) Name() string { return "no residue" }
+
+// Observe implements check.Invariant.
+func (c *noResidue) Observe(o check.Observation) error {
+	if !c.measured() {
+		return nil
+	}
+	switch f := o.Event.(type) {
+	case fact.Planned:
+		*c.jobs.get(f.Job) = f
+	case fact.State:
+		if f.To.Terminal() {
+			c.expectRemoval(o, f.Job, c.retention+removalTime)
+		}
+	case fact.Assigned:
+		c.expectEnd(o, f.Stream.Job)
+	case fact.Adopted:
+		if !f.Ended {
+			c.expectEnd(o, f.Job)
+		}
+	case fact.EndReached:
+		c.expectRemoval(o, f.Job, c.retention+removalTime).workers = true
+	case fact.LoadAccepted:
+		c.expectRemoval(o, f.Stream.String(), c.orphaned(f.Stream.Job)+c.workers()+removalTime)
+	case fact.LoadEnded:
+		c.expectRemoval(o, f.Stream.String(), c.workers()+removalTime)
+	case fact.Forgotten:
+		c.expectRemoval(o, f.Job, removalTime).forgotten = true
+	case fact.Followed: // followed again: the new session may stay open
+		if k := c.kept.find(keptKey{life{o.Node, o.Incarnation}, "session/" + f.Job}); k != nil {
+			k.done = true
+		}
+	case fact.Leaving:
+		if f.Waits == "" {
+			c.nodeLeft(life{o.Node, o.Incarnation})
+		}
+	case fact.Unfollowed, fact.NotFinished:
+		c.expectRemoval(o, sessionOf(f), removalTime).forgotten = true
+	}
+	return nil
+}
+
+// nodeLeft records that a node has shut down. It keeps nothing any more, without noting that it forgot anything.
+func (c *noResidue) nodeLeft(l life) {
+	for _, k := range c.left {
+		k.done = k.done || k.key.life == l
+	}
+}
+
+func sessionOf(event any) string {
+	switch f := event.(type) {
+	case fact.Unfollowed:
+		return "session/" + f.Job
+	case fact.NotFinished:
+		return "session/" + f.Job
+	}
+	return ""
+}
+
+// orphaned returns how long a node that gets a part of a job keeps it if it is not notified of the job's end.
+func (c *noResidue) orphaned(job string) time.Duration {
+	defaults := manager.DefaultConfig()
+	silence := (defaults.Dead + defaults.Grace) * time.Duration(100+defaults.Margin) / 100
+	return drifted(c.jobs.get(job).Deadline + silence)
+}
+
+// expectEnd requires that a manager gives a job up, and forgets it, even if nobody tells it that the job has ended.
+func (c *noResidue) expectEnd(o check.Observation, job string) {
+	c.expectRemoval(o, job, c.orphaned(job)+c.givenUp()+c.retention+removalTime)
+}
+
+// expectRemoval requires that something is gone from a node after d.
+func (c *noResidue) expectRemoval(o check.Observation, what string, d time.Duration) *keeping {
+	key := keptKey{life{o.Node, o.Incarnation}, what}
+	k := c.kept.get(key)
+	if k.key != key || k.done {
+		c.left = append(c.left, k)
+	}
+	*k = keeping{key: key, due: o.At + drifted(d), since: c.start(o.Node, o.At), forgotten: k.forgotten}
+	return k
+}
+
+// Scan implements check.Scanner.
+func (c *noResidue) Scan() error {
+	if !c.measured() {
+		return nil
+	}
+	now := c.now()
+	for _, k := range c.left {
+		if now < k.due || k.done {
+			continue
+		}
+		if err := c.checkRemoved(k, now); err != nil {
+			return err
+		}
+	}
+	c.left = slices.DeleteFunc(c.left, func(k *keeping) bool { return k.done })
+	return nil
+}
+
+// awaitsWorkers reports whether a manager may still wait for workers since a given time: they may be silent until they
+// are considered dead. now is without the delays of the manager since then.
+func (c *noResidue) awaitsWorkers(since, now time.Duration) bool {
+	left := max(since, c.faultsEnd()) + drifted(c.givenUp()+c.retention+removalTime) - now
+	return left > 0 || left > -NoticeDelay && c.slowed()
+}
+
+// checkRemoved returns an error if a node still keeps something that it should have removed by now.
+func (c *noResidue) checkRemoved(k *keeping, now time.Duration) error {
+	if !c.isRunning(k.key.life) {
+		k.done = true
+		return nil
+	}
+	undelayed := now - (c.delayed(k.key.node) - k.since.delayed)
+	if undelayed < k.due || k.workers && !k.forgotten && c.awaitsWorkers(k.since.at, undelayed) {
+		return nil
+	}
+	k.done = true
+	if !k.forgotten {
+		return fmt.Errorf("%s still keeps %s %v after it ended there", k.key.node, k.key.what, now-k.since.at)
+	}
+	for _, task := range c.tasks(k.key.node) {
+		if belongsTo(task, k.key.what) && strings.HasPrefix(task, "stop/") && c.awaitsWorkers(k.since.at, undelayed) {
+			k.done = false // checked again at the next scan
+			continue
+		}
+		if belongsTo(task, k.key.what) {
+			return fmt.Errorf("%s: task %s lives %v after %s was forgotten",
+				k.key.node, task, now-k.since.at, k.key.what)
+		}
+	}
+	return nil
+}
+
+// belongsTo reports whether a task belongs to a job, an attempt or a session.
+func belongsTo(task, what string) bool {
+	kind, of, _ := strings.Cut(task, "/")
+	switch kind {
+	case "job", "attempt", "run", "close", "next", "extend", "stop", "result":
+		return of == what || strings.HasPrefix(of, what+"/")
+	case "session":
+		return task == what
+	}
+	return false
+}
+
+// End implements check.Invariant.
+func (c *noResidue) End() error { return nil }

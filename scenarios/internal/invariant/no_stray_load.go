@@ -1,0 +1,272 @@
+package invariant
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// noStrayLoad checks every request that reaches the target. The gate must have opened its attempt, and its worker
+// must have accepted it. No request is sent more than two heartbeats after the end reached the worker, or once no
+// manager has answered the worker for dead + grace on the worker's steady clock. Two attempts of a shard never
+// send side by side, nor do two workers for one attempt.
+//
+// A shard's next attempt is opened only after the previous one was closed. It continues where the plan is by
+// then: it runs what is left, and does not send what is overdue in a burst. An attempt whose worker was not
+// answered for dead + grace never continues, and a worker that is leaving accepts nothing.
+//
+// Every release is checked in the step in which the engine's tap sees it. Without a World, checks that depend on
+// durations are skipped.
+type noStrayLoad struct {
+	audit   *Audit
+	streams orderedMap[stats.Stream, loadOf]
+	shards  orderedMap[stats.Stream, uint32] // by stream without attempt: the newest attempt that released anything
+	workers orderedMap[process, workerLife]
+	timing  timing
+}
+
+// process is one incarnation of a node.
+type process struct {
+	node        string
+	incarnation int
+}
+
+// loadOf records what may be released of a stream, and by which process.
+type loadOf struct {
+	opened   bool
+	at       time.Duration // of the opening
+	closed   bool
+	accepted bool
+	planned  uint64 // arrivals that its worker accepted
+	taken    stopwatch
+	by       process
+	gaps     int // number of its worker's gaps when that accepted it
+	stopped  bool
+	since    time.Duration // of the stop
+	first    time.Duration // time of the first release
+	released uint64
+}
+
+// workerLife is what a worker's process knows about its manager and about jobs that have ended.
+type workerLife struct {
+	sent         core.Instant // when the last heartbeat was sent, on its steady clock
+	answered     core.Instant // when the last answered heartbeat was sent
+	ended        orderedMap[string, stopOf]
+	gaps         []time.Duration // those of 1 s or more between answered heartbeats
+	shuttingDown bool
+}
+
+// stopOf is when a process learned of a job's end.
+type stopOf struct {
+	learned bool
+	at      time.Duration
+}
+
+func newNoStrayLoad(a *Audit) *noStrayLoad { return &noStrayLoad{audit: a, timing: a.timing()} }
+
+// Name implements check.Invariant.
+func (c *noStrayLoad) Name() string { return "no stray load" }
+
+// Observe implements check.Invariant.
+func (c *noStrayLoad) Observe(o check.Observation) error {
+	who := process{o.Node, o.Incarnation}
+	switch f := o.Event.(type) {
+	case *released:
+		return c.release(f, who, o.At)
+	case fact.Opened:
+		return c.open(f.Stream, o.At)
+	case fact.StreamClosed:
+		c.streams.get(f.Stream).closed = true
+	case fact.LoadAccepted:
+		return c.accept(f, who, o.At)
+	case fact.Leaving:
+		c.workers.get(who).shuttingDown = true
+	case fact.StopReached:
+		c.stop(f.Stream, who, o.At)
+	case fact.Heartbeat:
+		return c.heartbeat(f, who)
+	}
+	return nil
+}
+
+// accept checks an attempt that a worker accepts.
+func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration) error {
+	s, w := c.streams.get(f.Stream), c.workers.get(who)
+	switch {
+	case !s.opened:
+		return fmt.Errorf("%s accepted %v, which nobody opened", who.node, f.Stream)
+	case s.accepted:
+		return fmt.Errorf("%s accepted %v, which %s had accepted before", who.node, f.Stream, s.by.node)
+	case w.shuttingDown:
+		return fmt.Errorf("%s accepted %v when it was leaving", who.node, f.Stream)
+	}
+	s.accepted, s.by, s.planned, s.taken = true, who, f.Planned, c.timing.start(who.node, at)
+	s.gaps = len(w.gaps)
+	if c.audit.World == nil {
+		return nil
+	}
+	return c.remainder(f, s, at)
+}
+
+// remainder checks that a later attempt runs no more than its shard's plan had left when the attempt was opened,
+// and no less than it has left now. The bounds allow for clock drift, and for arrivals that are distributed in
+// rounds.
+func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration) error {
+	whole := f.Stream
+	whole.Attempt = 1
+	if f.Stream.Attempt == 1 {
+		return nil
+	}
+	plan, known := c.audit.plan(f.Stream)
+	first := c.streams.get(whole)
+	if !first.accepted || !known || plan.Closed {
+		return nil // the plan of the whole shard is unknown
+	}
+	left := func(elapsed time.Duration) float64 {
+		return float64(first.planned) * float64(plan.Rest(elapsed)) / float64(plan.Arrivals())
+	}
+	lower, upper := left(drifted(at-first.at))-roundAllowed, left((s.at-first.at)*20/21)+roundAllowed
+	if planned := float64(f.Planned); planned < lower || planned > upper {
+		return fmt.Errorf("%v accepted %d arrivals %v after its shard began and %v after it was opened, "+
+			"but the shard's plan has %d in %v", f.Stream, f.Planned, at-first.at, at-s.at, first.planned,
+			plan.Duration)
+	}
+	return nil
+}
+
+// roundAllowed is by how many arrivals a part of a plan may be ahead of, or behind, its even share.
+const roundAllowed = 4
+
+// open records a new attempt.
+func (c *noStrayLoad) open(s stats.Stream, at time.Duration) error {
+	c.streams.get(s).opened, c.streams.get(s).at = true, at
+	if before := s; s.Attempt > 1 {
+		before.Attempt--
+		if earlier := c.streams.get(before); !earlier.opened || !earlier.closed {
+			return fmt.Errorf("%v was opened and its attempt %d was not closed", s, before.Attempt)
+		}
+	}
+	return nil
+}
+
+// stop records that a process learned of the end of an attempt, or of a whole job.
+func (c *noStrayLoad) stop(s stats.Stream, who process, at time.Duration) {
+	if s.Datacenter != "" {
+		if l := c.streams.get(s); !l.stopped {
+			l.stopped, l.since = true, at
+		}
+		return
+	}
+	if job := c.workers.get(who).ended.get(s.Job); !job.learned {
+		job.learned, job.at = true, at
+	}
+}
+
+func (c *noStrayLoad) heartbeat(f fact.Heartbeat, who process) error {
+	w := c.workers.get(who)
+	if !f.Answered {
+		w.sent = f.At
+		return nil
+	}
+	if f.At != w.sent {
+		return fmt.Errorf("%s counts from %d, its last heartbeat was sent at %d", who.node, f.At, w.sent)
+	}
+	if gap := f.At.Sub(w.answered); gap >= time.Second && w.answered != 0 {
+		w.gaps = append(w.gaps, gap)
+	}
+	w.answered = f.At
+	return nil
+}
+
+func (c *noStrayLoad) release(f *released, who process, at time.Duration) error {
+	s := c.streams.get(f.stream)
+	if !s.accepted {
+		return fmt.Errorf("%s released %v, which it never accepted", who.node, f.stream)
+	}
+	if s.by != who {
+		return fmt.Errorf("%s~%d released %v, which %s~%d runs", who.node, who.incarnation, f.stream,
+			s.by.node, s.by.incarnation)
+	}
+	shard := f.stream
+	shard.Attempt = 0
+	newest := c.shards.get(shard)
+	if f.stream.Attempt < *newest {
+		return fmt.Errorf("%v released beside its attempt %d", f.stream, *newest)
+	}
+	*newest = f.stream.Attempt
+	if c.audit.World == nil {
+		return nil
+	}
+	if err := c.checkBurst(f, s, who, at); err != nil {
+		return err
+	}
+	return c.checkTiming(f, s, who, at)
+}
+
+// checkBurst checks that a later attempt does not make up for the time before it: in its first second it releases no
+// more than two seconds' worth of its shard's plan + burstAllowed.
+func (c *noStrayLoad) checkBurst(f *released, s *loadOf, who process, at time.Duration) error {
+	if s.released == 0 {
+		s.first = at
+	}
+	s.released += uint64(f.n)
+	if f.stream.Attempt == 1 || at > s.first+burstWithin {
+		return nil
+	}
+	whole := f.stream
+	whole.Attempt = 1
+	plan, known := c.audit.plan(f.stream)
+	first := c.streams.get(whole)
+	if !first.accepted || !known || plan.Closed {
+		return nil // the plan of the whole shard is unknown
+	}
+	worth := 2*burstWithin + c.timing.delayed(who.node) - s.taken.delayed
+	highest := float64(plan.Rate.Count) // in plan.Rate.Per
+	for _, stage := range plan.Stages {
+		highest = max(highest, float64(stage.From), float64(stage.To))
+	}
+	share := float64(first.planned) / float64(plan.Arrivals())
+	upper := uint64(share*highest*worth.Seconds()/plan.Rate.Per.Seconds()) + burstAllowed
+	if s.released > upper {
+		return fmt.Errorf("%s released %d of %v in its first %v, its plan has %d for %v",
+			who.node, s.released, f.stream, at-s.first, upper-burstAllowed, worth)
+	}
+	return nil
+}
+
+const (
+	burstWithin  = time.Second
+	burstAllowed = 10
+)
+
+// checkTiming does the checks that depend on durations.
+func (c *noStrayLoad) checkTiming(f *released, s *loadOf, who process, at time.Duration) error {
+	w := c.workers.get(who)
+	if silence := f.now.Sub(w.answered); silence >= f.silence {
+		return fmt.Errorf("%s released %v though nobody answered it for %v", who.node, f.stream, silence)
+	}
+	for _, gap := range w.gaps[s.gaps:] {
+		if gap >= f.silence {
+			return fmt.Errorf("%s released %v, which it had to stop when nobody answered it for %v",
+				who.node, f.stream, gap)
+		}
+	}
+	if s.stopped && at > s.since+twoHeartbeats {
+		return fmt.Errorf("%s released %v %v after its stop had reached it", who.node, f.stream, at-s.since)
+	}
+	if job := w.ended.find(f.stream.Job); job != nil && at > job.at+twoHeartbeats {
+		return fmt.Errorf("%s released %v %v after the end of its job had reached it", who.node, f.stream,
+			at-job.at)
+	}
+	return nil
+}
+
+// twoHeartbeats is how long load may continue after its end has reached the worker.
+const twoHeartbeats = 2 * time.Second
+
+// End implements check.Invariant.
+func (c *noStrayLoad) End() error { return nil }

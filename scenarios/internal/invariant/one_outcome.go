@@ -1,0 +1,243 @@
+package invariant
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// oneOutcome checks that a cancel and the end of a job have one order, the same for everyone.
+//
+// Once a cancel is accepted, the job ends CANCELLED, and soon. No cancel is accepted after another end, or
+// refused before one, and no job ends CANCELLED without a cancel, unless its gate is shutting down. A job that
+// must fail when it loses a worker does so, and another worker runs a lost worker's load only if the job allows
+// it. No worker is notified of the end of a job that still runs, and clients are notified of what the gate
+// decided. A worker that nothing disturbs releases no requests later than two heartbeats after the cancel was
+// accepted.
+type oneOutcome struct {
+	timing
+	audit        *Audit
+	jobs         orderedMap[string, outcome]
+	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
+	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
+}
+
+// outcome is what was decided about one job.
+type outcome struct {
+	job       string
+	gate      life
+	state     protocol.JobState
+	cancelled bool
+	extended  bool                     // nodes that were not notified of that stop early
+	stopped   bool                     // because of a cancellation that its gate could not store yet
+	fails     bool                     // it has lost a worker, and must fail because of that
+	deadline  time.Duration            // from the start of its load, before any extension
+	since     stopwatch                // of its gate, since some load of the job was opened last
+	at        time.Duration            // when its cancel was accepted
+	delays    map[string]time.Duration // of every node, at that time
+}
+
+const (
+	cancelWait  = 10 * time.Second // after an accepted cancel, for datacenters to become complete
+	cancelSlack = 2 * time.Second  // for the gate's task to handle it
+)
+
+func newOneOutcome(a *Audit) check.Invariant { return &oneOutcome{timing: a.timing(), audit: a} }
+
+// Name implements check.Invariant.
+func (c *oneOutcome) Name() string { return "one outcome" }
+
+// Observe implements check.Invariant.
+func (c *oneOutcome) Observe(o check.Observation) error {
+	switch f := o.Event.(type) {
+	case fact.Leaving:
+		if o.Node == topo.Gate {
+			*c.leaving.get(life{o.Node, o.Incarnation}) = true
+		}
+	case fact.Accepted:
+		j := c.job(f.Job)
+		j.gate = life{o.Node, o.Incarnation}
+		if !f.Known {
+			j.state = protocol.JobSubmitted
+		}
+	case fact.Planned:
+		j := c.job(f.Job)
+		j.deadline, j.since = f.Deadline, c.start(o.Node, o.At)
+	case fact.State:
+		return c.move(f)
+	case fact.CancelTaken:
+		return c.take(f, o)
+	case fact.StoppedUnsaved:
+		c.job(f.Job).stopped = true
+	case fact.CancelAnswered:
+		return c.answered(f, o.Node)
+	case fact.Learned:
+		if j := c.job(f.Job); j.cancelled && f.State != protocol.JobCancelled {
+			return fmt.Errorf("%s learnt that job %s is %v after its cancel was accepted",
+				o.Node, f.Job, f.State)
+		}
+	case fact.Applied:
+		if f.Final {
+			*c.finalApplied.get(f.Stream) = true
+		}
+	case fact.StreamClosed:
+		c.lose(f.Stream)
+	case fact.Opened:
+		policy, known := c.audit.policy(f.Stream.Job)
+		if f.Stream.Attempt > 1 && known && policy != protocol.LostRedispatch {
+			return fmt.Errorf("%v was opened, but its job has the policy %v for lost workers", f.Stream, policy)
+		}
+		if f.Stream.Attempt == 1 {
+			c.job(f.Stream.Job).since = c.start(o.Node, o.At)
+		}
+	case fact.Extended:
+		c.job(f.Job).extended = true
+	case fact.StopReached:
+		return c.stop(f, o)
+	case *released:
+		return c.release(f, o)
+	}
+	return nil
+}
+
+// stop checks the notice to a worker that a job is over.
+func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
+	j := c.jobs.find(f.Stream.Job)
+	if j == nil || f.Stream.Datacenter != "" || !c.measured() || !c.isRunning(j.gate) || *c.leaving.get(j.gate) {
+		return nil
+	}
+	// A job that is ending is COMPLETING before any worker is notified.
+	if j.state == protocol.JobRunning && !j.cancelled && !j.fails && !j.extended && !j.stopped && !c.overdue(j, o.At) {
+		return fmt.Errorf("%s is told that job %s is over, which runs", o.Node, f.Stream.Job)
+	}
+	return nil
+}
+
+// overdue reports whether a job's deadline has passed while its gate could not end it. Then its managers do.
+func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
+	passed, gates := at-j.since.at, c.taken(j.since, j.gate.node, at) // gates: without the gate's delays
+	return passed >= j.deadline*20/21 && gates < drifted(j.deadline)
+}
+
+// lose records an attempt that is closed before its final entry was applied.
+func (c *oneOutcome) lose(stream stats.Stream) {
+	policy, known := c.audit.policy(stream.Job)
+	j := c.job(stream.Job)
+	if known && policy == protocol.LostFail && c.finalApplied.find(stream) == nil && !j.state.Terminal() {
+		j.fails = true
+	}
+}
+
+func (c *oneOutcome) job(id string) *outcome {
+	j := c.jobs.get(id)
+	j.job = id
+	return j
+}
+
+func (c *oneOutcome) move(f fact.State) error {
+	j := c.job(f.Job)
+	j.state = f.To
+	switch {
+	case j.cancelled && f.To.Terminal() && f.To != protocol.JobCancelled:
+		return fmt.Errorf("job %s became %v after its cancel was accepted", f.Job, f.To)
+	case !j.cancelled && f.To == protocol.JobCancelled && !*c.leaving.get(j.gate):
+		return fmt.Errorf("job %s became CANCELLED, and no cancel was accepted", f.Job)
+	case j.fails && f.To.Terminal() && f.To != protocol.JobFailed && f.To != protocol.JobCancelled:
+		return fmt.Errorf("job %s became %v after it lost a worker, but its policy is to fail", f.Job, f.To)
+	}
+	return nil
+}
+
+// take checks the gate's decision about a cancel.
+func (c *oneOutcome) take(f fact.CancelTaken, o check.Observation) error {
+	j := c.job(f.Job)
+	cancelled := j.cancelled || j.state == protocol.JobCancelled
+	switch {
+	case !f.Accepted && (cancelled || j.state.Known() && !j.state.Terminal()):
+		return fmt.Errorf("a cancel of job %s comes too late, it says, and the job is %v", f.Job, j.state)
+	case f.Accepted && j.state.Terminal() && !cancelled:
+		return fmt.Errorf("a cancel of job %s was accepted when it was %v", f.Job, j.state)
+	case f.Accepted && f.Again && !cancelled:
+		return fmt.Errorf("a cancel of job %s was accepted again, and never before", f.Job)
+	}
+	if f.Accepted && !cancelled {
+		j.cancelled, j.at, j.delays = true, o.At, map[string]time.Duration{}
+		if c.measured() {
+			for _, node := range c.audit.World.Nodes() {
+				j.delays[node.Name()] = node.Delayed()
+			}
+		}
+	}
+	return nil
+}
+
+// answered compares the answer to a client with what the gate decided.
+func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
+	j := c.job(f.Job)
+	cancelled := j.cancelled || j.state == protocol.JobCancelled
+	switch {
+	case f.Accepted && !cancelled:
+		return fmt.Errorf("%s is told that job %s will be CANCELLED, which the gate never accepted",
+			client, f.Job)
+	case !f.Accepted && (cancelled || f.State != j.state || !f.State.Terminal()):
+		return fmt.Errorf("%s is told that job %s had ended %v, it is %v", client, f.Job, f.State, j.state)
+	}
+	return nil
+}
+
+// release checks load of a job whose cancel was accepted. A worker that is separated from its manager, or whose
+// manager is separated from the gate, stops when it learns of the cancel. Other invariants check that case, until
+// the last fault has been over for long enough to notify every node.
+func (c *oneOutcome) release(f *released, o check.Observation) error {
+	j := c.jobs.find(f.stream.Job)
+	if !c.measured() || j == nil || !j.cancelled {
+		return nil
+	}
+	since := j.at
+	if lastFault := c.faultsEnd(); lastFault > 0 && since < lastFault+c.audit.maxNoticeDelay {
+		since = lastFault + c.audit.maxNoticeDelay
+	}
+	bound := drifted(twoHeartbeats)
+	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {
+		bound += c.delayed(node) - j.delays[node]
+	}
+	if o.At-since > bound {
+		return fmt.Errorf("%s released %v %v after the cancel of its job was accepted, must stop within %v",
+			o.Node, f.stream, o.At-j.at, bound+since-j.at)
+	}
+	return nil
+}
+
+// Scan implements check.Scanner.
+func (c *oneOutcome) Scan() error {
+	if !c.measured() {
+		return nil
+	}
+	now := c.now()
+	for _, j := range c.jobs.order {
+		if !j.cancelled || j.state.Terminal() || !c.isRunning(j.gate) {
+			continue
+		}
+		elapsed := now - j.at - (c.delayed(j.gate.node) - j.delays[j.gate.node])
+		if elapsed > drifted(cancelWait)+c.slack() {
+			return fmt.Errorf("job %s is %v, %v after its cancel was accepted", j.job, j.state, elapsed)
+		}
+	}
+	return nil
+}
+
+// slack returns how long a gate may take to store the end of a job. Each failed write is repeated about a second later.
+func (c *oneOutcome) slack() time.Duration {
+	if c.audit.Disk.Faults.Full > 0 {
+		return cancelSlack + 20*time.Second
+	}
+	return cancelSlack
+}
+
+// End implements check.Invariant.
+func (c *oneOutcome) End() error { return nil }

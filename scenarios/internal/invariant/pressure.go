@@ -1,0 +1,67 @@
+package invariant
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+)
+
+// reading is the external pressure that a scenario lets a manager read, and the level that follows from it. It
+// does not depend on what nodes report, so the levels that gate and managers note are checked against it.
+type reading struct {
+	level   backpressure.Level
+	since   time.Duration
+	manager stopwatch // since then
+	gate    stopwatch
+}
+
+// ReadBy returns the fill function for a datacenter's manager. It also records the resulting level in the Audit.
+func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
+	if a.World == nil {
+		return fill
+	}
+	p, name, timing := a.pressures.get(topo.Datacenter(dc)), topo.Manager(dc), a.timing()
+	return func() float64 {
+		f := fill()
+		if level := levelAt(p.level, f); level != p.level {
+			now := a.World.Now()
+			*p = reading{level, now, timing.start(name, now), timing.start(topo.Gate, now)}
+		}
+		return f
+	}
+}
+
+// maxLevelDelay is the maximum time from a manager's reading until the gate acts on it: managers under pressure
+// send a heartbeat every 200 ms.
+const maxLevelDelay = time.Second
+
+// mustHold returns a datacenter of a job whose manager has read REJECT for so long that the gate must know it, or
+// "" if there is none. In a run with faults it returns "", since they may keep the level from the gate.
+func (a *Audit) mustHold(job string, at time.Duration) string {
+	if a.World == nil || a.timing().faultsEnd() > 0 {
+		return ""
+	}
+	for _, dc := range a.datacenters(job) {
+		p := a.pressures.find(dc)
+		if p == nil || p.level != backpressure.Reject {
+			continue
+		}
+		late := a.timing().delayed(topo.Gate) - p.gate.delayed +
+			a.timing().delayed(topo.ManagerOf(dc)) - p.manager.delayed
+		if at-p.since > drifted(maxLevelDelay)+late {
+			return dc
+		}
+	}
+	return ""
+}
+
+// datacenters returns the datacenters of a job that a witness follows.
+func (a *Audit) datacenters(job string) []string {
+	for _, w := range a.allWitnesses() {
+		if w.session.Job() == job {
+			return w.spec.Datacenters
+		}
+	}
+	return nil
+}

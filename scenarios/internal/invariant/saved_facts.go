@@ -1,0 +1,134 @@
+package invariant
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// savedFacts shows an invariant what a gate with a ledger noted about its jobs only once the ledger has it. What a
+// crash undoes never happened, for anybody: if a client, a manager or a worker has heard of it nevertheless, the
+// invariant sees a message about something that it does not know, and fails.
+type savedFacts struct {
+	check.Invariant
+	jobs orderedMap[string, unsavedFacts]
+}
+
+// unsavedFacts are the facts about a job that its ledger may lack, by the checkpoint that has them.
+type unsavedFacts struct {
+	facts    []check.Observation
+	released int            // number of facts that were passed on, and are no longer in facts
+	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
+}
+
+// Observe implements check.Invariant.
+func (c *savedFacts) Observe(o check.Observation) error {
+	if o.Node != topo.Gate {
+		return c.Invariant.Observe(o)
+	}
+	switch f := o.Event.(type) {
+	case fact.Stored:
+		u := c.jobs.get(f.Job)
+		if u.through == nil {
+			u.through = map[uint64]int{}
+		}
+		u.through[f.Number] = u.released + len(u.facts)
+		return nil
+	case fact.Saved:
+		return c.release(f.Job, f.Number)
+	case fact.Restored:
+		err := c.release(f.Job, f.Number)
+		*c.jobs.get(f.Job) = unsavedFacts{}
+		return err
+	}
+	job := jobOf(o.Event)
+	if job == "" {
+		return c.Invariant.Observe(o)
+	}
+	u := c.jobs.get(job)
+	u.facts = append(u.facts, o)
+	return nil
+}
+
+// release passes on what a checkpoint has.
+func (c *savedFacts) release(job string, number uint64) error {
+	u := c.jobs.get(job)
+	n := max(u.through[number]-u.released, 0)
+	delete(u.through, number)
+	for _, o := range u.facts[:n] {
+		if err := c.Invariant.Observe(o); err != nil {
+			return err
+		}
+	}
+	u.facts, u.released = slices.Delete(u.facts, 0, n), u.released+n
+	return nil
+}
+
+// jobOf returns the job whose stored state a fact is about, or "".
+func jobOf(event any) string {
+	switch f := event.(type) {
+	case fact.Accepted:
+		return f.Job
+	case fact.Planned:
+		return f.Job
+	case fact.DependsOn:
+		return f.Job
+	case fact.State:
+		return f.Job
+	case fact.Opened:
+		return f.Stream.Job
+	case fact.StreamClosed:
+		return f.Stream.Job
+	case fact.Applied:
+		return f.Stream.Job
+	case fact.Merged:
+		return f.Job
+	case fact.StatusRead:
+		return f.Job
+	case fact.NotApplied:
+		return f.Stream.Job
+	case fact.RefusedCounted:
+		return f.Stream.Job
+	case fact.WindowsEvicted:
+		return f.Job
+	case fact.WindowTaken:
+		return f.Job
+	case fact.ResultIn:
+		return f.Job
+	case fact.Aggregated:
+		return f.Job
+	case fact.Ended:
+		return f.Job
+	case fact.Pushed:
+		return f.Job
+	case fact.CancelTaken:
+		return f.Job
+	case fact.WorkflowMoved:
+		return f.Job
+	case fact.ContextMade:
+		return f.Job
+	case fact.Extended:
+		return f.Job
+	}
+	return ""
+}
+
+// Scan implements check.Scanner.
+func (c *savedFacts) Scan() error {
+	if scanner, ok := c.Invariant.(check.Scanner); ok {
+		return scanner.Scan()
+	}
+	return nil
+}
+
+// onDisk returns an invariant as it applies to a gate with a ledger.
+func onDisk(invariant check.Invariant) check.Invariant {
+	switch invariant.Name() {
+	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue,
+		Liveness, InTurn, AsSubmitted, Together:
+		return invariant // about what processes do at the moment, whether or not it is stored
+	}
+	return &savedFacts{Invariant: invariant}
+}

@@ -1,0 +1,71 @@
+package invariant
+
+import (
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
+	spec := protocol.JobSpec{
+		Priority: 3, Datacenters: []string{"dc-a"}, Deadline: 20 * time.Second, ResultWait: 5 * time.Second,
+		Extensions: 1, Extension: 4 * time.Second,
+	}
+	submitted := func(job, client string, began, answered time.Duration) history {
+		return history{func(s *Audit, _ func(check.Observation)) {
+			s.Shape.Certificates = true
+			s.submissions.all = append(s.submissions.all, submittedJob{job, client, spec, began, answered})
+		}}
+	}
+	queued := func(job string, order uint64, change func(*fact.StartQueued)) history {
+		f := fact.StartQueued{Job: job, Priority: 3, Order: order, Owner: "c1", Datacenters: []string{"dc-a"}}
+		change(&f)
+		return by("g1", 0, f)
+	}
+	same := func(*fact.StartQueued) {}
+	plans := func(deadline, wait time.Duration) history {
+		return by("g1", 0, fact.Planned{Job: "j1", Deadline: deadline, ResultWait: wait})
+	}
+	runs := fact.WorkflowMoved{Job: "j1", Workflow: "wf", To: protocol.WorkflowRunning}
+	ran := fact.WorkflowMoved{Job: "j1", Workflow: "wf", From: protocol.WorkflowRunning, To: protocol.WorkflowCompleted}
+	load := append(by("g1", time.Second, runs), by("w-a1", 2*time.Second, fact.LoadAccepted{Stream: aStream})...)
+	ends := func(after time.Duration, state protocol.JobState) history {
+		return by("g1", 2*time.Second+after, became(protocol.JobRunning, state))
+	}
+	extended := by("g1", 3*time.Second, fact.Extended{Job: "j1", By: time.Hour})
+	first, second := submitted("j1", "c1", 1, 2), submitted("j2", "c1", 3, 4)
+	historyTests{
+		{"all of it", []history{first, plans(20*time.Second, 5*time.Second), queued("j1", 1, same)}, ""},
+		{"another priority", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Priority = 0 })},
+			"has priority 0, c1 submitted 3"},
+		{"another owner", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Owner = "c2" })},
+			`belongs to "c2", c1 submitted it`},
+		{"another place", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Datacenters = nil })},
+			"runs in [], c1 submitted [dc-a]"},
+		{"a shared target", []history{first, by("g1", 0, fact.TargetTaken{Job: "j1", Target: "t", Shared: true})},
+			"shares its targets: true"},
+		{"more time", []history{first, plans(time.Hour, 5*time.Second)}, "a deadline of 1h0m0s, c1 submitted 20s"},
+		{"less patience", []history{first, plans(20*time.Second, 0)}, "waits 0s for results"},
+		{"in order", []history{first, second, queued("j1", 1, same), queued("j2", 2, same)}, ""},
+		{"out of order", []history{first, second, queued("j1", 2, same), queued("j2", 1, same)}, "job j1 has order 2"},
+		{"one order for two", []history{first, second, queued("j1", 2, same), queued("j2", 2, same)},
+			"job j1 has order 2"},
+		{"at the same time", []history{first, submitted("j2", "c1", 1, 4), queued("j1", 2, same),
+			queued("j2", 1, same)}, ""},
+		{"in time", []history{first, load, ends(20*time.Second, protocol.JobTimeout)}, ""},
+		{"too late", []history{first, load, ends(25*time.Second, protocol.JobTimeout)}, "was promised 20s"},
+		{"too late, with another workflow that waits", []history{first, load, by("g1", 27*time.Second, ran),
+			ends(40*time.Second, protocol.JobPartial)}, "was promised 20s"},
+		{"the next workflow waits in the queue", []history{first, load, by("g1", 9*time.Second, ran),
+			ends(40*time.Second, protocol.JobPartial)}, ""},
+		{"extended", []history{first, load, extended, ends(25*time.Second, protocol.JobCompleted)}, ""},
+		{"extended by too much", []history{first, load, extended, ends(30*time.Second, protocol.JobCompleted)},
+			"was promised 24s"},
+		{"extended too often", []history{first, load, extended, extended, ends(9*time.Second, protocol.JobCompleted)},
+			"with 2 extensions"},
+		{"cancelled late", []history{first, load, ends(29*time.Second, protocol.JobCancelled)}, ""},
+	}.test(t, newAsSubmitted)
+}

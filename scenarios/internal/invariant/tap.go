@@ -1,0 +1,108 @@
+package invariant
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Tap observes the engine of one worker process. It records the truth, and passes each release to the invariants
+// in the step in which it happens.
+type Tap struct {
+	audit   *Audit
+	worker  string
+	process int
+	silence time.Duration // after which the worker must have stopped its load
+}
+
+// released is what a tap passes to invariants. It is not one of the system's facts: no node notes it.
+type released struct {
+	stream  stats.Stream
+	n       int
+	now     core.Instant // of the worker's steady clock
+	silence time.Duration
+}
+
+// AppendText implements core.Event.
+func (r *released) AppendText(b []byte) []byte {
+	return append(strconv.AppendInt(append(b, "released "...), int64(r.n), 10), " of "+r.stream.String()...)
+}
+
+// NewTap returns the tap of a worker that boots now.
+func (a *Audit) NewTap(worker string) *Tap {
+	t := &Tap{audit: a, worker: worker}
+	if a.World != nil {
+		t.process = a.World.Node(worker).Incarnation()
+	}
+	return t
+}
+
+// Released implements load.Tap.
+func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
+	t.change(s, func(e *Executed) {
+		e.Released, e.Last, e.Counts.Started = e.Released+uint64(n), now, e.Counts.Started+uint64(n)
+	})
+	o := check.Observation{
+		Node: t.worker, Incarnation: t.process,
+		Event: &released{stream: s, n: n, now: now, silence: t.silence},
+	}
+	if w := t.audit.World; w != nil {
+		o.Step, o.At = w.Step(), w.Now()
+	}
+	t.audit.Run.Observe(o)
+}
+
+// NotStarted implements load.Tap.
+func (t *Tap) NotStarted(s stats.Stream, n int) {
+	t.change(s, func(e *Executed) { e.Counts.NotSent[stats.NotStarted] += uint64(n) })
+}
+
+// Executed implements load.Tap.
+func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
+	t.change(s, func(e *Executed) {
+		measured := sample.Measured()
+		e.count(measured)
+		switch measured.Outcome {
+		case stats.OK:
+			e.Counts.OK++
+		case stats.Failed:
+			e.Counts.Failed++
+		case stats.NotSent:
+			e.Counts.NoResources++
+			return // it has no latency
+		case stats.Interrupted:
+			e.Counts.Interrupted++
+			return // its time says nothing about the target
+		default:
+			e.Counts.Unknown++
+		}
+		e.Latencies = append(e.Latencies, measured.Latency)
+	})
+}
+
+// count adds a sample to the causes.
+func (e *Executed) count(s stats.Sample) {
+	for i := range e.Causes {
+		c := &e.Causes[i]
+		if c.Outcome == s.Outcome && int(c.Status) == s.Status && c.Name == s.Cause {
+			c.Count++
+			return
+		}
+	}
+	e.Causes = append(e.Causes, stats.Cause{Outcome: s.Outcome, Status: uint16(s.Status), Name: s.Cause, Count: 1})
+}
+
+func (t *Tap) change(s stats.Stream, f func(*Executed)) {
+	t.audit.Record(s, t.worker, t.process, f)
+}
+
+// Configured records the configuration of the tap's worker.
+func (t *Tap) Configured(c *worker.Config) {
+	t.silence = c.Dead + c.Grace
+	t.audit.recordWorker(c)
+}

@@ -1,0 +1,69 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// together checks that workflows of a job which wait for the same ones, or for none, start in one step, however few
+// cores there are and whatever other jobs do, but for the delays of their gate. Otherwise the target gets a part of the
+// planned load, for longer.
+type together struct {
+	timing
+	after  orderedMap[workflowKey, []string]
+	opened orderedMap[groupKey, opening]
+}
+
+// groupKey identifies workflows of a job that start together, by those that they wait for. A gate that was restarted
+// before it could store their start begins anew.
+type groupKey struct {
+	gate       life
+	job, after string
+}
+
+// opening is the first opening of such workflows.
+type opening struct {
+	workflow string
+	since    stopwatch
+}
+
+// maxApart is the time between the openings that a gate may need besides its delays. Workflows that wait for each
+// other's cores start much further apart.
+const maxApart = 100 * time.Millisecond
+
+func newTogether(a *Audit) check.Invariant { return &together{timing: a.timing()} }
+
+// Name implements check.Invariant.
+func (c *together) Name() string { return Together }
+
+// Observe implements check.Invariant.
+func (c *together) Observe(o check.Observation) error {
+	switch f := o.Event.(type) {
+	case fact.DependsOn:
+		after := c.after.get(workflowKey{f.Job, f.Workflow})
+		*after = append(*after, f.On)
+		slices.Sort(*after)
+	case fact.Opened:
+		if f.Stream.Attempt > 1 || !c.measured() {
+			return nil
+		}
+		after := *c.after.get(workflowKey{f.Stream.Job, f.Stream.Workflow})
+		first := c.opened.get(groupKey{life{o.Node, o.Incarnation}, f.Stream.Job, strings.Join(after, "\n")})
+		if first.workflow == "" {
+			*first = opening{f.Stream.Workflow, c.start(o.Node, o.At)}
+		}
+		if apart := c.taken(first.since, o.Node, o.At); apart > maxApart {
+			return fmt.Errorf("workflow %s of job %s starts %v after %s, must start with it", f.Stream.Workflow,
+				f.Stream.Job, apart, first.workflow)
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *together) End() error { return nil }

@@ -1,0 +1,128 @@
+package invariant
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Truth is what reached the target, as the engines' taps saw it: by stream, and by the worker process that sent
+// it. What the system reports is checked against it, never against other reports of the system.
+type Truth struct {
+	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	streams  orderedMap[stats.Stream, Executed]
+	terminal map[string]bool
+}
+
+// Executed is what one attempt really did.
+type Executed struct {
+	Stream    stats.Stream
+	Worker    string
+	Process   int             // of the worker: how often it was restarted before
+	Counts    stats.Counts    // of what ended, and of what was not started
+	Released  uint64          // requests that reached the target, ended or not
+	Causes    stats.Causes    // of what ended
+	Latencies []time.Duration // from the planned start, in the order in which the requests ended
+	Last      core.Instant    // the last release, on the worker's clock
+	Died      bool            // whether its process has died by the end of the run
+}
+
+func newTruth() *Truth { return &Truth{terminal: map[string]bool{}} }
+
+// watch records, at the end of a simulated run, which processes have died.
+func (t *Truth) watch(world *sim.World) {
+	// Scans run once more at the end, when the nodes are still as the last step left them.
+	world.Every(math.MaxInt64, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		for _, e := range t.streams.order {
+			node := world.Node(e.Worker)
+			e.Died = !node.Up() || node.Incarnation() != e.Process
+		}
+	})
+}
+
+// Record calls f to update the record of a stream, holding the lock.
+func (a *Audit) Record(s stats.Stream, worker string, process int, f func(*Executed)) {
+	t := a.Truth
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := t.streams.get(s)
+	if e.Worker == "" {
+		e.Stream, e.Worker, e.Process = s, worker, process
+	}
+	f(e)
+}
+
+// Stream returns what one attempt has done so far. The counts are zero if it has done nothing.
+func (t *Truth) Stream(s stats.Stream) Executed {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if e := t.streams.find(s); e != nil {
+		return *e
+	}
+	return Executed{Stream: s}
+}
+
+// Streams returns what all attempts have done so far, in the order in which they began.
+func (t *Truth) Streams() []Executed {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := make([]Executed, len(t.streams.order))
+	for i, e := range t.streams.order {
+		out[i] = *e
+	}
+	return out
+}
+
+// Ran reports whether a worker ran any load.
+func (a *Audit) Ran(worker string) bool {
+	t := a.Truth
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, e := range t.streams.order {
+		if e.Worker == worker && e.Released > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Observe records which jobs have ended. It never returns an error.
+func (t *Truth) Observe(o check.Observation) error {
+	if f, ok := o.Event.(fact.State); ok && f.To.Terminal() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.terminal[f.Job] = true
+	}
+	return nil
+}
+
+// Name implements check.Invariant.
+func (t *Truth) Name() string { return "truth" }
+
+// End implements check.Invariant.
+func (t *Truth) End() error { return nil }
+
+// Ended reports whether a job has reached a terminal state.
+func (a *Audit) Ended(job string) bool {
+	t := a.Truth
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.terminal[job]
+}
+
+// Released returns the number of requests sent to the target so far.
+func (a *Audit) Released() (n uint64) {
+	t := a.Truth
+	for _, e := range t.Streams() {
+		n += e.Released
+	}
+	return n
+}

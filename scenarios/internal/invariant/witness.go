@@ -1,0 +1,103 @@
+package invariant
+
+import (
+	"sync"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// witness is a client's session whose totals are compared with the truth at the end of the run. Once a client has
+// a result, its totals must add up at any moment, so a client that was cut off or crashed is as good a witness as
+// one that received everything.
+type witness struct {
+	session *client.Session
+	spec    protocol.JobSpec
+
+	mu      sync.Mutex             //simvet:allow leaf lock: nothing waits or yields under it
+	windows map[int64]stats.Window // the newest revision that arrived complete
+	// unexplained is the first status with requests that have no cause; nil when there was none.
+	unexplained *protocol.JobStatus
+}
+
+// Witness makes a session a witness. Call it as soon as the job is followed: it subscribes, to receive complete
+// windows.
+func (a *Audit) Witness(session *client.Session, spec protocol.JobSpec) {
+	w := &witness{session: session, spec: spec, windows: map[int64]stats.Window{}}
+	_, err := session.Subscribe("witness", client.Callbacks{Windows: w.take, Status: w.takeStatus})
+	if err != nil {
+		a.Run.Errorf("witness: %v", err)
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.witnesses = append(a.witnesses, w)
+	a.policies[session.Job()] = spec.LostWorkers
+	for i := range spec.Workflows {
+		w := &spec.Workflows[i]
+		*a.plans.get(workflowKey{session.Job(), w.Name}) = w.Plan
+	}
+}
+
+// plan returns the plan of a stream's workflow, or false if no witness knows it, or it may have been changed.
+func (a *Audit) plan(stream stats.Stream) (load.Plan, bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	plan := a.plans.find(workflowKey{stream.Job, stream.Workflow})
+	if plan != nil && a.changes.jobs.find(stream.Job) == nil {
+		return *plan, true
+	}
+	return load.Plan{}, false
+}
+
+// policy returns a job's policy for lost workers, or false if no witness knows it.
+func (a *Audit) policy(job string) (protocol.LostPolicy, bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	policy, known := a.policies[job]
+	return policy, known
+}
+
+// allWitnesses returns the witnesses in the order in which they were added.
+func (a *Audit) allWitnesses() []*witness {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.witnesses[:len(a.witnesses):len(a.witnesses)]
+}
+
+func (w *witness) take(windows []stats.Window) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, v := range windows {
+		if v.Revision > w.windows[v.K].Revision {
+			w.windows[v.K] = v
+		}
+	}
+}
+
+func (w *witness) takeStatus(s protocol.JobStatus) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.unexplained == nil && s.Causes.Missing(s.Totals) > 0 {
+		w.unexplained = &s
+	}
+}
+
+// unexplainedStatus returns the first status whose counts have no cause, if there was one.
+func (w *witness) unexplainedStatus() (s protocol.JobStatus, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.unexplained == nil {
+		return s, false
+	}
+	return *w.unexplained, true
+}
+
+// window returns the last complete revision of a window.
+func (w *witness) window(k int64) stats.Window {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.windows[k]
+}

@@ -1,0 +1,196 @@
+package invariant
+
+import (
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func TestCancelAndEndHaveOneOutcome(t *testing.T) {
+	running := became(protocol.JobSubmitted, protocol.JobRunning)
+	ended := func(state protocol.JobState) fact.State { return became(protocol.JobRunning, state) }
+	took := fact.CancelTaken{Job: "j1", Accepted: true}
+	again := fact.CancelTaken{Job: "j1", Accepted: true, Again: true}
+	late := fact.CancelTaken{Job: "j1"}
+	notified := func(accepted bool, state protocol.JobState) history {
+		return by("c1", 0, fact.CancelAnswered{Job: "j1", Accepted: accepted, State: state})
+	}
+	done, cancelled := ended(protocol.JobCompleted), ended(protocol.JobCancelled)
+	historyTests{
+		{"accepted, twice, and ended", []history{by("g1", 0, accepted, running, took, again),
+			notified(true, protocol.JobRunning), by("g1", 0, cancelled, again)}, ""},
+		{"too late", []history{by("g1", 0, accepted, running, done, late),
+			notified(false, protocol.JobCompleted)}, ""},
+		{"of a job that nobody knows", []history{by("g1", 0, late)}, ""},
+		{"completed all the same", []history{by("g1", 0, accepted, running, took, done)},
+			"became COMPLETED after its cancel"},
+		{"accepted after the end", []history{by("g1", 0, accepted, running, done, took)},
+			"was accepted when it was COMPLETED"},
+		{"turned away before the end", []history{by("g1", 0, accepted, running, late)}, "comes too late"},
+		{"turned away after it was accepted", []history{by("g1", 0, accepted, running, took, late)},
+			"comes too late"},
+		{"again for the first time", []history{by("g1", 0, accepted, running, again)}, "never before"},
+		{"by itself", []history{by("g1", 0, accepted, running, cancelled)}, "no cancel was accepted"},
+		{"because its gate stops", []history{
+			by("g1", 0, accepted, running, fact.Leaving{Waits: "1 job"}, cancelled),
+		}, ""},
+		{"a client is promised what nobody decided", []history{by("g1", 0, accepted, running),
+			notified(true, protocol.JobRunning)}, "the gate never accepted"},
+		{"a client is notified of another end", []history{by("g1", 0, accepted, running, done, late),
+			notified(false, protocol.JobPartial)}, "had ended PARTIAL"},
+		{"a client is notified that it was too late", []history{by("g1", 0, accepted, running, took),
+			notified(false, protocol.JobCompleted)}, "had ended COMPLETED"},
+		{"a client learns another", []history{by("g1", 0, accepted, running, took, cancelled),
+			by("c1", 0, fact.Learned{Job: "j1", State: protocol.JobPartial})}, "that job j1 is PARTIAL"},
+	}.test(t, newOneOutcome)
+}
+
+func TestCancelledJobEndsAndItsLoadStops(t *testing.T) {
+	runs := at(1, "g1", accepted, became(protocol.JobSubmitted, protocol.JobRunning))
+	cancel := at(2, "g1", fact.CancelTaken{Job: "j1", Accepted: true})
+	ends := func(seconds float64) action {
+		return at(seconds, "g1", became(protocol.JobRunning, protocol.JobCancelled))
+	}
+	sends := func(seconds float64) action {
+		return at(seconds, "w-a1", &released{stream: aStream, n: 1})
+	}
+	timedTests{
+		{"in time", []action{runs, cancel, sends(4), ends(12), slept(60)}, ""},
+		{"not in time", []action{runs, cancel, slept(16)}, "after its cancel was accepted"},
+		{"load continues", []action{runs, cancel, sends(4.2)}, "must stop within"},
+	}.test(t, newOneOutcome)
+}
+
+func TestDependenciesComeFirst(t *testing.T) {
+	moved := func(workflow string, states ...protocol.WorkflowState) history {
+		var all history
+		from := protocol.WorkflowPending
+		for _, to := range states {
+			move := fact.WorkflowMoved{Job: "j1", Workflow: workflow, From: from, To: to}
+			all = append(all, by("g1", 0, move)...)
+			from = to
+		}
+		return all
+	}
+	const (
+		pending, dispatched = protocol.WorkflowPending, protocol.WorkflowDispatched
+		running, completed  = protocol.WorkflowRunning, protocol.WorkflowCompleted
+		failed, skipped     = protocol.WorkflowFailed, protocol.WorkflowSkipped
+	)
+	waits := by("g1", 0, fact.DependsOn{Job: "j1", Workflow: "wf", On: "first"},
+		fact.DependsOn{Job: "j1", Workflow: "wf", On: "other"})
+	opened := by("g1", 0, fact.Opened{Stream: aStream})
+	first := moved("first", dispatched, running, completed)
+	other := moved("other", dispatched, pending, dispatched, running, completed)
+	version := func(version, digest uint64) fact.ContextMade {
+		return fact.ContextMade{Job: "j1", Workflow: "first", Version: version, Digest: digest}
+	}
+	historyTests{
+		{"one after the other", []history{waits, first, other, moved("wf", dispatched), opened}, ""},
+		{"opened before one is done", []history{waits, first, moved("other", dispatched, running), opened},
+			"was opened while other, which it waits for, was RUNNING"},
+		{"dispatched before one has begun", []history{waits, first, moved("wf", dispatched)},
+			"became DISPATCHED while other, which it waits for, was PENDING"},
+		{"started though one failed", []history{waits, first, moved("other", failed), opened}, "was FAILED"},
+		{"skipped as one failed", []history{waits, first, moved("other", failed), moved("wf", skipped)}, ""},
+		{"skipped for nothing", []history{waits, first, moved("wf", skipped)}, "was skipped"},
+		{"left its end", []history{moved("first", failed, running)}, "went from FAILED to RUNNING"},
+		{"ran before it was dispatched", []history{moved("first", running)}, "went from PENDING to RUNNING"},
+		{"came out of nowhere", []history{by("g1", 0, fact.WorkflowMoved{Job: "j1", Workflow: "wf",
+			From: running, To: completed})}, "it was PENDING"},
+		{"a context grows", []history{by("g1", 0, version(1, 7), version(2, 8), version(2, 8))}, ""},
+		{"a version twice", []history{by("g1", 0, version(1, 7), version(1, 8))}, "of different content"},
+		{"a version falls", []history{by("g1", 0, version(2, 7), version(1, 8))}, "comes after 2"},
+	}.test(t, func(*Audit) check.Invariant { return newDependenciesFirst() })
+}
+
+func TestStartsBeginInTurn(t *testing.T) {
+	waits := func(job string, priority uint32, order uint64, why string, dcs ...string) history {
+		return by("g1", 0, fact.StartQueued{Job: job, Workflow: "wf", Priority: priority, Order: order,
+			Why: why, Datacenters: dcs})
+	}
+	begins := func(job string, priority uint32, order uint64, dcs ...string) history {
+		return by("g1", 0, fact.StartBegan{Job: job, Workflow: "wf", Priority: priority, Order: order,
+			Datacenters: dcs})
+	}
+	ends := by("g1", 0, became(protocol.JobQueued, protocol.JobCancelled))
+	take := func(job string, shared bool) history {
+		return by("g1", 0, fact.TargetTaken{Job: job, Target: "t", Shared: shared})
+	}
+	free := by("g1", 0, fact.TargetFreed{Job: "j1", Target: "t"})
+	first := waits("j1", 0, 1, "turn", "dc-a", "dc-b")
+	historyTests{
+		{"in the order of acceptance", []history{first, waits("j2", 0, 2, "turn", "dc-b"),
+			begins("j1", 0, 1, "dc-a", "dc-b"), begins("j2", 0, 2, "dc-b")}, ""},
+		{"the later one first", []history{first, begins("j2", 0, 2, "dc-b")}, "waits for its turn"},
+		{"the lesser one first", []history{waits("j1", 5, 2, "turn", "dc-a"), begins("j2", 4, 1, "dc-a")},
+			"waits for its turn"},
+		{"the greater one first", []history{first, begins("j2", 1, 2, "dc-b")}, ""},
+		{"elsewhere", []history{first, begins("j2", 0, 2, "dc-c")}, ""},
+		{"past one that waits for a target", []history{first, waits("j1", 0, 1, "target", "dc-a"),
+			begins("j2", 0, 2, "dc-a")}, ""},
+		{"past one that has ended", []history{first, ends, begins("j2", 0, 2, "dc-a")}, ""},
+		{"a target for two", []history{take("j1", true), take("j2", true)}, ""},
+		{"a target after another", []history{take("j1", false), free, take("j2", false)}, ""},
+		{"a target after the end of another", []history{take("j1", false), ends, take("j2", false)}, ""},
+		{"a target one does not share", []history{take("j1", false), take("j2", true)}, "not both share it"},
+	}.test(t, newInTurn)
+}
+
+func TestClientsTakeTurns(t *testing.T) {
+	waits := func(job, owner string, order uint64, why string) history {
+		return by("g1", 0, fact.StartQueued{Job: job, Workflow: "wf", Order: order, Owner: owner, Why: why,
+			Datacenters: []string{"dc-a"}})
+	}
+	begins := func(job, owner string, order uint64) history {
+		return by("g1", 0, fact.StartBegan{Job: job, Workflow: "wf", Order: order, Owner: owner,
+			Datacenters: []string{"dc-a"}})
+	}
+	ben := waits("j3", "ben", 3, "turn")
+	historyTests{
+		{"one of each client", []history{ben, begins("j1", "ann", 1), begins("j9", "cem", 9), begins("j3", "ben", 3),
+			begins("j2", "ann", 2)}, ""},
+		{"two of one", []history{ben, begins("j1", "ann", 1), begins("j2", "ann", 2)}, "clients take turns"},
+		{"the same again", []history{ben, begins("j1", "ann", 1), begins("j1", "ann", 1)}, ""},
+		{"one instead of another", []history{ben, begins("j2", "ann", 2), waits("j2", "ann", 2, "turn"),
+			begins("j1", "ann", 1)}, ""},
+		{"one that gets cores after another", []history{ben, begins("j2", "ann", 2), waits("j2", "ann", 2, "room"),
+			begins("j1", "ann", 1), waits("j2", "ann", 2, "")}, "clients take turns"},
+		{"two while it waits for its target", []history{ben, begins("j1", "ann", 1), waits("j3", "ben", 3, "target"),
+			begins("j2", "ann", 2), ben, begins("j4", "ann", 4)}, ""},
+		{"the later one of a client", []history{ben, begins("j4", "ben", 4)}, "waits for its turn"},
+		{"two before its second", []history{ben, waits("j4", "ben", 4, "turn"), begins("j1", "ann", 1),
+			begins("j3", "ben", 3), begins("j2", "ann", 2)}, ""},
+	}.test(t, newInTurn)
+}
+
+func TestNodesStopInTimeAfterAShutdownRequest(t *testing.T) {
+	leaving := at(1, "w-a1", fact.Leaving{Waits: "1 attempt"})
+	gone := action{20 * time.Second, "w-a1", nil}
+	timedTests{
+		{"it goes", []action{leaving, gone, slept(60)}, ""},
+		{"it waits for nothing more", []action{leaving, at(30, "w-a1", fact.Leaving{}), slept(60)}, ""},
+		{"it stays", []action{leaving, slept(60)}, "w-a1 still runs"},
+	}.test(t, newLiveness)
+}
+
+func TestExtendedDeadlineIsWaitedFor(t *testing.T) {
+	stream := stats.Stream{Job: "j1", Datacenter: "dc-a", Workflow: "wf", Attempt: 1}
+	counted := fact.Applied{Stream: stream, N: 1, Delta: ok(1), Cumulative: ok(1)}
+	runs := at(1, "g1", accepted, planned, counted)
+	timedTests{
+		{"though nothing was counted", []action{
+			at(1, "g1", accepted, planned), at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}),
+		}, "nothing was counted"},
+		{"until its extended deadline", []action{
+			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), slept(70),
+		}, ""},
+		{"no longer", []action{
+			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), slept(99),
+		}, "is not terminal"},
+	}.test(t, newLiveness)
+}

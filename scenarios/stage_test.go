@@ -1,0 +1,52 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// A scenario's history has what its clients do through the Stage, and what the gate does by itself.
+func TestStageKeepsAHistoryOfEveryKey(t *testing.T) {
+	for answer, good := range map[protocol.Cancelling]bool{
+		{State: protocol.JobCompleted}: true,
+		{Accepted: true}:               false,
+	} {
+		t.Run(fmt.Sprint(answer), func(t *testing.T) {
+			outcome := check.Execute(check.Settings{Name: "registry"}, func(r *check.Run) {
+				sc := &Scenario{Shape: Shape{Datacenters: 1, Workers: 1, Clients: 1}, Body: func(s *Stage) {
+					s.Client(0, func(env core.Env, c *client.Client) {
+						session, err := s.submit(env, c, s.job("j", 20, time.Second))
+						require.NoError(r, err)
+						s.await(env, session, longEnough)
+						_, err = s.audit.Status(env, c, session.Job())
+						require.NoError(r, err)
+						_, err = s.audit.Cancelled(session.Job(), func() (protocol.Cancelling, error) {
+							return answer, nil
+						})
+						require.NoError(r, err)
+						s.waitForRemoval(env)
+						_, err = s.audit.Status(env, c, session.Job())
+						require.ErrorIs(r, err, rpc.NotFound)
+					})
+				}}
+				sc.Play(r)
+			})
+			if good {
+				require.Nil(t, outcome.Failure)
+				return
+			}
+			require.NotNil(t, outcome.Failure)
+			require.Equal(t, invariant.JobRegistry, outcome.Failure.Key)
+		})
+	}
+}
