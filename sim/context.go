@@ -59,7 +59,8 @@ func (e *env) WithTimeout(parent context.Context, d time.Duration) (context.Cont
 	if c.err == nil {
 		if d <= 0 {
 			c.end(context.DeadlineExceeded, context.DeadlineExceeded)
-		} else if c.due = e.dueAfter(d); c.due != core.Forever {
+		} else if due := e.dueAfter(d); due != core.Forever {
+			c.due = due
 			c.timer.callback = c
 			e.world.scheduleAt(&c.timer, c.due, 0, e.world.event)
 			if len(e.timed) == cap(e.timed) {
@@ -199,7 +200,8 @@ func (c *simContext) standard() context.Context {
 func (t *task) waitUnder(ctx context.Context) {
 	c := simContextOf(ctx)
 	if c == nil || c.needsPolling {
-		if t.done = ctx.Done(); t.done != nil && !t.polled {
+		t.done = ctx.Done()
+		if t.done != nil && !t.polled {
 			w := t.env.world
 			w.warnOfNativeDeadline(ctx)
 			t.polled = true

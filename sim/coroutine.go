@@ -46,9 +46,11 @@ func (c *coroutine) assign(t *task) { t.coroutine, t.resume, c.task = c, c.next,
 // abandon stops the calling task, whose node has crashed, where it is: its deferred calls must not run while
 // the run can still observe them. The task ends when the World is closed.
 func (t *task) abandon() {
-	for t.swap(struct{}{}) { // false once the World is closed; it is not resumed earlier
+	for {
+		if !t.swap(struct{}{}) { // the World is closed; the task is not resumed earlier
+			runtime.Goexit()
+		}
 	}
-	runtime.Goexit()
 }
 
 // maxAbandoned bounds the tasks of crashed nodes that a World keeps, with their stacks and everything that

@@ -122,7 +122,8 @@ func (f *openFile) WriteAt(p []byte, offset int64) (n int, err error) {
 	what := fmt.Sprintf("write %d bytes to %s at %d", len(p), f.name, offset)
 	err = f.perform(f.disk.writing(what, func() error {
 		size, err := f.disk.extend(f.inode, offset+int64(len(p)))
-		if n = int(max(size-offset, 0)); n > 0 {
+		n = int(max(size-offset, 0))
+		if n > 0 {
 			f.inode.write(p[:n], int(offset))
 		}
 		return err

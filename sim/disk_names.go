@@ -85,7 +85,8 @@ func (d *Disk) Create(name string) (core.File, error) {
 	err := checkFileName(name)
 	if err == nil {
 		err = d.perform(d.writing("create "+name, func() error {
-			if file = d.names.now[name]; file != nil {
+			file = d.names.now[name]
+			if file != nil {
 				file.truncate(0)
 				return nil
 			}

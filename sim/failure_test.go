@@ -38,8 +38,7 @@ func TestCycleOfLocksIsFoundAtOnce(t *testing.T) {
 	failure := failing(t, Config{}, func(_ *World, env core.Env) {
 		a, b := env.NewLocker(), env.NewLocker()
 		env.Go("server", func() { // keeps the World busy, so that there is always something scheduled
-			for env.Sleep(context.Background(), ms) == nil {
-			}
+			keepWaking(context.Background(), env, ms)
 		})
 		env.Go("ba", func() {
 			b.Lock()
@@ -69,8 +68,7 @@ func TestWorkloadParkedBeyondItsBoundFails(t *testing.T) {
 	failure := failing(t, Config{WorkloadBound: time.Minute}, func(_ *World, env core.Env) {
 		_ = env.Sleep(env.Context(), time.Hour) // sleeping does not count as waiting
 		env.Go("server", func() {
-			for env.Sleep(env.Context(), time.Second) == nil {
-			}
+			keepWaking(env.Context(), env, time.Second)
 		})
 		_ = env.NewSignal().Wait(env.Context(), core.Forever)
 	})
@@ -269,8 +267,7 @@ func TestWaitingInAnotherNodesEnvironmentSaysSo(t *testing.T) {
 func TestWorldOfServersEndsAtItsLimitOrWhenNothingIsScheduled(t *testing.T) {
 	for name, boot := range map[string]func(core.Env){
 		"endless": func(env core.Env) {
-			for env.Sleep(env.Context(), time.Second) == nil {
-			}
+			keepWaking(env.Context(), env, time.Second)
 		},
 		"waiting": func(env core.Env) { _ = env.NewSignal().Wait(env.Context(), core.Forever) },
 		"ended":   func(core.Env) {},

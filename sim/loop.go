@@ -273,7 +273,8 @@ func (w *World) waitingTasks() string {
 	var b strings.Builder
 	n := 0
 	write := func(t *task) {
-		if n++; n <= limit {
+		n++
+		if n <= limit {
 			fmt.Fprintf(&b, "; %s %s", t.lane.Name(), t.waitsFor())
 			if t.workload && w.Keeping() {
 				b.WriteString(inBrackets(t.place()))

@@ -111,7 +111,8 @@ func stop(n *nemesis, e *episode, node *Node) {
 		}
 	})
 	e.undo = func() {
-		if boot(); node.env == process {
+		boot()
+		if node.env == process {
 			e.stopping = process
 		}
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -77,8 +78,7 @@ func runImpatiently(t *testing.T, limit time.Duration, key string, work func(*Wo
 	w := NewWorld(Config{Stalls: Quiet(), Limit: limit})
 	w.patience.steps = 1000
 	w.AddNode("server", func(env core.Env) {
-		for env.Sleep(env.Context(), time.Second) == nil {
-		}
+		keepWaking(env.Context(), env, time.Second)
 	})
 	done := false
 	w.Workload(w.AddNode("client", nil), "work", func(env core.Env) {
@@ -96,5 +96,14 @@ func runImpatiently(t *testing.T, limit time.Duration, key string, work func(*Wo
 		require.Contains(t, failure.Message, "no workload got anywhere since +0s")
 		require.Contains(t, failure.Message, "client/work sleeps")
 		require.Less(t, w.Now(), 2*time.Hour)
+	}
+}
+
+// keepWaking sleeps again and again, until the context ends.
+func keepWaking(ctx context.Context, env core.Env, every time.Duration) {
+	for {
+		if env.Sleep(ctx, every) != nil {
+			return
+		}
 	}
 }

@@ -89,7 +89,8 @@ func NewWorld(config Config) *World {
 		limited:    limited,
 		patience:   defaultPatience,
 	}
-	if w.spare = config.Spare; w.spare == nil {
+	w.spare = config.Spare
+	if w.spare == nil {
 		w.spare = new(Spare)
 	}
 	w.spare.lendTo(w)
