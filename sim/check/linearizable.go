@@ -7,6 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/linear"
 )
 
 // Judgement is the result of a linearizability check.
@@ -21,8 +22,9 @@ const (
 
 // Linearizable reports whether model can explain the history. It first tries the order in which operations were
 // observed to take effect, in time proportional to the length of the history. Only if that fails does it call
-// porcupine, which searches for an order. timeout limits porcupine, in real time; zero means no limit. Call it
-// outside a World, after its run.
+// porcupine, which searches for an order. timeout limits porcupine, in real time; zero means no limit. With a
+// negative timeout [linear.Decide] searches instead, which has a budget of steps and copes with many operations
+// without a response. Call it outside a World, after its run.
 func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judgement {
 	operations, contradicted := h.checked()
 	switch {
@@ -30,6 +32,8 @@ func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judg
 		return Illegal
 	case witnessed(model, operations):
 		return Ok
+	case timeout < 0:
+		return linear.Decide(model, operations)
 	}
 	switch porcupine.CheckOperationsTimeout(model, operations, timeout) {
 	case porcupine.Ok:

@@ -11,6 +11,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -32,18 +33,25 @@ func (c *Cluster) NewHistory() *check.History {
 // Linearizable fails the test under a name, and ends it, if no order of the operations explains their answers. The
 // report has the first answer that is wrong, and the operations that contradict it. Package sim/check/model has models.
 //
-// The check has no limit of its own. Each open operation may double its time, and after 20 s the run is reported as one
-// that does not end.
+// An open operation counts only where a response depends on it. The check has a budget of about four million steps of
+// the model. A history that needs more is undecided, which is no failure: the search counts these runs under "reached",
+// as "undecided: " and the name. Record fewer operations then, or use more keys.
 func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.History) {
 	c.t.Helper()
 	judged := make(chan story.Story)
 	go func() {
 		runtime.GOMAXPROCS(exempt)
 		judged <- story.Story{Outcome: check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
-			r.Linearizable(name, model, h, 0)
+			r.Linearizable(name, model, h, -1)
 		})}
 	}()
-	if s := <-judged; s.Outcome.Failure != nil {
+	s := <-judged
+	if len(s.Outcome.Unknown) > 0 {
+		c.t.Logf("%s: undecided, the %d operations have too many possible orders", name, h.Len())
+		count := assert.Reachable // a direct call would be listed as a state that runs should reach
+		count("undecided: " + name)
+	}
+	if s.Outcome.Failure != nil {
 		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
 		c.t.FailNow()
 	}

@@ -14,5 +14,5 @@
 //
 // The search is limited by a number of trials, not by time, so a history always has the same account. If the
 // limit is reached, the account is less precise: the order is shorter, or more operations are listed than
-// necessary. Whether a history is linearizable is decided by package check beforehand.
+// necessary. Whether a history is linearizable is decided beforehand, by package check or by Decide.
 package linear

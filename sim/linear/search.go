@@ -14,7 +14,8 @@ import (
 // model is a porcupine.Model that limits the number of its steps.
 type model struct {
 	porcupine.Model
-	left int // trials left
+	left     int // trials left
+	deadCost int // trials that it costs to remember a state, which bounds the memory
 }
 
 func newModel(original porcupine.Model) *model {
@@ -45,11 +46,10 @@ type finding struct {
 // when none can follow. It remembers how far it came: the first end that no attempt passes belongs to the
 // unexplained answer. Operations that are over first, by their effect or their answer, are tried first.
 //
-// The operations must be sorted by their calls. Those with waits set may be placed or not.
+// The operations must be sorted by their calls. Optional ones may be placed or not.
 func (m *model) search(operations []operation) finding {
-	s := &search{model: m, dead: map[[2]uint64][]any{}, furthest: -1}
-	s.buildLists(operations)
-	if s.placeAll(m.Init()) {
+	s := m.newSearch(operations)
+	if s.placeAll(m.Init(), nil) {
 		return finding{whole: true, order: s.placed}
 	}
 	found := finding{order: s.best, states: s.states}
@@ -57,6 +57,12 @@ func (m *model) search(operations []operation) finding {
 		found.blocked = s.blocked
 	}
 	return found
+}
+
+func (m *model) newSearch(operations []operation) *search {
+	s := &search{model: m, dead: map[[2]uint64][]any{}, furthest: -1}
+	s.buildLists(operations)
+	return s
 }
 
 type search struct {
@@ -104,7 +110,9 @@ func (s *search) buildLists(operations []operation) {
 }
 
 func (e *entry) linkAll(all []*entry) {
-	slices.SortStableFunc(all, func(a, b *entry) int { return cmp.Compare(a.position, b.position) })
+	slices.SortStableFunc(all, func(a, b *entry) int { // operations that meet at one position overlap
+		return cmp.Or(cmp.Compare(a.position, b.position), compareTrueFirst(b.isEnd, a.isEnd))
+	})
 	for _, next := range all {
 		e.next, next.prev = next, e
 		e = next
@@ -118,21 +126,37 @@ type trial struct {
 	readOnly bool // it changes nothing, and its effect was not observed
 }
 
+// pending is an operation that need not be placed, and was placed last.
+type pending struct{ before any } // the state without it
+
 // placeAll places the remaining operations, starting in the given state. Operations that do not end are tried last,
 // in the order called: most of them have no visible effect.
-func (s *search) placeAll(state any) bool {
+//
+// If there is an order, there is one with the fewest of these before the last operation that ends. In that order, each
+// changes the state, and the next operation depends on the change. No other order is tried: so a write without a
+// response is placed only right before an operation that sees its value, and does not double the work.
+func (s *search) placeAll(state any, last *pending) bool {
 	trials, blocked := s.trials(state)
 	if blocked == nil {
 		return true
 	}
 	for _, t := range trials {
-		if s.placeThenRest(t.entry, t.after) {
+		if !s.ignores(t.op, t.after, last) && s.placeThenRest(t.entry, t.after, nil) {
 			return true
 		}
 	}
-	for e := s.open.next; e != nil && e.position < blocked.position && s.left >= 0; e = e.next {
+	here := &pending{state}
+	for e := s.open.next; e != nil && e.position <= blocked.position && s.left >= 0; e = e.next {
+		var placed *pending
+		if e.op.optional || e.op.lost && blocked.position != never { // a lost one can be placed last instead
+			placed = here
+		}
 		s.left--
-		if legal, after := s.Step(state, e.op.input, e.op.output); legal && s.placeThenRest(e, after) {
+		legal, after := s.Step(state, e.op.input, e.op.output)
+		if !legal || placed != nil && s.Equal(state, after) || s.ignores(e.op, after, last) {
+			continue
+		}
+		if s.placeThenRest(e, after, placed) {
 			return true
 		}
 	}
@@ -140,17 +164,28 @@ func (s *search) placeAll(state any) bool {
 	return false
 }
 
+// ignores reports whether an operation is legal, and leads to the same state, without the pending one before it.
+func (s *search) ignores(op *operation, after any, last *pending) bool {
+	if last == nil {
+		return false
+	}
+	s.left--
+	legal, without := s.Step(last.before, op.input, op.output)
+	return legal && s.Equal(after, without)
+}
+
 // placeThenRest places an operation and then all others. If that fails, it places nothing.
-func (s *search) placeThenRest(e *entry, after any) bool {
+func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
 	if s.left < 0 {
 		return false
 	}
 	s.place(e)
 	if !s.isDead(after) {
-		if s.placeAll(after) {
+		if s.placeAll(after, placed) {
 			return true
 		}
 		s.dead[s.key] = append(s.dead[s.key], after)
+		s.left -= s.deadCost
 	}
 	s.unplace(e)
 	return false
@@ -202,7 +237,11 @@ func (s *search) recordProgress(blocked *entry, state any) {
 	}
 }
 
+// comparisonsPerTrial is how many states are compared in the time of a step of a model.
+const comparisonsPerTrial = 4
+
 func (s *search) isDead(state any) bool {
+	s.left -= len(s.dead[s.key]) / comparisonsPerTrial
 	return slices.ContainsFunc(s.dead[s.key], func(other any) bool { return s.Equal(state, other) })
 }
 

@@ -1,0 +1,53 @@
+package linear
+
+import (
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// The budget of Decide, in steps of the model.
+const (
+	decideTrials       = 1 << 22
+	trialsPerOperation = 64 // more for a long history
+	trialsPerDeadState = 8
+)
+
+// Decide reports whether a model explains the operations. One that returns at math.MaxInt64 is pending: it may have
+// happened at any time after its call, or never.
+//
+// Its budget is about four million steps of the model, not a time, so a history always has the same judgement. Beyond
+// that it returns explore.Undecided.
+func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Judgement {
+	return decide(model, operations, decideTrials+trialsPerOperation*len(operations))
+}
+
+func decide(original porcupine.Model, operations []porcupine.Operation, trials int) explore.Judgement {
+	parts := [][]porcupine.Operation{operations}
+	if original.Partition != nil {
+		parts = original.Partition(operations)
+	}
+	m := newModel(original)
+	m.left, m.deadCost = trials, trialsPerDeadState
+	for _, part := range parts {
+		all := make([]operation, len(part))
+		for i, op := range part {
+			all[i] = operation{
+				input: op.Input, output: op.Output, call: op.Call, end: op.Return, optional: op.Return == never,
+			}
+		}
+		slices.SortStableFunc(all, byCall)
+		s := m.newSearch(all)
+		s.furthest = never // nobody asks how far it came
+		switch {
+		case s.placeAll(m.Init(), nil):
+		case m.left < 0:
+			return explore.Undecided
+		default:
+			return explore.NotLinearizable
+		}
+	}
+	return explore.Linearizable
+}

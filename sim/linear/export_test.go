@@ -1,0 +1,4 @@
+package linear
+
+// DecideWithin is Decide with a budget.
+var DecideWithin = decide
