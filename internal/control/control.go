@@ -35,6 +35,8 @@ const (
 	Output    Action = "output"    // what its process has printed
 	Wait      Action = "wait"      // for the end of its process
 	Partition Action = "partition" // of the network: nothing passes between Nodes and all others
+	Split     Action = "split"     // of the network: between Nodes and Split.Others
+	Busiest   Action = "busiest"   // which server that is
 	Heal      Action = "heal"      // all partitions
 	Latency   Action = "latency"   // of the network: Min and Max
 
@@ -65,7 +67,18 @@ type Request struct {
 	Doomed   bool          `json:"doomed,omitempty"` // the power fails, at the latest when the program ends
 	Faults   []string      `json:"faults,omitempty"` // the names of their kinds
 	Disk     Disk          `json:"disk,omitzero"`
+	Split    Links         `json:"split,omitzero"`
 }
+
+// Links says which links of some nodes a partition affects, and how.
+type Links struct {
+	Others []string `json:"others,omitempty"`  // the nodes at their other ends; none: all other servers
+	OneWay bool     `json:"one_way,omitempty"` // only what is sent to Others
+	Loss   int      `json:"loss,omitempty"`    // of a thousand packets; 0: none passes
+}
+
+// Finished is the datagram that a test sends to Address when it has ended. It is no Request, which would take time.
+const Finished = "finished"
 
 // Disk says what is to happen to the disk of a node.
 type Disk struct {
@@ -85,6 +98,7 @@ type Disk struct {
 // Reply is the answer. It follows when the action has taken effect.
 type Reply struct {
 	Error  string `json:"error,omitempty"`
+	Node   string `json:"node,omitempty"` // the name of the busiest one
 	Output []byte `json:"output,omitempty"`
 	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
 	Off    bool   `json:"off,omitempty"`    // the power of its node has failed

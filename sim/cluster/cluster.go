@@ -3,10 +3,10 @@ package cluster
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/program"
@@ -16,7 +16,7 @@ import (
 type Cluster struct{ t testing.TB }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
-// its own; parallel ones take turns.
+// its own; parallel ones take turns. The nodes stop when the test has ended, after the cleanups that it adds later.
 //
 // Call it first, but after t.Parallel: a function that StartFunc runs as a node begins there, in a process of its
 // own.
@@ -39,7 +39,20 @@ func New(t testing.TB) *Cluster {
 	if takeTurn(t) > 1 {
 		c.do(control.Request{Action: control.Clear})
 	}
+	t.Cleanup(c.finish)
 	return c
+}
+
+// finish tells the host that the test has ended, so that its nodes stop.
+func (c *Cluster) finish() {
+	host, err := net.Dial("udp", control.Address)
+	if err == nil {
+		defer host.Close()
+		_, err = io.WriteString(host, control.Finished)
+	}
+	if err != nil {
+		c.t.Errorf("cluster: stop the nodes: %v", err)
+	}
 }
 
 // Add adds a machine on which no program runs yet, for example to write files to its disk first. Others reach it as
@@ -77,30 +90,6 @@ func (c *Cluster) StartFunc(name string, program func(), args ...string) *Node {
 func (c *Cluster) Run(name, program string, args ...string) (output string, code int) {
 	c.t.Helper()
 	return c.Add(name).Run(program, args...)
-}
-
-// Partition separates nodes from all others, and from the test. They still reach each other. Connections stay, and what
-// is sent over them arrives after Heal. Several partitions add up.
-func (c *Cluster) Partition(side ...*Node) {
-	c.t.Helper()
-	r := control.Request{Action: control.Partition}
-	for _, n := range side {
-		r.Nodes = append(r.Nodes, n.name)
-	}
-	c.do(r)
-}
-
-// Heal ends all partitions.
-func (c *Cluster) Heal() {
-	c.t.Helper()
-	c.do(control.Request{Action: control.Heal})
-}
-
-// Latency sets how long messages take, from 10µs to a minute. The seed of the run decides where between the two. By
-// default that is 500µs to 1ms. A shorter one makes the run slower.
-func (c *Cluster) Latency(minimum, maximum time.Duration) {
-	c.t.Helper()
-	c.do(control.Request{Action: control.Latency, Min: minimum, Max: maximum})
 }
 
 // do asks the host for an action and waits until it has taken effect.

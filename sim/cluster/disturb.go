@@ -10,7 +10,7 @@ const (
 	PowerCuts    Fault = "power cut"    // a machine loses its power, at any moment or at an operation of its program
 	Crashes      Fault = "crash"        // a program is killed, and the machine stays
 	Pauses       Fault = "pause"        // a program is paused, while time passes
-	Partitions   Fault = "partition"    // some nodes are cut off from the others and from the test
+	Partitions   Fault = "partition"    // links between nodes fail, in one of the shapes that Disturb lists
 	Cuts         Fault = "cut"          // all connections of a node break; new ones work
 	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer
 	Clocks       Fault = "wall skew"    // a wall clock is wrong by 10 ms to 30 s, either way
@@ -22,6 +22,10 @@ const (
 // Disturb injects faults from now on, until Calm or the end of the test. The run decides which of them happen, when, on
 // which node, for how long (100 ms to 12.8 s), and at which operation of its program the power fails. All of them start
 // what has ended again. The search looks for the faults that matter, and reports those that a failure needs.
+//
+// A partition cuts some servers off from all others and from the test, or makes them lose 2 to 60 % of their packets.
+// Or the test reaches all servers, and they are split: in two, with the busiest one alone, in one direction only, with
+// a bridge, or flapping.
 //
 // A run with the default choices has no faults: the test must pass without any.
 func (c *Cluster) Disturb(faults ...Fault) {

@@ -3,6 +3,7 @@ package nodes
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -24,6 +25,8 @@ type conversation struct {
 func (c *cluster) converse(n *node, f frame) {
 	talk := c.talks[f.conn]
 	switch {
+	case f.kind == frameDatagram && n == c.test && string(f.data) == control.Finished:
+		c.finish()
 	case f.kind == frameDial:
 		c.talks[f.conn] = &conversation{c: c, node: n, conn: f.conn}
 		c.talks[f.conn].send(frameAccepted, nil)
@@ -95,18 +98,17 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 		return reply, c.addNamed(r.Node)
 	case control.Start:
 		return reply, c.start(r)
-	case control.Partition:
-		var side []*node
-		for _, name := range r.Nodes {
-			if n := c.named(name); n != nil {
-				side = append(side, n)
-			}
-		}
-		c.sides = append(c.sides, side)
-		return reply, nil
+	case control.Partition, control.Split:
+		return reply, c.split(r)
 	case control.Heal:
-		c.heal()
+		c.setPartitions(nil)
 		return reply, nil
+	case control.Busiest:
+		n = c.busiest()
+		if n == nil {
+			return reply, errors.New("there is no server yet: use Start first")
+		}
+		return control.Reply{Node: n.name}, nil
 	case control.Disturb:
 		return reply, c.disturb(r.Faults)
 	case control.Calm:
@@ -185,10 +187,11 @@ func (c *cluster) restart(n *node) {
 		n.pending[i].at = max(n.pending[i].at, c.now+int64(restartDelay))
 	}
 	c.fail(c.boot(n))
+	n.paused = c.finished
 }
 
 func (c *cluster) resume(n *node) {
-	if n.paused {
+	if n.paused && !c.finished {
 		n.paused, n.resumed = false, c.now
 		n.next = max(n.next, c.now)
 	}
@@ -237,6 +240,7 @@ func (c *cluster) start(r control.Request) error {
 		n.binary, err = c.Programs.Build(c.ctx, c.Test.Folder, r.Program)
 		c.deadline = c.deadline.Add(time.Since(began))
 		if err != nil {
+			c.fail(err) // it is no failure of the test
 			return err
 		}
 	}
@@ -251,11 +255,20 @@ func (c *cluster) start(r control.Request) error {
 	return nil
 }
 
+// finish stops the nodes and the faults when the test has ended. Its process goes on while it has goroutines, and
+// nothing that nodes do then is about the test. They are paused and not killed, which those goroutines would notice.
+func (c *cluster) finish() {
+	c.stopFaults()
+	c.finished = true
+	for _, n := range c.nodes[1:] {
+		n.paused = true
+	}
+	c.record.finished()
+}
+
 // clear removes all nodes but the test, and all faults: the next subtest begins.
 func (c *cluster) clear() {
-	if c.countEffects(); c.disturbed != nil {
-		c.disturbed.ended, c.disturbed = true, nil
-	}
+	c.stopFaults()
 	removed := slices.Clone(c.nodes[1:])
 	for _, n := range removed {
 		n.unanswered = append(n.unanswered, c.connsOf(n)...)
@@ -266,7 +279,7 @@ func (c *cluster) clear() {
 	c.test.pending = slices.DeleteFunc(c.test.pending, func(f frame) bool {
 		return f.peer != hostAddress && f.kind != frameEnd && f.kind != frameReset && f.kind != frameRefused
 	})
-	c.sides, c.wires, c.conns = nil, map[[2]*node]*wire{}, map[uint64]*connection{}
+	c.network = newNetwork()
 	for _, n := range removed {
 		n.program = control.Request{} // no event that is left starts it again
 		for _, id := range n.unanswered {
@@ -276,6 +289,7 @@ func (c *cluster) clear() {
 		c.free(n)
 	}
 	c.nodes = c.nodes[:1]
-	c.minimum, c.maximum, c.disks = defaultMinimum, defaultMaximum, nodedisk.Options{}
+	c.disks, c.finished = nodedisk.Options{}, false
+	c.record.continued()
 	c.cleared++
 }

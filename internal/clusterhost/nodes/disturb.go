@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
@@ -66,6 +65,7 @@ type episode struct {
 	// operation is the number of the operation of the program at which the power fails, from the beginning of the
 	// episode. 0: it fails at once.
 	operation int
+	shape     int // of a partition
 }
 
 // beginOf returns what begins an episode of a kind, and returns what ends it. It is nil for other names.
@@ -122,8 +122,8 @@ func (c *cluster) calm() {
 	}
 }
 
-// countEffects sets the effects of the faults that have not ended, when the run or the subtest has.
-func (c *cluster) countEffects() {
+// stopFaults is for the end of a run or a subtest: it sets the effects of the faults that last, and no more begin.
+func (c *cluster) stopFaults() {
 	if c.disturbed == nil {
 		return
 	}
@@ -132,6 +132,7 @@ func (c *cluster) countEffects() {
 			count()
 		}
 	}
+	c.disturbed.ended, c.disturbed = true, nil
 }
 
 // choose makes the next choice of a stream.
@@ -176,8 +177,11 @@ func (d *disturbance) drawEpisode(kind string, slot time.Duration) *episode {
 		lasts: shortest << draw("length", lengths),
 		where: draw("where", places), side: draw("side", sides), strength: draw("strength", strengths),
 	}
-	if kind == PowerCut {
+	switch kind {
+	case PowerCut:
 		e.operation = draw("operation", operations)
+	case sim.FaultPartition.String():
+		e.shape = draw("shape", shapes)
 	}
 	if !hits {
 		return nil
@@ -220,8 +224,10 @@ func (d *disturbance) target(e *episode) *node {
 
 // servers returns the nodes that run until the test ends.
 func (c *cluster) servers() []*node {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.hasProgram() || n.program.Ends })
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.isServer() })
 }
+
+func (n *node) isServer() bool { return n.hasProgram() && !n.program.Ends }
 
 func (d *disturbance) failPower(e *episode) func() {
 	n := d.target(e)
@@ -279,36 +285,6 @@ func (d *disturbance) skewClock(e *episode) func() {
 	e.fault.Effects = 1
 	n.skew += int64(by)
 	return func() { n.skew -= int64(by) }
-}
-
-// partition separates some of the nodes from the others and from the test.
-func (d *disturbance) partition(e *episode) func() {
-	servers := d.servers()
-	if len(servers) == 0 {
-		return nil
-	}
-	bits := min(len(servers), 15)
-	mask := 1 + e.where%(1<<bits-1)
-	var side []*node
-	var names []string
-	for i, n := range servers {
-		if mask>>(i%bits)&1 == 1 {
-			side, names = append(side, n), append(names, n.name)
-		}
-	}
-	e.fault.Text = fmt.Sprintf("%s cut off for %v", strings.Join(names, ", "), e.lasts)
-	d.sides = append(d.sides, side)
-	d.count[e.fault] = func() { e.fault.Effects = d.held(side) }
-	return func() {
-		d.count[e.fault]()
-		at := slices.IndexFunc(d.sides, func(other []*node) bool {
-			return len(other) > 0 && &other[0] == &side[0]
-		})
-		if at >= 0 { // the test has not healed it
-			d.sides = slices.Delete(d.sides, at, at+1)
-		}
-		d.release()
-	}
 }
 
 func (d *disturbance) cut(e *episode) func() {

@@ -14,7 +14,16 @@ type network struct {
 	minimum, maximum time.Duration          // the latency; how much longer than the minimum a message takes is a choice
 	wires            map[[2]*node]*wire     // from one node to another
 	conns            map[uint64]*connection // that have been dialed, and not ended by both sides
-	sides            [][]*node              // partitions: each separates some nodes from all others
+	partitions       []*partition
+	traffic          map[*node]traffic // between servers
+}
+
+// newNetwork returns one without connections and faults.
+func newNetwork() network {
+	return network{
+		minimum: defaultMinimum, maximum: defaultMaximum,
+		wires: map[[2]*node]*wire{}, conns: map[uint64]*connection{}, traffic: map[*node]traffic{},
+	}
 }
 
 // connection is one between two nodes.
@@ -87,22 +96,23 @@ func (c *cluster) send(from, to *node, f frame) {
 	f.at += int64(c.minimum + w.extra + from.slow + to.slow)
 	from.frames++
 	to.frames++
-	if f.kind == frameDatagram {
-		if !c.separated(from, to) && to.process != nil {
-			c.arrive(to, f)
-		} else {
-			c.record.dropped(f, "it is cut off or down")
-		}
-		return
-	}
 	c.follow(from, to, f)
-	if c.separated(from, to) {
+	stopped, losses := c.cross(from, to, f)
+	switch {
+	case f.kind == frameDatagram && (stopped || to.process == nil):
+		c.record.dropped(f, "it is cut off or down")
+	case f.kind == frameDatagram && losses > 0:
+		c.record.dropped(f, "it is lost")
+	case stopped:
 		w.held = append(w.held, f)
-		return
+	default:
+		if f.kind != frameDatagram { // TCP sends again what is lost, and keeps the order
+			f.at = max(f.at+int64(losses)*int64(restartDelay), w.latest)
+			w.latest = f.at
+		}
+		c.countTraffic(from, to)
+		c.arrive(to, f)
 	}
-	f.at = max(f.at, w.latest)
-	w.latest = f.at
-	c.arrive(to, f)
 }
 
 // follow keeps the list of connections.
@@ -181,48 +191,6 @@ func (c *cluster) connsOf(n *node) []uint64 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.conns)), func(id uint64) bool {
 		return c.conns[id].client != n && c.conns[id].server != n
 	})
-}
-
-// separated reports whether a partition is between two nodes.
-func (c *cluster) separated(a, b *node) bool {
-	return slices.ContainsFunc(c.sides, func(side []*node) bool {
-		return slices.Contains(side, a) != slices.Contains(side, b)
-	})
-}
-
-// heal ends all partitions.
-func (c *cluster) heal() {
-	c.sides = nil
-	c.release()
-}
-
-// release lets what was held by partitions that have ended arrive, as when it is sent again.
-func (c *cluster) release() {
-	for _, from := range c.nodes {
-		for _, to := range c.nodes {
-			w := c.wires[[2]*node{from, to}]
-			if w == nil || c.separated(from, to) {
-				continue
-			}
-			held := w.held
-			w.held = nil
-			for _, f := range held {
-				f.at = max(f.at, w.latest, c.now+int64(restartDelay))
-				w.latest = f.at
-				c.arrive(to, f)
-			}
-		}
-	}
-}
-
-// held returns how many frames wait between some nodes and all others.
-func (c *cluster) held(side []*node) (frames uint64) {
-	for ends, w := range c.wires {
-		if slices.Contains(side, ends[0]) != slices.Contains(side, ends[1]) {
-			frames += uint64(len(w.held))
-		}
-	}
-	return frames
 }
 
 // addressOf returns the address of a machine in the network of the nodes: nodeLookup of net.node.go.txt in package

@@ -26,6 +26,9 @@ type record struct {
 	windows  map[string][]window // by node
 	down     map[*node]bool      // its end is recorded
 	latest   map[*node]int64     // when it last sent or received
+
+	end         int64 // of the test; 0: it has not ended
+	eventsAtEnd int
 }
 
 // window is a step in which a node ran.
@@ -132,6 +135,26 @@ func (r *record) crashedAgain(n *node) {
 	}
 }
 
+// split records a partition that a test has asked for.
+func (r *record) split(p *partition) {
+	if r != nil {
+		r.add(r.c.now, world, trace.Fault, 0, "partition: "+p.String())
+	}
+}
+
+// finished records that the test has ended. What follows is left out, unless another subtest begins.
+func (r *record) finished() {
+	if r != nil {
+		r.end, r.eventsAtEnd = r.c.now, len(r.events)
+	}
+}
+
+func (r *record) continued() {
+	if r != nil {
+		r.end = 0
+	}
+}
+
 // requested records what a test has asked for, unless another event shows it.
 func (r *record) requested(request control.Request) {
 	if r == nil {
@@ -139,8 +162,6 @@ func (r *record) requested(request control.Request) {
 	}
 	add := func(lane string, kind trace.Kind, text string) { r.add(r.c.now, lane, kind, 0, text) }
 	switch request.Action {
-	case control.Partition:
-		add(world, trace.Fault, "partition "+strings.Join(request.Nodes, ", "))
 	case control.Heal:
 		add(world, trace.Fault, "heal")
 	case control.Pause, control.Resume:
@@ -175,8 +196,12 @@ func (r *record) complete(all *overlay.Result) {
 	if r == nil {
 		return
 	}
+	if r.end == 0 {
+		r.finished()
+	}
+	r.events = r.events[:r.eventsAtEnd]
 	r.addFaults()
-	end := r.c.now
+	end := r.end
 	for _, e := range r.events {
 		end = max(end, epoch+int64(e.At))
 	}

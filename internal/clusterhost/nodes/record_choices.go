@@ -106,7 +106,7 @@ func (r *record) addFaults() {
 		}
 		text = strings.TrimPrefix(fault.Node+": "+text, ": ")
 		add(began, trace.Fault, "begins: "+text)
-		if end := min(began+int64(r.episodes[at].lasts), cmp.Or(r.episodes[at].calm, never)); end <= r.c.now {
+		if end := min(began+int64(r.episodes[at].lasts), cmp.Or(r.episodes[at].calm, never)); end <= r.end {
 			add(end, trace.Fault, "ends: "+text)
 		}
 	}

@@ -47,7 +47,8 @@ func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 		for _, n := range atOnce {
 			for _, result := range repeat(t, run, *repeatRuns/len(folders)/len(atOnce), n) {
 				require.True(t, result.Ran && !result.TimedOut, "%s", result.Output)
-				if times[result.Hash]++; times[result.Hash] == 1 {
+				times[result.Hash]++
+				if times[result.Hash] == 1 {
 					t.Logf("hash %016x, %d steps, %d blocked system calls", result.Hash, result.Steps, result.Blocked)
 				}
 				cuts = powerCuts(result)

@@ -56,10 +56,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 		Run: r, ctx: ctx, folder: folder, now: epoch, byAddress: map[uint64]*node{}, talks: map[uint64]*conversation{},
 		streams: map[string]*choice.Stream{}, lives: map[string]uint64{},
 		deadline: time.Now().Add(cmp.Or(r.Test.Timeout, time.Minute)),
-		network: network{
-			minimum: defaultMinimum, maximum: defaultMaximum,
-			wires: map[[2]*node]*wire{}, conns: map[uint64]*connection{},
-		},
+		network:  newNetwork(),
 	}
 	c.follower, _ = r.Chooser.(choice.Follower)
 	c.startRecord()
@@ -74,7 +71,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 		return overlay.Result{}, err
 	}
 	c.play()
-	c.countEffects()
+	c.stopFaults()
 	c.stop()
 	if ctx.Err() != nil {
 		return overlay.Result{}, ctx.Err()
@@ -105,6 +102,7 @@ type cluster struct {
 	record    *record
 	err       error
 	lives     map[string]uint64 // how many processes the nodes of a name have had
+	finished  bool              // the test has ended, though its process may not have
 	cleared   int               // how many clusters the test has had before this one
 
 	disks     nodedisk.Options // of nodes that are added later
@@ -143,10 +141,7 @@ func (c *cluster) play() {
 			next = c.later[0].at
 		}
 		if next <= first && next != never {
-			do := c.later[0].do
-			c.later = c.later[1:]
-			c.now = max(c.now, next)
-			do()
+			c.doNextEvent()
 			continue
 		}
 		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) {
@@ -159,6 +154,12 @@ func (c *cluster) play() {
 		c.now = max(c.now, first)
 		c.window(next)
 	}
+}
+
+func (c *cluster) doNextEvent() {
+	e := c.later[0]
+	c.later, c.now = c.later[1:], max(c.now, e.at)
+	e.do()
 }
 
 // first returns when something happens next in a node.
@@ -185,7 +186,8 @@ func (c *cluster) window(next int64) {
 		if due == first {
 			others = min(second, first+latency) // it may wake one itself
 		}
-		if n.until = min(next, others+latency); due < n.until {
+		n.until = min(next, others+latency)
+		if due < n.until {
 			running = append(running, n)
 		}
 	}

@@ -49,7 +49,8 @@ func (w *watchdog) watch(ctx context.Context) {
 			waits, seconds = now, 0
 			continue
 		}
-		switch seconds++; seconds {
+		seconds++
+		switch seconds {
 		case 1:
 			used = p.used()
 		case patience:
