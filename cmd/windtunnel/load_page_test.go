@@ -17,12 +17,14 @@ var writePage = flag.Bool("write", false, "write the tables of docs/reference/co
 
 const commandsPage = "../../docs/reference/commands.md"
 
+//go:generate go test . -run=TestCommandsPageIsFresh -write
+
 // The page lists every command, flag and exit code of the command line.
 func TestCommandsPageIsFresh(t *testing.T) {
 	text, err := os.ReadFile(commandsPage)
 	require.NoError(t, err)
 	fresh := string(text)
-	for name, table := range map[string]string{"exit codes": exitCodesTable(), "flags": flagsTables(t)} {
+	for name, table := range map[string]string{"exit codes": exitCodesTable(), "flags": flagLists(t)} {
 		begin, end := fmt.Sprintf("<!-- %s: generated -->\n", name), "<!-- end -->"
 		before, rest, found := strings.Cut(fresh, begin)
 		require.True(t, found, begin)
@@ -34,7 +36,7 @@ func TestCommandsPageIsFresh(t *testing.T) {
 		require.NoError(t, os.WriteFile(commandsPage, []byte(fresh), 0o644))
 		return
 	}
-	require.Equal(t, fresh, string(text), "stale: run go test ./cmd/windtunnel -run TestCommandsPageIsFresh -write")
+	require.Equal(t, fresh, string(text), "stale: run make generate")
 }
 
 func exitCodesTable() string {
@@ -46,40 +48,50 @@ func exitCodesTable() string {
 	return b.String()
 }
 
-// flagsTables returns one section per command, with its arguments and flags.
-func flagsTables(t *testing.T) string {
+// flagLists returns one section per command, with its arguments and flags. A flag that an earlier command has in the
+// same form is only named.
+func flagLists(t *testing.T) string {
 	parser, err := kong.New(&commands{}, kong.Name("windtunnel"), kong.DefaultEnvars("WINDTUNNEL"))
 	require.NoError(t, err)
 	var b strings.Builder
+	described := map[string]string{} // by name, the latest item
 	for _, command := range parser.Model.Leaves(true) {
 		fmt.Fprintf(&b, "\n### windtunnel %s\n\n%s\n", command.Name, command.Help)
-		if len(command.Positional)+len(command.Flags) > 0 {
-			b.WriteString("\n| | default | |\n|---|---|---|\n")
-		}
+		var items, repeated []string
 		for _, argument := range command.Positional {
-			row(&b, strings.ToUpper(argument.Name), argument)
+			items = append(items, item(strings.ToUpper(argument.Name), argument))
 		}
 		for _, f := range command.Flags {
-			if f.Hidden {
-				continue
-			}
 			name := "--" + f.Name
 			if f.Short != 0 {
 				name = fmt.Sprintf("-%c, %s", f.Short, name)
 			}
-			row(&b, name, f.Value)
+			switch text := item(name, f.Value); {
+			case f.Hidden:
+			case described[f.Name] == text:
+				repeated = append(repeated, "`--"+f.Name+"`")
+			default:
+				described[f.Name] = text
+				items = append(items, text)
+			}
+		}
+		if len(repeated) > 0 {
+			items = append(items, "- As above: "+strings.Join(repeated, ", ")+".\n")
+		}
+		if len(items) > 0 {
+			b.WriteString("\n" + strings.Join(items, ""))
 		}
 	}
 	return b.String() + "\n"
 }
 
-func row(b *strings.Builder, name string, v *kong.Value) {
-	value := v.Default
+func item(name string, v *kong.Value) string {
+	value := ""
 	switch {
 	case v.Required:
-		value = "(required)"
-	case value != "":
-		value = "`" + value + "`"
+		value = " (required)"
+	case v.Default != "":
+		value = " (`" + v.Default + "`)"
 	}
-	fmt.Fprintf(b, "| `%s` | %s | %s |\n", name, value, strings.ReplaceAll(v.Help, "|", `\|`))
+	return fmt.Sprintf("- `%s`%s: %s\n", name, value, v.Help)
 }

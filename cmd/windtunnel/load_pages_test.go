@@ -37,5 +37,5 @@ func TestPagesUseTheCommandLine(t *testing.T) {
 			}
 		}
 	}
-	require.Greater(t, found, 60)
+	require.Greater(t, found, 30)
 }

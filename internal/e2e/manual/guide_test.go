@@ -50,6 +50,10 @@ func play(t *testing.T, guide string, environment []string) {
 			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(block.text), 0o600))
 			continue
 		}
+		if name, isChange := strings.CutPrefix(block.info, "diff "); isChange {
+			patch(t, filepath.Join(folder, name), block.text)
+			continue
+		}
 		require.Equal(t, "console", block.info, "a block of the guide that nobody plays")
 		for _, command := range strings.Split("\n"+block.text, "\n$ ")[1:] {
 			command, shown, _ := strings.Cut(command, "\n")
@@ -64,7 +68,32 @@ func play(t *testing.T, guide string, environment []string) {
 	require.NotZero(t, commands)
 }
 
-// block is a fenced block of a page: "go NAME" is a file, "console" has commands and their output.
+// patch applies a diff without line numbers to a file. Its hunks are separated by "@@", and each must match once.
+func patch(t *testing.T, path, diff string) {
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	text := string(content)
+	for hunk := range strings.SplitSeq(diff, "@@\n") {
+		var before, after string
+		for line := range strings.Lines(hunk) {
+			switch line[0] {
+			case '-':
+				before += line[1:]
+			case '+':
+				after += line[1:]
+			default:
+				line = strings.TrimPrefix(line, " ")
+				before, after = before+line, after+line
+			}
+		}
+		require.Equal(t, 1, strings.Count(text, before), "%s must contain this once:\n%s", path, before)
+		text = strings.Replace(text, before, after, 1)
+	}
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+}
+
+// block is a fenced block of a page: "go NAME" is a file, "diff NAME" changes one, and "console"
+// has commands and their output.
 type block struct{ info, text string }
 
 func blocks(page string) []block {

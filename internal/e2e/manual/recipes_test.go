@@ -59,18 +59,16 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	}
 	require.NotZero(t, played)
 	s.playGoWorkload(t)
-	for _, page := range []string{"docs/reference/job-file.md", "docs/load/writing-jobs.md"} {
-		text, err := os.ReadFile(page)
-		require.NoError(t, err)
-		for i, b := range blocks(string(text)) {
-			switch kind, name, _ := strings.Cut(b.info, " "); kind {
-			case "csv":
-				s.write(t, name, b.text)
-			case "yaml":
-				name = fmt.Sprintf("%s-%d.yaml", filepath.Base(page), i)
-				s.write(t, name, b.text)
-				s.run(t, "windtunnel run "+name)
-			}
+	text, err = os.ReadFile("docs/load/writing-jobs.md")
+	require.NoError(t, err)
+	for i, b := range blocks(string(text)) {
+		switch kind, name, _ := strings.Cut(b.info, " "); kind {
+		case "csv":
+			s.write(t, name, b.text)
+		case "yaml":
+			name = fmt.Sprintf("example-%d.yaml", i)
+			s.write(t, name, b.text)
+			s.run(t, "windtunnel run "+name)
 		}
 	}
 }

@@ -57,7 +57,7 @@ var withoutExample = strings.Fields(`datacenters deadline extensions extension r
 func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	t.Setenv("SHOP_TOKEN", "secret")
 	folder, all := t.TempDir(), ""
-	for _, name := range []string{page, filepath.Join(filepath.Dir(page), "writing-jobs.md")} {
+	for _, name := range []string{page, "../../../docs/load/writing-jobs.md"} {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
 		for _, block := range regexp.MustCompile("(?s)```(yaml|csv) ?(.*?)\n(.*?)```").FindAllSubmatch(text, -1) {

@@ -14,7 +14,7 @@ import (
 )
 
 func TestResultsPageNamesEveryField(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/load/results.md")
+	page, err := os.ReadFile("../../../docs/reference/results.md")
 	require.NoError(t, err)
 	e := Ending{Result: unbalanced(protocol.JobPartial), Status: skipping(), Thresholds: []results.Threshold{{}}}
 	e.Result.Lost[0].Next = "w3"
@@ -28,6 +28,6 @@ func TestResultsPageNamesEveryField(t *testing.T) {
 	status, err := StatusJSON(skipping())
 	require.NoError(t, err)
 	for _, key := range regexp.MustCompile(`"(\w+)":`).FindAllStringSubmatch(string(results)+string(status), -1) {
-		require.Regexp(t, `\b`+key[1]+`\b`, string(page), "docs/load/results.md does not explain it")
+		require.Regexp(t, `\b`+key[1]+`\b`, string(page), "docs/reference/results.md does not explain it")
 	}
 }
