@@ -49,7 +49,7 @@ func importRules() []importRule {
 			of: []string{"transport/...", "sim/..."},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/control", "internal/group", "internal/peers",
-				"internal/program", "sim/...",
+				"internal/program", "internal/shm", "sim/...",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -57,7 +57,7 @@ func importRules() []importRule {
 			of: []string{"transport/..."}, never: []string{"sim/..."},
 			why: "the two worlds never meet; they pass one contract",
 		}, {
-			of: []string{"internal/control", "internal/group", "internal/program"}, only: []string{},
+			of: []string{"internal/control", "internal/group", "internal/program"}, only: []string{"internal/shm"},
 			why: "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
 		}, {
 			of: []string{"internal/peers"}, only: []string{"core"},

@@ -46,6 +46,9 @@ type source struct {
 
 func (s source) folder() string { return path.Dir(s.name) }
 
+// overlaid reports whether the file is a part of a package of the standard library, to which package overlay adds it.
+func (s source) overlaid() bool { return strings.HasPrefix(s.name, "sim/overlay/_std/") }
+
 func (s source) line(pos token.Pos) int { return s.fset.Position(pos).Line }
 
 // sources parses the module once for all tests.
@@ -156,7 +159,7 @@ func TestNamesSayWhatIsInside(t *testing.T) {
 func TestEveryPackageTeachesItself(t *testing.T) {
 	comments := map[string]string{} // by folder; the longest one
 	for _, s := range ours(t) {
-		if s.test {
+		if s.test || s.overlaid() {
 			continue
 		}
 		if _, known := comments[s.folder()]; !known || len(s.syntax.Doc.Text()) > len(comments[s.folder()]) {
@@ -175,7 +178,7 @@ func TestFrameworkPackagesHaveARunnableExample(t *testing.T) {
 	framework := regexp.MustCompile(`^(core|core/rpc|core/stats|transport|sim(/.*)?)$`)
 	hasExample := map[string]bool{}
 	for _, s := range ours(t) {
-		if !framework.MatchString(s.folder()) || strings.Contains(s.folder(), "/internal/") {
+		if !framework.MatchString(s.folder()) || strings.Contains(s.folder(), "/internal/") || s.overlaid() {
 			continue
 		}
 		hasExample[s.folder()] = hasExample[s.folder()] || s.syntax.Name.Name == "main"

@@ -88,7 +88,7 @@ func isExplained(f *ast.FuncDecl) bool {
 func TestNothingComesFromNowhere(t *testing.T) {
 	for _, s := range ours(t) {
 		for _, decl := range s.syntax.Decls {
-			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" {
+			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" && !s.overlaid() {
 				t.Errorf("%s:%d: an init function: call it from where it matters", s.name, s.line(f.Pos()))
 			}
 		}

@@ -35,7 +35,8 @@ func withPoints(text []byte) []byte {
 		if path, _ := strconv.Unquote(spec.Path.Value); path != "sync/atomic" {
 			continue
 		}
-		if name = "atomic"; spec.Name != nil {
+		name = "atomic"
+		if spec.Name != nil {
 			name = spec.Name.Name
 		}
 	}
@@ -104,7 +105,8 @@ func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
 		if err != nil {
 			return nil //nolint:nilerr // as above
 		}
-		if text = withPoints(text); text == nil {
+		text = withPoints(text)
+		if text == nil {
 			return nil
 		}
 		changed := filepath.Join(scratch, strconv.Itoa(len(list.Replace))+".go")

@@ -13,11 +13,12 @@
 // back at one of its points: the operations by which goroutines synchronise, such as those on channels, locks and
 // atomics. The goroutine continues when no other can run. A Strategy draws delays from a seed.
 //
-// The changes are in the folder patches, grouped by purpose, each with its reason. Prepare finds the places by their
-// text, and refuses a toolchain in which one is not there exactly as often as expected. An edit may be for some
-// releases of Go only.
+// The folder _std has the Go files that are added to the standard library. The folder patches has the edits by which
+// existing files call them, grouped by purpose, each with its reason. Prepare finds the places by their text, and
+// refuses a toolchain in which one is not there exactly as often as expected. An edit may be for some releases of Go
+// only.
 //
-// The package needs Linux, and imports the standard library only.
+// The package needs Linux, and depends on no other module.
 //
 //simvet:outside it builds and runs programs
 package overlay

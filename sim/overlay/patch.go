@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math"
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
-//go:embed patches/*.patch source/*.go.txt
+//go:embed patches/*.patch _std
 var embedded embed.FS
 
 // An edit replaces lines of one file of the standard library.
@@ -170,26 +173,42 @@ func patched(library fs.FS, release int) (map[string][]byte, error) {
 		return nil, err
 	}
 	files["sync/atomic/windtunnel_functions.go"] = functions
-	sources, err := fs.Glob(embedded, "source/*.go.txt")
+	added, err := addedFiles()
+	maps.Copy(files, added)
+	return files, err
+}
+
+// shmHome is the package of the standard library that the files of package shm join. An overlay cannot add a package
+// to Go 1.25. This one has only constants, and every other one may import it.
+const shmHome = "internal/goos"
+
+// addedFiles returns the files of the folder _std and of package shm, by name below GOROOT/src:
+// os/signal/windtunnel_hooks.go for _std/os/signal/hooks.go.
+func addedFiles() (map[string][]byte, error) {
+	const prefix = "windtunnel_"
+	files := map[string][]byte{}
+	err := fs.WalkDir(embedded, "_std", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		folder, file := path.Split(strings.TrimPrefix(name, "_std/"))
+		files[folder+prefix+file], err = embedded.ReadFile(name)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range sources {
-		text, err := embedded.ReadFile(name)
+	shared, err := shm.Source.ReadDir(".")
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range shared {
+		text, err := shm.Source.ReadFile(entry.Name())
 		if err != nil {
 			return nil, err
 		}
-		files[addedFile(path.Base(name))] = text
+		text = bytes.Replace(text, []byte("package shm"), []byte("package "+path.Base(shmHome)), 1)
+		files[path.Join(shmHome, prefix+entry.Name())] = text
 	}
 	return files, nil
-}
-
-// addedFile returns where a file of the folder source belongs: os/signal/windtunnel.go for os_signal.go.txt, and
-// net/windtunnel_raw.go for net.raw.go.txt.
-func addedFile(source string) string {
-	folder, part, several := strings.Cut(strings.TrimSuffix(source, ".go.txt"), ".")
-	if several {
-		part = "_" + part
-	}
-	return strings.ReplaceAll(folder, "_", "/") + "/windtunnel" + part + ".go"
 }

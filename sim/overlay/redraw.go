@@ -4,13 +4,15 @@ import (
 	"encoding/binary"
 	"os/exec"
 	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // RedrawDelays changes the schedule of a process that has started: from now on, it has the delays of the run's
 // DelaySeed and Strategy, and none of those that it was given. test is the command that Prepare has seen. The process
 // must wait meanwhile, as a node does between its windows.
 func (r Run) RedrawDelays(test *exec.Cmd) error {
-	var s *shared
+	var s *shm.Schedule // it begins the memory
 	for offset, value := range map[uintptr]uint64{
 		unsafe.Offsetof(s.DelaySeed): r.DelaySeed, unsafe.Offsetof(s.Given): 0,
 		unsafe.Offsetof(s.Every): r.Strategy.Every, unsafe.Offsetof(s.Early): r.Strategy.Early,

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -18,6 +19,7 @@ import (
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -35,9 +37,9 @@ type Kind uint8
 
 // The kinds of delays.
 const (
-	Yield    Kind = 1 // until no other goroutine can run
-	MinStall Kind = 2 // also while timers fire, for up to 78.125 µs of virtual time
-	MaxStall Kind = 8 // the same for 5 ms; each kind between them is twice as long as the one before
+	Yield    Kind = shm.Yield                 // until no other goroutine can run
+	MinStall Kind = shm.MinStall              // also while timers fire, for up to 78.125 µs of virtual time
+	MaxStall Kind = MinStall + shm.Stalls - 1 // the same for 5 ms; each kind is twice as long as the one before
 )
 
 // Stall returns for how much virtual time timers may fire before a goroutine with such a delay continues.
@@ -45,14 +47,14 @@ func (k Kind) Stall() time.Duration {
 	if k < MinStall || k > MaxStall {
 		return 0
 	}
-	return 5 * time.Millisecond >> (MaxStall - k)
+	return shm.MinStallTime << (k - MinStall)
 }
 
 // MaxRank is the largest rank of a goroutine.
-const MaxRank = 255
+const MaxRank = shm.MaxRank
 
 // MaxDelays is the largest number of delays in a run. Once a run has had that many, no goroutine is held back.
-const MaxDelays = 4096
+const MaxDelays = shm.MaxDelays
 
 // Run runs one test of a binary under one schedule.
 type Run struct {
@@ -90,9 +92,11 @@ const (
 
 // Result is what happened in a run.
 type Result struct {
-	Passed   bool
-	TimedOut bool   // in real time: the process was killed
-	Output   []byte // of the test, standard output and standard error together
+	Passed    bool
+	TimedOut  bool   // in real time: the process was killed
+	Exhausted bool   // the test had not ended after MaxSteps
+	Spinning  bool   // a goroutine had no synchronisation operation for MaxSpin
+	Output    []byte // of the test, standard output and standard error together
 
 	Ran     bool // the test was found
 	Steps   uint64
@@ -168,25 +172,7 @@ type Frame struct {
 	Line     int
 }
 
-// shared begins the memory that this process and that of the test share: seededRun in source/runtime.go.txt. The given
-// delays follow, and then the taken ones.
-type shared struct {
-	Magic, Seed, DelaySeed, Every, Early, Ranked, Limit, MaxSteps, MaxSpin, Flags, Given uint64
-	Started, Steps, Points, Hash, Order, Changes, Latest, Virtual, Left, Blocked, Taken  uint64
-	Noted, Events                                                                        uint64
-	Notes                                                                                [4096]byte
-}
-
-// takenOffset is where the taken delays begin. A given one has three numbers.
-const takenOffset = int(unsafe.Sizeof(shared{})) + MaxDelays*3*8
-
-const (
-	maxEvents     = 8192
-	magic         = 0x77696e6474756e04
-	flagDescribe  = 1
-	flagOutside   = 2
-	sharedRunFile = 3 // the descriptor in the test's process
-)
+const sharedRunFile = 3 // the descriptor of the shm.Run in the test's process
 
 // Start runs the test and waits for its end. The error means that there was no run, not that the test failed.
 func (r Run) Start(ctx context.Context) (Result, error) {
@@ -218,7 +204,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	command.Dir, command.ExtraFiles = r.Folder, []*os.File{memory}
 	command.Env = append(os.Environ(), r.Env...)
 	command.Env = append(command.Env, "TMPDIR="+folder, "GOMAXPROCS=1", "GODEBUG="+godebug(command.Env),
-		"GORACE=atexit_sleep_ms=0", "GOTRACEBACK=all", "WINDTUNNEL_RUN="+strconv.Itoa(sharedRunFile))
+		"GORACE=atexit_sleep_ms=0", "GOTRACEBACK=all", shm.RunVariable+"="+strconv.Itoa(sharedRunFile))
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
 	command.WaitDelay = time.Second // a process that the test has started may still have the output open
@@ -255,87 +241,81 @@ func godebug(env []string) string {
 
 // share writes the schedule for the test's process.
 func (r Run) share(memory *os.File) error {
-	s := &shared{
-		Magic: magic, Seed: r.Seed, DelaySeed: r.DelaySeed,
+	s := &shm.Schedule{
+		Magic: shm.RunMagic, Seed: r.Seed, DelaySeed: r.DelaySeed,
 		Every: r.Strategy.Every, Early: r.Strategy.Early, Ranked: r.Strategy.Ranked,
 		Limit: cmp.Or(r.Memory, defaultMemory), MaxSteps: r.MaxSteps,
 		MaxSpin: uint64(cmp.Or(r.MaxSpin, defaultMaxSpin)), Given: uint64(len(r.Delays)),
 	}
 	if r.Describe {
-		s.Flags |= flagDescribe
+		s.Flags |= shm.FlagDescribe
 	}
 	if r.Outside {
-		s.Flags |= flagOutside
+		s.Flags |= shm.FlagOutside
 	}
 	delays := slices.SortedFunc(slices.Values(r.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
 	})
-	data, err := binary.Append(nil, binary.NativeEndian, s)
-	if err != nil {
-		return err
+	given := make([]shm.Delay, len(delays))
+	for i, d := range delays {
+		given[i] = shm.Delay{Goroutine: uint64(d.Goroutine), Point: uint64(d.Point), Kind: uint64(d.Kind)}
 	}
-	for _, d := range delays {
-		for _, number := range []uint64{uint64(d.Goroutine), uint64(d.Point), uint64(d.Kind)} {
-			data = binary.NativeEndian.AppendUint64(data, number)
-		}
-	}
-	if _, err := memory.Write(data); err != nil {
-		return err
-	}
-	return memory.Truncate(int64(takenOffset + (MaxDelays+maxEvents)*takenSize))
+	var run *shm.Run
+	return errors.Join(
+		memory.Truncate(int64(unsafe.Sizeof(*run))),
+		binary.Write(io.NewOffsetWriter(memory, 0), binary.NativeEndian, s),
+		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.GivenDelays))), binary.NativeEndian, given),
+	)
+}
+
+// readAt fills values from an offset of the shared memory. They must have no pointers.
+func readAt[T any](memory *os.File, offset uintptr, values []T) error {
+	size := len(values) * int(unsafe.Sizeof(values[0]))
+	_, err := memory.ReadAt(unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), size), int64(offset))
+	return err
 }
 
 func readShared(memory *os.File) (Result, error) {
-	var s shared
-	if _, err := memory.Seek(0, 0); err != nil {
+	var run *shm.Run
+	var results [1]shm.Results
+	if err := readAt(memory, unsafe.Offsetof(run.Results), results[:]); err != nil {
 		return Result{}, err
 	}
-	if err := binary.Read(memory, binary.NativeEndian, &s); err != nil {
-		return Result{}, err
-	}
+	s := results[0]
 	r := Result{
 		Ran: s.Started > 0, Steps: s.Steps, Points: s.Points, Hash: s.Hash, Order: s.Order, Changes: s.Changes,
 		Virtual: time.Duration(s.Virtual), Left: int(s.Left), Blocked: int(s.Blocked),
+		Exhausted: s.Exhausted != 0, Spinning: s.Spinning != 0,
 	}
-	if noted := strings.TrimSuffix(string(s.Notes[:s.Noted]), "\n"); noted != "" {
-		r.Notes = strings.Split(noted, "\n")
-	}
-	var err error
-	if r.Delays, err = readTaken(memory, 0, int(s.Taken)); err != nil {
+	notes, delays, events := make([]byte, s.Noted), make([]shm.Point, s.Taken), make([]shm.Point, s.Events)
+	err := errors.Join(
+		readAt(memory, unsafe.Offsetof(run.Notes), notes),
+		readAt(memory, unsafe.Offsetof(run.TakenDelays), delays),
+		readAt(memory, unsafe.Offsetof(run.FirstEvents), events),
+	)
+	if err != nil {
 		return Result{}, err
 	}
-	r.Events, err = readTaken(memory, MaxDelays, int(s.Events))
-	return r, err
+	if noted := strings.TrimSuffix(string(notes), "\n"); noted != "" {
+		r.Notes = strings.Split(noted, "\n")
+	}
+	r.Delays, r.Events = decodePoints(delays), decodePoints(events)
+	return r, nil
 }
 
-// takenSize is the size of seededTaken: five numbers and a text.
-const takenSize = 5*8 + 472
-
-// readTaken reads n records, the first of which is number first in the memory.
-func readTaken(memory *os.File, first, n int) ([]Taken, error) {
-	records := make([]byte, n*takenSize)
-	if _, err := memory.ReadAt(records, int64(takenOffset+first*takenSize)); err != nil {
-		return nil, err
+func decodePoints(points []shm.Point) []Taken {
+	taken := make([]Taken, len(points))
+	for i := range points {
+		p := &points[i]
+		lines, cut := strings.Split(string(p.Text[:p.TextLen]), "\n"), p.TextLen == shm.MaxText
+		if cut && len(lines) > 1 {
+			lines = lines[:len(lines)-1] // it may lack digits of the line number
+		}
+		taken[i] = Taken{
+			Delay: Delay{uint32(p.Goroutine), uint32(p.Point), Kind(p.Kind)}, At: time.Duration(p.At),
+			Function: lines[0], Stack: parseStack(lines[1:]), Cut: cut,
+		}
 	}
-	taken := make([]Taken, n)
-	for i := range taken {
-		taken[i] = decodeTaken(records[i*takenSize : (i+1)*takenSize])
-	}
-	return taken, nil
-}
-
-func decodeTaken(record []byte) Taken {
-	number := func(i int) uint64 { return binary.NativeEndian.Uint64(record[i*8:]) }
-	taken := Taken{
-		Delay: Delay{uint32(number(0)), uint32(number(1)), Kind(number(2))},
-		At:    time.Duration(number(3)),
-	}
-	text := record[5*8:]
-	lines := strings.Split(string(text[:number(4)]), "\n")
-	if taken.Cut = int(number(4)) == len(text); taken.Cut && len(lines) > 1 {
-		lines = lines[:len(lines)-1] // it may lack digits of the line number
-	}
-	taken.Function, taken.Stack = lines[0], parseStack(lines[1:])
 	return taken
 }
 

@@ -101,7 +101,8 @@ func (c *change) apply(to *content, from, until int64) (allocates bool) {
 		to.resize(c.size)
 		return true
 	}
-	if until = min(until, c.end()); from < until && until > to.size {
+	until = min(until, c.end())
+	if from < until && until > to.size {
 		to.size, allocates = until, true
 	}
 	for i, p := range c.pages {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -55,7 +56,7 @@ type Disk struct {
 	memory   memory
 	streams  map[string]*choice.Stream
 	lock     sync.Mutex // for what follows: a process asks to have its records read at any moment
-	settings settings
+	settings shm.DiskSettings
 	state    *state
 	latest   *powerCut // nil before the first
 	failed   error     // to read records
@@ -98,8 +99,9 @@ func New(folder, node string, options Options) (*Disk, error) {
 	device, number, mode := identify(info)
 	root := newInode(mode, info.ModTime().UnixNano())
 	d.state = newState(root, map[uint64]*inode{number: root}, options.Strict)
-	d.settings = settings{Magic: memoryMagic, Device: device, SyncTime: uint64(options.SyncTime)}
-	if d.settings.RootLength = uint64(copy(d.settings.Root[:], d.Folder)); int(d.settings.RootLength) < len(d.Folder) {
+	d.settings = shm.DiskSettings{Magic: shm.DiskMagic, Device: device, SyncTime: uint64(options.SyncTime)}
+	d.settings.RootLen = uint64(copy(d.settings.Root[:], d.Folder))
+	if int(d.settings.RootLen) < len(d.Folder) {
 		return nil, fmt.Errorf("the path %s is too long for a disk", d.Folder)
 	}
 	d.memory, err = newMemory()
@@ -146,10 +148,11 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	first := 3 + len(command.ExtraFiles)
 	command.ExtraFiles = append(command.ExtraFiles, d.memory.file, requests, answers)
 	command.Dir = d.Folder
-	command.Env = append(command.Environ(), "WINDTUNNEL_DISK="+strconv.Itoa(first), "PWD=/", "HOME=/", "TMPDIR=/tmp")
+	command.Env = append(command.Environ(), shm.DiskVariable+"="+strconv.Itoa(first),
+		"PWD=/", "HOME=/", "TMPDIR=/tmp")
 	d.settings.Request, d.settings.Answer = uint64(first+1), uint64(first+2)
 	go d.serve(request, answer)
-	return errors.Join(d.memory.writeStatus(2, 0), d.memory.writeSettings(d.settings))
+	return errors.Join(d.memory.clearCut(), d.memory.writeSettings(d.settings))
 }
 
 // serve reads the records whenever the process asks for it. The process waits meanwhile.
@@ -176,7 +179,7 @@ func (d *Disk) read() error {
 		if r, records, err = cutRecord(records); err != nil {
 			break
 		}
-		if r.Kind == changed {
+		if r.Kind == shm.Changed {
 			err = d.readFile(r)
 		} else {
 			d.state.apply(r)
@@ -215,7 +218,7 @@ func (d *Disk) SetFaults(f Faults) error {
 		return fmt.Errorf("a disk fails %d of a thousand operations, each %v late: must be 0 to 1000, and not negative",
 			f.Failing, f.Slow)
 	}
-	return d.set(func(s *settings, _ status) {
+	return d.set(func(s *shm.DiskSettings, _ shm.DiskStatus) {
 		s.Failing, s.Full, s.Slow = uint64(f.Failing), flag(f.Full), uint64(f.Slow)
 	})
 }
@@ -224,7 +227,7 @@ func (d *Disk) SetFaults(f Faults) error {
 // a sync, or something that it prints. With after, the operation takes effect, but the program does not learn of it.
 // Number 0 takes it back.
 func (d *Disk) CutPower(operation uint64, after bool) error {
-	return d.set(func(s *settings, now status) {
+	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
 		s.CutAt, s.CutAfter = 0, flag(after)
 		if operation > 0 {
 			s.CutAt = now.Operations + operation
@@ -235,16 +238,20 @@ func (d *Disk) CutPower(operation uint64, after bool) error {
 // CutPowerAtSync makes the power fail before a sync of the program, the next of which has the number 1. What was
 // written since the one before it is then at stake.
 func (d *Disk) CutPowerAtSync(sync uint64) error {
-	return d.set(func(s *settings, now status) { s.CutSync, s.CutAfter = now.Syncs+sync, 0 })
+	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
+		s.CutSync, s.CutAfter = now.Syncs+sync, 0
+	})
 }
 
 // FailSync makes a sync of the program fail, the next of which has the number 1. What it was to write is lost, and
 // later syncs do not write it, as on Linux. If cut is not 0, the power fails so many operations later.
 func (d *Disk) FailSync(sync, cut uint64) error {
-	return d.set(func(s *settings, now status) { s.FailSync, s.CutLater = now.Syncs+sync, cut })
+	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
+		s.FailSync, s.CutLater = now.Syncs+sync, cut
+	})
 }
 
-func (d *Disk) set(change func(s *settings, now status)) error {
+func (d *Disk) set(change func(s *shm.DiskSettings, now shm.DiskStatus)) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
 	now, err := d.memory.status()
@@ -257,7 +264,7 @@ func (d *Disk) set(change func(s *settings, now status)) error {
 
 // SetDescribe sets whether losses name the lines of the program. It takes time.
 func (d *Disk) SetDescribe(describe bool) error {
-	return d.set(func(s *settings, _ status) { s.Describe = flag(describe) })
+	return d.set(func(s *shm.DiskSettings, _ shm.DiskStatus) { s.Describe = flag(describe) })
 }
 
 func flag(is bool) uint64 {
@@ -272,7 +279,7 @@ func (d *Disk) Status() (Status, error) {
 	d.lock.Lock()
 	defer d.lock.Unlock()
 	s, err := d.memory.status()
-	place := string(s.Place.Text[:min(s.Place.Length, uint64(len(s.Place.Text)))])
+	place := string(s.Place.Text[:min(s.Place.TextLen, uint64(len(s.Place.Text)))])
 	return Status{
 		Operations: s.Operations, Syncs: s.Syncs, Cut: s.Cut != 0, After: d.settings.CutAfter != 0, Stack: place,
 		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied,
@@ -289,7 +296,8 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 	}
 	file := d.state.root
 	for _, part := range strings.FieldsFunc(name, func(r rune) bool { return r == '/' }) {
-		if file = file.names[part]; file == nil {
+		file = file.names[part]
+		if file == nil {
 			return fmt.Errorf("corrupt %s: %w", name, fs.ErrNotExist)
 		}
 	}

@@ -6,30 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
-// The memory that the program's process and this one share: seededDiskMemory in source/runtime.disk.go.txt of package
-// overlay. The settings are written here, the status there.
-type settings struct {
-	Magic, Request, Answer, Device, Describe     uint64
-	CutAt, CutAfter, CutSync, FailSync, CutLater uint64
-	Failing, Full, Slow, SyncTime, RootLength    uint64
-	Root                                         [1024]byte
-}
-
-type status struct {
-	Operations, Syncs, Cut, Slowed, Failed, Denied, Used uint64
-	Place                                                struct {
-		_      [4]uint64
-		Length uint64
-		Text   [472]byte
-	}
-}
+// layout is for the offsets of the memory that the program's process and this one share.
+var layout *shm.Disk
 
 const (
-	memoryMagic = 0x77696e6474756e64
-	memoryHead  = 4096 // bytes before the records
-	memorySize  = memoryHead + 8<<20
+	statusOffset  = int64(unsafe.Offsetof(layout.DiskStatus))
+	recordsOffset = int64(unsafe.Offsetof(layout.Records))
+	memorySize    = int64(unsafe.Sizeof(*layout))
 )
 
 // memory is a file that the program's process maps.
@@ -46,7 +34,7 @@ func newMemory() (memory, error) {
 	return memory{file}, nil
 }
 
-func (m memory) writeSettings(s settings) error {
+func (m memory) writeSettings(s shm.DiskSettings) error {
 	var b bytes.Buffer
 	if err := binary.Write(&b, binary.NativeEndian, s); err != nil {
 		return err
@@ -55,9 +43,9 @@ func (m memory) writeSettings(s settings) error {
 	return err
 }
 
-func (m memory) status() (s status, err error) {
+func (m memory) status() (s shm.DiskStatus, err error) {
 	b := make([]byte, binary.Size(s))
-	if _, err = m.file.ReadAt(b, int64(binary.Size(settings{}))); err == nil {
+	if _, err = m.file.ReadAt(b, statusOffset); err == nil {
 		err = binary.Read(bytes.NewReader(b), binary.NativeEndian, &s)
 	}
 	return s, err
@@ -69,18 +57,21 @@ func (m memory) take() ([]byte, error) {
 	if err != nil || s.Used == 0 {
 		return nil, err
 	}
-	if s.Used > memorySize-memoryHead {
-		return nil, fmt.Errorf("the disk has %d bytes of records, must be at most %d", s.Used, memorySize-memoryHead)
+	if s.Used > shm.MaxRecordBytes {
+		return nil, fmt.Errorf("the disk has %d bytes of records, must be at most %d", s.Used, shm.MaxRecordBytes)
 	}
 	records := make([]byte, s.Used)
-	if _, err := m.file.ReadAt(records, memoryHead); err != nil {
+	if _, err := m.file.ReadAt(records, recordsOffset); err != nil {
 		return nil, err
 	}
-	return records, m.writeStatus(6, 0)
+	return records, m.clear(unsafe.Offsetof(layout.Used))
 }
 
-// writeStatus sets one number of the status. The process must not run meanwhile.
-func (m memory) writeStatus(number int, value uint64) error {
-	_, err := m.file.WriteAt(binary.NativeEndian.AppendUint64(nil, value), int64(binary.Size(settings{})+8*number))
+// clear sets the number at an offset to 0. The process must not run meanwhile.
+func (m memory) clear(offset uintptr) error {
+	_, err := m.file.WriteAt(make([]byte, 8), int64(offset))
 	return err
 }
+
+// clearCut notes that the power is on again.
+func (m memory) clearCut() error { return m.clear(unsafe.Offsetof(layout.Cut)) }

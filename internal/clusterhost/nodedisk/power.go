@@ -56,7 +56,8 @@ func (d *Disk) CrashAgain(chooser choice.Chooser) (lost Lost, isNew bool, err er
 // can be reduced to the one that matters.
 func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	cut, label := d.latest, d.node+"/disk/"
-	if cut.draws++; cut.draws > 1 {
+	cut.draws++
+	if cut.draws > 1 {
 		label += fmt.Sprintf("state %d/", cut.draws)
 	}
 	left, lost := cut.state.crash(&chances{chooser, label, d.streams}, int64(d.options.Sector))

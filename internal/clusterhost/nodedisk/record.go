@@ -5,49 +5,23 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-)
 
-// What the program's process says about its disk: seededDiskRecord in source/runtime.disk.go.txt of package overlay.
-type recordHead struct {
-	Size, Kind, Number, Time, File, Folder, Target, Offset, Length, Mode uint64
-
-	Name, Second, Place, Data uint64 // bytes that follow
-}
-
-// The kinds of records.
-const (
-	written = iota + 1
-	changed
-	resized
-	opened
-	linked
-	renamed
-	removed
-	attributes
-	synced
-	allSynced
-)
-
-// What a sync does: the mode of its record.
-const (
-	syncsAll = iota
-	syncsData
-	syncFails
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // record is one change of a disk. Files and folders are the numbers of their inodes.
 type record struct {
-	recordHead
+	shm.Record
 	name, second string
 	stack        string
 	data         []byte // valid until the record's memory is used again
 }
 
-var recordHeadSize = binary.Size(recordHead{})
+var recordHeadSize = binary.Size(shm.Record{})
 
 // cutRecord returns the first of some records, and the others.
 func cutRecord(records []byte) (r record, rest []byte, err error) {
-	if err := binary.Read(bytes.NewReader(records), binary.NativeEndian, &r.recordHead); err != nil {
+	if err := binary.Read(bytes.NewReader(records), binary.NativeEndian, &r.Record); err != nil {
 		return r, nil, fmt.Errorf("the disk's records end too early: %w", err)
 	}
 	part, following := records[recordHeadSize:], uint64(0)

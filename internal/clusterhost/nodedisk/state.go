@@ -3,6 +3,8 @@ package nodedisk
 import (
 	"fmt"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // maxNameChanges is how many changes of names may be kept apart, as maxChanges for a file.
@@ -41,18 +43,18 @@ func newState(root *inode, inodes map[uint64]*inode, strict bool) *state {
 func (s *state) apply(r record) {
 	folder, file := s.inodes[r.Folder], s.inodes[r.File]
 	switch r.Kind {
-	case opened:
+	case shm.Opened:
 		s.open(r, folder)
 		return
-	case renamed:
+	case shm.Renamed:
 		s.rename(r, folder, s.inodes[r.Target])
 		return
-	case removed:
+	case shm.Removed:
 		if folder != nil && folder.names[r.name] != nil {
 			s.change(r, "the removal of "+pathOf(folder, r.name), entry{folder, r.name, nil})
 		}
 		return
-	case allSynced:
+	case shm.AllSynced:
 		for _, i := range s.inodes {
 			i.sync(r.Number, 0, i.now.size)
 		}
@@ -63,21 +65,21 @@ func (s *state) apply(r record) {
 		return
 	}
 	switch r.Kind {
-	case written:
+	case shm.Written:
 		file.modified = int64(r.Time)
 		file.write(r)
-	case resized:
+	case shm.Resized:
 		file.modified = int64(r.Time)
 		file.resize(r)
-	case linked:
+	case shm.Linked:
 		if folder != nil {
 			what := fmt.Sprintf("the link %s to %s", pathOf(folder, r.name), file.path())
 			s.change(r, what, entry{folder, r.name, file})
 		}
-	case attributes:
+	case shm.Set:
 		file.mode, file.modified = r.Mode, int64(r.Offset)
 		file.touched = r.Number
-	case synced:
+	case shm.Synced:
 		s.sync(r, file)
 	}
 }
@@ -170,7 +172,7 @@ func (s *state) keepNames(number uint64) {
 // file's own inode, and so keeps the names that were changed before that. POSIX promises only that the names in a
 // folder are kept when the folder is synced.
 func (s *state) sync(r record, file *inode) {
-	if r.Mode == syncFails {
+	if r.Mode == shm.SyncFailed {
 		for _, c := range file.forget(r.Number) {
 			s.failed = append(s.failed, Loss{"a sync fails, and " + c.describe(file.path()) + " lost", r.stack})
 		}
@@ -192,7 +194,7 @@ func (s *state) sync(r record, file *inode) {
 	case s.strict:
 	case allocates:
 		s.keepNames(r.Number)
-	case r.Mode == syncsData:
+	case r.Mode == shm.SyncData:
 		s.keepNames(file.allocated)
 	default:
 		s.keepNames(file.touched)

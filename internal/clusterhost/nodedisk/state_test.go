@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -37,7 +38,8 @@ func (p *program) do(r record) {
 func (p *program) number(name string) uint64 {
 	at := p.state.root
 	for _, part := range strings.FieldsFunc(name, func(r rune) bool { return r == '/' }) {
-		if at = at.names[part]; at == nil {
+		at = at.names[part]
+		if at == nil {
 			return 0
 		}
 	}
@@ -55,43 +57,43 @@ func (p *program) create(name string, mode uint64) {
 	if p.number(name) == 0 {
 		p.inodes++
 	}
-	head := recordHead{Kind: opened, File: p.inodes, Folder: p.folder(name), Mode: mode}
-	p.do(record{recordHead: head, name: path.Base(name)})
+	head := shm.Record{Kind: shm.Opened, File: p.inodes, Folder: p.folder(name), Mode: mode}
+	p.do(record{Record: head, name: path.Base(name)})
 }
 
 func (p *program) write(name string, offset int, data string) {
 	if p.number(name) == 0 {
 		p.create(name, typeFile)
 	}
-	head := recordHead{Kind: written, File: p.number(name), Offset: uint64(offset)}
-	p.do(record{recordHead: head, data: []byte(data)})
+	head := shm.Record{Kind: shm.Written, File: p.number(name), Offset: uint64(offset)}
+	p.do(record{Record: head, data: []byte(data)})
 }
 
 func (p *program) truncate(name string, size int) {
-	p.do(record{recordHead: recordHead{Kind: resized, File: p.number(name), Length: uint64(size)}})
+	p.do(record{Record: shm.Record{Kind: shm.Resized, File: p.number(name), Length: uint64(size)}})
 }
 
-func (p *program) sync(name string) { p.syncRange(name, 0, 1<<62, syncsAll) }
+func (p *program) sync(name string) { p.syncRange(name, 0, 1<<62, shm.SyncAll) }
 
 func (p *program) syncRange(name string, offset, length, mode uint64) {
-	p.do(record{recordHead: recordHead{
-		Kind: synced, File: p.number(name), Offset: offset, Length: length, Mode: mode, Number: p.operation + 1,
+	p.do(record{Record: shm.Record{
+		Kind: shm.Synced, File: p.number(name), Offset: offset, Length: length, Mode: mode, Number: p.operation + 1,
 	}})
 }
 
 func (p *program) rename(from, to string) {
 	p.do(record{
-		recordHead: recordHead{Kind: renamed, Folder: p.folder(from), Target: p.folder(to)},
-		name:       path.Base(from), second: path.Base(to),
+		Record: shm.Record{Kind: shm.Renamed, Folder: p.folder(from), Target: p.folder(to)},
+		name:   path.Base(from), second: path.Base(to),
 	})
 }
 
 func (p *program) remove(name string) {
-	p.do(record{recordHead: recordHead{Kind: removed, Folder: p.folder(name)}, name: path.Base(name)})
+	p.do(record{Record: shm.Record{Kind: shm.Removed, Folder: p.folder(name)}, name: path.Base(name)})
 }
 
 func (p *program) link(from, to string) {
-	p.do(record{recordHead: recordHead{Kind: linked, File: p.number(from), Folder: p.folder(to)}, name: path.Base(to)})
+	p.do(record{Record: shm.Record{Kind: shm.Linked, File: p.number(from), Folder: p.folder(to)}, name: path.Base(to)})
 }
 
 // text returns a content, in which n equal bytes of a long run are one letter and "…".
@@ -194,7 +196,7 @@ func missingSyncsOfContent() []missingSync {
 			"a failed sync, and another one", func(p *program) {
 				p.write("a", 0, "1")
 				p.sync("")
-				p.syncRange("a", 0, 1<<62, syncFails)
+				p.syncRange("a", 0, 1<<62, shm.SyncFailed)
 				p.sync("a")
 			}, []string{"a="}, nil,
 		},
@@ -205,7 +207,7 @@ func missingSyncsOfContent() []missingSync {
 				p.write("a", 0, "1")
 				begun := p.operation
 				p.write("a", 1, "2")
-				p.do(record{recordHead: recordHead{Kind: synced, File: p.number("a"), Length: 1 << 62, Number: begun}})
+				p.do(record{Record: shm.Record{Kind: shm.Synced, File: p.number("a"), Length: 1 << 62, Number: begun}})
 			}, []string{"a=1", "a=10", "a=12"}, nil,
 		},
 		{
@@ -214,7 +216,7 @@ func missingSyncsOfContent() []missingSync {
 				p.sync("a")
 				p.sync("")
 				p.write("a", 0, "x"+page+"y")
-				p.syncRange("a", pageSize, 1, syncsData)
+				p.syncRange("a", pageSize, 1, shm.SyncData)
 			}, []string{"a=a…ay", "a=xa…y"}, nil,
 		},
 	}
@@ -328,10 +330,10 @@ func TestSyncedDisksSurvive(t *testing.T) {
 			"sync file": func(t *rapid.T) { p.sync(name.Draw(t, "name")) },
 			"sync part": func(t *rapid.T) {
 				offset, length := size.Draw(t, "offset"), 1+size.Draw(t, "length")
-				p.syncRange(name.Draw(t, "name"), uint64(offset), uint64(length), syncsData)
+				p.syncRange(name.Draw(t, "name"), uint64(offset), uint64(length), shm.SyncData)
 			},
 			"sync all": func(t *rapid.T) {
-				p.do(record{recordHead: recordHead{Kind: allSynced, Number: p.operation + 1}})
+				p.do(record{Record: shm.Record{Kind: shm.AllSynced, Number: p.operation + 1}})
 				require.Equal(t, p.sees(), p.crash(choice.NewSeeded(rapid.Uint64().Draw(t, "seed"))))
 			},
 			"": func(t *rapid.T) {

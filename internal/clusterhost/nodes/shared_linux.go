@@ -6,6 +6,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 func newMemory() (*memory, error) {
@@ -14,8 +16,8 @@ func newMemory() (*memory, error) {
 		return nil, os.NewSyscallError("memfd_create", err)
 	}
 	m := &memory{file: os.NewFile(uintptr(fd), "node")}
-	const size = memoryHead + 2*memoryFrames
-	if err := unix.Ftruncate(fd, size); err != nil {
+	const size = int(unsafe.Sizeof(shm.Node{}))
+	if err := unix.Ftruncate(fd, int64(size)); err != nil {
 		m.close()
 		return nil, os.NewSyscallError("ftruncate", err)
 	}

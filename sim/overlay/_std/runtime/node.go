@@ -8,52 +8,23 @@ package runtime
 
 import (
 	"internal/goarch"
+	shm "internal/goos"
 	"unsafe"
 )
 
 const (
-	seededNodeHead   = 4096
-	seededNodeFrames = 128 << 20 // bytes of frames in one direction
-	seededNodePolls  = 1e6       // ns between two looks at what runs in real time
-	seededNodeWatch  = 100e3     // µs between two looks of the monitor thread
+	seededNodePolls = 1e6   // ns between two looks at what runs in real time
+	seededNodeWatch = 100e3 // µs between two looks of the monitor thread
 
 	seededNodeProcessors = 2
 )
 
-// seededNodeMemory is shared with the host. Package nodes of the command windtunnel has the same layout.
-type seededNodeMemory struct {
-	link     uint64 // the descriptor of a pipe from the host; the next one is that of a pipe to it
-	program  uint64 // 1: an ordinary program; 0: a test binary, whose schedule begins with a test
-	tag      uint64 // the highest byte of the numbers of its goroutines, so that delays are for one node; 0: none
-	pid      uint64 // what the program takes for the number of its process
-	address  uint64 // IPv4
-	now      uint64 // ns since 1970: the clock of the node is not earlier when it continues
-	until    uint64 // it runs until then
-	next     uint64 // from the node: when something happens there if nobody sends anything; the largest number: never
-	skew     int64  // ns by which its wall clock is wrong
-	stuck    uint64 // 1: nothing will ever happen in the cluster
-	received uint64 // bytes of frames that arrive before until
-	sent     uint64 // from the node: bytes of frames for others
-	nameLen  uint64
-	name     [64]byte // of the machine
-	_        [seededNodeHead - 13*8 - 64]byte
-	inbox    [seededNodeFrames]byte
-	outbox   [seededNodeFrames]byte
-}
-
-// seededFrame is a message between nodes. Package net has the same type, and the kinds.
-type seededFrame struct {
-	kind, at, conn, peer, port, from, size uint64
-}
-
-const seededSignalFrame = 1 // port is the number of a signal
-
-var seededNode *seededNodeMemory // nil: this process is no node
+var seededNode *shm.Node // nil: this process is no node
 
 // seededDeliver receives frames from other nodes. Package net sets it.
 //
 //go:linkname seededDeliver
-var seededDeliver func(*seededFrame, []byte)
+var seededDeliver func(*shm.Frame, []byte)
 
 // seededSignalled receives signals. Package syscall sets it.
 //
@@ -62,14 +33,14 @@ var seededSignalled func(signal uint64)
 
 // seededNodeInit reads from the environment whether this process is a node.
 func seededNodeInit() {
-	fd, ok := seededDescriptor("WINDTUNNEL_NODE=")
+	fd, ok := seededDescriptor(shm.NodeVariable + "=")
 	if !ok {
 		return
 	}
-	seededNode = (*seededNodeMemory)(seededMap(fd, unsafe.Sizeof(seededNodeMemory{})))
+	seededNode = (*shm.Node)(seededMap(fd, unsafe.Sizeof(shm.Node{})))
 	const fcntl, setFlags, closeOnExec = 72*goarch.IsAmd64 + 25*goarch.IsArm64, 2, 1
-	seededSystemCall(fcntl, uintptr(seededNode.link), setFlags, closeOnExec, 0)
-	seededSystemCall(fcntl, uintptr(seededNode.link+1), setFlags, closeOnExec, 0)
+	seededSystemCall(fcntl, uintptr(seededNode.Link), setFlags, closeOnExec, 0)
+	seededSystemCall(fcntl, uintptr(seededNode.Link+1), setFlags, closeOnExec, 0)
 }
 
 // seededNodeBegin is called when all packages are initialised, before the main function.
@@ -77,7 +48,7 @@ func seededNodeBegin() {
 	if seededNode == nil {
 		return
 	}
-	if seededNode.program != 0 {
+	if seededNode.Program != 0 {
 		seededBegin()
 		getg().seeded.runner = false
 	}
@@ -86,10 +57,10 @@ func seededNodeBegin() {
 
 // seededTagged returns the number of a goroutine of this node.
 func seededTagged(id uint32) uint32 {
-	if seededNode == nil || seededNode.tag == 0 {
+	if seededNode == nil || seededNode.Tag == 0 {
 		return id
 	}
-	return id&(1<<24-1) | uint32(seededNode.tag)<<24
+	return id&(1<<24-1) | uint32(seededNode.Tag)<<24
 }
 
 // seededServe makes the node run in windows.
@@ -97,20 +68,20 @@ func seededServe() {
 	node, gp := seededNode, getg()
 	gp.seeded.exempt = true
 	for {
-		seededSleepUntil(node.until)
+		seededSleepUntil(node.Until)
 		if !seededExchange(gp.bubble) {
 			return // so the bubble finds that all goroutines wait for ever
 		}
-		for at := uint64(0); at < node.received; {
-			frame := (*seededFrame)(unsafe.Pointer(&node.inbox[at]))
+		for at := uint64(0); at < node.Received; {
+			frame := (*shm.Frame)(unsafe.Pointer(&node.Inbox[at]))
 			at += uint64(unsafe.Sizeof(*frame))
-			data := node.inbox[at : at+frame.size]
-			at += (frame.size + 7) &^ 7
-			seededSleepUntil(frame.at)
+			data := node.Inbox[at : at+frame.Size]
+			at += (frame.Size + 7) &^ 7
+			seededSleepUntil(frame.At)
 			switch {
-			case frame.kind == seededSignalFrame && seededSignalled != nil:
-				seededSignalled(frame.port)
-			case frame.kind != seededSignalFrame && seededDeliver != nil:
+			case frame.Kind == shm.FrameSignal && seededSignalled != nil:
+				seededSignalled(frame.Port)
+			case frame.Kind != shm.FrameSignal && seededDeliver != nil:
 				seededDeliver(frame, data)
 			}
 		}
@@ -128,11 +99,11 @@ func seededSleepUntil(t uint64) {
 func seededExchange(b *synctestBubble) bool {
 	const read, write, interrupted = 0*goarch.IsAmd64 + 63*goarch.IsArm64, 1*goarch.IsAmd64 + 64*goarch.IsArm64, 4
 	node := seededNode
-	node.next = seededNext(b)
+	node.Next = seededNext(b)
 	var signal [1]byte
-	seededSystemCall(write, uintptr(node.link+1), uintptr(unsafe.Pointer(&signal)), 1, 0)
+	seededSystemCall(write, uintptr(node.Link+1), uintptr(unsafe.Pointer(&signal)), 1, 0)
 	for {
-		n, errno := seededSystemCall(read, uintptr(node.link), uintptr(unsafe.Pointer(&signal)), 1, 0)
+		n, errno := seededSystemCall(read, uintptr(node.Link), uintptr(unsafe.Pointer(&signal)), 1, 0)
 		if errno == interrupted {
 			continue
 		}
@@ -142,13 +113,13 @@ func seededExchange(b *synctestBubble) bool {
 		break
 	}
 	lock(&b.mu)
-	paused := int64(node.now) > b.now
-	b.now = max(b.now, int64(node.now))
+	paused := int64(node.Now) > b.now
+	b.now = max(b.now, int64(node.Now))
 	unlock(&b.mu)
 	if paused {
 		Gosched() // timers that were due meanwhile fire in the next step
 	}
-	return node.stuck == 0
+	return node.Stuck == 0
 }
 
 // seededNext returns when something happens in this process if nobody sends anything.
@@ -171,15 +142,15 @@ func seededNext(b *synctestBubble) uint64 {
 // seededSend leaves a frame where the host finds it when the node waits, or has died.
 //
 //go:linkname seededSend
-func seededSend(frame *seededFrame, data []byte) {
+func seededSend(frame *shm.Frame, data []byte) {
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))
-	frame.at, frame.size = uint64(getg().bubble.now), uint64(len(data))
-	if node.sent+size+frame.size+8 > seededNodeFrames {
+	frame.At, frame.Size = uint64(getg().bubble.now), uint64(len(data))
+	if node.Sent+size+frame.Size+8 > shm.MaxFrameBytes {
 		throw("windtunnel: this node sends more than 128 MiB within a millisecond")
 	}
-	*(*seededFrame)(unsafe.Pointer(&node.outbox[node.sent])) = *frame
-	copy(node.outbox[node.sent+size:], data)
-	node.sent += size + (frame.size+7)&^7
+	*(*shm.Frame)(unsafe.Pointer(&node.Outbox[node.Sent])) = *frame
+	copy(node.Outbox[node.Sent+size:], data)
+	node.Sent += size + (frame.Size+7)&^7
 }
 
 // seededAddress returns the node's IPv4 address, and 0 in a process that is no node.
@@ -189,7 +160,7 @@ func seededAddress() uint32 {
 	if seededNode == nil {
 		return 0
 	}
-	return uint32(seededNode.address)
+	return uint32(seededNode.Address)
 }
 
 // seededPid returns what a node takes for the number of its process, and 0 in other processes.
@@ -200,7 +171,7 @@ func seededPid() int {
 	if seededNode == nil {
 		return 0
 	}
-	return int(seededNode.pid)
+	return int(seededNode.Pid)
 }
 
 // seededHostname returns the name of the node's machine, and nothing in a process that is no node.
@@ -210,11 +181,11 @@ func seededHostname() string {
 	if seededNode == nil {
 		return ""
 	}
-	return unsafe.String(&seededNode.name[0], seededNode.nameLen)
+	return unsafe.String(&seededNode.Name[0], seededNode.NameLen)
 }
 
 // seededWallTime is the time of time.Now. The wall clock of a node may be wrong, the monotonic one is not.
 func seededWallTime(b *synctestBubble) (sec int64, nsec int32, mono int64) {
-	wall := b.now + seededNode.skew
+	wall := b.now + seededNode.Skew
 	return wall / 1e9, int32(wall % 1e9), b.now
 }

@@ -5,6 +5,7 @@ package net
 
 import (
 	"context"
+	shm "internal/goos"
 	"os"
 	"sync"
 	"syscall"
@@ -12,34 +13,11 @@ import (
 	_ "unsafe"
 )
 
-// nodeFrame is seededFrame of package runtime.
-type nodeFrame struct {
-	kind uint64
-	at   uint64 // virtual time at which it was sent, or arrives
-	conn uint64 // of those between nodes; 0 for a datagram
-	peer uint64 // the address of the other node
-	port uint64 // of the receiver; see frameTaken
-	from uint64 // the port of the sender
-	size uint64
-}
-
-// The kinds of frames. 1 is for package runtime. Package nodes of the command windtunnel has the same.
-const (
-	frameDial     = iota + 2 // asks for a connection
-	frameAccepted            // the answer
-	frameRefused             // the other answer
-	frameData
-	frameTaken // the program has read port bytes: as many more may be sent
-	frameEnd   // no more data follows
-	frameReset
-	frameDatagram
-)
-
 // nodeDialTime is how long a connection is tried, as by Linux, if the other machine is off.
 const nodeDialTime = 127 * time.Second
 
 //go:linkname seededSend runtime.seededSend
-func seededSend(f *nodeFrame, data []byte)
+func seededSend(f *shm.Frame, data []byte)
 
 //go:linkname seededAddress runtime.seededAddress
 func seededAddress() uint32
@@ -48,7 +26,7 @@ func seededAddress() uint32
 func seededPid() int
 
 //go:linkname seededDeliver runtime.seededDeliver
-var seededDeliver func(f *nodeFrame, data []byte)
+var seededDeliver func(f *shm.Frame, data []byte)
 
 // nodeConnection is this node's side of a connection to another one.
 type nodeConnection struct {
@@ -102,8 +80,7 @@ func nodeIsSelf(ip IP) bool {
 // nodeIsOther reports whether an address is that of another node.
 func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !nodeIsSelf(ip) }
 
-// nodeLookup returns the address of the machine with a name, and nil if no node can have the name. The address follows
-// from the name, so that nodes find each other in whichever order they start.
+// nodeLookup returns the address of the machine with a name, and nil if no node can have the name.
 func nodeLookup(name string) IP {
 	if n := len(name); n > 0 && name[n-1] == '.' {
 		name = name[:n-1]
@@ -111,30 +88,22 @@ func nodeLookup(name string) IP {
 	if seededAddress() == 0 || name == "" || len(name) > 63 || memoryIsLocalhost(name) {
 		return nil
 	}
-	hash, letters := uint32(2166136261), false // FNV-1a
+	letters := false
 	for _, c := range []byte(name) {
-		if 'A' <= c && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		letter := 'a' <= c && c <= 'z'
-		if !letter && c != '-' && c != '_' && (c < '0' || c > '9') && name != nodeHost {
+		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+		if !letter && c != '-' && c != '_' && (c < '0' || c > '9') && name != shm.HostName {
 			return nil
 		}
 		letters = letters || letter
-		hash = (hash ^ uint32(c)) * 16777619
 	}
 	if !letters {
 		return nil
 	}
-	part := func(shift uint) byte { return byte(1 + hash>>shift%254) }
-	return IPv4(10, part(0), part(8), part(16))
+	return nodeIP(shm.AddressOf(name))
 }
 
-// nodeHost is the name of the host, from which a test starts nodes and disturbs them.
-const nodeHost = "cluster.windtunnel"
-
 func (c *nodeConnection) send(kind, port uint64, data []byte) {
-	seededSend(&nodeFrame{kind: kind, conn: c.id, peer: c.peer, port: port}, data)
+	seededSend(&shm.Frame{Kind: kind, Conn: c.id, Peer: c.peer, Port: port}, data)
 }
 
 func newNodeConnection(id, peer uint64) *nodeConnection {
@@ -153,36 +122,36 @@ func (c *nodeConnection) forget() {
 }
 
 // nodeDeliver receives a frame from another node.
-func nodeDeliver(f *nodeFrame, data []byte) {
-	if f.kind == frameDial {
+func nodeDeliver(f *shm.Frame, data []byte) {
+	if f.Kind == shm.FrameDial {
 		nodeAccept(f)
 		return
 	}
-	if f.kind == frameDatagram {
+	if f.Kind == shm.FrameDatagram {
 		nodeReceive(f, data)
 		return
 	}
 	nodeConnections.Lock()
-	c := nodeConnections.all[f.conn]
+	c := nodeConnections.all[f.Conn]
 	nodeConnections.Unlock()
 	if c == nil {
-		if f.kind == frameData || f.kind == frameAccepted { // closed here, or of an earlier life of this node
-			seededSend(&nodeFrame{kind: frameReset, conn: f.conn, peer: f.peer}, nil)
+		if f.Kind == shm.FrameData || f.Kind == shm.FrameAccepted { // closed here, or of an earlier life of this node
+			seededSend(&shm.Frame{Kind: shm.FrameReset, Conn: f.Conn, Peer: f.Peer}, nil)
 		}
 		return
 	}
-	switch f.kind {
-	case frameAccepted, frameRefused:
-		c.answer <- f.kind
-	case frameTaken:
+	switch f.Kind {
+	case shm.FrameAccepted, shm.FrameRefused:
+		c.answer <- f.Kind
+	case shm.FrameTaken:
 		c.out.mu.Lock()
-		c.out.sent -= int(f.port)
+		c.out.sent -= int(f.Port)
 		c.out.mu.Unlock()
 		c.out.changed.Broadcast()
-	case frameReset:
+	case shm.FrameReset:
 		c.reset()
 	default:
-		c.receive(f.kind, data)
+		c.receive(f.Kind, data)
 	}
 }
 
@@ -191,15 +160,15 @@ func (c *nodeConnection) receive(kind uint64, data []byte) {
 	q := c.in
 	q.mu.Lock()
 	closed := q.readerClosed
-	if kind == frameEnd {
+	if kind == shm.FrameEnd {
 		q.writerClosed = true
 	} else if !closed {
 		q.data = append(q.data, data...)
 	}
 	q.mu.Unlock()
 	q.changed.Broadcast()
-	if closed && kind == frameData {
-		c.send(frameReset, 0, nil)
+	if closed && kind == shm.FrameData {
+		c.send(shm.FrameReset, 0, nil)
 	}
 }
 
@@ -216,26 +185,26 @@ func (c *nodeConnection) reset() {
 	c.in.changed.Broadcast()
 	c.out.changed.Broadcast()
 	select {
-	case c.answer <- frameReset:
+	case c.answer <- shm.FrameReset:
 	default: // the connection was accepted
 	}
 }
 
 // nodeAccept answers another node that dials.
-func nodeAccept(f *nodeFrame) {
+func nodeAccept(f *shm.Frame) {
 	own := nodeIP(uint64(seededAddress()))
 	memoryNetwork.Lock()
-	listener := memoryFind("tcp", own, int(f.port))
+	listener := memoryFind("tcp", own, int(f.Port))
 	memoryNetwork.Unlock()
 	if listener == nil {
-		seededSend(&nodeFrame{kind: frameRefused, conn: f.conn, peer: f.peer}, nil)
+		seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: f.Conn, Peer: f.Peer}, nil)
 		return
 	}
-	c := newNodeConnection(f.conn, f.peer)
-	server, client := &TCPAddr{IP: own, Port: int(f.port)}, &TCPAddr{IP: nodeIP(f.peer), Port: int(f.from)}
+	c := newNodeConnection(f.Conn, f.Peer)
+	server, client := &TCPAddr{IP: own, Port: int(f.Port)}, &TCPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}
 	accepted := newMemoryFD(syscall.SOCK_STREAM, "tcp", server, client, &memorySocket{in: c.in, out: c.out})
 	listener.memory.in.connect(accepted)
-	c.send(frameAccepted, 0, nil)
+	c.send(shm.FrameAccepted, 0, nil)
 }
 
 // nodeDial connects to another node.
@@ -255,15 +224,15 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 	id := uint64(seededAddress())<<32 | uint64(seededPid())<<20&0xfff00000 | nodeConnections.dialed&0xfffff
 	nodeConnections.Unlock()
 	c := newNodeConnection(id, nodeAddress(remote.IP))
-	seededSend(&nodeFrame{
-		kind: frameDial, conn: id, peer: c.peer, port: uint64(remote.Port), from: uint64(client.Port),
+	seededSend(&shm.Frame{
+		Kind: shm.FrameDial, Conn: id, Peer: c.peer, Port: uint64(remote.Port), From: uint64(client.Port),
 	}, nil)
 	late := time.NewTimer(nodeDialTime)
 	defer late.Stop()
 	reason := syscall.ECONNREFUSED
 	select {
 	case answer := <-c.answer:
-		if answer == frameAccepted {
+		if answer == shm.FrameAccepted {
 			return newMemoryFD(syscall.SOCK_STREAM, network, client, remote, &memorySocket{in: c.in, out: c.out}), nil
 		}
 	case <-late.C:
@@ -277,11 +246,11 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 }
 
 // nodeReceive takes a datagram. Nobody learns that it has no receiver.
-func nodeReceive(f *nodeFrame, data []byte) {
+func nodeReceive(f *shm.Frame, data []byte) {
 	memoryNetwork.Lock()
-	receiver := memoryFind("udp", nodeIP(uint64(seededAddress())), int(f.port))
+	receiver := memoryFind("udp", nodeIP(uint64(seededAddress())), int(f.Port))
 	memoryNetwork.Unlock()
-	if from := (&UDPAddr{IP: nodeIP(f.peer), Port: int(f.from)}); receiver != nil && receiver.memoryHears(from) {
+	if from := (&UDPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}); receiver != nil && receiver.memoryHears(from) {
 		receiver.memory.in.deliver(data, from)
 	}
 }
@@ -292,7 +261,10 @@ func nodeInterfaces(index int) ([]Interface, []Addr) {
 	hardware := HardwareAddr{2, 0, own[12], own[13], own[14], own[15]}
 	all := []Interface{
 		{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagLoopback | FlagRunning},
-		{Index: 2, MTU: 1500, Name: "eth0", Flags: FlagUp | FlagBroadcast | FlagMulticast | FlagRunning, HardwareAddr: hardware},
+		{
+			Index: 2, MTU: 1500, Name: "eth0", HardwareAddr: hardware,
+			Flags: FlagUp | FlagBroadcast | FlagMulticast | FlagRunning,
+		},
 	}
 	addresses := []Addr{
 		&IPNet{IP: IPv4(127, 0, 0, 1), Mask: CIDRMask(8, 32)},

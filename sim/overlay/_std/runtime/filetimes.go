@@ -4,6 +4,7 @@
 package runtime
 
 import (
+	shm "internal/goos"
 	_ "unsafe"
 )
 
@@ -61,8 +62,8 @@ func seededFileTime(device, inode uint64, stamp int64) int64 {
 		return stamp
 	}
 	if stamp < seededRealStart-seededFileTick { // before this process; whole days, so that runs of a day are the same
-		if stamp > seededEpoch {
-			stamp -= (seededRealStart - seededEpoch + seededDay) / seededDay * seededDay
+		if stamp > shm.Epoch {
+			stamp -= (seededRealStart - shm.Epoch + seededDay) / seededDay * seededDay
 		}
 		return stamp
 	}

@@ -5,7 +5,7 @@ package syscall
 
 import (
 	"internal/goarch"
-	_ "unsafe"
+	"unsafe"
 )
 
 //go:linkname seededStarted runtime.seededStarted
@@ -65,3 +65,23 @@ const seededTimerCreate = 283*goarch.IsAmd64 + 85*goarch.IsArm64 // timerfd_crea
 
 // seededMachine is what sysinfo says of a node's machine: it has run for an hour, and has half of its 16 GiB.
 var seededMachine = Sysinfo_t{Uptime: 3600, Totalram: 16 << 30, Freeram: 8 << 30, Procs: 10, Unit: 1}
+
+// seededMachineCall takes the place of the system calls by which a node would reach the real machine. If done is false,
+// the call is left to the kernel.
+//
+//go:nosplit
+//go:norace
+//go:nocheckptr
+func seededMachineCall(trap, a1 uintptr) (r1 uintptr, err Errno, done bool) {
+	switch {
+	case seededPid() == 0:
+	case trap == seededTimerCreate:
+		return 0, ENOSYS, true
+	case trap == SYS_SOCKET && seededRefusesSocket():
+		return ^uintptr(0), EPERM, true
+	case trap == SYS_SYSINFO:
+		*(*Sysinfo_t)(unsafe.Pointer(a1)) = seededMachine
+		return 0, 0, true
+	}
+	return 0, 0, false
+}

@@ -30,8 +30,9 @@ var seededWaits struct {
 	started  bool                     // there was one
 	reached  bool                     // the program has tried to reach another process
 	ended    int64                    // when the test ended; 0: it runs
-	// vain is how often no event has followed another one. Usually the rest of what a process prints and its end follow,
-	// and goroutines are to notice all that at the same time. For a program that talks with a process, it would be slow.
+	// vain is how often no event has followed another one. Usually the rest of what a process prints and its end
+	// follow, and goroutines are to notice all that at the same time. For a program that talks with a process, it would
+	// be slow.
 	vain int
 	// waited is for how long the program has waited for others without virtual time passing. It passes in whole
 	// multiples of seededPaceTime, so that the clock of a program does not show how long a short command took.
@@ -68,7 +69,8 @@ func seededOthers() bool {
 			continue
 		}
 		var ended [16]uint64 // siginfo_t; it begins with the number of a signal
-		_, errno := seededSystemCall(waitid, process, uintptr(pid), uintptr(unsafe.Pointer(&ended)), exited|noHang|noWait)
+		const flags = exited | noHang | noWait
+		_, errno := seededSystemCall(waitid, process, uintptr(pid), uintptr(unsafe.Pointer(&ended)), flags)
 		if errno == 0 && ended[0] == 0 {
 			return true
 		}
@@ -97,7 +99,8 @@ func seededPoll(delay int64) bool {
 		if delay == 0 || ready.empty() || !netpollAnyWaiters() {
 			break
 		}
-		if delay = end - nanotime(); delay <= 0 {
+		delay = end - nanotime()
+		if delay <= 0 {
 			seededWaits.vain = min(seededWaits.vain+1, 4)
 			break
 		}
@@ -128,7 +131,7 @@ func seededInsert(list *gList, gp *g) {
 // seededMayPoll reports whether netpoll may take events: at moments that follow from the seed, and always in a run that
 // does not repeat anyway. The monitor thread looks for events, too, also while another thread waits for them.
 func seededMayPoll(delay int64) bool {
-	return !seeded.on || delay != 0 || seededWaits.poller == getg().m.id+1 || seeded.run.blocked > 0 ||
+	return !seeded.on || delay != 0 || seededWaits.poller == getg().m.id+1 || seeded.run.Blocked > 0 ||
 		seeded.bubble == nil
 }
 
@@ -138,7 +141,7 @@ func seededNotice() {
 	if !netpollAnyWaiters() || calls == seededWaits.calls {
 		return
 	}
-	if seeded.run.steps%seededLateEvents != 0 && seededOthers() {
+	if seeded.run.Steps%seededLateEvents != 0 && seededOthers() {
 		return
 	}
 	seededWaits.calls = calls

@@ -1,0 +1,86 @@
+package shm
+
+// DiskVariable is the environment variable that has the descriptor of a Disk.
+const DiskVariable = "WINDTUNNEL_DISK"
+
+// DiskMagic is "windtun" and the version of Disk.
+const DiskMagic = 0x77696e6474756e65
+
+// MaxRecordBytes is the room for records. When it is used up, the process waits until the host has read them.
+const MaxRecordBytes = 8 << 20
+
+// Disk is the memory of a node's disk. It outlives the node's processes.
+type Disk struct {
+	DiskSettings
+	DiskStatus
+	Records [MaxRecordBytes]byte
+}
+
+// DiskSettings is what the host writes, at any time.
+type DiskSettings struct {
+	Magic    uint64
+	Request  uint64 // the descriptor through which the process asks the host to read the records
+	Answer   uint64 // the one through which the host says that it has
+	Device   uint64 // the device that has the folder: files on others are not on the disk
+	Describe uint64 // 1: records have the lines of the program that made them
+	CutAt    uint64 // the number of the operation at which the power fails; 0: none
+	CutAfter uint64 // 1: it fails when the operation has had its effect; 0: before
+	CutSync  uint64 // the number of the sync before which the power fails; 0: none
+	FailSync uint64 // the number of the sync that fails; 0: none
+	CutLater uint64 // the power fails this many operations after that sync; 0: it does not
+	Failing  uint64 // how many of a thousand reads, writes and syncs fail
+	Full     uint64 // 1: no file can grow
+	Slow     uint64 // ns that each read, write and sync takes
+	SyncTime uint64 // ns that a sync takes in addition
+	RootLen  uint64
+	Root     [1024]byte // the folder that the program takes for its root
+}
+
+// DiskStatus is what the process writes.
+type DiskStatus struct {
+	Operations uint64 // changes of files, syncs, and what the program prints: the moments at which the power may fail
+	Syncs      uint64
+	Cut        uint64 // 1: the power has failed
+	Slowed     uint64 // operations that Slow has affected
+	Failed     uint64 // the same for Failing and FailSync
+	Denied     uint64 // the same for Full
+	Used       uint64 // bytes of records
+	Place      Point  // the latest operation, if it is described, or the one at which the power has failed
+}
+
+// Record is the head of one change of a disk. Two names, a stack and data follow it.
+type Record struct {
+	Size   uint64 // bytes, with all that follows; a multiple of 8
+	Kind   uint64
+	Number uint64 // the number of the operation
+	Time   uint64 // ns since 1970, by the program's clock
+	File   uint64 // an inode, as are the next two
+	Folder uint64 // the folder that has the first name
+	Target uint64 // the folder that has the second name
+	Offset uint64 // in the file
+	Length uint64 // bytes that have changed, or the size of the file
+	Mode   uint64 // type and permissions of the file, or flags
+
+	Name, Second, Place, Data uint64 // bytes that follow
+}
+
+// The kinds of records.
+const (
+	Written   = iota + 1 // data, at Offset
+	Changed              // Length bytes at Offset, which the host reads from the file
+	Resized              // to Length bytes
+	Opened               // the file has the name, and is new if nothing had it; data is the target of a symbolic link
+	Linked               // the file has one more name
+	Renamed              // the first name has become the second; Mode has the flags of renameat2
+	Removed              // the name
+	Set                  // Mode, and the modification time, which is in Offset
+	Synced               // what the first Number operations have done to Length bytes at Offset
+	AllSynced            // the same for all files
+)
+
+// The modes of a record of a sync.
+const (
+	SyncAll    = iota
+	SyncData   // without what only the file's time needs
+	SyncFailed // what was not written counts as written from now on, though it is not on the disk
+)

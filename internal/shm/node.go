@@ -1,0 +1,71 @@
+package shm
+
+// NodeVariable is the environment variable that has the descriptor of a Node.
+const NodeVariable = "WINDTUNNEL_NODE"
+
+// The limits of a node.
+const (
+	MaxName       = 63        // bytes
+	MaxFrameBytes = 128 << 20 // in one direction and one window
+)
+
+// Node is the memory of a node's process. Only one side runs at a time. The host writes, unless a field says otherwise.
+type Node struct {
+	Link     uint64 // the descriptor of a pipe from the host; the next one is that of a pipe to it
+	Program  uint64 // 1: an ordinary program; 0: a test binary, whose schedule begins with a test
+	Tag      uint64 // the highest byte of the numbers of its goroutines, so that delays are for one node; 0: none
+	Pid      uint64 // what the program takes for the number of its process
+	Address  uint64 // IPv4
+	Now      uint64 // ns since 1970: the clock of the node is not earlier when it continues
+	Until    uint64 // the end of the window
+	Next     uint64 // from the node: when something happens there if nobody sends anything; the largest number: never
+	Skew     int64  // ns by which its wall clock is wrong
+	Stuck    uint64 // 1: nothing will ever happen in the cluster
+	Received uint64 // bytes of frames that arrive before Until
+	Sent     uint64 // from the node: bytes of frames for others
+	NameLen  uint64
+	Name     [MaxName + 1]byte // the host name
+	Inbox    [MaxFrameBytes]byte
+	Outbox   [MaxFrameBytes]byte
+}
+
+// Frame is the head of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.
+type Frame struct {
+	Kind uint64
+	At   uint64 // virtual time at which it was sent, or arrives
+	Conn uint64 // the connection; 0 for a datagram
+	Peer uint64 // the address of the other node
+	Port uint64 // the port of the receiver, unless the kind says otherwise
+	From uint64 // the port of the sender
+	Size uint64
+}
+
+// The kinds of frames.
+const (
+	FrameSignal   = iota + 1 // Port is the number of a signal
+	FrameDial                // asks for a connection
+	FrameAccepted            // one reply to FrameDial
+	FrameRefused             // the other one
+	FrameData
+	FrameTaken // the program has read Port bytes: as many more may be sent
+	FrameEnd   // no more data follows
+	FrameReset
+	FrameDatagram
+)
+
+// HostName is the name under which a test reaches the host, to start nodes and inject faults.
+const HostName = "cluster.windtunnel"
+
+// AddressOf returns the IPv4 address of the machine with a name, in upper or lower case. The address follows from the
+// name, so that nodes find each other in whichever order they start.
+func AddressOf(name string) uint64 {
+	hash := uint32(2166136261) // FNV-1a
+	for i := range len(name) {
+		c := name[i]
+		if 'A' <= c && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		hash = (hash ^ uint32(c)) * 16777619
+	}
+	return uint64(10<<24 | (1+hash%254)<<16 | (1+hash>>8%254)<<8 | (1 + hash>>16%254))
+}

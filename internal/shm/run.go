@@ -1,0 +1,97 @@
+package shm
+
+// Epoch is the virtual time at which a run begins, in ns since 1970. It is neither midnight nor the first of a month.
+const Epoch int64 = 1773224256 * 1e9
+
+// Arguments of runtime.GOMAXPROCS, which changes nothing for a negative number in an ordinary program.
+const (
+	Exempt  = -0x5eed0 // never delay the calling goroutine, or those that it starts
+	Include = -0x5eed1 // undo Exempt
+)
+
+// The limits of a run.
+const (
+	MaxDelays = 4096
+	MaxEvents = 8192
+	MaxNotes  = 4096 // bytes
+	MaxText   = 472  // bytes that describe a Point
+	MaxRank   = 255
+)
+
+// RunVariable is the environment variable that has the descriptor of a Run.
+const RunVariable = "WINDTUNNEL_RUN"
+
+// RunMagic is "windtun" and the version of Run.
+const RunMagic = 0x77696e6474756e05
+
+// Run is the memory of one process. The host can read the results even if the process crashes.
+type Run struct {
+	Schedule
+	Results
+	Notes       [MaxNotes]byte   // lines such as "refused tcp 192.0.2.1:80"
+	GivenDelays [MaxDelays]Delay // sorted by goroutine and point
+	TakenDelays [MaxDelays]Point
+	FirstEvents [MaxEvents]Point
+}
+
+// Schedule is what the host writes before the process starts.
+type Schedule struct {
+	Magic     uint64
+	Seed      uint64 // for the random numbers that the program draws
+	DelaySeed uint64 // for the delays that are not given; 0: there are no others
+	Every     uint64 // one in Every points has a delay; 0: none
+	Early     uint64 // so has one in Early*N of the N-th points of goroutines; 0: none
+	Ranked    uint64 // one in Ranked goroutines has a rank; 0: none
+	Limit     uint64 // bytes that the program may use
+	MaxSteps  uint64 // 0: no limit
+	MaxSpin   uint64 // ns of CPU time without a point, until the watchdog ends the process
+	Flags     uint64
+	Given     uint64 // the number of given delays
+}
+
+// The flags of a Schedule.
+const (
+	FlagDescribe = 1 << iota // describe each delay in words, and record events
+	FlagOutside              // allow connections to other machines
+)
+
+// Results is what the process writes while it runs.
+type Results struct {
+	Started uint64 // the number of tests
+	Steps   uint64 // how often a goroutine was picked to run, since the first test began
+	Points  uint64
+	Hash    uint64 // a hash of the order in which goroutines ran
+	Order   uint64 // the same, without delays that let no other goroutine run
+	Changes uint64 // how often another goroutine ran than before
+	Latest  uint64 // the goroutine that ran last
+	Virtual uint64 // ns since the first test began
+	Left    uint64 // goroutines that were alive when the test had ended
+	Blocked uint64 // system calls that took so long that others ran meanwhile: such a run need not repeat
+	Taken   uint64 // the number of delays that took place
+	Noted   uint64 // bytes of notes
+	Events  uint64 // the number of recorded events
+
+	Exhausted uint64 // 1: the test has used up its steps
+	Spinning  uint64 // 1: the watchdog has ended the process
+}
+
+// Delay delays a goroutine at one of its points. At point 0, Kind is the goroutine's rank.
+type Delay struct {
+	Goroutine, Point, Kind uint64
+}
+
+// The kinds of delays.
+const (
+	Yield        = 1     // until no other goroutine can run
+	MinStall     = 2     // also while timers fire, for up to MinStallTime
+	Stalls       = 7     // the number of stalls; each is twice as long as the one before
+	MinStallTime = 78125 // ns; the longest stall is 5 ms
+)
+
+// Point is a point that a goroutine has reached: a delay that took place or, with kind 0, an event.
+type Point struct {
+	Delay
+	At      uint64 // ns of virtual time
+	TextLen uint64
+	Text    [MaxText]byte // the goroutine's function, then a line for each frame of its stack
+}

@@ -1,0 +1,340 @@
+// Added to package net by windtunnel: connections and datagrams over loopback are served in memory while a seeded test
+// runs. Other addresses are refused, unless the run allows them.
+
+package net
+
+import (
+	shm "internal/goos"
+	"internal/poll"
+	"io"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+	_ "unsafe"
+)
+
+//go:linkname seededInBubble runtime.seededInBubble
+func seededInBubble() bool
+
+//go:linkname seededAllowsOutside runtime.seededAllowsOutside
+func seededAllowsOutside() bool
+
+//go:linkname seededPoint runtime.seededPoint
+func seededPoint()
+
+//go:linkname seededNote runtime.seededNote
+func seededNote(line string)
+
+const (
+	memoryFirstPort    = 20000
+	memoryBuffer       = 64 << 10 // bytes that are sent and not yet read
+	memoryMaxDatagrams = 1000     // later ones are lost
+	memoryMaxDatagram  = 65507
+	memorySentPoints   = 8
+)
+
+// memorySocket is the state of a netFD that is served in memory: a connection, a listener or a datagram socket.
+type memorySocket struct {
+	in  *memoryQueue
+	out *memoryQueue // the peer's in; nil unless it is a connection
+	key string       // in memoryNetwork; empty for a connection
+
+	unix   bool
+	closed bool
+	abort  bool        // SetLinger(0): the peer is not to get an orderly end
+	real   *memoryReal // for system calls of the program; nil until there is one
+}
+
+// memoryQueue is what waits to be read: bytes, connections to accept, or datagrams.
+type memoryQueue struct {
+	mu            sync.Mutex
+	changed       sync.Cond
+	data          []byte
+	connections   []*netFD
+	datagrams     []memoryDatagram
+	writerClosed  bool
+	reset         bool // the reader has not yet been notified that the writer has ended the connection by an error
+	readerClosed  bool
+	answered      bool            // the writer was notified that the reader is closed
+	refused       bool            // a datagram had no receiver
+	node          *nodeConnection // of a connection to another node; nil for others
+	sent          int             // bytes that the other node has not read, as far as it has said
+	taken         int             // bytes that were read here, which it does not know of
+	readDeadline  memoryDeadline
+	writeDeadline memoryDeadline
+}
+
+type memoryDatagram struct {
+	data []byte
+	from Addr
+}
+
+type memoryDeadline struct {
+	timer   *time.Timer
+	version int
+	passed  bool
+}
+
+func newMemoryQueue() *memoryQueue {
+	q := &memoryQueue{}
+	q.changed.L = &q.mu
+	return q
+}
+
+func (q *memoryQueue) setDeadline(d *memoryDeadline, t time.Time) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if d.timer != nil {
+		d.timer.Stop()
+	}
+	d.version++
+	d.timer, d.passed = nil, false
+	if t.IsZero() {
+		return nil
+	}
+	wait := time.Until(t)
+	if wait <= 0 {
+		d.passed = true
+		q.changed.Broadcast()
+		return nil
+	}
+	version := d.version
+	d.timer = time.AfterFunc(wait, func() {
+		q.mu.Lock()
+		d.passed = d.passed || d.version == version
+		q.mu.Unlock()
+		q.changed.Broadcast()
+	})
+	return nil
+}
+
+func (s *memorySocket) setReadDeadline(t time.Time) error {
+	return s.in.setDeadline(&s.in.readDeadline, t)
+}
+
+func (s *memorySocket) setWriteDeadline(t time.Time) error {
+	if s.out == nil {
+		return nil
+	}
+	return s.out.setDeadline(&s.out.writeDeadline, t)
+}
+
+func (s *memorySocket) closeRead() error {
+	q := s.in
+	q.mu.Lock()
+	waiting := q.connections
+	q.readerClosed, q.connections = true, nil
+	if q.readDeadline.timer != nil {
+		q.readDeadline.timer.Stop()
+	}
+	q.mu.Unlock()
+	q.changed.Broadcast()
+	for _, fd := range waiting {
+		fd.memory.reset()
+		fd.memory.close()
+	}
+	return nil
+}
+
+func (s *memorySocket) closeWrite() error {
+	if s.out == nil {
+		return nil
+	}
+	q := s.out
+	q.mu.Lock()
+	ends := q.node != nil && !q.writerClosed && !q.answered
+	q.writerClosed = true
+	if q.writeDeadline.timer != nil {
+		q.writeDeadline.timer.Stop()
+	}
+	q.mu.Unlock()
+	if ends {
+		q.node.send(shm.FrameEnd, 0, nil)
+	}
+	q.changed.Broadcast()
+	return nil
+}
+
+// reset makes the peer's next call fail, after it has read what was sent. A peer that knows the end already reads it
+// again.
+func (s *memorySocket) reset() {
+	if node := s.out.node; node != nil {
+		node.send(shm.FrameReset, 0, nil)
+		s.out.mu.Lock()
+		s.out.answered = true // no orderly end follows
+		s.out.mu.Unlock()
+		return
+	}
+	s.out.mu.Lock()
+	s.out.reset = !s.out.writerClosed
+	s.out.mu.Unlock()
+	s.in.mu.Lock()
+	s.in.answered = true
+	s.in.mu.Unlock()
+}
+
+func (s *memorySocket) close() error {
+	s.in.mu.Lock()
+	closed, unread := s.closed, len(s.in.data) > 0
+	s.closed = true
+	s.in.answered = s.in.answered || s.unix
+	s.in.mu.Unlock()
+	if closed {
+		return poll.ErrNetClosing
+	}
+	if s.out != nil && (unread || s.abort) {
+		s.reset()
+	}
+	s.closeRead()
+	s.closeWrite()
+	if s.in.node != nil {
+		s.in.node.forget()
+	}
+	memoryNetwork.Lock()
+	if fd := memoryNetwork.bound[s.key]; fd != nil && fd.memory == s {
+		memoryNetwork.bound[s.key] = nil
+	}
+	memoryNetwork.Unlock()
+	s.real.close()
+	return nil
+}
+
+// setLinger makes close end a connection by an error if sec is 0.
+func (s *memorySocket) setLinger(sec int) error {
+	s.abort = sec == 0 && !s.unix
+	return nil
+}
+
+func (s *memorySocket) read(p []byte) (int, error) {
+	if s.out == nil {
+		n, _, err := s.receive(p)
+		return n, err
+	}
+	q := s.in
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for ; ; q.changed.Wait() {
+		switch {
+		case q.readerClosed:
+			return 0, poll.ErrNetClosing
+		case q.readDeadline.passed:
+			return 0, poll.ErrDeadlineExceeded
+		case len(p) == 0:
+			return 0, nil
+		case len(q.data) > 0:
+			n := copy(p, q.data)
+			q.data = q.data[n:]
+			q.took(n)
+			q.changed.Broadcast()
+			return n, nil
+		case q.reset:
+			q.reset = false
+			return 0, os.NewSyscallError(readSyscallName, syscall.ECONNRESET)
+		case q.writerClosed:
+			return 0, io.EOF
+		}
+	}
+}
+
+// memorySent is called when data was sent. In a system call, other goroutines are likelier to run than at a lock, so
+// its return is several points.
+func memorySent() {
+	for range memorySentPoints {
+		seededPoint()
+	}
+}
+
+func (fd *netFD) memoryWrite(p []byte) (int, error) {
+	if _, unix := fd.laddr.(*UnixAddr); unix && fd.memory.out == nil {
+		return fd.memorySendUnix(p, nil)
+	}
+	if fd.memory.out == nil {
+		return fd.memorySend(p, nil)
+	}
+	n, err := fd.memory.out.write(p)
+	if err == syscall.EPIPE && !fd.memory.unix && fd.memory.in.takeReset() {
+		err = syscall.ECONNRESET
+	}
+	memorySent()
+	return n, wrapSyscallError(writeSyscallName, err)
+}
+
+// takeReset reports whether the peer has ended the connection by an error that no call has returned yet.
+func (q *memoryQueue) takeReset() (reset bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	reset, q.reset = q.reset, false
+	return reset
+}
+
+// took notes that the program has read n bytes. Another node learns of it after some. The queue is locked.
+func (q *memoryQueue) took(n int) {
+	if q.node == nil {
+		return
+	}
+	q.taken += n
+	if q.taken >= memoryBuffer/4 {
+		q.node.send(shm.FrameTaken, uint64(q.taken), nil)
+		q.taken = 0
+	}
+}
+
+// room returns how many bytes can be written. The queue is locked.
+func (q *memoryQueue) room() int { return memoryBuffer - len(q.data) - q.sent }
+
+// add adds written bytes to those that wait to be read, here or at another node. The queue is locked.
+func (q *memoryQueue) add(p []byte) {
+	if q.node == nil {
+		q.data = append(q.data, p...)
+		return
+	}
+	q.sent += len(p)
+	q.node.send(shm.FrameData, 0, p)
+}
+
+func (q *memoryQueue) write(p []byte) (n int, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for {
+		room := q.room()
+		switch {
+		case q.writerClosed:
+			return n, poll.ErrNetClosing
+		case q.writeDeadline.passed:
+			return n, poll.ErrDeadlineExceeded
+		case q.readerClosed && q.answered:
+			return n, syscall.EPIPE
+		case q.readerClosed: // as with a real connection, the first write after the peer is gone succeeds
+			q.answered = true
+			return n + len(p), nil
+		case len(p) == 0:
+			return n, nil
+		case room > 0:
+			part := min(room, len(p))
+			q.add(p[:part])
+			p, n = p[part:], n+part
+			q.changed.Broadcast()
+		default:
+			q.changed.Wait()
+		}
+	}
+}
+
+func (s *memorySocket) accept() (*netFD, error) {
+	q := s.in
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for ; ; q.changed.Wait() {
+		switch {
+		case q.readerClosed:
+			return nil, poll.ErrNetClosing
+		case q.readDeadline.passed:
+			return nil, poll.ErrDeadlineExceeded
+		case len(q.connections) > 0:
+			fd := q.connections[0]
+			q.connections = q.connections[1:]
+			return fd, nil
+		}
+	}
+}

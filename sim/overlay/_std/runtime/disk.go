@@ -1,0 +1,286 @@
+// Added to package runtime by windtunnel: the disk of the program.
+//
+// The program works on real files, below a folder that it takes for its root. What it does to them is recorded in
+// memory that outlives this process. From that, the process that started it, the host, works out what is left when the
+// power fails. Nothing is ever synced here.
+//
+// The records are made around the system calls of package syscall, through which golang.org/x/sys/unix goes, too. The
+// arguments are numbers that may point to the goroutine's stack. It must not move meanwhile, so everything here runs on
+// the system's stack, and only this goroutine runs.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"unsafe"
+)
+
+const (
+	seededDiskCopied = 256 << 10 // bytes of the longest change whose data a record has; others are read from the file
+	seededDiskMaps   = 1024      // files that are mapped at a time
+	seededDiskCut    = 197       // how the process ends when the power fails
+)
+
+// seededDisk is what this process knows of its disk.
+var seededDisk struct {
+	memory *shm.Disk // nil: the program uses the files of the machine
+	draws  uint64    // random numbers for what fails
+	prints [3]uint64 // the inodes to which the program prints, which may be on the same device
+	maps   [seededDiskMaps]seededDiskMapping
+	paths  [2][4096]byte
+	folder [4096]byte
+	names  [1 << 16]byte
+}
+
+// seededDiskInit reads from the environment whether the program has a disk.
+func seededDiskInit() {
+	fd, ok := seededDescriptor(shm.DiskVariable + "=")
+	if !ok {
+		return
+	}
+	m := (*shm.Disk)(seededMap(fd, unsafe.Sizeof(shm.Disk{})))
+	if m.Magic != shm.DiskMagic {
+		throw("windtunnel: this program was built by another version")
+	}
+	const setFlags, closeOnExec = 2, 1
+	seededSystemCall(diskFcntl, uintptr(m.Request), setFlags, closeOnExec, 0)
+	seededSystemCall(diskFcntl, uintptr(m.Answer), setFlags, closeOnExec, 0)
+	for fd := range seededDisk.prints {
+		s, _ := seededDiskStat(uintptr(fd))
+		seededDisk.prints[fd] = s[1]
+	}
+	seededDisk.memory = m
+}
+
+// seededHasDisk reports whether the running goroutine's system calls are about the program's own disk.
+//
+//go:linkname seededHasDisk
+//go:nosplit
+func seededHasDisk() bool { return seededDisk.memory != nil && getg().bubble != nil }
+
+// seededDiskBefore is called before a system call: its number and its arguments, which it may change. If it returns
+// true, the call has been done, with this error.
+//
+//go:linkname seededDiskBefore
+//go:nosplit
+func seededDiskBefore(call *[7]uintptr) (errno uintptr, done bool) {
+	syncs := false
+	systemstack(func() { errno, done, syncs = seededDiskBegin(call) })
+	if syncs {
+		return seededDiskSync(call), true // none of its arguments points to the stack
+	}
+	return errno, done
+}
+
+// seededDiskAfter is called after a system call, with its original arguments, and returns its result.
+//
+//go:linkname seededDiskAfter
+//go:nosplit
+func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
+	m, changed, slow := seededDisk.memory, false, false
+	systemstack(func() {
+		seededDiskModernise(call)
+		if errno == 0 && seededDiskLead(call) == 0 {
+			used := m.Used
+			result = seededDiskEnd(call, result)
+			changed = m.Used != used
+		}
+		if m.CutAt != 0 && m.Operations == m.CutAt {
+			seededDiskPowerCut()
+		}
+		slow = m.Slow != 0 && (changed || seededDiskReads(call[0]) && seededDiskIsFile(call[1]))
+	})
+	// From here on the stack may move: the call has had its effect.
+	if slow {
+		m.Slowed++
+		timeSleep(int64(m.Slow))
+	}
+	if changed {
+		seededPoint()
+	}
+	return result
+}
+
+// seededDiskBegin does what is to be done before a system call. syncs says that seededDiskSync takes its place.
+func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
+	const noSystemCall, notSupported, clone, cloneRange, punchesOrZeroes = 38, 95, 0x40049409, 0x4020940d, 0x13
+	seededDiskModernise(call)
+	if errno := seededDiskLead(call); errno != 0 {
+		return errno, true, false
+	}
+	switch call[0] {
+	case diskIOUring, diskOpenat2: // programs fall back
+		return noSystemCall, true, false
+	case diskIoctl:
+		return notSupported, call[2] == clone || call[2] == cloneRange, false
+	case diskFallocate:
+		if call[2]&^punchesOrZeroes != 0 {
+			return notSupported, true, false
+		}
+	case diskMunmap:
+		seededDiskUnmap(call[1])
+		return 0, false, false
+	case diskMprotect:
+		seededDiskProtect(call[1], call[2], call[3])
+		return 0, false, false
+	case diskMsync:
+		const async = 1
+		m := seededDiskMapped(call[1])
+		return 0, m != nil && call[3]&async != 0, m != nil && call[3]&async == 0
+	case diskFsync, diskFdatasync:
+		s, ok := seededDiskStat(call[1])
+		return 0, false, ok && s.isOurs()
+	case diskSync, diskSyncfs:
+		return 0, false, true
+	}
+	if seededDiskReads(call[0]) {
+		errno = seededDiskFails(call[1])
+		return errno, errno != 0, false
+	}
+	if !seededDiskChanges(call) {
+		return 0, false, false
+	}
+	seededDiskOperation()
+	if fd := seededDiskTarget(call); fd != 0 {
+		errno = seededDiskFails(fd)
+		if errno == 0 {
+			errno = seededDiskDenies(call, fd)
+		}
+	}
+	return errno, errno != 0, false
+}
+
+// seededDiskOperation counts an operation, at which the power may fail.
+func seededDiskOperation() {
+	m := seededDisk.memory
+	m.Operations++
+	if m.Describe != 0 || m.Operations == m.CutAt {
+		m.Place.TextLen = 0
+		var stack unwinder
+		var pcs [32]uintptr
+		stack.init(getg().m.curg, unwindSilentErrors)
+		(*seededTaken)(&m.Place).writeStack(pcs[:tracebackPCs(&stack, 0, pcs[:])],
+			"runtime.", "syscall.", "internal/", "os.", "io.", "bufio.", "golang.org/x/sys/")
+	}
+	if m.Operations == m.CutAt && m.CutAfter == 0 {
+		seededDiskPowerCut()
+	}
+}
+
+func seededDiskPowerCut() {
+	seededDisk.memory.Cut = 1
+	exit(seededDiskCut)
+}
+
+// seededDiskFails returns the error of a call that the disk fails.
+func seededDiskFails(fd uintptr) (errno uintptr) {
+	const inputOutput = 5
+	m := seededDisk.memory
+	if m.Failing == 0 || !seededDiskIsFile(fd) {
+		return 0
+	}
+	seededDisk.draws++
+	if seededHash(seeded.run.Seed, m.Operations, seededDisk.draws)%1000 >= m.Failing {
+		return 0
+	}
+	m.Failed++
+	return inputOutput
+}
+
+// seededDiskDenies returns the error of a call by which a file would grow on a full disk.
+func seededDiskDenies(call *[7]uintptr, fd uintptr) (errno uintptr) {
+	const noSpace, current = 28, 1
+	m := seededDisk.memory
+	s, ok := seededDiskStat(fd)
+	if m.Full == 0 || !ok || !s.isFile() {
+		return 0
+	}
+	end := uint64(0)
+	switch call[0] {
+	case diskPwrite:
+		end = uint64(call[4] + call[3])
+	case diskFallocate:
+		end = uint64(call[3] + call[4])
+	case diskWrite:
+		at, _ := seededSystemCall(diskLseek, fd, 0, current, 0)
+		end = uint64(at + call[3])
+	default:
+		end = 1<<64 - 1
+	}
+	if end <= s.size() {
+		return 0
+	}
+	m.Denied++
+	return noSpace
+}
+
+// seededDiskSync takes the place of a system call that syncs.
+func seededDiskSync(call *[7]uintptr) (errno uintptr) {
+	m := seededDisk.memory
+	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
+		m.CutAt, m.CutAfter = m.Operations+1, 0
+	}
+	systemstack(seededDiskOperation)
+	begun := m.Operations // what is written from now on need not be part of it
+	if m.Slow != 0 {
+		m.Slowed++
+	}
+	if wait := int64(m.Slow + m.SyncTime); wait != 0 {
+		timeSleep(wait)
+	}
+	systemstack(func() {
+		errno = seededDiskSyncs(call, begun)
+		if begun == m.CutAt {
+			seededDiskPowerCut()
+		}
+	})
+	seededPoint()
+	return errno
+}
+
+func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
+	const inputOutput, whole = 5, 1<<63 - 1
+	m := seededDisk.memory
+	m.Syncs++
+	r := seededDiskRecord{Kind: shm.Synced, Length: whole}
+	switch call[0] {
+	case diskSync, diskSyncfs:
+		r.Kind = shm.AllSynced
+		seededDiskReadMaps(0)
+	case diskMsync:
+		mapped := seededDiskMapped(call[1])
+		if mapped == nil {
+			return 0 // unmapped meanwhile
+		}
+		r.File, r.Mode = mapped.file, shm.SyncData
+		r.Offset, r.Length = uint64(call[1]-mapped.address+mapped.offset), uint64(call[2])
+		if mapped.writable {
+			changed := seededDiskRecord{Kind: shm.Changed, File: r.File, Offset: r.Offset, Length: r.Length}
+			changed.add("", "", nil, 0)
+			seededDiskAwait()
+		}
+	default:
+		s, _ := seededDiskStat(call[1])
+		r.File = s[1]
+		if call[0] == diskFdatasync {
+			r.Mode = shm.SyncData
+		}
+		seededDiskReadMaps(r.File)
+	}
+	failed := m.Syncs == m.FailSync
+	if failed {
+		m.Failed++
+		if m.CutLater != 0 {
+			m.CutAt = m.Operations + m.CutLater
+		}
+	} else if call[0] == diskFsync || call[0] == diskFdatasync {
+		failed = seededDiskFails(call[1]) != 0
+	}
+	if failed {
+		r.Mode = shm.SyncFailed
+		errno = inputOutput
+	}
+	r.Number = begun
+	r.add("", "", nil, 0)
+	return errno
+}

@@ -1,0 +1,97 @@
+// Added to package runtime by windtunnel: numbers of goroutines and timers that are the same in all runs of a test.
+
+package runtime
+
+// seededG is what the scheduler knows of a goroutine.
+type seededG struct {
+	id uint32 // see seededIdentify
+	// These are counted from the beginning of the test.
+	children uint32
+	timers   uint32
+	points   uint32
+	draws    uint32
+
+	given    uint32 // the position in givenDelays of its next one
+	rank     uint32 // if not 0, it runs only while no goroutine with a lower rank can
+	exempt   bool   // never delayed, and its points are no events; also those that it starts
+	runner   bool   // it starts the tests, and is never delayed
+	included bool   // no longer exempt: a function of the test runs, which package reflect has called
+
+	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
+	// rank, seededYielded, or the virtual time until which timers fire first.
+	delayed uint64
+	place   int64
+}
+
+// seededTimer is what the scheduler knows of a timer.
+type seededTimer struct {
+	id    uint32 // 0: it was made before the first test
+	fired uint32
+}
+
+// seededID returns the number of something that another thing of the same test made.
+func seededID(maker, n uint32) uint32 {
+	return seededTagged(uint32(seededHash(seeded.run.Started, uint64(maker), uint64(n))>>32) | 1)
+}
+
+// seededIdentify numbers a new goroutine. The number follows from what its ancestors in the test have started before
+// it, and not from what other goroutines do, from imported packages, or from the order in which timers fire.
+func seededIdentify(gp *g, b *synctestBubble) {
+	starter := getg().m.curg
+	if starter != nil && starter.bubble != b {
+		starter = nil
+	}
+	switch {
+	case seeded.run.Started == 0 || seededJoins(gp) || starter == nil && b.seeded.firing.id == 0:
+		function := uint32(0)
+		for _, c := range []byte(funcname(findfunc(gp.startpc))) {
+			function = function*31 + uint32(c)
+		}
+		number := &b.seeded.earlier[function%uint32(len(b.seeded.earlier))]
+		*number++
+		gp.seeded.name(seededTagged(uint32(seededHash(0, uint64(function), uint64(*number))>>32) | 1))
+	case starter == nil:
+		gp.seeded.name(seededID(b.seeded.firing.id, b.seeded.firing.fired))
+	default:
+		starter.seeded.children++
+		gp.seeded.name(seededID(starter.seeded.id, starter.seeded.children))
+	}
+	if starter != nil {
+		gp.seeded.exempt = starter.seeded.exempt
+	}
+	if rank := seededKind(gp, 0); rank != 0 {
+		gp.seeded.rank = uint32(rank)
+		seededTake(gp, b, 0, rank)
+	}
+}
+
+// name gives a goroutine its number, and finds its delays.
+func (s *seededG) name(id uint32) {
+	run := seeded.run
+	low, high := uint64(0), run.Given
+	for low < high {
+		middle := (low + high) / 2
+		if run.GivenDelays[middle].Goroutine < uint64(id) {
+			low = middle + 1
+		} else {
+			high = middle
+		}
+	}
+	s.id, s.given = id, uint32(low)
+}
+
+// seededNewTimer numbers a timer.
+func seededNewTimer() seededTimer {
+	gp := getg()
+	if !seeded.on || gp.bubble == nil || seeded.run.Started == 0 {
+		return seededTimer{}
+	}
+	gp.seeded.timers++
+	return seededTimer{id: seededID(gp.seeded.id, ^gp.seeded.timers)}
+}
+
+// seededFire is called before the function of a timer, which may start a goroutine.
+func seededFire(t *timer, b *synctestBubble) {
+	t.seeded.fired++
+	b.seeded.firing = t.seeded
+}

@@ -1,0 +1,154 @@
+// Added to package runtime by windtunnel: the points at which goroutines are delayed.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"internal/runtime/sys"
+	"internal/stringslite"
+	_ "unsafe"
+)
+
+const seededMaxPoints = 1000 // after so many, another goroutine may run
+
+// seededProcs replaces GOMAXPROCS. In an ordinary run, a negative number changes nothing. Here package sim/ops uses two
+// of them to exempt its own goroutines from delays.
+func seededProcs(n int) int {
+	if n == shm.Exempt || n == shm.Include {
+		gp := getg()
+		gp.seeded.exempt, gp.seeded.included = n == shm.Exempt, n == shm.Include
+	}
+	return int(gomaxprocs)
+}
+
+// seededKind returns the kind of delay for a goroutine's point, or 0.
+func seededKind(gp *g, point uint32) uint64 {
+	if gp.seeded.exempt || gp.seeded.runner {
+		return 0
+	}
+	run, id := seeded.run, uint64(gp.seeded.id)
+	for at := uint64(gp.seeded.given); at < run.Given && run.GivenDelays[at].Goroutine == id; at++ {
+		given := &run.GivenDelays[at]
+		if given.Point > uint64(point) {
+			break
+		}
+		gp.seeded.given = uint32(at) + 1
+		if given.Point == uint64(point) {
+			return given.Kind
+		}
+	}
+	if run.DelaySeed == 0 || run.Taken == shm.MaxDelays || run.Started == 0 {
+		return 0
+	}
+	if run.MaxSteps != 0 && run.Steps > run.MaxSteps/2 { // a test that does not end now does not end by itself
+		return 0
+	}
+	drawn := seededHash(run.DelaySeed, id, uint64(point))
+	switch {
+	case point == 0 && run.Ranked != 0 && drawn%run.Ranked == 0:
+		return 1 + drawn>>32%shm.MaxRank
+	case point == 0:
+		return 0
+	case (run.Every == 0 || drawn%run.Every != 0) && (run.Early == 0 || drawn%(run.Early*uint64(point)) != 0):
+		return 0
+	case drawn>>32%4 == 0:
+		return shm.MinStall + drawn>>34%shm.Stalls
+	}
+	return shm.Yield
+}
+
+// seededPoint is called at each operation by which goroutines synchronise.
+//
+//go:linkname seededPoint
+func seededPoint() {
+	gp := getg()
+	b := gp.bubble
+	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
+		return
+	}
+	run := seeded.run
+	if seeded.mapped > max(seededMaxGarbage, seeded.live) {
+		seededCollect()
+	}
+	run.Points++
+	if run.Started == 0 {
+		if run.Points%seededMaxPoints == 0 {
+			mcall(gosched_m)
+		}
+		return
+	}
+	gp.seeded.points++
+	if run.Flags&shm.FlagDescribe != 0 && run.Events < shm.MaxEvents && !gp.seeded.exempt {
+		event := (*seededTaken)(&run.FirstEvents[run.Events])
+		run.Events++
+		event.fill(gp, b, gp.seeded.points, 0, sys.GetCallerPC(), sys.GetCallerSP())
+	}
+	kind := seededKind(gp, gp.seeded.points)
+	if kind != 0 && gp.seeded.included {
+		pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
+		systemstack(func() {
+			if seededIsCalling(gp, pc, sp) {
+				kind = 0
+			}
+		})
+	}
+	switch {
+	case kind == shm.Yield:
+		gp.seeded.delay(seededYielded)
+	case kind != 0:
+		gp.seeded.delay(b.now + shm.MinStallTime<<(kind-shm.MinStall))
+	case run.Points%seededMaxPoints == 0:
+		// A goroutine that never waits must not keep the others, or time, from moving.
+		if gp.seeded.rank != 0 {
+			gp.seeded.delay(seededYielded)
+		}
+		if b.seeded.exact == 0 {
+			lock(&b.mu)
+			b.now += seededMaxPoints * seededPointTime
+			unlock(&b.mu)
+		}
+		mcall(gosched_m)
+		return
+	case gp.seeded.rank != 0 && seededOutranked(gp, b):
+		mcall(gosched_m)
+		return
+	default:
+		return
+	}
+	seededTake(gp, b, gp.seeded.points, kind)
+	mcall(gosched_m)
+}
+
+// seededOutranked reports whether a goroutine that can run goes before one with a rank.
+func seededOutranked(gp *g, b *synctestBubble) bool {
+	for other := b.seeded.runnable.head.ptr(); other != nil; other = other.schedlink.ptr() {
+		if other.seeded.delayed <= seeded.run.Steps || other.seeded.place < int64(gp.seeded.rank) {
+			return true
+		}
+	}
+	return false
+}
+
+// seededIsCalling reports whether a point belongs to package reflect, which is about to call a function of the test or
+// has just done so.
+func seededIsCalling(gp *g, pc, sp uintptr) bool {
+	var stack unwinder
+	var pcs [20]uintptr
+	stack.initAt(pc, sp, 0, gp, unwindSilentErrors)
+	for _, pc := range pcs[:tracebackPCs(&stack, 0, pcs[:])] {
+		f := findfunc(pc - 1)
+		if !f.valid() {
+			continue
+		}
+		inlined, frame := newInlineUnwinder(f, pc-1)
+		name := inlined.srcFunc(frame).name()
+		if stringslite.HasPrefix(name, "reflect.") {
+			return true
+		}
+		if !stringslite.HasPrefix(name, "runtime.") && !stringslite.HasPrefix(name, "sync.") &&
+			!stringslite.HasPrefix(name, "sync/atomic.") && !stringslite.HasPrefix(name, "internal/") {
+			return false
+		}
+	}
+	return false
+}

@@ -1,0 +1,168 @@
+// Added to package runtime by windtunnel: the queue of runnable goroutines, and which of them runs next.
+
+package runtime
+
+import shm "internal/goos"
+
+const (
+	seededStepPoints = 64    // so many count as a step towards the most that a test may have
+	seededMaxYield   = 30000 // steps
+	seededMaxExpired = 8     // delays that last so long; with loops that poll, more would use up all steps
+	seededMinYield   = 100   // steps; the limit of later delays
+	seededMaxRanked  = 20000 // steps of the run; later no goroutine has a rank
+)
+
+// seededYielded is the place of a goroutine that waits until no other can run.
+const seededYielded = shm.MaxRank + 1
+
+// seededEnqueue adds a runnable goroutine to its bubble's queue. The bubble's root is never among them: it runs while
+// all others wait.
+func seededEnqueue(gp *g) {
+	b := gp.bubble
+	if gp.seeded.id == 0 {
+		seededIdentify(gp, b)
+	}
+	if gp.seeded.rank != 0 && seeded.run.Steps >= seededMaxRanked {
+		gp.seeded.rank = 0
+	}
+	if gp.seeded.rank != 0 && gp.seeded.delayed == 0 {
+		gp.seeded.delay(int64(gp.seeded.rank))
+	}
+	b.seeded.runnable.pushBack(gp)
+}
+
+// delay lets others run before the goroutine.
+func (s *seededG) delay(place int64) {
+	limit := uint64(seededMaxYield)
+	if seeded.expired >= seededMaxExpired {
+		limit = seededMinYield
+	}
+	s.delayed = seeded.run.Steps + limit
+	s.place = place
+}
+
+// seededRunnable reports whether a goroutine of the program can run.
+func seededRunnable() bool {
+	b := seeded.bubble
+	if b == nil || b.seeded.runnable.empty() {
+		return false
+	}
+	if seeded.collecting == nil {
+		return true
+	}
+	_, waits := seededFind(&b.seeded.runnable, seeded.collecting)
+	return waits
+}
+
+// seededFind returns the goroutine before gp in a queue, and whether gp is there.
+func seededFind(queue *gQueue, gp *g) (before *g, found bool) {
+	for at := queue.head.ptr(); at != nil; before, at = at, at.schedlink.ptr() {
+		if at == gp {
+			return before, true
+		}
+	}
+	return nil, false
+}
+
+// seededDequeue removes the goroutine that runs next from the queue.
+func seededDequeue() *g {
+	b, run := seeded.bubble, seeded.run
+	if b == nil {
+		return nil
+	}
+	if seeded.collecting == nil {
+		seededNotice()
+	}
+	if b.seeded.runnable.empty() {
+		return nil
+	}
+	if seeded.collecting != nil {
+		before, found := seededFind(&b.seeded.runnable, seeded.collecting)
+		if !found {
+			return nil
+		}
+		return seededRemove(&b.seeded.runnable, before, seeded.collecting)
+	}
+	if b.seeded.exact == 0 {
+		seededPassTime(b)
+	}
+	if run.Started == 0 {
+		return seededPick(b)
+	}
+	used := run.Steps + run.Points/seededStepPoints // a goroutine that polls a lock has few steps
+	if run.MaxSteps != 0 && used >= run.MaxSteps && readgstatus(b.root) == _Gwaiting && b.active == 0 {
+		return seededExhaust(b)
+	}
+	gp := seededPick(b)
+	run.Steps++
+	run.Virtual = uint64(b.now - b.seeded.began)
+	id, points := uint64(gp.seeded.id), uint64(gp.seeded.points)
+	run.Hash = seededHash(run.Hash, id, points)
+	if id != run.Latest {
+		run.Order, run.Latest = seededHash(run.Order, id, points), id
+		run.Changes++
+	}
+	return gp
+}
+
+// seededExhaust ends a test that has used up its steps. The bubble's root, which runs next, prints the stacks.
+func seededExhaust(b *synctestBubble) *g {
+	print("windtunnel: the test has not ended after ", seeded.run.MaxSteps, " steps\n")
+	seeded.run.Steps, seeded.run.MaxSteps = seeded.run.MaxSteps, 0 // a replay with so many steps ends as well
+	b.seeded.exhausted, seeded.run.Exhausted = true, 1
+	lock(&b.mu)
+	b.active++ // as whoever wakes the root does
+	unlock(&b.mu)
+	casgstatus(b.root, _Gwaiting, _Grunnable)
+	return b.root
+}
+
+// seededPick removes the goroutine that has waited longest and is not delayed. If all are delayed, it is the one with
+// the lowest place.
+func seededPick(b *synctestBubble) *g {
+	queue := &b.seeded.runnable
+	for {
+		var before, first, beforeFirst *g
+		for gp := queue.head.ptr(); gp != nil; before, gp = gp, gp.schedlink.ptr() {
+			if gp.seeded.delayed <= seeded.run.Steps {
+				if gp.seeded.delayed != 0 {
+					seeded.expired++
+				}
+				return seededRemove(queue, before, gp)
+			}
+			if first == nil || gp.seeded.place < first.seeded.place {
+				first, beforeFirst = gp, before
+			}
+		}
+		lock(&b.mu)
+		next := b.timers.wakeTime()
+		fires := next > 0 && next <= first.seeded.place
+		if fires {
+			b.now = max(b.now, next)
+		}
+		unlock(&b.mu)
+		if !fires {
+			return seededRemove(queue, beforeFirst, first)
+		}
+		b.timers.check(b.now, b)
+	}
+}
+
+// seededRemove removes gp, which follows before, from a queue.
+func seededRemove(queue *gQueue, before, gp *g) *g {
+	if before == nil {
+		queue.head = gp.schedlink
+	} else {
+		before.schedlink = gp.schedlink
+	}
+	if queue.tail.ptr() == gp {
+		queue.tail = 0
+		if before != nil {
+			queue.tail.set(before)
+		}
+	}
+	queue.size--
+	gp.schedlink = 0
+	gp.seeded.delayed = 0
+	return gp
+}

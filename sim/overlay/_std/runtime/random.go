@@ -1,0 +1,65 @@
+// Added to package runtime by windtunnel: random numbers that follow from the seed.
+
+package runtime
+
+import _ "unsafe"
+
+// seededMix advances a generator of random numbers (SplitMix64).
+//
+//go:nosplit
+func seededMix(state *uint64) uint64 {
+	*state += 0x9e3779b97f4a7c15
+	z := *state
+	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9
+	z = (z ^ (z >> 27)) * 0x94d049bb133111eb
+	return z ^ (z >> 31)
+}
+
+// seededHash returns a random number that follows from three others.
+//
+//go:nosplit
+func seededHash(seed, a, b uint64) uint64 {
+	state := seed + a*0xd1342543de82ef95 + b*0xaef17502108ef2d9
+	return seededMix(&state)
+}
+
+// seededRand returns the next random number of the running goroutine.
+//
+//go:nosplit
+func seededRand() uint64 {
+	gp := getg().m.curg
+	if gp == nil || gp.bubble == nil {
+		return seededMix(&seeded.random)
+	}
+	if gp.seeded.id == 0 {
+		return seededMix(&gp.bubble.seeded.random)
+	}
+	gp.seeded.draws++
+	return seededHash(gp.bubble.seeded.random, uint64(gp.seeded.id), uint64(gp.seeded.draws))
+}
+
+// seededCheapRand replaces cheaprand where the program can notice the number.
+//
+//go:nosplit
+func seededCheapRand() uint32 {
+	if seeded.on {
+		return uint32(seededRand() >> 32)
+	}
+	return cheaprand()
+}
+
+//go:nosplit
+func seededCheapRandN(n uint32) uint32 {
+	return uint32((uint64(seededCheapRand()) * uint64(n)) >> 32)
+}
+
+//go:linkname seededRandomBytes
+func seededRandomBytes(p []byte) bool {
+	if !seeded.on {
+		return false
+	}
+	for i := range p {
+		p[i] = byte(seededRand() >> 33)
+	}
+	return true
+}

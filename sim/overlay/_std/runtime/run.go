@@ -1,0 +1,239 @@
+// Added to package runtime by windtunnel: a scheduler for tests whose every decision follows from a seed.
+//
+// The whole program runs in one bubble, as made by testing/synctest. Its runnable goroutines wait in one queue, and run
+// one at a time, first come, first served. From the beginning of the test on, they are delayed at some of their
+// synchronisation operations ("points"): which ones is the schedule. Without a schedule from the process that started
+// this one, nothing here has an effect.
+
+package runtime
+
+import (
+	"internal/abi"
+	shm "internal/goos"
+	"internal/stringslite"
+	"unsafe"
+)
+
+// seeded is the state of the run.
+var seeded struct {
+	on         bool
+	run        *shm.Run
+	bubble     *synctestBubble // the program
+	random     uint64          // draws of the runtime itself
+	collecting *g              // it collects garbage, and no other goroutine of the bubble runs
+	live       uint64          // bytes that were in use after the latest collection
+	mapped     uint64          // bytes that were mapped since then
+	regions    uintptr         // the number of heaps: each collection begins a new one
+	watched    uint64          // the steps and points when the monitor thread last saw a change
+	watchedAt  int64           // when that was, in ns of real time
+	watchedCPU int64           // the processor time that the process had used a second later, in ns
+	watchdogOn bool
+	expired    uint64 // delays that others, which can always run, have kept from ending earlier
+}
+
+const (
+	seededGraceTime  = 10e9 // ns for goroutines that sleep when their test has ended
+	seededGraceSteps = 1e6  // steps for those that never rest
+)
+
+// seededBubble is what the scheduler knows of a bubble.
+type seededBubble struct {
+	random    uint64
+	runnable  gQueue
+	exact     int         // the number of nested synctest.Test, in which time passes only while all goroutines wait
+	firing    seededTimer // the timer whose function runs
+	earlier   [256]uint32 // the number of goroutines from before the first test, by the hash of their function
+	began     int64       // when the first test did
+	others    int         // goroutines that were alive when the latest test began
+	exhausted bool        // the test has used up its steps
+}
+
+// seededInit reads the run from the file descriptor that the environment names.
+func seededInit() {
+	fd, ok := seededDescriptor(shm.RunVariable + "=")
+	if !ok {
+		return
+	}
+	seeded.run = (*shm.Run)(seededMap(fd, unsafe.Sizeof(shm.Run{})))
+	if seeded.run.Magic != shm.RunMagic {
+		throw("windtunnel: this test binary was built by another version")
+	}
+	seeded.run.Results = shm.Results{} // a debugger may start the test again
+	seededNodeInit()
+	seeded.on, seeded.watchdogOn = true, true
+	seeded.random = seeded.run.Seed * 0x9e3779b97f4a7c15
+	for _, reason := range [...]waitReason{
+		waitReasonSyncMutexLock, waitReasonSyncRWMutexRLock, waitReasonSyncRWMutexLock, waitReasonSyncWaitGroupWait,
+		waitReasonFinalizerWait, waitReasonCleanupWait, waitReasonIOWait,
+	} {
+		isIdleInSynctest[reason] = true // time passes while goroutines wait for these, too
+	}
+}
+
+// seededDescriptor returns the file descriptor that a variable of the environment names, as in "NAME=3". It hides the
+// variable, because processes that this one starts are not part of the run.
+func seededDescriptor(name string) (fd int32, ok bool) {
+	for i := argc + 1; argv_index(argv, i) != nil; i++ {
+		variable := argv_index(argv, i)
+		text := gostringnocopy(variable)
+		if !stringslite.HasPrefix(text, name) {
+			continue
+		}
+		for at := len(name); at < len(text); at++ {
+			fd = fd*10 + int32(text[at]-'0')
+		}
+		*variable = '_'
+		return fd, true
+	}
+	return 0, false
+}
+
+// seededMap maps memory that is shared with the process that started this one.
+func seededMap(fd int32, size uintptr) unsafe.Pointer {
+	const shared = 1
+	memory, err := mmap(nil, size, _PROT_READ|_PROT_WRITE, shared, fd, 0)
+	closefd(fd)
+	if err != 0 {
+		throw("windtunnel: the memory that is shared with the test's process cannot be mapped")
+	}
+	return memory
+}
+
+// seededInitDone notifies the runtime that all packages are initialised.
+var seededInitDone func()
+
+// seededMain initialises all packages and runs the main function. It is the first goroutine of the bubble, and does not
+// return.
+func seededMain() {
+	seededDiskInit()
+	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
+	for m := &firstmoduledata; m != nil; m = m.next {
+		doInit(m.inittasks)
+	}
+	inittrace.active = false
+	seededInitDone()
+	seededNodeBegin()
+	fn := main_main // an indirect call, as in main
+	fn()
+	runExitHooks(0)
+	if raceenabled {
+		racefini()
+	}
+	exit(0)
+}
+
+// seededIsRoot reports whether a goroutine is the bubble's root: one more than a program has as usual.
+func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == gp.bubble.root }
+
+// seededIsMain reports whether a function is seededMain: its goroutine is not one of the runtime.
+func seededIsMain(f funcInfo) bool { return funcname(f) == "runtime.seededMain" }
+
+func seededBubbleStart(b *synctestBubble) {
+	if !seeded.on {
+		return
+	}
+	b.seeded.random = seededHash(seeded.run.Seed, 0, 0)
+	b.now = shm.Epoch
+	if seededNode != nil {
+		b.now = int64(seededNode.Now)
+	}
+	seededRealStart = seededClock(0)
+	sched.ngsys.Add(1)      // see seededIsRoot
+	lock(&sched.sysmonlock) // see seededWatch
+	seeded.bubble = b
+	unlock(&sched.sysmonlock)
+}
+
+// seededBegin is called before each top-level test. Goroutines that are started later have larger numbers, as in
+// stacks, than the one that it returns.
+//
+//go:linkname seededBegin
+func seededBegin() uint64 {
+	if !seeded.on {
+		return 0
+	}
+	b, run := seeded.bubble, seeded.run
+	run.Started++
+	if run.Started == 1 {
+		run.Points = 0
+		b.seeded.began = b.now
+	}
+	b.seeded.random = seededHash(run.Seed, run.Started, 0)
+	b.seeded.others = b.total
+	seededWaits.ended = 0
+	forEachG(func(gp *g) {
+		if gp.bubble == b {
+			gp.seeded.children, gp.seeded.timers, gp.seeded.points, gp.seeded.draws = 0, 0, 0, 0
+		}
+	})
+	me := getg()
+	me.seeded.name(seededID(0, 0)) // it starts the test's goroutine
+	me.seeded.runner = true
+	seededMoveHeap()
+	return sched.goidgen.Load()
+}
+
+// seededEnd is called after each top-level test. Goroutines that the test has left behind continue for some time.
+//
+//go:linkname seededEnd
+func seededEnd() {
+	if !seeded.on {
+		return
+	}
+	b, run := seeded.bubble, seeded.run
+	ended, steps := b.now, run.Steps
+	seededWaits.ended = nanotime()
+	for wait := int64(1e6); b.total > b.seeded.others; wait *= 2 {
+		if b.now-ended > seededGraceTime || run.Steps-steps > seededGraceSteps {
+			break
+		}
+		timeSleep(wait)
+	}
+	run.Left = uint64(max(b.total-b.seeded.others, 0))
+}
+
+// seededJoins reports whether a new goroutine of the runtime is part of the program: it runs finalizers or cleanups, or
+// lets a node run.
+func seededJoins(gp *g) bool {
+	f := findfunc(gp.startpc)
+	return seeded.on && (f.funcID == abi.FuncID_runFinalizers || f.funcID == abi.FuncID_runCleanups ||
+		funcname(f) == "runtime.seededServe")
+}
+
+// seededNote reports a line to the process that started this one.
+//
+//go:linkname seededNote
+func seededNote(line string) {
+	run := seeded.run
+	if run.Noted+uint64(len(line))+1 > shm.MaxNotes {
+		return
+	}
+	run.Noted += uint64(copy(run.Notes[run.Noted:], line))
+	run.Notes[run.Noted] = '\n'
+	run.Noted++
+}
+
+//go:linkname seededOn
+func seededOn() bool { return seeded.on }
+
+// seededAllowsOutside reports whether the program may reach other processes. It asks when it is about to do so.
+//
+//go:linkname seededAllowsOutside
+func seededAllowsOutside() bool {
+	if seeded.on && seeded.run.Flags&shm.FlagOutside == 0 {
+		return false
+	}
+	seededWaits.reached = true
+	return true
+}
+
+// seededInBubble reports whether a goroutine of a seeded program runs.
+//
+//go:linkname seededInBubble
+func seededInBubble() bool { return seeded.on && getg().bubble != nil }
+
+// seededHides keeps goroutines outside of a bubble out of the stacks that a goroutine inside of it reads, unless the
+// program is about to crash.
+func seededHides(me, gp *g) bool {
+	return seeded.on && panicking.Load() == 0 && me != nil && me.bubble != nil && gp.bubble != me.bubble
+}

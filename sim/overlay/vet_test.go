@@ -1,0 +1,77 @@
+package overlay
+
+import (
+	"flag"
+	"go/format"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/tools/go/analysis"
+	"golang.org/x/tools/go/analysis/checker"
+	"golang.org/x/tools/go/analysis/passes/unsafeptr"
+	"golang.org/x/tools/go/analysis/suite/vet"
+	"golang.org/x/tools/go/packages"
+)
+
+var vetOverlay = flag.Bool("vet", false, "type-check and vet the overlay within the standard library")
+
+func TestAddedFilesAreFormatted(t *testing.T) {
+	added, err := addedFiles()
+	require.NoError(t, err)
+	require.Contains(t, added, "os/signal/windtunnel_hooks.go")
+	require.Contains(t, added, shmHome+"/windtunnel_run.go")
+	for name, text := range added {
+		formatted, err := format.Source(text)
+		require.NoError(t, err, name)
+		assert.Equal(t, string(formatted), string(text), "%s: run gofmt", name)
+	}
+}
+
+// The go command ignores the folder _std, so this test does for it what go vet does. It compiles nothing.
+func TestOverlayPassesVet(t *testing.T) {
+	if !*vetOverlay {
+		t.Skip("type-checks much of the standard library; -vet runs it")
+	}
+	toolchain, err := FindToolchain(t.Context(), ".")
+	require.NoError(t, err)
+	library := filepath.Join(toolchain.Root, "src")
+	files, err := patched(os.DirFS(library), release(toolchain.Version))
+	require.NoError(t, err)
+	replaced := map[string][]byte{}
+	var changed []string
+	for name, text := range files {
+		replaced[filepath.Join(library, name)] = text
+		changed = append(changed, path.Dir(name))
+	}
+	// As in go vet, the standard library may convert numbers to pointers.
+	analyzers := slices.DeleteFunc(slices.Clone(vet.Suite), func(a *analysis.Analyzer) bool {
+		return a == unsafeptr.Analyzer
+	})
+	for _, arch := range []string{"amd64", "arm64"} {
+		t.Run(arch, func(t *testing.T) {
+			loaded, err := packages.Load(&packages.Config{
+				Context: t.Context(), Mode: packages.LoadAllSyntax, Overlay: replaced,
+				Env: append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0"),
+			}, changed...)
+			require.NoError(t, err)
+			require.Zero(t, packages.PrintErrors(loaded), "errors")
+			graph, err := checker.Analyze(analyzers, loaded, nil)
+			require.NoError(t, err)
+			for _, action := range graph.Roots {
+				require.NoError(t, action.Err)
+				for _, finding := range action.Diagnostics {
+					place := action.Package.Fset.Position(finding.Pos)
+					if replaced[place.Filename] != nil {
+						t.Errorf("%s: %s", strings.TrimPrefix(place.String(), library+"/"), finding.Message)
+					}
+				}
+			}
+		})
+	}
+}
