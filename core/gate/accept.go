@@ -59,7 +59,7 @@ func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 }
 
 // accept returns the key's job, or creates it, in one step. With an error, d is the job that has the key, if any.
-func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) (d *driver, known bool, err error) {
+func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string) (d *driver, known bool, err error) {
 	submitted := in.Spec
 	submitted.Criteria = "" // it is the same job, however its clients judge it
 	wanted := digest.Of(&submitted)
@@ -67,17 +67,16 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) 
 	defer t.mu.Unlock()
 	t.expireKeys()
 	_, failure := t.writer.Failure()
-	id, known, err := t.keys.find(in.Key, wanted)
-	switch {
-	case err != nil:
-		return t.jobs[id], known, rpc.Errorf(rpc.Conflict, "key %q: %v", in.Key, err)
+	key, known := t.keys.find(in.Key, func(o owner) bool { return t.config.isOwn(o, client) })
+	switch id := key.Job; {
+	case known && key.Digest != wanted:
+		return t.jobs[id], known, rpc.Errorf(rpc.Conflict, "key %q: the key names a job with another specification",
+			in.Key)
 	case known && t.unreadable[id] != nil:
 		return nil, known, t.unreadable[id].refusal
 	case known && t.jobs[id] == nil:
 		return nil, known, rpc.Errorf(rpc.NotFound, "key %q: job %s has ended and is no longer kept",
 			in.Key, id)
-	case known && !isOwner(t.jobs[id].owner, owner):
-		return t.jobs[id], true, rpc.Errorf(rpc.Conflict, "key %q: it is in use by another client", in.Key)
 	case known:
 		return t.jobs[id], true, nil
 	case t.leaving:
@@ -85,9 +84,9 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) 
 	case failure != nil:
 		return nil, false, rpc.Errorf(rpc.Busy, "the gate cannot store jobs: %v", failure)
 	case len(t.order) >= t.config.Jobs:
-		return nil, false, t.refuseForNow(owner, "%d jobs are kept, the most that this gate keeps", len(t.order))
+		return nil, false, t.refuseForNow(client, "%d jobs are kept, the most that this gate keeps", len(t.order))
 	}
-	rights := t.config.rightsOf(owner)
+	rights := t.config.rightsOf(client)
 	if err := t.setDatacenters(&spec, &rights); err != nil {
 		return nil, false, err
 	}
@@ -100,10 +99,14 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, owner string) 
 	if err := t.checkShare(rights.Group); err != nil {
 		return nil, false, err
 	}
-	d, err = t.create(&job.Plan{
+	plan := &job.Plan{
 		Key: in.Key, Digest: wanted, Spec: spec, Order: t.accepted + 1, AcceptedAt: stats.At(t.env.Wall()),
-		Unattended: in.CancelUnattended, Owner: owner, Edition: spec.Needs(),
-	})
+		Unattended: in.CancelUnattended, Owner: client, Edition: spec.Needs(),
+	}
+	if t.config.Policy != nil {
+		plan.Team = rights.Group
+	}
+	d, err = t.create(plan)
 	return d, false, err
 }
 
@@ -121,7 +124,7 @@ func (t *term) create(plan *job.Plan) (*driver, error) {
 		d.records = store.NewJob(d.ID, plan)
 	}
 	t.accepted++
-	t.keys.add(plan.Key, plan.Digest, d.ID, t.env.Now())
+	t.keys.add(store.KeyOf(d.ID, plan), t.env.Now())
 	t.add(d, j)
 	t.refreshLevels(t.env.Now())
 	return d, nil

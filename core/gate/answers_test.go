@@ -374,5 +374,5 @@ func (t *term) taken() string {
 	b := &t.budgets
 	return fmt.Sprintf("%d active jobs, %d bytes for specifications, %d for entries, %d for subscribers; %d jobs, "+
 		"%d in order, %d keys; a queue of %v", b.active, b.specs.used.Load(), b.entries.used.Load(),
-		b.subscribers.Load(), len(t.jobs), len(t.order), len(t.keys.byKey), &t.queue)
+		b.subscribers.Load(), len(t.jobs), len(t.order), len(t.keys), &t.queue)
 }

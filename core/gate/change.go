@@ -23,7 +23,7 @@ func (t *term) changeJob(_ core.Address, in *protocol.Change, r rpc.Responder) {
 func (t *term) admitChange(d *driver, spec *protocol.JobSpec) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	rights, wanted := t.config.rightsOf(d.owner), highestRate(*spec)
+	rights, wanted := t.config.rightsOfJob(d.owner), highestRate(*spec)
 	_, all := t.usage(d.Group)
 	others := all - d.highestRate()
 	if d.Group != "" && rights.Rate > 0 && wanted > d.highestRate() && others+wanted > float64(rights.Rate) {

@@ -63,8 +63,9 @@ func TestAClientHasABudget(t *testing.T) {
 		require.NoError(r, err)
 		_, err = submit("ann", "1", 10)
 		require.NoError(r, err, "a known key gives its job again")
-		_, err = submit("ben", "1", 10)
-		require.ErrorIs(r, err, rpc.Conflict, "the key is in use by another client")
+		other, err := submit("ben", "1", 10)
+		require.NoError(r, err)
+		require.NotEqual(r, first.ID, other.ID, "each client has its own keys")
 
 		_, err = submit("", "6", 1)
 		require.NoError(r, err)

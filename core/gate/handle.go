@@ -21,10 +21,10 @@ import (
 type handle struct {
 	*services
 	queue.Job
-	key, owner string
-	clock      stats.Clock     // wall time at acceptance, advanced by the steady clock
-	life       context.Context // ends when the job is forgotten, and with it all the job's tasks
-	end        context.CancelFunc
+	owner owner
+	clock stats.Clock     // wall time at acceptance, advanced by the steady clock
+	life  context.Context // ends when the job is forgotten, and with it all the job's tasks
+	end   context.CancelFunc
 
 	signal  core.Signal // of the driver
 	events  *core.Mailbox[letter]
@@ -130,10 +130,20 @@ func (h *handle) sendEntries(entries job.Entries, from asker) {
 }
 
 func (h *handle) takeEntries() (l letter, ok bool) {
-	if l, ok = h.entries.TryTake(); ok {
+	l, ok = h.entries.TryTake()
+	if ok {
 		h.budgets.entries.release(countEntries(l.event.(job.Entries)) * entrySize)
 	}
 	return l, ok
+}
+
+// dropEntries empties the queue of entries.
+func (h *handle) dropEntries() {
+	for {
+		if _, ok := h.takeEntries(); !ok {
+			return
+		}
+	}
 }
 
 func countEntries(e job.Entries) (n int) {
@@ -145,8 +155,7 @@ func countEntries(e job.Entries) (n int) {
 
 // drain empties the queues of a job that is forgotten, and answers whoever waits.
 func (h *handle) drain() {
-	for _, ok := h.takeEntries(); ok; _, ok = h.takeEntries() {
-	}
+	h.dropEntries()
 	for l, ok := h.events.TryTake(); ok; l, ok = h.events.TryTake() {
 		if l.from != nil && h.ctx.Err() == nil { // otherwise the term has ended, and another gate has the job
 			h.deny(h.ID, l.from)

@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"slices"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -52,7 +54,8 @@ func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 	var list protocol.KeptList
 	for _, result := range k.config.Results.List() {
 		switch {
-		case in.Name != "" && in.Name != result.Name, k.config.permit(result.Owner, r.Peer(), ShareLook) != nil:
+		case in.Name != "" && in.Name != result.Name:
+		case k.config.permit(owner{result.Owner, result.Team}, r.Peer(), ShareLook) != nil:
 		case len(list.Results) < limit:
 			list.Results = append(list.Results, result)
 		default:
@@ -63,12 +66,14 @@ func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 }
 
 func (k kept) send(in *protocol.KeptFileRequest, r rpc.Responder) {
-	file, owner, ok := k.config.Results.Read(in.Job)
-	if !ok {
+	results := k.config.Results.List() // only the list has the teams
+	i := slices.IndexFunc(results, func(result protocol.KeptResult) bool { return result.Job == in.Job })
+	file, client, ok := k.config.Results.Read(in.Job)
+	if !ok || i < 0 {
 		r.Fail(rpc.Errorf(rpc.NotFound, "this gate has no result of job %s", in.Job))
 		return
 	}
-	if err := k.config.permit(owner, r.Peer(), ShareLook); err != nil {
+	if err := k.config.permit(owner{client, results[i].Team}, r.Peer(), ShareLook); err != nil {
 		r.Fail(err)
 		return
 	}

@@ -1,62 +1,49 @@
 package gate
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 )
 
-// errKeyConflict means that a key already names a job with another specification.
-var errKeyConflict = errors.New("the key names a job with another specification")
-
-// keys remembers which job each idempotency key names. A key is forgotten when its job is, and no earlier than
-// Config.KeyMemory after the submission. It is guarded by the term's lock.
-type keys struct {
-	byKey map[string]key
-	order []string // by time of acceptance, oldest first
-}
+// keys remembers which job each idempotency key names. Each team has its own keys, so several may have one name. A key
+// is forgotten when its job is, and no earlier than Config.KeyMemory after the submission. It is guarded by the term's
+// lock.
+type keys []key
 
 type key struct {
-	job     string
-	digest  uint64 // of the specification
+	store.Key
 	since   core.Instant
 	dropped bool // its job is forgotten; the key has not expired yet
 }
 
-func newKeys() keys { return keys{byKey: map[string]key{}} }
-
-// find returns the job of a key, if it has one, and errKeyConflict if the key was used with another specification.
-func (k *keys) find(name string, digest uint64) (job string, known bool, err error) {
-	entry, known := k.byKey[name]
-	if known && entry.digest != digest {
-		return entry.job, true, errKeyConflict
+// find returns the key with a name, among those whose owner isOwn accepts.
+func (k *keys) find(name string, isOwn func(owner) bool) (found store.Key, known bool) {
+	for i := range *k {
+		if entry := &(*k)[i]; entry.Name == name && isOwn(owner{entry.Owner, entry.Team}) {
+			return entry.Key, true
+		}
 	}
-	return entry.job, known, nil
+	return store.Key{}, false
 }
 
-// add binds a key to a job.
-func (k *keys) add(name string, digest uint64, job string, now core.Instant) {
-	k.byKey[name] = key{job: job, digest: digest, since: now}
-	k.order = append(k.order, name)
-}
+// add binds a key to its job.
+func (k *keys) add(added store.Key, now core.Instant) { *k = append(*k, key{Key: added, since: now}) }
 
-// drop records that a key's job is forgotten.
-func (k *keys) drop(name string) {
-	if entry, ok := k.byKey[name]; ok {
-		entry.dropped = true
-		k.byKey[name] = entry
+// drop records that a job is forgotten.
+func (k *keys) drop(job string) {
+	if i := slices.IndexFunc(*k, func(entry key) bool { return entry.Job == job }); i >= 0 {
+		(*k)[i].dropped = true
 	}
 }
 
 // expire forgets the keys that were accepted before the given instant and whose jobs are forgotten, and returns them.
-func (k *keys) expire(before core.Instant) (expired []string) {
-	k.order = slices.DeleteFunc(k.order, func(name string) bool {
-		entry := k.byKey[name]
+func (k *keys) expire(before core.Instant) (expired []store.Key) {
+	*k = slices.DeleteFunc(*k, func(entry key) bool {
 		gone := entry.dropped && entry.since < before
 		if gone {
-			delete(k.byKey, name)
-			expired = append(expired, name)
+			expired = append(expired, entry.Key)
 		}
 		return gone
 	})

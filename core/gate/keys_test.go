@@ -6,22 +6,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 )
 
-func TestAKeyNamesOneJobForOneSpecification(t *testing.T) {
-	k := newKeys()
-	_, known, err := k.find("key", 7)
-	require.NoError(t, err)
-	require.False(t, known)
-	k.add("key", 7, "job", 100)
-	job, known, err := k.find("key", 7)
-	require.NoError(t, err)
-	require.True(t, known)
-	require.Equal(t, "job", job)
-	_, known, err = k.find("key", 8)
-	require.ErrorIs(t, err, errKeyConflict)
-	require.True(t, known)
-}
+func anyOwner(owner) bool { return true }
 
 func TestAKeyIsForgottenAfterItsJobAndNotBeforeItsTime(t *testing.T) {
 	for _, c := range []struct {
@@ -34,32 +22,29 @@ func TestAKeyIsForgottenAfterItsJobAndNotBeforeItsTime(t *testing.T) {
 		{"its job is forgotten, but it is young", true, 100, true},
 		{"its job is forgotten, and its time is over", true, 101, false},
 	} {
-		k := newKeys()
-		k.add("key", 7, "job", 100)
-		k.add("other", 9, "another", 1<<41)
+		var k keys
+		k.add(store.Key{Name: "key", Job: "job"}, 100)
+		k.add(store.Key{Name: "other", Job: "another"}, 1<<41)
 		if c.dropped {
-			k.drop("key")
+			k.drop("job")
 		}
 		k.expire(c.before)
-		_, known, err := k.find("key", 7)
-		require.NoError(t, err)
+		_, known := k.find("key", anyOwner)
 		require.Equal(t, c.known, known, c.name)
-		_, known, _ = k.find("other", 9)
+		_, known = k.find("other", anyOwner)
 		require.True(t, known, c.name)
-		require.Len(t, k.order, len(k.byKey), c.name)
 	}
 }
 
 func TestAForgottenKeyMayNameAnotherJob(t *testing.T) {
-	k := newKeys()
-	k.add("key", 7, "job", 100)
-	k.drop("key")
-	k.expire(200)
-	k.add("key", 8, "next", 300)
-	job, known, err := k.find("key", 8)
-	require.NoError(t, err)
-	require.True(t, known)
-	require.Equal(t, "next", job)
+	var k keys
+	first, next := store.Key{Name: "key", Job: "job", Digest: 7}, store.Key{Name: "key", Job: "next", Digest: 8}
+	k.add(first, 100)
+	k.drop("job")
+	require.Equal(t, []store.Key{first}, k.expire(200))
+	k.add(next, 300)
 	k.drop("unknown") // has no effect
-	require.Len(t, k.order, 1)
+	require.Empty(t, k.expire(400))
+	found, _ := k.find("key", anyOwner)
+	require.Equal(t, next, found)
 }

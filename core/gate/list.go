@@ -27,9 +27,9 @@ func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 			status := d.status()
 			requests, _, planned := status.InRequests()
 			list.Jobs = append(list.Jobs, protocol.ListedJob{
-				Job: d.ID, Name: d.view.Load().Spec.Name, Owner: d.owner, State: status.State, Place: status.Place,
-				Age: d.age(), Planned: planned, Sent: requests.Sent(), Failed: requests.Errors(),
-				Message: status.Message, StartsIn: starts[d.ID],
+				Job: d.ID, Name: d.view.Load().Spec.Name, Owner: d.owner.client, State: status.State,
+				Place: status.Place, Age: d.age(), Planned: planned, Sent: requests.Sent(),
+				Failed: requests.Errors(), Message: status.Message, StartsIn: starts[d.ID],
 			})
 		default:
 			list.Older++

@@ -180,8 +180,7 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 				}
 				require.Equal(r, want, g.inboundLevel(), "%d of 64 parts wait", n)
 				for _, j := range jobs {
-					for _, ok := j.takeEntries(); ok; _, ok = j.takeEntries() {
-					}
+					j.dropEntries()
 				}
 				require.Equal(r, backpressure.None, g.inboundLevel())
 			}

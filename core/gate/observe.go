@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -14,6 +15,7 @@ import (
 type JobReport struct {
 	Name     string
 	Owner    string // the client by its certificate; empty without one
+	Team     string // of Owner when it submitted the job; empty without a policy
 	Status   protocol.JobStatus
 	Measures stats.Measures // response times and delays so far
 	// Totals is what was applied so far, by datacenter and workflow.
@@ -25,13 +27,24 @@ type JobReport struct {
 
 // Jobs returns the newest jobs that the gate keeps, at most limit, in the order of their acceptance. Any goroutine
 // may call it. Its cost is proportional to the number of datacenters and workflows.
-func (g *Gate) Jobs(limit int) []JobReport {
+func (g *Gate) Jobs(limit int) []JobReport { return g.JobsFor("", limit) }
+
+// JobsFor is like Jobs, but returns only the jobs that a client may see. An empty name may see all.
+func (g *Gate) JobsFor(client string, limit int) []JobReport {
 	var reports []JobReport
-	jobs := g.leading().all()
+	jobs := slices.DeleteFunc(g.leading().all(), func(d *driver) bool {
+		return !g.MaySee(client, d.owner.client, d.owner.team)
+	})
 	for _, d := range jobs[max(0, len(jobs)-limit):] {
 		reports = append(reports, reportOf(d.handle))
 	}
 	return reports
+}
+
+// MaySee reports whether a client may see a job or a result with this Owner and Team. An empty name may see all. Any
+// goroutine may call it.
+func (g *Gate) MaySee(client, jobOwner, jobTeam string) bool {
+	return g.config.permit(owner{jobOwner, jobTeam}, &core.Peer{Name: client, Role: "client"}, ShareLook) == nil
 }
 
 // StandsBy says who leads in place of this gate, or that none does. It is empty while this one leads. Any goroutine may
@@ -113,7 +126,9 @@ func (g *Gate) Job(id string) (report JobReport, known bool) {
 
 func reportOf(h *handle) JobReport {
 	spec := h.view.Load().Spec
-	report := JobReport{Name: spec.Name, Owner: h.owner, Status: *h.status(), Workflows: spec.Workflows}
+	report := JobReport{
+		Name: spec.Name, Owner: h.owner.client, Team: h.owner.team, Status: *h.status(), Workflows: spec.Workflows,
+	}
 	h.lock.Lock()
 	report.Totals = h.job.Accounting().Tallies()
 	h.lock.Unlock()
@@ -131,6 +146,7 @@ func (g *Gate) Results() Results { return g.config.Results }
 type EndedJob struct {
 	ID, Name, Owner string
 	Age             time.Duration // since its acceptance
+	Team            string        // as in JobReport
 }
 
 // EndedJobs returns the jobs that have ended and are still kept, in the order of their acceptance. Any goroutine may
@@ -138,7 +154,7 @@ type EndedJob struct {
 func (g *Gate) EndedJobs() (ended []EndedJob) {
 	for _, d := range g.leading().all() {
 		if d.state().Terminal() {
-			ended = append(ended, EndedJob{d.ID, d.view.Load().Spec.Name, d.owner, d.age()})
+			ended = append(ended, EndedJob{d.ID, d.view.Load().Spec.Name, d.owner.client, d.age(), d.owner.team})
 		}
 	}
 	return ended

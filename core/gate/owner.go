@@ -22,24 +22,40 @@ func ownerOf(peer *core.Peer) string {
 	return peer.Name
 }
 
-// isOwner reports whether a job of an owner belongs to a client. One of the names is empty if the job, or the request,
-// is from a time when the cluster had no certificates.
-func isOwner(owner, client string) bool { return owner == "" || client == "" || owner == client }
+// owner is who a job belongs to.
+type owner struct {
+	client string // empty if the cluster had no certificates
+	team   string // of the client when it submitted the job; empty if the gate had no policy, or did not record it
+}
+
+// groupOf returns the group of an owner's job. A job stays with its team when its client moves to another one.
+func (c *Config) groupOf(o owner) string {
+	if c.Policy != nil && o.team != "" {
+		return o.team
+	}
+	return c.rightsOf(o.client).Group
+}
+
+// isOwn reports whether a job of an owner is a client's own, or one of its team. One of the names is empty if the job,
+// or the request, is from a time when the cluster had no certificates.
+func (c *Config) isOwn(o owner, client string) bool {
+	if o.client == "" || client == "" || o.client == client {
+		return true
+	}
+	group := c.groupOf(o)
+	return group != "" && group == c.rightsOf(client).Group
+}
 
 // permit returns why a peer may not use a job, if that needs this level of sharing. Everybody may use jobs from before
 // the cluster had certificates, and gates may use all.
-func (c *Config) permit(owner string, peer *core.Peer, needed Sharing) error {
-	if peer == nil || owner == "" || owner == peer.Name || peer.Role != "client" || c.SharedJobs >= needed {
+func (c *Config) permit(o owner, peer *core.Peer, needed Sharing) error {
+	switch {
+	case peer == nil, peer.Role != "client", c.SharedJobs >= needed, c.isOwn(o, peer.Name), c.rightsOf(peer.Name).All:
 		return nil
-	}
-	if c.Policy == nil {
+	case c.Policy == nil:
 		return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s: the gate's --shared-jobs would have to allow it",
-			owner)
+			o.client)
 	}
-	client, group := c.Policy.Rights(peer.Name), c.Policy.Rights(owner).Group
-	if client.All || client.Group == group && group != "" {
-		return nil
-	}
-	return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s, and %s is neither of the same team nor an operator by "+
-		"the gate's policy", owner, peer.Name)
+	return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s, and %s is neither of the same team nor an "+
+		"operator by the gate's policy", o.client, peer.Name)
 }

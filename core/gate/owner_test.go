@@ -28,7 +28,7 @@ func TestAJobBelongsToWhoSubmittedIt(t *testing.T) {
 	} {
 		config := Config{SharedJobs: c.shared}
 		for needed, allowed := range map[Sharing]bool{ShareLook: c.look, ShareCancel: c.cancel} {
-			err := config.permit(c.owner, c.peer, needed)
+			err := config.permit(owner{client: c.owner}, c.peer, needed)
 			require.Equal(t, allowed, err == nil, "%+v", c)
 			if !allowed {
 				require.ErrorIs(t, err, rpc.NotPermitted)

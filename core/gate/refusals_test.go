@@ -19,9 +19,6 @@ func TestARefusedSubmissionTakesNothing(t *testing.T) {
 		{"the key names a job with another specification", func(_ *term, in *protocol.Submit, _ *string) {
 			in.Key = "0"
 		}},
-		{"in use by another client", func(_ *term, in *protocol.Submit, owner *string) {
-			in.Key, in.Spec, *owner = "0", goodJob(), "ben"
-		}},
 		{"the gate is leaving", func(g *term, _ *protocol.Submit, _ *string) { g.leaving = true }},
 		{"3 jobs are kept", func(g *term, _ *protocol.Submit, _ *string) { g.config.Jobs = 3 }},
 		{"no datacenter", func(_ *term, in *protocol.Submit, _ *string) { in.Spec.Datacenters = nil }},

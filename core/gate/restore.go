@@ -33,9 +33,8 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 		return err
 	}
 	t.boot = cmp.Or(all.Gate.Boot, t.boot)
-	for _, name := range slices.Sorted(maps.Keys(all.Keys)) {
-		t.keys.add(name, all.Keys[name].Digest, all.Keys[name].Job, t.env.Now())
-		t.keys.drop(name)
+	for _, stored := range all.Keys {
+		t.keys = append(t.keys, key{Key: stored, since: t.env.Now(), dropped: true})
 	}
 	for _, found := range all.Jobs {
 		if err := t.restoreJob(found); err != nil {
@@ -64,7 +63,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 func (t *term) restoreJob(found *store.Found) error {
 	plan, now := &found.Plan, t.env.Now()
 	if plan.Key != "" {
-		t.keys.add(plan.Key, plan.Digest, found.ID, now)
+		t.keys.add(store.KeyOf(found.ID, plan), now)
 	}
 	// The job's time never runs backwards, whatever the wall clock did meanwhile.
 	d := t.newDriver(found.ID, plan, max(stats.At(t.env.Wall()), found.StoredAt()))
@@ -91,11 +90,12 @@ func (t *term) restoreJob(found *store.Found) error {
 
 func (t *term) keepUnreadable(found *store.Found, err error) {
 	u := &unreadable{
-		owner:   found.Plan.Owner,
+		owner:   owner{found.Plan.Owner, found.Plan.Team},
 		refusal: rpc.Errorf(rpc.Invalid, "job %s cannot be read from the gate's ledger: %v", found.ID, err),
 	}
-	if t.unreadable[found.ID] = u; found.Plan.Key == "" {
-		u.owner = "another client"
+	t.unreadable[found.ID] = u
+	if found.Plan.Key == "" {
+		u.owner.client = "another client"
 	}
 	t.env.Log().Error("a job in the ledger cannot be read: it does not continue, and its records are kept",
 		"job", found.ID, "error", err)

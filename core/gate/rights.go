@@ -10,8 +10,17 @@ import (
 )
 
 // Policy says what clients may do. Any task may call it, and it must not wait.
+//
+// A job stays with the group for which it was submitted. A policy in which clients can move to another group should
+// also have the method GroupRights(group string) (rights Rights, known bool), which gives the budget for a change of
+// such a job's rate. Without it, the present rights of the job's client apply.
 type Policy interface {
 	Rights(client string) Rights
+}
+
+// groupPolicy is the optional method of a Policy.
+type groupPolicy interface {
+	GroupRights(group string) (rights Rights, known bool)
 }
 
 // Rights are what a client may do in a cluster with certificates.
@@ -28,7 +37,8 @@ type Rights struct {
 	Jobs, Rate uint32
 	// Datacenters are those that its jobs may name, and get if they name none; nil: all.
 	Datacenters []string
-	// Check returns why the client may not submit a job, for another reason; nil allows every job.
+	// Check returns why the client may not submit a job, for another reason; nil allows every job. It may add
+	// restrictions to the job, which runs as Check leaves it.
 	Check func(*protocol.JobSpec) error
 }
 
@@ -39,6 +49,16 @@ func (c *Config) rightsOf(client string) Rights {
 		return c.Policy.Rights(client)
 	}
 	return Rights{Group: client, MaxPriority: protocol.MaxPriority, Jobs: c.ClientJobs, Rate: c.ClientRate}
+}
+
+// rightsOfJob returns the rights that apply to an accepted job.
+func (c *Config) rightsOfJob(o owner) Rights {
+	if policy, is := c.Policy.(groupPolicy); is {
+		if rights, known := policy.GroupRights(o.team); known {
+			return rights
+		}
+	}
+	return c.rightsOf(o.client)
 }
 
 func (r *Rights) mayUse(datacenter string) bool {

@@ -62,15 +62,16 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 		require.ErrorContains(r, err, "shop has 2 jobs that run or wait, the most by the gate's policy")
 		j, err := submit("eva", "4", unchanged)
 		require.NoError(r, err)
-		require.Equal(r, [2]string{"eva", "ads"}, [2]string{j.owner, j.Group})
+		require.Equal(r, [2]string{"eva", "ads"}, [2]string{j.owner.client, j.Group})
 	})
 }
 
 func TestATeamUsesItsOwnJobsAndOperatorsAll(t *testing.T) {
 	config := Config{Policy: teams{}}
 	for who, allowed := range map[string]bool{"ann": true, "ben": true, "eva": false, "ian": false, "root": true} {
-		err := config.permit("ann", &core.Peer{Name: who, Role: "client"}, ShareCancel)
+		err := config.permit(owner{client: "ann"}, &core.Peer{Name: who, Role: "client"}, ShareCancel)
 		require.Equal(t, allowed, err == nil, who)
 	}
-	require.Error(t, config.permit("left", &core.Peer{Name: "ian", Role: "client"}, ShareLook), "neither has a team")
+	ian := &core.Peer{Name: "ian", Role: "client"}
+	require.Error(t, config.permit(owner{client: "left"}, ian, ShareLook), "neither has a team")
 }

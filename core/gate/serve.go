@@ -26,12 +26,12 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 }
 
 // isPermitted reports whether a client may call a method about a job of an owner. If not, it is answered.
-func (t *term) isPermitted(r rpc.Responder, owner, id, method string) bool {
+func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 	needed := ShareLook
 	if method == protocol.MethodCancel || method == protocol.MethodChange {
 		needed = ShareCancel
 	}
-	err := t.config.permit(owner, r.Peer(), needed)
+	err := t.config.permit(of, r.Peer(), needed)
 	if peer := r.Peer(); peer != nil && (err != nil || needed == ShareCancel) {
 		core.LogDecision(t.env.Log(), *peer, method+" "+id, err)
 	}
@@ -86,8 +86,12 @@ func (t *term) stopUnreadable(id string, r rpc.Responder) {
 	end := func() wire.Message { return &protocol.JobEnd{Job: id, Token: job.Token, State: protocol.JobCancelled} }
 	for _, datacenter := range datacenters {
 		t.env.Go("stop/"+id+"/"+datacenter, func() {
-			_ = t.callManager(t.ctx, datacenter, protocol.MethodJobEnd, end,
+			err := t.callManager(t.ctx, datacenter, protocol.MethodJobEnd, end,
 				func(tries int) bool { return tries < t.config.DispatchTries })
+			if err != nil && t.ctx.Err() == nil {
+				t.env.Log().Warn("the load of an unreadable job may still run: cancel it again",
+					"job", id, "datacenter", datacenter, "error", err)
+			}
 		})
 	}
 	r.Fail(rpc.Errorf(rpc.Invalid, "the load of job %s is being stopped, but the job does not end: %s", id,

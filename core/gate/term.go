@@ -13,7 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
 	"github.com/windtunnel/windtunnel/core/gate/internal/job"
 	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
-	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -45,7 +44,7 @@ type term struct {
 // continues the job when it leads. Until then the job's managers and workers keep what they have measured.
 type unreadable struct {
 	refusal error // of clients' requests
-	owner   string
+	owner   owner
 }
 
 // newTerm returns a term without jobs. None of its tasks run yet.
@@ -59,7 +58,7 @@ func newTerm(env core.Env, config Config, node *rpc.Node, counters *counters) *t
 			},
 		},
 		upkeep: env.NewSignal(), jobs: map[string]*driver{}, unreadable: map[string]*unreadable{},
-		keys: newKeys(), nextTries: nextTries{},
+		nextTries: nextTries{},
 	}
 	t.queue.Note, t.queue.Room = env.Note, func(name string) queue.Room { return t.members.room(name, env.Now()) }
 	t.budgets.start(config.Memory, t.upkeep)
@@ -79,11 +78,12 @@ func (t *term) newDriver(id string, plan *job.Plan, wall stats.Time) *driver {
 	if t.env.Rare("gate/short-job-queue") {
 		bound = minQueue
 	}
+	of := owner{plan.Owner, plan.Team}
 	d := &driver{handle: &handle{
-		services: &t.services, key: plan.Key, owner: plan.Owner,
+		services: &t.services, owner: of,
 		clock: stats.NewClock(wall, time.Duration(t.env.Now())),
 		Job: queue.Job{
-			ID: id, Group: t.config.rightsOf(plan.Owner).Group, Priority: spec.Priority, Order: plan.Order,
+			ID: id, Group: t.config.groupOf(of), Priority: spec.Priority, Order: plan.Order,
 			Datacenters: spec.Datacenters, Targets: targetsOf(spec), ShareTarget: spec.ShareTarget,
 		},
 		signal: signal, events: core.NewMailbox[letter](signal, bound), entries: core.NewMailbox[letter](signal, bound),
@@ -142,7 +142,7 @@ func (t *term) forget(d *driver) {
 		d.end()
 		delete(t.jobs, d.ID)
 		t.order = slices.DeleteFunc(t.order, func(other *driver) bool { return other == d })
-		t.keys.drop(d.key)
+		t.keys.drop(d.ID)
 		t.expireKeys()
 		t.env.Note(fact.Forgotten{Job: d.ID})
 	})
@@ -153,8 +153,8 @@ func (t *term) forget(d *driver) {
 // expireKeys forgets the idempotency keys that have expired. Called under the lock.
 func (t *term) expireKeys() {
 	var changes []ledger.Change
-	for _, name := range t.keys.expire(t.env.Now().Add(-t.config.KeyMemory)) {
-		changes = append(changes, store.RemoveKey(name))
+	for _, key := range t.keys.expire(t.env.Now().Add(-t.config.KeyMemory)) {
+		changes = append(changes, key.Removal())
 	}
 	if len(changes) > 0 {
 		t.writer.Put(changes, nil)

@@ -15,7 +15,7 @@
 //	                each stream's next entry and the windows that may still change; written when it has changed
 //	job/ID/push/N   push number N, written once
 //	job/ID/changed  exists once its load was changed, so that older gates do not continue it
-//	key/KEY         an idempotency key whose job is forgotten
+//	key/KEY         an idempotency key whose job is forgotten; with certificates, a line break and the job follow KEY
 //
 // # What is stored before it is promised
 //

@@ -44,6 +44,7 @@ type KeptResult struct {
 	Requests  uint64
 	Errors    uint64 // with those without an answer
 	P50, P99  time.Duration
+	Team      string // of Owner when it submitted the job, by the gate's policy; may be empty
 }
 
 // Fields implements wire.Message.
@@ -59,6 +60,7 @@ func (m *KeptResult) Fields(c *wire.Coder) {
 	c.Uint64(9, &m.Errors)
 	c.Duration(10, &m.P50)
 	c.Duration(11, &m.P99)
+	c.String(12, &m.Team)
 }
 
 // KeptFileRequest asks for a part of a kept result, which may be larger than a message.

@@ -44,6 +44,7 @@ type Plan struct {
 	Unattended time.Duration // without a client, after which the job is cancelled; 0: never
 	Owner      string        // the client by its certificate; empty without one
 	Edition    uint32        // that a gate needs to continue the job
+	Team       string        // of the owner at acceptance, by the gate's policy; empty without a policy
 }
 
 // Fields implements wire.Message.
@@ -56,6 +57,7 @@ func (p *Plan) Fields(c *wire.Coder) {
 	c.Duration(6, &p.Unattended)
 	c.String(7, &p.Owner)
 	wire.Enum(c, 8, &p.Edition)
+	c.String(9, &p.Team)
 }
 
 // Job is one accepted job. Its encoding, with its plan and its pushes, is all that another gate needs to continue it.

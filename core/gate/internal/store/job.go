@@ -42,8 +42,7 @@ func (s *state) Fields(c *wire.Coder) {
 type Job struct {
 	Number uint64 // of the last checkpoint
 
-	name   string // of its idempotency key
-	key    key
+	key    Key
 	plan   []byte // nil once the ledger has it
 	digest uint64 // of the state that was written last
 	marked bool   // the ledger has its changedRecord
@@ -51,7 +50,7 @@ type Job struct {
 
 // NewJob returns what the ledger has of a job that was just accepted: nothing.
 func NewJob(id string, plan *job.Plan) *Job {
-	return &Job{name: plan.Key, key: key{id, plan.Digest}, plan: wire.Marshal(plan)}
+	return &Job{key: KeyOf(id, plan), plan: wire.Marshal(plan)}
 }
 
 // Checkpoint returns the changes after which the ledger has the job as it is now. There are none if it has already.
@@ -79,7 +78,7 @@ func (s *Job) Removal(j *job.Job) []ledger.Change {
 	prefix := jobRecords + s.key.Job
 	changes := []ledger.Change{
 		{Key: prefix + planRecord, Delete: true}, {Key: prefix + stateRecord, Delete: true},
-		{Key: keyRecords + s.name, Value: wire.Marshal(&s.key)},
+		{Key: s.key.record(), Value: wire.Marshal(&s.key)},
 	}
 	if j.Changed() {
 		changes = append(changes, ledger.Change{Key: prefix + changedRecord, Delete: true})
@@ -135,5 +134,5 @@ func (f *Found) Restore(config job.Config, now stats.Time) (*job.Job, *Job, erro
 		return nil, nil, fmt.Errorf("%w: a record is missing", stats.ErrInvalid)
 	}
 	j, err := job.Restore(f.ID, &f.Plan, f.state.encoded, f.pushes, config, now)
-	return j, &Job{Number: f.state.number, name: f.Plan.Key, key: key{f.ID, f.Plan.Digest}}, err
+	return j, &Job{Number: f.state.number, key: KeyOf(f.ID, &f.Plan)}, err
 }

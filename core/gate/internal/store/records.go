@@ -1,11 +1,13 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -33,20 +35,37 @@ func (g *Gate) Fields(c *wire.Coder) {
 // Change returns the change that stores it.
 func (g *Gate) Change() ledger.Change { return ledger.Change{Key: gateRecord, Value: wire.Marshal(g)} }
 
-// key is the record of an idempotency key whose job is forgotten.
-type key struct {
-	Job    string
-	Digest uint64
+// Key is an idempotency key. It gets a record of its own when its job is forgotten.
+type Key struct {
+	Job               string
+	Digest            uint64 // of the submission
+	Name, Owner, Team string // as in job.Plan
+}
+
+// KeyOf returns the key of a job.
+func KeyOf(id string, plan *job.Plan) Key {
+	return Key{Job: id, Digest: plan.Digest, Name: plan.Key, Owner: plan.Owner, Team: plan.Team}
 }
 
 // Fields implements wire.Message.
-func (k *key) Fields(c *wire.Coder) {
+func (k *Key) Fields(c *wire.Coder) {
 	c.String(1, &k.Job)
 	c.Uint64(2, &k.Digest)
+	c.String(3, &k.Name)
+	c.String(4, &k.Owner)
+	c.String(5, &k.Team)
 }
 
-// RemoveKey returns the change that removes an idempotency key.
-func RemoveKey(name string) ledger.Change { return ledger.Change{Key: keyRecords + name, Delete: true} }
+// record returns where the ledger has the key. Keys of different owners may have the same name.
+func (k *Key) record() string {
+	if k.Owner == "" {
+		return keyRecords + k.Name
+	}
+	return keyRecords + k.Name + "\n" + k.Job
+}
+
+// Removal returns the change that removes the key.
+func (k *Key) Removal() ledger.Change { return ledger.Change{Key: k.record(), Delete: true} }
 
 // Leader is the record of which process leads a datacenter, and which ones did.
 type Leader struct {
@@ -81,14 +100,14 @@ func RemoveLeader(datacenter string) ledger.Change {
 // Contents is what a ledger has.
 type Contents struct {
 	Gate    Gate               // zero in a new ledger
-	Keys    map[string]*key    // of jobs that are forgotten
+	Keys    []Key              // of jobs that are forgotten
 	Leaders map[string]*Leader // by datacenter
 	Jobs    []*Found           // by id
 }
 
 // Read reads all records. One of a job that cannot be read is an error of that job only.
 func Read(ctx context.Context, l ledger.Ledger) (*Contents, error) {
-	all := &Contents{Keys: map[string]*key{}, Leaders: map[string]*Leader{}}
+	all := &Contents{Leaders: map[string]*Leader{}}
 	err := l.Read(ctx, func(key string, value []byte) error {
 		if err := all.add(key, value); err != nil {
 			return fmt.Errorf("record %q: %w", key, err)
@@ -111,8 +130,11 @@ func (c *Contents) add(record string, value []byte) error {
 		return err
 	}
 	if name, is := strings.CutPrefix(record, keyRecords); is {
-		c.Keys[name] = &key{}
-		return wire.UnmarshalStored(value, c.Keys[name])
+		var key Key
+		err := wire.UnmarshalStored(value, &key)
+		key.Name = cmp.Or(key.Name, name) // earlier versions did not store it in the value
+		c.Keys = append(c.Keys, key)
+		return err
 	}
 	if datacenter, is := strings.CutPrefix(record, managerRecords); is {
 		c.Leaders[datacenter] = &Leader{}

@@ -147,7 +147,8 @@ func (w *Writer) take() (taken []checkpoint, changes []ledger.Change) {
 func (w *Writer) record(err error) (failedBefore bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if failedBefore = w.err != nil; !failedBefore {
+	failedBefore = w.err != nil
+	if !failedBefore {
 		w.failedAt = w.env.Now()
 	} else if err == nil {
 		w.outages += w.env.Now().Sub(w.failedAt)
