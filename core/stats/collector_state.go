@@ -90,7 +90,8 @@ func (s *stream) Fields(c *wire.Coder) {
 		broken = s.broken.Error()
 	}
 	c.String(7, &broken)
-	if s.broken = nil; broken != "" {
+	s.broken = nil
+	if broken != "" {
 		s.broken = errors.New(broken)
 	}
 	c.Int64(8, &s.opened)
@@ -173,8 +174,10 @@ func RestoreCollector(job string, config Config, state []byte) (*Collector, erro
 	c.ended, c.total, c.planned, c.outside, c.late = s.ended, s.total, s.planned, s.outside, s.late
 	c.lag, c.results, c.evicted, c.datacenters = s.lag, s.results, s.evicted, s.datacenters
 	for i := range s.groups {
-		c.groups = append(c.groups, &s.groups[i])
-		c.failed += s.groups[i].failures.memory()
+		g := &s.groups[i]
+		g.requests = requestsOf(g.requests, g.steps) // an earlier version stored only the steps
+		c.groups = append(c.groups, g)
+		c.failed += g.failures.memory()
 	}
 	for i := range streams.list {
 		c.restoreStream(&streams.list[i])
@@ -196,6 +199,10 @@ func (c *Collector) restoreStream(s *stream) {
 }
 
 func (c *Collector) restoreWindow(w *window) {
+	for i := range w.parts {
+		t := &w.parts[i].tally
+		t.Requests = requestsOf(t.Requests, t.Steps)
+	}
 	c.held = append(c.held, heldWindow{w.k, w})
 	if w.k > c.closedThrough {
 		return

@@ -30,3 +30,23 @@ func TestAStateThatDoesNotFitIsRefused(t *testing.T) {
 	_, err = RestoreCollector("job", DefaultConfig(), wire.Marshal(&other))
 	require.ErrorIs(t, err, ErrInvalid, "a stream's workflow is missing")
 }
+
+// Release 4fca5a1c stored the steps of iterations, but not their requests.
+func TestRequestsStoredOnlyAsStepsStillCount(t *testing.T) {
+	c := newTestCollector(t, testStart)
+	stream := opened(t, c, 0)
+	pay := func(ok, failed uint64) *Entry {
+		e := stream.report(0, 1)
+		e.Steps = Steps{{Name: "pay", Counts: Counts{OK: ok, Failed: failed}}}
+		return e
+	}
+	require.Equal(t, Applied, c.Apply(pay(2, 1), testSource, testStart).Result)
+	c.groups[0].requests, c.held[0].w.parts[0].tally.Requests = nil, nil
+
+	c, err := RestoreCollector("job", DefaultConfig(), c.State())
+	require.NoError(t, err)
+	require.Equal(t, Applied, c.Apply(pay(4, 0), testSource, testStart).Result)
+	want := Counts{OK: 6, Failed: 1}
+	require.Equal(t, want, c.Totals()[0].Tally.InRequests().Counts)
+	require.Equal(t, want, c.TakeAll(testStart)[0].Parts[0].Tally.InRequests().Counts)
+}
