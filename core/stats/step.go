@@ -88,9 +88,17 @@ func (s *Steps) find(name string) *Step {
 			return &(*s)[i]
 		}
 	}
-	if len(*s) >= MaxSteps && name != OtherSteps {
+	if name != OtherSteps && s.named() >= MaxSteps {
 		return s.find(OtherSteps)
 	}
 	*s = append(*s, Step{Name: name})
 	return &(*s)[len(*s)-1]
+}
+
+// named returns the number of steps other than OtherSteps, which may be at any position.
+func (s *Steps) named() int {
+	if slices.ContainsFunc(*s, func(step Step) bool { return step.Name == OtherSteps }) {
+		return len(*s) - 1
+	}
+	return len(*s)
 }

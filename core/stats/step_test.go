@@ -70,3 +70,13 @@ func TestAWorkflowHasABoundedNumberOfSteps(t *testing.T) {
 	}
 	require.EqualValues(t, 2*(MaxSteps+10), sum, "none is lost")
 }
+
+func TestOtherStepsTakeNoPlaceOfANamedStep(t *testing.T) {
+	var tally Tally
+	tally.Step(OtherSteps, Sample{})
+	for i := range MaxSteps + 1 {
+		tally.Step(strconv.Itoa(i), Sample{})
+	}
+	require.Len(t, tally.Steps, MaxSteps+1)
+	require.EqualValues(t, 2, tally.Steps[0].Counts.OK)
+}
