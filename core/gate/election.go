@@ -58,9 +58,16 @@ func (e *election) run(prepare func() *term) {
 	if e.term != nil { // its own task stores the jobs
 		_ = e.env.NewSignal().Wait(e.term.ctx, core.Forever)
 	}
-	ctx, cancel := e.env.WithTimeout(context.Background(), e.length/renewals)
+	e.release(context.Background())
+}
+
+// release ends the gate's lease, so that another gate can lead at once.
+func (e *election) release(ctx context.Context) {
+	ctx, cancel := e.env.WithTimeout(ctx, e.length/renewals)
 	defer cancel()
-	_ = e.ledger.Release(ctx, e.self) // otherwise it ends by itself
+	if err := e.ledger.Release(ctx, e.self); err != nil {
+		e.env.Log().Warn("the lease was not released: no other gate can lead until it has expired", "error", err)
+	}
 }
 
 // renew takes or renews the lease.
@@ -118,9 +125,7 @@ func (e *election) followLease(prepare func() *term) {
 // read what a later version has written.
 func (e *election) giveWay() {
 	e.until.Store(0)
-	ctx, cancel := e.env.WithTimeout(e.env.Context(), e.length/renewals)
-	defer cancel()
-	_ = e.ledger.Release(ctx, e.self) // otherwise this gate tries again
+	e.release(e.env.Context())
 }
 
 // lead begins a term with the jobs of the ledger.
