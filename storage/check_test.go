@@ -90,7 +90,8 @@ func TestDamageIsFoundOrHarmless(t *testing.T) {
 			found++
 			continue
 		}
-		if opened++; opened > 20 {
+		opened++
+		if opened > 20 {
 			continue // they take their time
 		}
 		require.NoError(t, os.WriteFile(path, text, 0o600))

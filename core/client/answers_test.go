@@ -176,7 +176,8 @@ func behavior(t *testing.T, answer gateAnswer, method string, call func(context.
 			env.Go("client", func() { _ = c.Run() })
 			ctx, cancel := env.WithTimeout(env.Context(), 10*time.Minute)
 			defer cancel()
-			if end = describe(call(ctx, c)); ctx.Err() != nil {
+			end = describe(call(ctx, c))
+			if ctx.Err() != nil {
 				end = "still waits"
 			}
 		})

@@ -122,7 +122,8 @@ type refusals int
 
 // add records the result of the next call, and returns the new number.
 func (r *refusals) add(err error) int {
-	if *r++; !errors.Is(err, core.ErrRefused) {
+	*r++
+	if !errors.Is(err, core.ErrRefused) {
 		*r = 0
 	}
 	return int(*r)

@@ -74,7 +74,8 @@ func play(r *check.Run, gate func(s *stage), user func(s *stage, env core.Env)) 
 func (s *stage) handle() {
 	rpc.HandleInline(s.node, protocol.MethodSubmit,
 		func(_ core.Address, _ *protocol.Submit, r rpc.Responder) {
-			if s.submits++; s.submits <= s.busy {
+			s.submits++
+			if s.submits <= s.busy {
 				r.Fail(rpc.Errorf(rpc.Busy, "no room"))
 				return
 			}

@@ -139,7 +139,8 @@ func (q *queue) put(p protocol.Push) (dropped uint64) {
 	if len(p.Windows) == 0 {
 		return 0
 	}
-	if q.windows++; q.windows > q.bound {
+	q.windows++
+	if q.windows > q.bound {
 		return q.dropOldest()
 	}
 	return 0
@@ -176,7 +177,8 @@ func (q *queue) forgetOldest() {
 		if q.pushes[i].Gap == nil {
 			continue
 		}
-		if gaps++; gaps == 1 {
+		gaps++
+		if gaps == 1 {
 			first = i
 		} else if gaps == 2 {
 			second = i

@@ -57,14 +57,16 @@ type checkpoint struct {
 func (d *driver) run() (expired bool) {
 	for d.ctx.Err() == nil {
 		if c := d.writing; c != nil && c.written.Load() {
-			if d.finishCheckpoint(c); c.removal {
+			d.finishCheckpoint(c)
+			if c.removal {
 				return true
 			}
 			continue
 		}
-		next, waits := d.nextLetter()
+		next, waits := d.nextEvent()
 		wake := d.step(next).Wake
-		if d.checkpoint(); waits || d.writing != nil && d.writing.written.Load() {
+		d.checkpoint()
+		if waits || d.writing != nil && d.writing.written.Load() {
 			continue
 		}
 		wait := d.untilCheckpoint()
@@ -76,12 +78,12 @@ func (d *driver) run() (expired bool) {
 	return false
 }
 
-// nextLetter returns the next event, and whether it has waited: otherwise it is a tick.
-func (d *driver) nextLetter() (l letter, waits bool) {
-	if l, waits = d.events.TryTake(); waits {
+// nextEvent returns the next event, and whether it has waited: otherwise it is a tick.
+func (d *driver) nextEvent() (letter, bool) {
+	if l, ok := d.events.TryTake(); ok {
 		return l, true
 	}
-	if l, waits = d.takeEntries(); waits {
+	if l, ok := d.takeEntries(); ok {
 		return l, true
 	}
 	d.mu.Lock()
@@ -89,8 +91,9 @@ func (d *driver) nextLetter() (l letter, waits bool) {
 	if len(d.replaced) == 0 {
 		return letter{event: job.Tick{}}, false
 	}
-	l.event, d.replaced = job.ManagerReplaced{Datacenter: d.replaced[0]}, d.replaced[1:]
-	return l, true
+	datacenter := d.replaced[0]
+	d.replaced = d.replaced[1:]
+	return letter{event: job.ManagerReplaced{Datacenter: datacenter}}, true
 }
 
 // step has the job take an event, and does what that requires at once. Everything else is held back.
@@ -234,7 +237,8 @@ func (d *driver) checkpoint() {
 
 // finishCheckpoint lets subscribers have the pushes of a checkpoint that is written, and keeps its promises.
 func (d *driver) finishCheckpoint(c *checkpoint) {
-	if d.writing = nil; c.removal {
+	d.writing = nil
+	if c.removal {
 		c.promises = append(c.promises, d.held...)
 	} else {
 		d.env.Note(fact.Saved{Job: d.ID, Number: d.records.Number})

@@ -47,8 +47,10 @@ func TestAGateThatLeavesCancelsAJobWhoseQueueWasFull(t *testing.T) {
 			s.sleep(time.Second)
 			d.signal.Notify()
 			s.sleep(time.Second)
-			for d.send(tick, nil) {
+			for range d.events.Bound() {
+				d.send(tick, nil)
 			}
+			require.False(r, d.send(tick, nil), "the queue is full")
 			s.sleep(10 * time.Second)
 			require.Equal(r, protocol.JobCancelled, s.states[len(s.states)-1].To)
 		})

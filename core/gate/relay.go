@@ -15,7 +15,8 @@ import (
 // because each part costs the job a merge. It never waits.
 func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	var known bool
-	if t.locked(func() { known = t.recordMessage(in.Datacenter, in.Boot, in.Level) != nil }); !known {
+	t.locked(func() { known = t.recordMessage(in.Datacenter, in.Boot, in.Level) != nil })
+	if !known {
 		t.counters.relaysUnregistered.Add(1) // it registers with its next heartbeat, and its workers send again
 		return
 	}

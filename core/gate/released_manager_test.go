@@ -27,7 +27,8 @@ func TestAReleasedManagerMayRepeatAllThatItReports(t *testing.T) {
 			reports := 0
 			twice := func(report func(again bool)) {
 				report(false)
-				if reports++; reports == restarts {
+				reports++
+				if reports == restarts {
 					s.gate.Restart()
 					s.sleep(time.Second)
 					s.register(7)

@@ -370,7 +370,8 @@ func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
 			s.end(job, "wf")
 			for known := true; known; {
 				_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: job})
-				if known = err == nil; !known {
+				known = err == nil
+				if !known {
 					require.ErrorIs(r, err, rpc.NotFound)
 				}
 				_, err = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})

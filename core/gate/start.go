@@ -89,7 +89,8 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		}
 		s.env.Log().Warn("dispatch failed", "job", s.ID, "datacenter", datacenter, "error", err)
 		s.counters.dispatchesFailed.Add(1)
-		if tries++; tries >= s.config.DispatchTries {
+		tries++
+		if tries >= s.config.DispatchTries {
 			if !s.mayAnswer(datacenter, since) {
 				s.locked(func() { s.queue.Granted(s.queued) }) // cores that it has allocated stay so until the job ends
 				return nil, fmt.Errorf("datacenter %s did not answer %d dispatches: %s", datacenter, tries,

@@ -72,7 +72,8 @@ func (s subscriber) run() {
 			continue
 		}
 		h.counters.pushSendsFailed.Add(1)
-		if failed++; failed >= h.config.PushTries && s.change(epoch, s.remove) {
+		failed++
+		if failed >= h.config.PushTries && s.change(epoch, s.remove) {
 			return
 		}
 		_ = h.env.Sleep(h.life, h.retries.Wait(h.env.Rand(), failed))
@@ -88,7 +89,8 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
 		limit = 1
 	}
 	log := &h.job.Accounting().Pushes
-	if limit = min(limit, log.Count(s.sent, h.feed.through)); limit == 0 {
+	limit = min(limit, log.Count(s.sent, h.feed.through))
+	if limit == 0 {
 		return nil, s.epoch
 	}
 	batch := log.After(s.sent, limit, h.budgets.pushLimit(h.config.PushBytes))
@@ -113,7 +115,8 @@ func (s subscriber) change(epoch uint64, f func()) (changed bool) {
 	if s.epoch != epoch {
 		return false
 	}
-	if f(); s.h.view.Load().Stage == job.Kept { // it may wait for its subscribers
+	f()
+	if s.h.view.Load().Stage == job.Kept { // it may wait for its subscribers
 		s.h.signal.Notify()
 	}
 	return true

@@ -105,7 +105,8 @@ func (m *Manager) hold(a *attempt, cores uint32) {
 	of := uint32(0) // unknown for a worker that has not registered again yet
 	if x := m.workerOf(a); x != nil {
 		of = x.cores
-		if x.held += cores; cores == 0 {
+		x.held += cores
+		if cores == 0 {
 			x.sharing++
 		}
 	}
@@ -132,7 +133,8 @@ func (m *Manager) freeCores(a *attempt) {
 func (m *Manager) release(a *attempt) {
 	a.holdsCores = false
 	if x := m.workerOf(a); x != nil {
-		if x.held -= a.shard.Cores; a.shard.Cores == 0 {
+		x.held -= a.shard.Cores
+		if a.shard.Cores == 0 {
 			x.sharing--
 		}
 	}

@@ -58,7 +58,8 @@ func (m *Manager) heldOf(x *member) (cores, sharing uint32) {
 			if !a.holdsCores || !a.assignedTo(x) {
 				continue
 			}
-			if cores += a.shard.Cores; a.shard.Cores == 0 {
+			cores += a.shard.Cores
+			if a.shard.Cores == 0 {
 				sharing++
 			}
 		}

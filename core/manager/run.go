@@ -26,7 +26,8 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
 		m.commands.MustDo(func() {
-			if m.runAnswered(a, how, deadline, err); len(a.share.planChanges()) > changes {
+			m.runAnswered(a, how, deadline, err)
+			if len(a.share.planChanges()) > changes {
 				m.sendPlan(a) // it was changed in between
 			}
 		})

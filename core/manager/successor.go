@@ -123,7 +123,8 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	a.apply(attemptEnds)
 	next.apply(gateOpens)
 	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
-	if next.ahead = opened.Ahead; opened.Plan != nil {
+	next.ahead = opened.Ahead
+	if opened.Plan != nil {
 		m.change(a.share, opened.Plan.Changes) // what is ahead was counted with these
 	}
 	a.share.attempts[a.stream.Shard] = next

@@ -39,7 +39,8 @@ func (m *WorkflowSpec) Needs() (edition uint32, key string) {
 	if p.Changed() {
 		return ChangeEdition, "changes"
 	}
-	if key = m.needsSecond(); key != "" {
+	key = m.needsSecond()
+	if key != "" {
 		return 2, key
 	}
 	part, of := p.Weight()

@@ -148,7 +148,8 @@ func (f *feed) next() {
 	e.K++
 	e.Cumulative.OK += e.Delta.OK
 	e.Position += e.Delta.OK
-	if f.i++; f.i == len(f.entries) {
+	f.i++
+	if f.i == len(f.entries) {
 		f.i = 0
 		f.now = f.now.Add(f.collector.config.Size)
 		for _, w := range f.collector.TakeClosed(f.now) {

@@ -48,7 +48,8 @@ func (c *Collector) apply(e *Entry, source Source) Receipt {
 	g.requests = mergedRequests(g.requests, requestsOf(e.Requests, e.Steps))
 	r := c.count(s, e, c.takeFailures(g, e.Failures))
 	s.next++
-	if s.lastWindow = e.K; e.N == 1 {
+	s.lastWindow = e.K
+	if e.N == 1 {
 		s.firstWindow = e.K
 	}
 	s.cumulative.plus(&e.Delta)
@@ -86,7 +87,8 @@ func (c *Collector) checkNext(s *stream, e *Entry) (planned uint64, err error) {
 	cumulative := s.cumulative
 	// A manager of an older version relays entries without the other counts. If it is replaced by a newer one while the
 	// job runs, the cumulative ones are greater than the sum.
-	if cumulative.plus(&e.Delta); cumulative.arrivals() != e.Cumulative.arrivals() {
+	cumulative.plus(&e.Delta)
+	if cumulative.arrivals() != e.Cumulative.arrivals() {
 		return 0, fmt.Errorf("%w: entry %d of %v: cumulative counts are (%v), must be (%v) and (%v)",
 			ErrInvalid, e.N, s.id, e.Cumulative, s.cumulative, e.Delta)
 	}

@@ -15,7 +15,7 @@ type Reason uint8
 const (
 	NotStarted  Reason = iota // the maximum number of requests was in flight: the generator was saturated
 	CutOff                    // the worker stopped its load because no manager answered it
-	Cancelled                 // the job was cancelled, or its deadline passed
+	Cancelled                 // the job was cancelled, its deadline passed, or a change added it too late
 	WorkerLost                // no worker ran the shard: one was dead, and its successor had not started
 	Reasons                   // the number of reasons in Counts.NotSent: those above
 	NoResources               // the load generator ran out of files, ports or memory; in Counts.NoResources

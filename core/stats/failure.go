@@ -65,7 +65,8 @@ func (e *Exchange) shorten() {
 func (m *Content) shorten() {
 	left := MaxExchangeHeaders
 	for i, h := range m.Headers {
-		if left -= len(h); left < 0 {
+		left -= len(h)
+		if left < 0 {
 			m.Headers = append(slices.Clone(m.Headers[:i]), shortened(h, left+len(h))+cutMark)
 			break
 		}

@@ -161,7 +161,8 @@ func (l *Line) balance(attempts []*Account, plan Plan) {
 	}
 	rest := l.Planned - known
 	l.Unknown = min(l.Unknown, rest) // an arrival of the plan is executed at most once
-	switch rest -= l.Unknown; {
+	rest -= l.Unknown
+	switch {
 	case remainder && l.Open == 0:
 		l.WorkerLost = rest
 	case plan.NotRun && len(attempts) == 0, plan.Outdated:

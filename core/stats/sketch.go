@@ -164,7 +164,8 @@ func (s *Sketch) Quantile(q float64) time.Duration {
 	}
 	seen := s.zeros
 	for i, n := range s.bins {
-		if seen += n; seen > rank {
+		seen += n
+		if seen > rank {
 			value := time.Duration(math.Round(index.Value(s.first + i)))
 			return min(max(value, s.min), s.max)
 		}

@@ -77,9 +77,11 @@ func (s *Sketch) decodeBins(packed []byte) (wrong string) {
 func (s *Sketch) decodeCounts(b []byte) (wrong string) {
 	for i := 0; i < len(s.bins); i++ {
 		var n, carry uint64
-		if n, b = uvarint(b); n != 0 {
+		n, b = uvarint(b)
+		if n != 0 {
 			s.bins[i] = n
-			if s.count, carry = bits.Add64(s.count, n, 0); carry != 0 {
+			s.count, carry = bits.Add64(s.count, n, 0)
+			if carry != 0 {
 				return "the counts' sum is over 64 bits"
 			}
 			continue

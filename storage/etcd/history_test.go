@@ -38,7 +38,8 @@ func (s *simulated) Get(_ context.Context, key string, options ...clientv3.OpOpt
 	s.pages++
 	page := &clientv3.GetResponse{Header: &pb.ResponseHeader{Revision: 1}}
 	for _, record := range s.records {
-		if page.More = int64(len(page.Kvs)) == limit; page.More {
+		page.More = int64(len(page.Kvs)) == limit
+		if page.More {
 			break
 		}
 		if record >= key {

@@ -66,7 +66,8 @@ func (c *chaos) judgeCounts() {
 		require.LessOrEqual(c.t, r.Requests, kept.Totals.Sent(), "%s: %s", job.name, job.output)
 		require.NoError(c.t, audit.AddsUp(r), "%s: %s", job.name, job.output)
 		require.NoError(c.t, audit.ExplainsUnderFaults(r, received), "%s: %s", job.name, job.output)
-		if states[r.State]++; received == r.Requests {
+		states[r.State]++
+		if received == r.Requests {
 			exact++
 		}
 	}

@@ -132,7 +132,8 @@ func (c *chaos) runJobs(of *team, client int) {
 		c.jobs = append(c.jobs, job)
 		c.mu.Unlock()
 		kind := (client + n) % 4
-		if c.submitJob(job, own, 2+2*kind); job.id == "" {
+		c.submitJob(job, own, 2+2*kind)
+		if job.id == "" {
 			time.Sleep(time.Second)
 			continue
 		}
@@ -166,7 +167,8 @@ func (c *chaos) submitJob(job *chaosJob, join string, seconds int) {
 		return
 	}
 	for range maxTries {
-		if output, code = c.launch("list", "--json", "--limit", "100", join).end(); code == 0 {
+		output, code = c.launch("list", "--json", "--limit", "100", join).end()
+		if code == 0 {
 			break
 		}
 		time.Sleep(time.Second)

@@ -37,7 +37,8 @@ func (c *target) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	begun := c.begins(r.URL.Path)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.byPath[r.URL.Path]++; c.byPath[r.URL.Path] == 1 {
+	c.byPath[r.URL.Path]++
+	if c.byPath[r.URL.Path] == 1 {
 		c.first[r.URL.Path] = time.Now()
 		close(begun)
 	}

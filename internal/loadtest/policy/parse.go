@@ -120,7 +120,8 @@ func list(value yamlfile.Node, path string) ([]string, error) {
 	texts := make([]string, len(items))
 	for i, item := range items {
 		text, ok := item.Text()
-		if text = strings.TrimSpace(text); !ok || text == "" {
+		text = strings.TrimSpace(text)
+		if !ok || text == "" {
 			return nil, item.Errorf(path, "must be a list: [ann, ben]")
 		}
 		texts[i] = text

@@ -82,7 +82,8 @@ func (k *resultKeeper) round(ctx context.Context) {
 			continue
 		}
 		complete, err := k.keep(ctx, job)
-		if delete(k.again, job.ID); err != nil || !complete {
+		delete(k.again, job.ID)
+		if err != nil || !complete {
 			k.again[job.ID] = time.Now().Add(keepAgainAfter)
 		}
 		if err != nil && ctx.Err() == nil && !k.failed[job.ID] {

@@ -148,7 +148,8 @@ func (a *Accounting) Answer(answer stats.Statement, source stats.Source) (change
 		return false, err
 	}
 	after := a.Of(answer.Stream)
-	if changed = before.Answered != after.Answered || before.Refused != after.Refused; changed {
+	changed = before.Answered != after.Answered || before.Refused != after.Refused
+	if changed {
 		a.config.Note(fact.RefusedCounted{Stream: answer.Stream, Cumulative: answer.Cumulative})
 	}
 	return changed, nil

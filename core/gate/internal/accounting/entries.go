@@ -21,7 +21,8 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 		for i := range report.Entries {
 			e := &report.Entries[i]
 			receipt := a.collector.Apply(e, report.Source, now)
-			if a.noteReceipt(e, receipt); receipt.Result.Taken() {
+			a.noteReceipt(e, receipt)
+			if receipt.Result.Taken() {
 				a.follow(e)
 			}
 			fresh = fresh && receipt.Result.Taken()

@@ -41,7 +41,8 @@ func (j *Job) cancel(reason string) {
 
 func (j *Job) takeCancel(reason string) (accepted bool) {
 	again := j.ending.state == protocol.JobCancelled
-	if accepted = again || j.stage < Ended; accepted && !again {
+	accepted = again || j.stage < Ended
+	if accepted && !again {
 		j.endSoon(protocol.JobCancelled, "cancelled: "+reason, j.config.CancelWait)
 	}
 	j.config.Note(fact.CancelTaken{Job: j.id, Accepted: accepted, Again: again})

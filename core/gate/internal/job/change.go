@@ -17,7 +17,8 @@ import (
 const maxChanges = 1024
 
 func (e Change) apply(j *Job) {
-	if j.effects.Refusal = j.cannotPromise(); j.effects.Refusal == nil {
+	j.effects.Refusal = j.cannotPromise()
+	if j.effects.Refusal == nil {
 		j.answer(j.change(e))
 	}
 }

@@ -95,7 +95,8 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 		}},
 	} {
 		b := running(t, func(p *Plan) {
-			if longer(p); c.plan != nil {
+			longer(p)
+			if c.plan != nil {
 				c.plan(p)
 			}
 		})

@@ -161,7 +161,8 @@ func (j *Job) nextDecision() stats.Time {
 	}
 	for _, w := range j.all() {
 		if w.phase != phaseDecided {
-			if next = min(next, j.giveUpAt(w)); w.isOpened() {
+			next = min(next, j.giveUpAt(w))
+			if w.isOpened() {
 				next = min(next, j.stuckAt(w))
 			}
 		}

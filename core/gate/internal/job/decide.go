@@ -40,7 +40,8 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 			return false
 		}
 		end := protocol.EndCancelled
-		if w.timedOut = waits; j.ending.state == protocol.JobFailed {
+		w.timedOut = waits
+		if j.ending.state == protocol.JobFailed {
 			end = protocol.EndFailed
 		}
 		j.conclude(w, end, j.ending.reason)
@@ -52,10 +53,12 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 		why = j.whyCut(w)
 	}
 	if !decided {
-		if why = j.overdue(w); why == "" {
+		why = j.overdue(w)
+		if why == "" {
 			return false
 		}
-		if w.timedOut = true; !w.isOpened() && w.message != "" {
+		w.timedOut = true
+		if !w.isOpened() && w.message != "" {
 			why += ", " + w.message // such as "waiting for datacenter dc-a, which has no manager"
 		}
 		end, _ = endOfWorkflow(w.shares, true)

@@ -53,7 +53,8 @@ func (j *Job) refreshWhole() {
 		if x.whole || x.refused != "" || !j.isComplete(x) {
 			continue
 		}
-		if x.whole = true; w.phase < phaseCompleting {
+		x.whole = true
+		if w.phase < phaseCompleting {
 			w.phase, w.firstWholeAt = phaseCompleting, j.now.Time
 		}
 	}
@@ -78,7 +79,8 @@ func (j *Job) aggregate(w *workflow) {
 	w.revision++
 	var included []string
 	for _, x := range w.all() {
-		if x.included = x.whole; x.included {
+		x.included = x.whole
+		if x.included {
 			included = append(included, x.datacenter)
 		}
 	}

@@ -26,7 +26,8 @@ func (j *Job) retain() {
 	if now >= until && j.now.Delivered < j.accounting.Pushes.Last() {
 		until = max(until, j.storedAt).Add(j.config.PushTimeout / 2)
 	}
-	if j.effects.Wake = until; now >= until {
+	j.effects.Wake = until
+	if now >= until {
 		j.enter(Expired)
 	}
 }

@@ -61,7 +61,8 @@ func (j *Job) describe(s *Start) {
 		w := &j.workflows[i]
 		s.Cores, s.Apart = s.Cores+w.spec.OwnCores(), s.Apart+w.spec.Cores
 		for _, x := range w.all() {
-			if s.Involved = s.Involved || x.involved; x.refused == "" {
+			s.Involved = s.Involved || x.involved
+			if x.refused == "" {
 				shares = append(shares, x)
 			}
 		}
@@ -83,7 +84,8 @@ func (e Queued) apply(j *Job) {
 	if j.stage != Active {
 		return
 	}
-	if j.missingSince = cmp.Or(j.missingSince, j.now.Time); !e.Missing {
+	j.missingSince = cmp.Or(j.missingSince, j.now.Time)
+	if !e.Missing {
 		j.missingSince = 0
 	}
 	j.remindManagers()
@@ -204,7 +206,8 @@ func (j *Job) open(s *Start) {
 	if !j.isRunning() {
 		return
 	}
-	if j.countdown.start(j.now.Time); j.hasWaited() {
+	j.countdown.start(j.now.Time)
+	if j.hasWaited() {
 		j.sendDeadline()
 	}
 }

@@ -91,7 +91,8 @@ func (j *Job) Step(now Now, event Event) Effects {
 }
 
 func (Tick) apply(j *Job) {
-	for j.stage < Ended && (j.cancelUnattended() || j.decide() || j.stage == Active && (j.advance() || j.extend())) {
+	for changed := true; changed && j.stage < Ended; { // one transition can make another one due
+		changed = j.transition()
 	}
 	j.withheld = j.now.Level == backpressure.Reject
 	if j.stage < Ended {
@@ -105,8 +106,25 @@ func (Tick) apply(j *Job) {
 	j.stopUnstored()
 }
 
+// transition makes the first transition that is due, and reports whether there was one. An end comes before a start: a
+// job that is over must not begin a workflow or get more time.
+func (j *Job) transition() (changed bool) {
+	changed = j.cancelUnattended()
+	if !changed {
+		changed = j.decide()
+	}
+	if !changed && j.stage == Active {
+		changed = j.advance()
+	}
+	if !changed && j.stage == Active {
+		changed = j.extend()
+	}
+	return changed
+}
+
 func (e Submitted) apply(j *Job) {
-	if j.effects.Refusal = j.cannotPromise(); j.effects.Refusal == nil {
+	j.effects.Refusal = j.cannotPromise()
+	if j.effects.Refusal == nil {
 		j.answer(&protocol.Submitted{
 			Job: j.id, Token: Token, Known: e.Known, GateBoot: j.config.Boot, Edition: protocol.Edition,
 		}, e.Refusal)

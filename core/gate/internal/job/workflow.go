@@ -74,7 +74,10 @@ func (w *workflow) all() iter.Seq2[int, *share] { return pointers(w.shares) }
 
 func pointers[T any](list []T) iter.Seq2[int, *T] {
 	return func(yield func(int, *T) bool) {
-		for i := 0; i < len(list) && yield(i, &list[i]); i++ {
+		for i := range list {
+			if !yield(i, &list[i]) {
+				return
+			}
 		}
 	}
 }
@@ -112,7 +115,10 @@ func (j *Job) datacenters(is func(*share) bool) (names []string) {
 
 // streams yields the current attempt of every shard.
 func (x *share) streams(yield func(stats.Stream) bool) {
-	for shard := 0; shard < len(x.attempts) && yield(x.stream(shard)); shard++ {
+	for shard := 0; shard < len(x.attempts); shard++ { // yield may shorten attempts
+		if !yield(x.stream(shard)) {
+			return
+		}
 	}
 }
 

@@ -38,7 +38,8 @@ func fitResult(r *protocol.JobResult, limit int) {
 		if before <= limit {
 			return
 		}
-		if detail.drop(); size(r) == before {
+		detail.drop()
+		if size(r) == before {
 			continue // there was none of it
 		}
 		r.Message = strings.TrimPrefix(r.Message+"; too large for one message: "+detail.name+" was left out", "; ")
@@ -48,13 +49,15 @@ func fitResult(r *protocol.JobResult, limit int) {
 // Strip makes a window fit in a push, and returns its size. Over the limit, it loses its steps and failures, then its
 // quantiles, which the error reports. It keeps its counts.
 func Strip(w *stats.Window, limit int) (bytes int, err error) {
-	if bytes = size(w); bytes <= limit {
+	bytes = size(w)
+	if bytes <= limit {
 		return bytes, nil
 	}
 	for i := range w.Parts {
 		w.Parts[i].Tally.Steps, w.Parts[i].Tally.Failures = nil, nil // the result has them
 	}
-	if bytes = size(w); bytes <= limit {
+	bytes = size(w)
+	if bytes <= limit {
 		return bytes, nil
 	}
 	for i := range w.Parts {

@@ -139,7 +139,8 @@ func (b *Batch) Fields(c *wire.Coder) {
 
 // Count returns how many pushes follow the first n, up to the number through. A gap counts as one.
 func (l *Log) Count(n, through uint64) int {
-	switch through = min(through, l.Last()); {
+	through = min(through, l.Last())
+	switch {
 	case through <= n || through < l.Dropped():
 		return 0
 	case n < l.Dropped():
@@ -165,7 +166,8 @@ func (l *Log) After(n uint64, maxPushes, maxBytes int) Batch {
 	}
 	for i := int(min(n+1-l.first, uint64(len(l.kept)))); i < len(l.kept) && len(b.pushes) < maxPushes; i++ {
 		encoded := l.kept[i].encoded
-		if left -= len(encoded); left < 0 && len(b.pushes) > 0 {
+		left -= len(encoded)
+		if left < 0 && len(b.pushes) > 0 {
 			break
 		}
 		b.pushes = append(b.pushes, encoded)

@@ -213,11 +213,13 @@ func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 			if rapid.Bool().Draw(t, "has a window") {
 				push.Windows = []stats.Window{windowOf(int64(rapid.IntRange(0, 5).Draw(t, "k")), uint32(n+1))}
 			}
-			if l.Add(&push); !rapid.Bool().Draw(t, "is stored") {
+			l.Add(&push)
+			if !rapid.Bool().Draw(t, "is stored") {
 				continue
 			}
 			for _, r := range l.Changes() {
-				if records[r.Number] = r; r.Encoded == "" {
+				records[r.Number] = r
+				if r.Encoded == "" {
 					delete(records, r.Number)
 				}
 			}

@@ -26,7 +26,8 @@ type stored struct {
 func (l *Log) Changes() (changes []Record) {
 	s, dropped, oldest := l.stored, map[uint64][]protocol.WindowCounts{}, l.first
 	for _, m := range l.missed {
-		if oldest = min(oldest, m.number); m.number >= s.whole {
+		oldest = min(oldest, m.number)
+		if m.number >= s.whole {
 			dropped[m.number] = append(dropped[m.number], m.WindowCounts)
 		}
 	}

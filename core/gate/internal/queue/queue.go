@@ -125,11 +125,13 @@ func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 		if s.hasTurn || s.why == waitTurn {
 			earlier.start(s)
 		}
-		if s.place = 0; s.why != waitNothing {
+		s.place = 0
+		if s.why != waitNothing {
 			place++
 			s.place = place
 		}
-		if s.changed = was.hasTurn != s.hasTurn || was.why != s.why; s.changed || was.place != s.place {
+		s.changed = was.hasTurn != s.hasTurn || was.why != s.why
+		if s.changed || was.place != s.place {
 			changed = append(changed, s)
 		}
 	}
