@@ -3,10 +3,10 @@
 //	raft -servers=a,b,c -data=/var/lib/raft
 //
 // POST / appends its body to the list, and GET / returns the list, an entry a line. Only the leader does that; the
-// others answer 503.
+// others respond with 503.
 //
-// Its test runs three of these servers, as they are, on simulated machines that lose their power: see package
-// sim/cluster.
+// Its test runs three of these servers, as they are, on simulated machines that lose their power and are
+// partitioned: see package sim/cluster.
 package main
 
 import (
@@ -35,12 +35,17 @@ func main() {
 	servers := flag.String("servers", "", "host `names` of all servers, separated by commas")
 	data := flag.String("data", ".", "`folder` for the log and the snapshots")
 	noSync := flag.Bool("nosync", false, "do not sync the log, which is faster and wrong")
+	reads := flag.String("reads", "barrier", "how a leader confirms reads: barrier, or the wrong lease or flag")
 	flag.Parse()
 	if *servers == "" {
 		log.Fatal("-servers is empty: name the hosts of all servers, as in -servers=a,b,c")
 	}
 	entries := &list{}
 	server, err := start(entries, strings.Split(*servers, ","), *data, *noSync)
+	if err != nil {
+		log.Fatal(err)
+	}
+	confirm, err := confirmation(server, *reads)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -53,8 +58,7 @@ func main() {
 		}
 	})
 	http.HandleFunc("GET /", func(w http.ResponseWriter, _ *http.Request) {
-		// A majority has confirmed this leader after the barrier, and the list has all earlier entries.
-		if err := server.Barrier(timeout).Error(); err != nil {
+		if err := confirm(); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,13 +21,17 @@ func TestEntriesAreKeptWithoutSync(t *testing.T) { appendAndRead(t, "-nosync") }
 
 var names = []string{"a", "b", "c"}
 
-// appendAndRead appends entries while machines lose their power and are cut off. At the end, all lose it at once.
-func appendAndRead(t *testing.T, args ...string) {
-	c := cluster.New(t)
-	var nodes []*cluster.Node
+func startServers(c *cluster.Cluster, args ...string) (nodes []*cluster.Node) {
 	for _, name := range names {
 		nodes = append(nodes, c.Start(name, ".", append(args, "-servers=a,b,c", "-data=/var/lib/raft")...))
 	}
+	return nodes
+}
+
+// appendAndRead appends entries while machines lose their power and are cut off. At the end, all lose it at once.
+func appendAndRead(t *testing.T, args ...string) {
+	c := cluster.New(t)
+	nodes := startServers(c, args...)
 	askLeader(t, http.MethodGet, "")
 	c.Disturb(cluster.PowerCuts, cluster.Partitions)
 	var confirmed []string
@@ -51,12 +56,12 @@ func appendAndRead(t *testing.T, args ...string) {
 	}
 }
 
-// askLeader asks one server after the other until one of them is the leader, and returns its answer.
+// askLeader asks one server after the other until one of them is the leader, and returns its response.
 func askLeader(t *testing.T, method, body string) string {
 	for began := time.Now(); time.Since(began) < 5*time.Minute; time.Sleep(200 * time.Millisecond) {
 		for _, name := range names {
-			if answer, ok := ask(name, method, body); ok {
-				return answer
+			if response, err := ask(context.Background(), name, method, body); err == nil {
+				return response
 			}
 		}
 	}
@@ -66,16 +71,19 @@ func askLeader(t *testing.T, method, body string) string {
 
 var client = http.Client{Timeout: 3 * time.Second}
 
-func ask(server, method, body string) (answer string, ok bool) {
-	request, err := http.NewRequest(method, "http://"+server+":8080", strings.NewReader(body))
+func ask(ctx context.Context, server, method, body string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+server+":8080", strings.NewReader(body))
 	if err != nil {
-		return "", false
+		return "", err
 	}
 	r, err := client.Do(request)
 	if err != nil {
-		return "", false
+		return "", err
 	}
 	defer r.Body.Close()
 	text, err := io.ReadAll(r.Body)
-	return string(text), err == nil && r.StatusCode == http.StatusOK
+	if err == nil && r.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", r.Status, text)
+	}
+	return string(text), err
 }
