@@ -46,7 +46,7 @@ func CheckRows(plan load.Plan, iteration *load.Iteration) error {
 	if iteration == nil || plan.Closed && iteration.RowPerUser() {
 		return nil
 	}
-	if n, table := plan.Arrivals(), &iteration.Rows; !table.IsZero() && table.Once && n > table.Count {
+	if n, table := plan.First+plan.Arrivals(), &iteration.Rows; !table.IsZero() && table.Once && n > table.Count {
 		return fmt.Errorf("only %d of %d iterations would have a row", table.Count, n)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package jobspec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -214,8 +215,7 @@ func targetError(at string, t *load.Target, err error) error {
 	if !errors.As(err, &field) {
 		return errorAt(at+".http", "%v", err)
 	}
-	key, quoted, _ := strings.Cut(field.Field, " ") // `header "Accept"`, `provide "token"`
-	name := strings.Trim(quoted, `"`)
+	key, name := cmp.Or(field.List, field.Field), field.Entry
 	if strings.HasPrefix(key, "checks") || strings.HasPrefix(key, "values") {
 		return errorAt(at+"."+key, "%s: must be %s", field.Value, field.Want)
 	}
@@ -238,7 +238,8 @@ func targetError(at string, t *load.Target, err error) error {
 func checkSize(spec *protocol.JobSpec) error {
 	size := 0
 	for i := range spec.Workflows {
-		if size += len(wire.Marshal(&spec.Workflows[i])); size > MaxBytes {
+		size += len(wire.Marshal(&spec.Workflows[i]))
+		if size > MaxBytes {
 			return errorAt("workflows", "the job is longer than %d bytes: shorten the bodies or data "+
 				"files, or split the job", MaxBytes)
 		}

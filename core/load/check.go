@@ -19,7 +19,7 @@ const (
 	MaxChecked = 1 << 20
 )
 
-// CheckKind is the part of an answer to which a Check applies.
+// CheckKind is the part of a response to which a Check applies.
 type CheckKind uint8
 
 const (
@@ -33,8 +33,8 @@ const (
 	CheckNoJSON                   // at the JSON pointer Name, the body has nothing, null or an empty list
 )
 
-// Check is a condition that an answer must meet to be OK. With a CheckStatus, the answer may also have a status from
-// 400 on; without one, it may not. The first check that an answer does not meet is the cause of its failure.
+// Check is a condition that a response must meet to be OK. With a CheckStatus, the response may also have a status from
+// 400 on; without one, it may not. The first check that a response does not meet is the cause of its failure.
 type Check struct {
 	Kind CheckKind
 	Name string // of a CheckJSON, CheckNoJSON or CheckHeader
@@ -48,7 +48,7 @@ func (k *Check) Fields(c *wire.Coder) {
 	c.String(3, &k.Want)
 }
 
-// Failure returns what results show for answers that do not meet the check. It is at most 100 bytes long.
+// Failure returns what results show for responses that do not meet the check. It is at most 100 bytes long.
 func (k Check) Failure() string {
 	switch k.Kind {
 	case CheckStatus:
@@ -92,7 +92,7 @@ func shortened(s string, limit int) string {
 	return strings.ToValidUTF8(s[:limit-end-len(dots)], "") + dots + strings.ToValidUTF8(s[len(s)-end:], "")
 }
 
-// validateChecks refuses checks that no answer can be compared with.
+// validateChecks refuses checks that no response can be compared with.
 func (t Target) validateChecks() error {
 	if len(t.Checks) > MaxChecks {
 		return invalid("checks", len(t.Checks), "at most 16")

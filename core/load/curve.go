@@ -89,12 +89,14 @@ func (s *segment) when(area uint128) uint64 {
 	for t, step := s.estimate(area), uint64(1); ; step *= 2 {
 		if fits(t) {
 			low = t
-			if t = min(t+step, last+1); t >= high {
+			t = min(t+step, last+1)
+			if t >= high {
 				break
 			}
 		} else {
 			high = t
-			if t -= min(t, step); t <= low {
+			t -= min(t, step)
+			if t <= low {
 				break
 			}
 		}

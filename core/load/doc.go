@@ -10,8 +10,8 @@
 //	Recorder  receives an engine's results: Released, NotStarted, Done. Tally is a worker's, emptied at each cut
 //	Tap       observes what a Scripted engine executes, so that invariants need not rely on the system's counts
 //
-// A Closed plan has users who wait for their answers, which Crowd schedules. Everything else is an open model: users
-// arrive whether or not the target answers. Each arrival has a planned instant, from which its latency is measured.
+// A Closed plan has users who wait for their responses, which Crowd schedules. Everything else is an open model: users
+// arrive whether or not the target responds. Each arrival has a planned instant, from which its latency is measured.
 // How late the generator sent it is a separate measurement, the send lag. An arrival that would exceed
 // Assignment.MaxInFlight unanswered requests is counted as not started. It never waits: otherwise a stalled target
 // would slow the arrivals down and so hide its stall.

@@ -21,7 +21,7 @@ type Engine interface {
 	//	other         the engine failed; what was recorded until then counts
 	//
 	// When the run is stopped by the gate or ctx, requests in flight get a.Drain to finish; those that still have
-	// no answer then are recorded as Interrupted. Arrivals that were not released are those of the plan beyond the
+	// no response then are recorded as Interrupted. Arrivals that were not released are those of the plan beyond the
 	// recorded position: the caller knows the reason.
 	Run(ctx context.Context, env core.Env, a Assignment, to Recorder) error
 }
@@ -38,13 +38,13 @@ type Assignment struct {
 	Stream stats.Stream // identifies the attempt, for taps and logs
 	Plan   Plan         // the shard's part
 	Target Target
-	// Start is when the attempt starts, on this node's steady clock; it corresponds to the instant From of the
+	// Start is when the attempt starts, on this node's monotonic clock; it corresponds to the instant From of the
 	// plan. Arrivals that have become due since are released at once, and their lag is recorded.
 	Start core.Instant
 	// MaxInFlight bounds the requests that are sent and unanswered; an arrival that would exceed it is not started,
 	// and never waits. 0 is DefaultMaxInFlight; at most MaxInFlight.
 	MaxInFlight int
-	// Drain is how long a stopped attempt waits for answers, at most MaxDrain. 0: it does not wait.
+	// Drain is how long a stopped attempt waits for responses, at most MaxDrain. 0: it does not wait.
 	Drain time.Duration
 	// Gate is called before each burst, in the same step that releases it; an error stops the attempt. It is called
 	// by one task at a time and must not wait. An engine that sleeps until its next arrival does not call it: to make
@@ -53,7 +53,7 @@ type Assignment struct {
 	// From is the elapsed time of the plan at Start. Arrivals that were due before it do not belong to this
 	// attempt. 0 in a first attempt.
 	From time.Duration
-	// Provided is called once for each name in Target.Provide for which an answer has a value. It may be called
+	// Provided is called once for each name in Target.Provide for which a response has a value. It may be called
 	// from any number of goroutines and must not wait. nil: values are not extracted.
 	Provided func(Value)
 	// Changes returns all changes of the Plan so far, for the Pacer or Crowd of the assignment. next is the position in

@@ -91,7 +91,7 @@ func (x *examples) add(of example) bool {
 }
 
 // mask returns the exchange without secrets.
-func (e *Exchange) mask(masker *strings.Replacer) *Exchange {
+func (e *Exchange) mask(masker masker) *Exchange {
 	if e == nil {
 		return nil
 	}
@@ -123,7 +123,10 @@ func (e *Exchange) withoutCredentials() stats.Exchange {
 
 func withoutCredentials(header string) string {
 	name, value, _ := strings.Cut(header, ": ")
-	switch lower := strings.ToLower(name); lower {
+	if !(Header{Name: name}).IsCredential() {
+		return header
+	}
+	switch strings.ToLower(name) {
 	case "authorization", "proxy-authorization":
 		scheme, _, hasScheme := strings.Cut(value, " ")
 		if hasScheme {
@@ -143,12 +146,6 @@ func withoutCredentials(header string) string {
 			attributes = ";" + attributes
 		}
 		return name + ": " + cookie + "=" + masked + attributes
-	default:
-		isPart := func(word string) bool { return strings.Contains(lower, word) }
-		words := []string{"token", "secret", "password", "api-key", "apikey", "signature", "session"}
-		if !slices.ContainsFunc(words, isPart) {
-			return header
-		}
 	}
 	return name + ": " + masked
 }

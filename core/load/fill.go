@@ -148,7 +148,8 @@ func (f *filler) fill(text string, at place, limit int) string {
 			return out.String()
 		}
 		if literal, marked := strings.CutPrefix(rest, "!"); marked {
-			if copied("${"); f.partial {
+			copied("${")
+			if f.partial {
 				out.WriteByte('!')
 			}
 			text = literal
@@ -176,7 +177,8 @@ func (f *filler) fill(text string, at place, limit int) string {
 		if f.partial {
 			inserted = strings.ReplaceAll(inserted, "${", "${!")
 		}
-		if write(inserted); out.Len() > limit {
+		write(inserted)
+		if out.Len() > limit {
 			return out.String()
 		}
 	}

@@ -53,3 +53,23 @@ func (t Target) ConnectTo(address string) string {
 	}
 	return address
 }
+
+// Hosts returns the names and addresses that the target's requests name as a destination: in URLs, proxies,
+// RedirectHosts and Resolve. A host may occur several times.
+func (t *Target) Hosts() (hosts []string) {
+	for _, request := range t.Requests() {
+		if u, err := ParseURL(request.URL); err == nil { // a function in Go may have no URL
+			hosts = append(hosts, u.Hostname())
+		}
+		if u, err := url.Parse(request.Proxy); err == nil && request.Proxy != "" {
+			hosts = append(hosts, u.Hostname())
+		}
+		hosts = append(hosts, request.RedirectHosts...)
+		for _, entry := range request.Resolve {
+			if _, to, ok := splitResolve(entry); ok {
+				hosts = append(hosts, to.String())
+			}
+		}
+	}
+	return hosts
+}

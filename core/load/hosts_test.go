@@ -30,3 +30,12 @@ func TestMistakesInHostsAreExplained(t *testing.T) {
 		require.ErrorContains(t, target.Validate(), want)
 	}
 }
+
+func TestHostsListsEveryDestination(t *testing.T) {
+	target := load.Target{Iteration: &load.Iteration{Steps: []load.Step{
+		{Target: load.Target{URL: "http://a.test:81/", Proxy: "http://ann:s@b.test:3128"}},
+		{Target: load.Target{URL: "http://c.test", RedirectHosts: []string{"d.test"}}},
+		{Target: load.Target{Resolve: []string{"c.test:80:[::1]"}}},
+	}}}
+	require.Equal(t, []string{"a.test", "b.test", "c.test", "d.test", "::1"}, target.Hosts())
+}

@@ -7,6 +7,9 @@ type FieldError struct {
 	Field string // as in a job file: "rate.count"
 	Value string // the refused value
 	Want  string // what is allowed
+
+	// List and Entry are the two parts of a Field like `header "Accept"`, and empty for other fields.
+	List, Entry string
 }
 
 func (e *FieldError) Error() string {
@@ -15,4 +18,10 @@ func (e *FieldError) Error() string {
 
 func invalid(field string, value any, want string) error {
 	return &FieldError{Field: field, Value: fmt.Sprint(value), Want: want}
+}
+
+func invalidEntry(list, entry string, value any, want string) error {
+	return &FieldError{
+		Field: list + " " + quote(entry), List: list, Entry: entry, Value: fmt.Sprint(value), Want: want,
+	}
 }

@@ -21,7 +21,7 @@ const (
 const FunctionPrefix = "function:"
 
 // Iteration describes an arrival that does more than send one fixed request. It may use a row of a data file, and it
-// may consist of several requests. Later ones can use values from the answers to earlier ones.
+// may consist of several requests. Later ones can use values from the responses to earlier ones.
 //
 // In its requests, "${name}" is replaced in each iteration by
 //
@@ -46,10 +46,10 @@ type Iteration struct {
 type Step struct {
 	Name   string
 	Target Target        // without an Iteration; later steps can use what it provides
-	Pause  time.Duration // after the answer
+	Pause  time.Duration // after the response
 	Spread Spread        // of the Pause, which is then the mean
 	// Once is set for a step that each user of a closed plan takes only until it has succeeded, such as a login. The
-	// user keeps what it provides, and one row of the data file.
+	// user keeps what it provides, one row of the data file, and the Defined values.
 	Once bool
 	Tags []Tag // in addition to those of the workflow
 }

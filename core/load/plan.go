@@ -19,7 +19,7 @@ const (
 // after the start of a constant rate, rounded down to a nanosecond; those due before Duration belong to the plan.
 // Every method computes from i alone, in integers, so that nothing drifts and a plan can be started at any position.
 //
-// A Closed plan has users instead of a rate: each sends its next request when the last one is answered, so that a slow
+// A Closed plan has users instead of a rate: each sends its next request when the last one has ended, so that a slow
 // target gets fewer. Its position is the number of iterations that were started. See Crowd.
 //
 // With a Seed, as many arrivals happen at random instants, as those of independent users do (a Poisson process).
@@ -41,6 +41,10 @@ type Plan struct {
 	Iterations uint32        // of each user, which ends after them; 0: as many as the Duration allows
 
 	Changes []Change // that were made while it ran, in order; at most MaxChanges
+
+	// First is the Number of the first arrival of an open plan, at most 2^62. It lets a job continue the counters and
+	// data rows of an earlier one.
+	First uint64
 }
 
 // Share is one part of a split. Arrivals are distributed in rounds of Of: in each round, arrivals First to
@@ -65,6 +69,7 @@ func (p *Plan) Fields(c *wire.Coder) {
 	wire.Enum(c, 8, &p.Iterations)
 	wire.Nested(c, 9, &p.Spread)
 	wire.List(c, 10, &p.Changes)
+	c.Uint64(11, &p.First)
 }
 
 // Fields implements wire.Message.
@@ -93,6 +98,9 @@ func (p Plan) Validate() error {
 	}
 	if p.Duration <= 0 || p.Duration > MaxDuration {
 		return invalid("duration", p.Duration, "over 0, at most 720h")
+	}
+	if p.First > 1<<62 || p.First > 0 && p.Closed {
+		return invalid("first", p.First, "at most 2^62, and 0 with users")
 	}
 	if len(p.Shares) > MaxShares {
 		return invalid("shares", len(p.Shares), "at most 10")

@@ -39,7 +39,7 @@ type RequestRecorder interface {
 	Active(d time.Duration)
 }
 
-// ExchangeRecorder is a Recorder that wants to see some requests with their answers: Sample.Exchange.
+// ExchangeRecorder is a Recorder that wants to see some requests with their responses: Sample.Exchange.
 type ExchangeRecorder interface {
 	Recorder
 	// WantsExchange reports whether a request that ended, or will certainly end, like this should have its Exchange. It
@@ -47,18 +47,18 @@ type ExchangeRecorder interface {
 	WantsExchange(step string, outcome stats.Outcome, status int, cause string) bool
 }
 
-// Exchange is a request and its answer.
+// Exchange is a request and its response.
 type Exchange struct {
 	stats.Exchange
-	// Before is the exchange whose answer was a redirect to this one, if the recorder wanted it.
+	// Before is the exchange whose response was a redirect to this one, if the recorder wanted it.
 	Before *Exchange
 }
 
-// Sample is one request that ended: it was answered, failed or was given up. Its Outcome is
+// Sample is one request that ended: it got a response, failed or was given up. Its Outcome is
 //
-//	OK       answered, status under 400
-//	Failed   answered with another status, or certainly not sent: refused, no such host
-//	Unknown  sent, without a complete answer: timed out, connection broken
+//	OK       a response with a status under 400
+//	Failed   a response with another status, or certainly not sent: refused, no such host
+//	Unknown  sent, without a complete response: timed out, connection broken
 //	NotSent  certainly not sent, for a reason on the load generator's side: Reason
 //	Interrupted  sent, and given up because the load was stopped
 type Sample struct {
@@ -66,7 +66,7 @@ type Sample struct {
 	Sent    core.Instant // when it was sent; never before Planned
 	End     core.Instant // when it ended
 	Outcome stats.Outcome
-	Status  int // of the answer; 0 if there is none
+	Status  int // of the response; 0 if there is none
 
 	Reason   stats.Reason // if NotSent: stats.NoResources, or stats.Cancelled when the load was stopped
 	Cause    string       // what happened, if Status does not show it: one of a small number of fixed texts

@@ -103,13 +103,13 @@ func (c *curve) fraction(point uint64) uint128 {
 	return uint128{high, middle}
 }
 
-// Number returns the number that arrival i of this part has in the whole workflow, counted from 0. No other part has an
-// arrival with that number, and it stays the same if another worker runs the remainder of this part.
+// Number returns the number that arrival i of this part has in the whole workflow, counted from First. No other part
+// has an arrival with that number, and it stays the same if another worker runs the remainder of this part.
 func (p Plan) Number(i uint64) uint64 {
 	for k := len(p.Shares) - 1; k >= 0 && !p.Shares[k].Mixed; k-- {
 		i = p.Shares[k].position(i)
 	}
-	return i
+	return p.First + i
 }
 
 // position returns the number that arrival i of this part has in the whole plan, which workflows may share.

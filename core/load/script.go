@@ -9,16 +9,16 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Script is the behavior of a Scripted engine's target. The zero value answers every request at once with 200.
+// Script is the behavior of a Scripted engine's target. The zero value responds at once with 200.
 type Script struct {
-	Latency time.Duration // minimum time of every answer: 0 to 10 m
+	Latency time.Duration // minimum time of every response: 0 to 10 m
 	Tail    time.Duration // mean of an exponential tail that is added, limited to 20 means: 0 to 1 m
 	// Of 10,000 requests, drawn at random, Failed are answered with 500 and Unknown are never answered. The latter
-	// end at the target's timeout, like every answer that takes longer.
+	// end at the target's timeout, like every response that takes longer.
 	Failed, Unknown uint32
 	// Unsent is how many of 10,000 requests are not sent, as if the load generator had run out of files.
 	Unsent uint32
-	// Stalls delay the answers to all requests that are sent during them until the stall ends; at most 64.
+	// Stalls delay the responses to all requests that are sent during them until the stall ends; at most 64.
 	Stalls []Stall
 	// PanicAt and HangAt are arrivals of a plan, counted from 1, at which Run panics, or hangs and never returns,
 	// not even when stopped (in a World only: the task is lost). 0: never.
@@ -30,7 +30,7 @@ type Script struct {
 // ErrBroken is returned by a Scripted engine whose Script has a BreakAt.
 var ErrBroken = errors.New("scripted engine: broken, as told")
 
-// Stall is a period in which the target answers nothing.
+// Stall is a period in which the target does not respond.
 type Stall struct {
 	From time.Duration // since the plan's start
 	For  time.Duration
@@ -74,14 +74,15 @@ func (s Script) play(random *rand.Rand, start, planned, sent core.Instant, timeo
 			takes = core.Forever
 		}
 	}
-	if takes += s.stallDelay(sent.Sub(start)); takes < 0 || takes > timeout {
+	takes += s.stallDelay(sent.Sub(start))
+	if takes < 0 || takes > timeout {
 		sample.Outcome, sample.Status, sample.Cause, takes = stats.Unknown, 0, CauseTimeout, timeout
 	}
 	sample.End = sent.Add(takes)
 	return sample
 }
 
-// stallDelay returns how long the stalls delay the answer to a request that is sent at this time since the plan's
+// stallDelay returns how long the stalls delay the response to a request that is sent at this time since the plan's
 // start.
 func (s Script) stallDelay(sent time.Duration) (longest time.Duration) {
 	for _, stall := range s.Stalls {

@@ -227,7 +227,8 @@ func (r *play) result(stopped error) error {
 // drain waits for requests in flight for the drain time. It uses no context, because the run's own has ended.
 func (r *play) drain(now core.Instant) {
 	until := now.Add(r.a.Drain)
-	for r.recordEnded(now); len(r.inFlight) > 0 && now < until; now = r.env.Now() {
+	r.recordEnded(now)
+	for ; len(r.inFlight) > 0 && now < until; now = r.env.Now() {
 		wait := min(max(r.Step, r.inFlight[0].End.Sub(now)), until.Sub(now))
 		_ = r.env.Sleep(context.Background(), wait)
 		r.recordEnded(min(r.env.Now(), until))

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// minIteration is the minimum time of an iteration of a scripted user: with a target that answers at once, virtual
+// minIteration is the minimum time of an iteration of a scripted user: with a target that responds at once, virtual
 // time would never advance.
 const minIteration = time.Millisecond
 

@@ -1,10 +1,7 @@
 package load
 
 import (
-	"encoding/json"
-	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -22,7 +19,7 @@ func (t Target) validateSecrets() error {
 	}
 	for _, s := range t.Secrets {
 		if s.Name == "" || s.Value == "" || len(s.Value) > MaxHeader {
-			return invalid("secrets "+quote(s.Name), len(s.Value), "1 to 8192 bytes")
+			return invalidEntry("secrets", s.Name, len(s.Value), "1 to 8192 bytes")
 		}
 	}
 	return nil
@@ -41,43 +38,21 @@ func (t Target) withSecrets(lookup func(name string) (Value, bool)) func(name st
 	}
 }
 
-// Mask returns a text without the target's secrets, also in the forms in which requests have them.
-func (t Target) Mask(text string) string {
-	if len(t.Secrets) == 0 || text == "" {
-		return text
-	}
-	return t.masker().Replace(text)
-}
-
-func (t Target) masker() *strings.Replacer {
-	var forms []string
-	for _, s := range t.Secrets {
-		quoted, _ := json.Marshal(s.Value) // encoding a string cannot fail
-		escaped := (&inJSON{inString: true}).encode(s)
-		forms = append(forms, s.Value, percentEncoded(s.Value), url.QueryEscape(s.Value), url.PathEscape(s.Value),
-			escaped, strings.Trim(string(quoted), `"`))
-	}
-	// The longest first: one secret may be the beginning of another.
-	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
-	var pairs []string
-	for _, form := range slices.Compact(forms) {
-		pairs = append(pairs, form, masked)
-	}
-	return strings.NewReplacer(pairs...)
-}
+// Mask returns a text without the target's secrets, also where they are escaped as in JSON, URLs, forms or HTML.
+func (t Target) Mask(text string) string { return masker(t.Secrets).Replace(text) }
 
 // WithoutSecrets returns a recorder that passes everything on to another one, without the target's secrets: the
-// answers and errors that samples describe may repeat them.
+// responses and errors that samples describe may repeat them.
 func (t Target) WithoutSecrets(to StepRecorder) StepRecorder {
 	if len(t.Secrets) == 0 {
 		return to
 	}
-	return &maskingRecorder{to, t.masker()}
+	return &maskingRecorder{to, masker(t.Secrets)}
 }
 
 type maskingRecorder struct {
 	StepRecorder
-	masker *strings.Replacer
+	masker masker
 }
 
 // Done implements Recorder.
@@ -132,7 +107,7 @@ func (m *maskingRecorder) mask(s Sample) Sample {
 // maskedError is an error whose text has no secrets. The text is made only if it is needed.
 type maskedError struct {
 	error
-	masker *strings.Replacer
+	masker masker
 }
 
 func (e *maskedError) Error() string { return e.masker.Replace(e.error.Error()) }

@@ -1,8 +1,12 @@
 package load_test
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
+	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,4 +34,27 @@ func TestWhatIsRecordedHasNoSecrets(t *testing.T) {
 	}}, got.Causes)
 	require.Equal(t, "login ***", got.Steps[0].Name)
 	require.Same(t, &tally, load.Target{}.WithoutSecrets(&tally), "without secrets it costs nothing")
+}
+
+func TestEscapedSecretsAreMasked(t *testing.T) {
+	const secret = `k/7+"é <&%41😀`
+	target := load.Target{Secrets: []load.Value{{Name: "secrets.A", Value: secret}}}
+	inJSON := func(s string) string {
+		text, err := json.Marshal(s)
+		require.NoError(t, err)
+		return strings.ReplaceAll(string(text[1:len(text)-1]), "/", `\/`)
+	}
+	escapes := []func(string) string{inJSON, url.QueryEscape, url.PathEscape, html.EscapeString}
+	forms := []string{
+		secret, `k\u002F7\u002b\"\u00e9 <&%41\ud83d\uDE00`, `k\x2f7+\"\xc3\xa9 <&%41😀`,
+		`k&sol;7&#43;&quot;&eacute; &#x3C;&amp;%41&#128512;`, `%6b%2f7+"%c3%a9%20<&%2541😀`,
+	}
+	for _, inner := range escapes {
+		for _, outer := range escapes {
+			forms = append(forms, inner(secret), outer(inner(secret)))
+		}
+	}
+	for _, form := range forms {
+		require.Equal(t, `a\/%20 ***, *** &lt;`, target.Mask(`a\/%20 `+form+", "+form+" &lt;"), form)
+	}
 }

@@ -43,7 +43,8 @@ func loadBefore(p load.Plan, elapsed time.Duration) *big.Rat {
 		now.Mul(now, big.NewRat(int64(t), int64(s.For))).Add(now, from)
 		area := now.Add(now, from)
 		sum.Add(sum, area.Mul(area, big.NewRat(int64(t), 2*int64(p.Rate.Per))))
-		if elapsed -= t; elapsed == 0 {
+		elapsed -= t
+		if elapsed == 0 {
 			break
 		}
 	}

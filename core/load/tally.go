@@ -14,6 +14,28 @@ type Tally struct {
 	position atomic.Uint64
 	shards   [8]shard
 	examples examples
+	pooled   map[string]bool // names of the steps that are counted as stats.OtherSteps
+}
+
+// Expect makes the tally count the first stats.MaxSteps steps of a target separately, and the rest together. Without
+// it, the steps that end first in a window take these places, and the totals of any step may be incomplete. It must be
+// called before anything is recorded.
+func (t *Tally) Expect(target Target) {
+	if target.Iteration == nil || len(target.Iteration.Steps) <= stats.MaxSteps {
+		return
+	}
+	t.pooled = map[string]bool{}
+	for i := stats.MaxSteps; i < len(target.Iteration.Steps); i++ {
+		t.pooled[target.Mask(target.Iteration.Steps[i].Name)] = true
+	}
+}
+
+// countedAs returns the name under which a step is counted.
+func (t *Tally) countedAs(step string) string {
+	if t.pooled[step] {
+		return stats.OtherSteps
+	}
+	return step
 }
 
 // shard is used by one goroutine at a time.
@@ -47,7 +69,7 @@ func (t *Tally) Done(sample Sample) {
 func (t *Tally) Step(name string, sample Sample) {
 	measured := sample.Measured()
 	s := t.lock()
-	s.tally.Step(name, measured)
+	s.tally.Step(t.countedAs(name), measured)
 	s.mu.Unlock()
 	t.explain(name, &sample)
 }
@@ -55,7 +77,7 @@ func (t *Tally) Step(name string, sample Sample) {
 // Sending implements RequestRecorder.
 func (t *Tally) Sending(step string) {
 	s := t.lock()
-	s.tally.Started(step)
+	s.tally.Started(t.countedAs(step))
 	s.mu.Unlock()
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,24 +36,25 @@ type Target struct {
 	URL     string // absolute, http or https, as users write it: see ParseURL
 	Headers []Header
 	Body    []byte
-	Timeout time.Duration // from sending to the last byte of the answer; 1 ms to MaxTimeout
-	Provide []Provide     // values to extract from the answers
+	Timeout time.Duration // from sending to the last byte of the response; 1 ms to MaxTimeout
+	Provide []Provide     // values to extract from the responses
 
 	// Redirects is how many redirects are followed for one arrival, at most MaxRedirects, and never to another
-	// host. The answer to the last request counts; requests after the first are counted separately
-	// (stats.Counts.Followed). 0: redirects are not followed, and count as ordinary answers.
+	// host. The response to the last request counts; requests after the first are counted separately
+	// (stats.Counts.Followed). 0: redirects are not followed, and count as ordinary responses.
 	Redirects uint32
-	// RedirectHosts are other hosts that redirects may lead to, such as that of a single sign-on. They do not get the
-	// Authorization, Cookie and Host headers of the target. At most MaxHosts.
+	// RedirectHosts are other hosts that redirects may lead to, such as that of a single sign-on. At most MaxHosts.
+	// After a redirect to another scheme, host or port, the target's credentials are not sent: see
+	// Header.IsCredential.
 	RedirectHosts []string
 	// Resolve replaces the addresses of hosts: "shop.example:443:10.0.0.7" connects to 10.0.0.7 for that host and port.
 	// The certificate is still that of the host. At most MaxHosts.
 	Resolve []string
-	// Retries is how often a request is sent again that got no answer, or one with status 429, 502, 503 or 504: at most
-	// MaxRetries. The last answer counts, with the time of all tries.
+	// Retries is how often a request is sent again that got no response, or one with status 429, 502, 503 or 504: at
+	// most MaxRetries. The last response counts, with the time of all tries.
 	Retries uint32
 	// Proxy is the URL of an HTTP proxy, with user and password if it wants them: "http://127.0.0.1:3128". "": none.
-	// Resolve has no effect with it.
+	// A Proxy-Authorization among the Headers goes to the proxy only. Resolve has no effect with a proxy.
 	Proxy    string
 	Insecure bool   // accept any certificate of the target
 	CA       []byte // PEM certificates to trust in addition to the system's; at most MaxCA bytes
@@ -63,10 +65,10 @@ type Target struct {
 	// Connections is the maximum of open connections of each worker core to one host and port. A request that has to
 	// wait for one is sent late; after Timeout it is not sent (stats.NoResources). 0: as many as are in flight.
 	Connections uint32
-	// MaxAnswer is how many bytes of an answer's body are read; the connection of a longer one is closed. 0: 64 MiB,
+	// MaxAnswer is how many bytes of a response's body are read; the connection of a longer one is closed. 0: 64 MiB,
 	// which is also the maximum.
 	MaxAnswer uint32
-	Checks    []Check // what an answer must be like to be OK; at most MaxChecks
+	Checks    []Check // what a response must be like to be OK; at most MaxChecks
 	// TypedBody is set if Body is JSON in which a placeholder that is all of a value stands for one of any type: see
 	// Fill.
 	TypedBody bool
@@ -78,6 +80,11 @@ type Target struct {
 	// Secrets are values for placeholders that must not be shown anywhere: results and logs have the placeholder. See
 	// Mask.
 	Secrets []Value
+
+	// Allowed restricts the hosts and networks to which any request of the target may connect, in addition to the
+	// worker's own rules; package targets has the syntax. A gate sets it from its policy. Empty: no restriction.
+	// The steps of an iteration have that of its target, not their own.
+	Allowed []string
 }
 
 // HTTPVersion is the version of HTTP that requests use.
@@ -105,6 +112,18 @@ func (t Target) KeyPair() (pair tls.Certificate, err error) {
 
 // Header is one header line. A name may occur several times.
 type Header struct{ Name, Value string }
+
+// IsCredential reports whether the header's name suggests that it grants access, like Authorization, Cookie or
+// X-Api-Key. Results do not show its value, and redirects do not take it to another origin.
+func (h Header) IsCredential() bool {
+	name := strings.ToLower(h.Name)
+	switch name {
+	case "authorization", "proxy-authorization", "cookie", "set-cookie":
+		return true
+	}
+	words := []string{"token", "secret", "password", "api-key", "apikey", "signature", "session"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
+}
 
 // Fields implements wire.Message.
 func (t *Target) Fields(c *wire.Coder) {
@@ -135,6 +154,7 @@ func (t *Target) requestFields(c *wire.Coder) {
 	c.Strings(18, &t.Resolve)
 	c.String(19, &t.Proxy)
 	wire.Enum(c, 20, &t.Retries)
+	c.Strings(21, &t.Allowed)
 }
 
 // Fields implements wire.Message.
@@ -268,19 +288,18 @@ func (t Target) validateCA() error {
 
 // validate refuses headers that would be sent differently than written, or twice.
 func (h Header) validate() error {
-	field := func() string { return "header " + quote(h.Name) } // each request with placeholders is validated
 	if !isToken(h.Name) {
-		return invalid(field(), quote(h.Name), "a header name")
+		return invalidEntry("header", h.Name, quote(h.Name), "a header name")
 	}
 	if len(h.Name)+len(h.Value) > MaxHeader {
-		return invalid(field(), len(h.Name)+len(h.Value), "at most 8192 bytes")
+		return invalidEntry("header", h.Name, len(h.Name)+len(h.Value), "at most 8192 bytes")
 	}
 	if strings.ContainsFunc(h.Value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }) {
-		return invalid(field(), quote(h.Value), "a value without control characters")
+		return invalidEntry("header", h.Name, quote(h.Value), "a value without control characters")
 	}
 	for _, own := range []string{"Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade"} {
 		if strings.EqualFold(h.Name, own) {
-			return invalid(field(), quote(h.Value), "no header that the connection itself decides")
+			return invalidEntry("header", h.Name, quote(h.Value), "no header that the connection itself decides")
 		}
 	}
 	return nil

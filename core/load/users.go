@@ -32,7 +32,7 @@ func (p Plan) highest() (rate uint64) {
 	return rate
 }
 
-// Uncounted reports whether the number of arrivals depends on how fast the target answers: in a closed plan without
+// Uncounted reports whether the number of arrivals depends on how fast the target responds: in a closed plan without
 // Iterations.
 func (p Plan) Uncounted() bool { return p.Closed && p.Iterations == 0 }
 
@@ -95,7 +95,8 @@ func (p Plan) userFrom(user uint64, elapsed time.Duration) (from time.Duration, 
 				return begins + time.Duration(t), true
 			}
 		case s.To > user: // it rises
-			if t = max(t, product{user - s.From, length}.value().div(s.To-s.From)+1); t < length {
+			t = max(t, product{user - s.From, length}.value().div(s.To-s.From)+1)
+			if t < length {
 				return begins + time.Duration(t), true
 			}
 		}
@@ -160,7 +161,8 @@ func (c *Crowd) number(user uint32) uint64 {
 
 // Update follows new changes of the plan. It must be called before Next whenever time has passed.
 func (c *Crowd) Update(now core.Instant) {
-	if c.elapsed = now.Sub(c.start); c.changes != nil {
+	c.elapsed = now.Sub(c.start)
+	if c.changes != nil {
 		c.plan.Changes = c.changes(0)
 	}
 }

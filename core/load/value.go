@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Bounds of the values that answers provide.
+// Bounds of the values that responses provide.
 const (
 	MaxProvides  = 64       // values of one target
 	MaxValueName = 64       // bytes
@@ -17,7 +17,7 @@ const (
 	MaxValues    = 16 << 10 // bytes of all names and values that a job passes on
 )
 
-// Value is a value from a target's answers, for the targets of later workflows.
+// Value is a value from a target's responses, for the targets of later workflows.
 type Value struct {
 	Name, Value string
 	// JSON is set if the value was no text in JSON: it is a number, true, false, null, an object or a list.
@@ -31,14 +31,14 @@ func (v *Value) Fields(c *wire.Coder) {
 	c.Bool(3, &v.JSON)
 }
 
-// Provide selects a part of an answer, a header or a place in a JSON body, that is passed on under a name. It is
-// taken from the first OK answer of an attempt that has it.
+// Provide selects a part of a response, a header or a place in a JSON body, that is passed on under a name. It is
+// taken from the first OK response of an attempt that has it.
 type Provide struct {
 	Name    string // letters, digits, '_' and '-'
 	Header  string // a header's name, or
 	Pointer string // a JSON pointer (RFC 6901): "/user/token", or
 	Path    string // a JSONPath (RFC 9535), whose first result is taken: "$.items[?@.price < 10].id", or
-	Cookie  string // the name of a cookie that the answer sets, or
+	Cookie  string // the name of a cookie that the response sets, or
 	Pattern string // a regular expression for the body: its first group, or all that it matches
 }
 
@@ -59,25 +59,26 @@ func (p Provide) validate() error {
 	given := ""
 	for _, place := range []string{p.Header, p.Pointer, p.Path, p.Cookie, p.Pattern} {
 		if place != "" && given != "" || len(place) > MaxHeader {
-			return invalid("provide "+quote(p.Name), quote(given+place), "one place, of at most 8192 bytes")
+			return invalidEntry("provide", p.Name, quote(given+place), "one place, of at most 8192 bytes")
 		}
 		given += place
 	}
 	if given == "" {
-		return invalid("provide "+quote(p.Name), quote(given), "a place in the answer: a header, a cookie, a JSON "+
-			"pointer or path, or a regular expression")
+		return invalidEntry("provide", p.Name, quote(given), "a place in the response: a header, a cookie, "+
+			"a JSON pointer or path, or a regular expression")
 	}
 	if p.Header != "" && !isToken(p.Header) {
-		return invalid("provide "+quote(p.Name), quote(p.Header), "a header name")
+		return invalidEntry("provide", p.Name, quote(p.Header), "a header name")
 	}
 	if p.Pointer != "" && p.Pointer[0] != '/' {
-		return invalid("provide "+quote(p.Name), quote(p.Pointer), "a JSON pointer, such as /user/token")
+		return invalidEntry("provide", p.Name, quote(p.Pointer), "a JSON pointer, such as /user/token")
 	}
 	if _, err := jsonpath.Parse(p.Path); p.Path != "" && err != nil {
-		return invalid("provide "+quote(p.Name), quote(p.Path), "a JSONPath, such as $.items[0].id ("+err.Error()+")")
+		return invalidEntry("provide", p.Name, quote(p.Path),
+			"a JSONPath, such as $.items[0].id ("+err.Error()+")")
 	}
 	if _, err := regexp.Compile(p.Pattern); err != nil {
-		return invalid("provide "+quote(p.Name), quote(p.Pattern), "a regular expression ("+err.Error()+")")
+		return invalidEntry("provide", p.Name, quote(p.Pattern), "a regular expression ("+err.Error()+")")
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func TestWhatATargetProvidesIsChecked(t *testing.T) {
 	for want, provide := range map[string][]load.Provide{
 		"provide.name":           {{Name: "a b", Header: "X"}},
 		"1 to 64 letters":        {{Name: strings.Repeat("x", 65), Header: "X"}},
-		"a place in the answer":  {{Name: "a"}},
+		"a place in the response":  {{Name: "a"}},
 		"one place":              {{Name: "a", Header: "X", Pattern: "/x"}},
 		"a JSONPath, such as":    {{Name: "a", Path: "$["}},
 		"a regular expression (": {{Name: "a", Pattern: "("}},

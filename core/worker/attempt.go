@@ -34,7 +34,7 @@ type attempt struct {
 	recorded    stats.Tally  // recorded since the last call of absorb; empty in between
 	window      int64        // the window of the last call of absorb
 	hasSteps    bool         // its engine has recorded steps, or requests of iterations
-	hasFailures bool         // it has recorded failures with their answers
+	hasFailures bool         // it has recorded failures with their replies
 	deadline    atomic.Int64 // core.Instant
 	began       core.Instant
 	lease       *lease
@@ -83,6 +83,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		worker: w, run: run, outbox: outbox, windows: run.Windows, clock: clock,
 		window: run.Windows.Index(clock.At(time.Duration(now))), began: now, lease: lease, cancel: cancel,
 	}
+	a.tally.Expect(run.Target)
 	a.callContext, a.forget = w.env.WithCancel(w.ctx)
 	a.deadline.Store(int64(now.Add(run.Deadline)))
 	a.changes.offer(run.Plan.Changes)
@@ -154,7 +155,8 @@ func (a *attempt) finish(err error) {
 	if plan.Uncounted() || plan.Changed() && !plan.Closed {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
 	}
-	if a.remainder = a.remainder && hasRest; a.remainder {
+	a.remainder = a.remainder && hasRest
+	if a.remainder {
 		a.outbox.Leave(now)
 	} else {
 		_ = a.outbox.Skip(now, stats.Cancelled, left) // cannot fail: left is part of the plan
@@ -204,7 +206,7 @@ func (a *attempt) absorb(now core.Instant) {
 	for i := range a.recorded.Failures {
 		a.hasFailures = true
 		failure := &a.recorded.Failures[i]
-		failure.At = a.clock.At(time.Duration(failure.At)) // a tally has only the steady clock
+		failure.At = a.clock.At(time.Duration(failure.At)) // a tally has only the monotonic clock
 	}
 	a.worker.requests.add(a.recorded.InRequests().Counts)
 	at := a.clock.At(time.Duration(now))

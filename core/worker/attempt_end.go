@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// running returns the answer to a manager's run request. An attempt with a remainder is not reported as ended
+// running returns the reply to a manager's run request. An attempt with a remainder is not reported as ended
 // before all its entries are durable: a successor's start depends on them.
 func (a *attempt) running() protocol.Running {
 	if !a.hasEnded() || a.remainder && !a.outbox.Done() {
@@ -44,14 +44,14 @@ func (w *Worker) reportRemainders() {
 		switch {
 		case a.state != stateDraining:
 		case a.stream.isClosed():
-			a.moveTo(stateReported) // the answer to the close reports everything
+			a.moveTo(stateReported) // the reply to the close reports everything
 		case a.outbox.Done():
 			a.reportEnd()
 		}
 	}
 }
 
-// reportCounts answers a close with the total counts of what the attempt ran. They exclude the remainder of the
+// reportCounts replies to a close with the total counts of the attempt. They exclude the remainder of the
 // plan, which is no longer this attempt's, even if a final entry that was not taken had accounted for it.
 func (a *attempt) reportCounts() {
 	refused := protocol.Refused{
@@ -64,7 +64,7 @@ func (a *attempt) reportCounts() {
 }
 
 // callUntilAnswered repeats a call to the manager until it is answered, by a result or a refusal, or the attempt is
-// forgotten. After an answer the streams task runs done.
+// forgotten. After a reply the streams task runs done.
 func (a *attempt) callUntilAnswered(method string, request wire.Message, done func()) {
 	w := a.worker
 	err := w.retries.Call(a.callContext, w.env, func(ctx context.Context) error {

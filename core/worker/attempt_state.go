@@ -6,7 +6,7 @@ type attemptState uint8
 const (
 	// stateRunning: its engine runs.
 	stateRunning attemptState = iota
-	// stateStopping: its engine was requested to stop, and may still wait for answers to its requests.
+	// stateStopping: its engine was requested to stop, and may still wait for replies to its requests.
 	stateStopping
 	// stateDraining: its engine has ended and left a remainder of the plan. The manager is informed once the gate has
 	// all entries, because the start of a successor depends on them.

@@ -22,13 +22,13 @@ type Config struct {
 	Heartbeat   time.Duration // 10 ms to 1 min
 	Dead        time.Duration // load stops this time plus Grace after the last answered heartbeat: from 3 heartbeats
 	Grace       time.Duration // 0 to 10 min
-	Drain       time.Duration // for answers in flight when an attempt is stopped: 0 to 1 min
+	Drain       time.Duration // for replies in flight when an attempt is stopped: 0 to 1 min
 	Resend      time.Duration // time without progress before entries are sent again: 10 ms to 1 min
 	Retention   time.Duration // of entries that were not taken, after the end of their attempt: 0 to 24 h
 	Remember    time.Duration // how long ended attempts are remembered, to refuse late run requests: 1 s to 24 h
 	Buffer      int           // entries of a stream that are sent but not durable, and as many unsent: 2 to 1,024
 	Commands    int           // queue of commands for the worker's task: 16 to 65,536
-	CallTimeout time.Duration // for one answer of the manager: 10 ms to 1 min
+	CallTimeout time.Duration // for one reply of the manager: 10 ms to 1 min
 	RetryMost   time.Duration // maximum wait before a call is repeated: 1 ms to 1 min
 	MaxInFlight int           // unanswered requests of one attempt: 1 to 100,000
 	// StopWithin bounds the shutdown: half of it for attempts to finish, the rest to hand them over. 0 to 10 min; 0
@@ -48,7 +48,7 @@ const (
 // maxBuffered bounds the memory of one attempt's entries that the gate does not have yet, in bytes.
 const maxBuffered = 8 << 20
 
-// heartbeatsPerSilence is the minimum number of heartbeats in the time that an attempt may run without an answer.
+// heartbeatsPerSilence is the minimum number of heartbeats in the time that an attempt may run without a reply.
 const heartbeatsPerSilence = 3
 
 // Engine is a kind of load that a worker can run. Jobs select it by Name.

@@ -18,7 +18,7 @@ import (
 type connection struct {
 	registered bool
 	broken     bool          // a heartbeat was not answered: reports may be lost, too
-	failed     int           // calls since the last answer
+	failed     int           // calls since the last reply
 	gateBoot   uint64        // of the gate for which the last manager that answered leads
 	term       uint64        // in which it leads
 	interval   time.Duration // between heartbeats, as set by the manager
@@ -49,7 +49,7 @@ func (w *Worker) heartbeatLoop() {
 		default:
 			w.answered(&c, sent, &reply)
 			if leaving && !reply.Assigned {
-				w.commands.Do(func() { w.dismissed = true }) // otherwise the next answer does it
+				w.commands.Do(func() { w.dismissed = true }) // otherwise the next reply does it
 			}
 		}
 		interval := w.leases.interval(c.interval)
@@ -67,7 +67,7 @@ func (w *Worker) heartbeatLoop() {
 	}
 }
 
-// managerFailed handles a call that no manager answered as the one that leads. With several managers, the next call
+// managerFailed handles a call that no manager replied to as the leader. With several managers, the next call
 // goes to another one.
 func (w *Worker) managerFailed(c *connection, err error) {
 	c.failed++
@@ -86,7 +86,7 @@ func (w *Worker) managerFailed(c *connection, err error) {
 	}
 }
 
-// answered handles the manager's answer to a registration or heartbeat that was sent at the instant sent.
+// answered handles the manager's reply to a registration or heartbeat that was sent at the instant sent.
 func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.ManagerReply) {
 	c.failed, c.gateBoot, c.term = 0, reply.GateBoot, reply.Term
 	w.contact.Answered(w.env)
@@ -116,7 +116,7 @@ func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 		return // an older manager, which must be configured with the same times
 	}
 	own := w.config.Dead + w.config.Grace
-	interval := min(reply.Heartbeat, reply.Silence/minHeartbeats) // or one slow answer would stop the load
+	interval := min(reply.Heartbeat, reply.Silence/minHeartbeats) // or one slow reply would stop the load
 	differs := reply.Heartbeat != w.config.Heartbeat || reply.Silence != own
 	if differs && (interval != c.interval || reply.Silence != c.silence) {
 		w.env.Log().Warn(fmt.Sprintf("the manager's times apply: a heartbeat every %v, and load stops after %v "+
@@ -126,7 +126,7 @@ func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 	c.interval, c.silence = interval, reply.Silence
 }
 
-// minHeartbeats is the smallest number of heartbeats that a worker sends before its load stops without an answer,
+// minHeartbeats is the smallest number of heartbeats that a worker sends before its load stops without a reply,
 // whatever its manager's times are.
 const minHeartbeats = 3
 
@@ -145,7 +145,7 @@ func (w *Worker) renewLeases(sent core.Instant) {
 	})
 }
 
-// stopWithoutGate stops the load that was running when a heartbeat was sent to which the manager answered that it
+// stopWithoutGate stops the load that was running when a heartbeat was sent to which the manager responded that it
 // has no gate. Load that started since was requested by a gate that has returned.
 func (w *Worker) stopWithoutGate(sent core.Instant) {
 	for _, a := range w.attempts {
@@ -158,7 +158,7 @@ func (w *Worker) stopWithoutGate(sent core.Instant) {
 // callManager makes one call: a registration, or a heartbeat.
 func (w *Worker) callManager(c *connection) (protocol.ManagerReply, error) {
 	timeout := c.interval
-	if !c.registered && len(w.managers.all) == 1 { // several are tried in turn, until one answers that it leads
+	if !c.registered && len(w.managers.all) == 1 { // several are tried in turn, until one replies that it leads
 		timeout = role.RegistrationTimeout(c.interval, w.config.RetryMost, c.failed)
 	}
 	ctx, cancel := rpc.WithTimeout(w.env, w.ctx, timeout)

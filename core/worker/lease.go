@@ -35,7 +35,7 @@ func (l *leases) silent(now core.Instant) time.Duration {
 	return now.Sub(core.Instant(l.answered.Load()))
 }
 
-// grant begins a lease. It returns nil if no manager has answered for the silence.
+// grant begins a lease. It returns nil if no manager has responded for the silence.
 func (l *leases) grant(now core.Instant, silence time.Duration) *lease {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,7 +60,7 @@ func (l *leases) holds(x *lease, now core.Instant) bool {
 	return l.silent(now) < x.silence && !x.ended.Load()
 }
 
-// renew records an answered heartbeat. It reports whether the answer came too late for some leases, which it has
+// renew records an answered heartbeat. It reports whether the reply came too late for some leases, which it has
 // then ended.
 func (l *leases) renew(now, sent core.Instant) (late bool) {
 	l.mu.Lock()
@@ -83,7 +83,7 @@ func (l *leases) revoke() {
 }
 
 // interval returns the time between heartbeats: wanted, or less if the leases would otherwise not survive an
-// occasional lost answer.
+// occasional lost reply.
 func (l *leases) interval(wanted time.Duration) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -21,7 +21,10 @@ func TestALeaseHoldsUntilNoHeartbeatWasAnsweredForItsSilence(t *testing.T) {
 	require.True(t, l.renew(5*second, 4*second), "too late for one")
 	require.False(t, l.holds(short, 5*second), "and it stays ended")
 	require.True(t, l.holds(long, 5*second))
-	require.False(t, l.renew(6*second, 6*second) && !l.holds(long, 6*second))
+	l.release(short)
+	require.False(t, l.renew(6*second, 6*second), "in time for the one that is left")
+	require.True(t, l.holds(long, 16*second-1))
+	require.False(t, l.holds(long, 16*second))
 	require.Nil(t, l.grant(9*second, 3*time.Second), "nobody has answered for that long")
 	require.NotNil(t, l.grant(9*second-1, 3*time.Second))
 	l.revoke()
@@ -71,7 +74,7 @@ func TestHeartbeatsComeAtTheManagersInterval(t *testing.T) {
 	})
 }
 
-func TestLoadStopsWhenNoGateAnswersTheManagerAndItsRestIsAnothers(t *testing.T) {
+func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(2 * time.Second)

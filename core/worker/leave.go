@@ -51,7 +51,7 @@ func (w *Worker) leave(now core.Instant) {
 	}
 }
 
-// answersWaitedFor is how many heartbeats without an answer a worker sends before it ends without one.
+// answersWaitedFor is how many heartbeats without a reply a worker sends before it ends without one.
 const answersWaitedFor = 2
 
 // untilManagerGivenUp returns how long an idle worker that leaves still waits for its manager. Until that one knows of
@@ -68,7 +68,7 @@ func (w *Worker) untilManagerGivenUp(now core.Instant) time.Duration {
 	return max(answered.Add(answersWaitedFor*w.config.Heartbeat).Sub(now), 0)
 }
 
-// decline returns the answer of a worker that is leaving to a run request: nothing was done, everything remains.
+// decline returns the reply of a worker that is leaving to a run request: nothing was done, everything remains.
 func (w *Worker) decline(stream stats.Stream) protocol.Running {
 	w.counters.runsDeclined.Add(1)
 	how := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}

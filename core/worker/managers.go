@@ -29,11 +29,11 @@ func (m *managers) describe() core.Address {
 	return core.Address(strings.Join(names, " or "))
 }
 
-// errOutdated means that a manager answered as if it led, although another one has begun to lead since: it has not
+// errOutdated means that a manager responded as if it led, although another one has begun to lead since: it has not
 // heard of that yet.
 var errOutdated = errors.New("another manager leads by now")
 
-// isOutdated reports whether the answer is of a manager that led before the last one that answered.
+// isOutdated reports whether the reply is of a manager that led before the last one that answered.
 func (c *connection) isOutdated(reply *protocol.ManagerReply) bool {
 	return reply.GateBoot == c.gateBoot && reply.Term < c.term
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// handleRun accepts an attempt or refuses it with the reason. A repeated request gets the same answer while the
+// handleRun accepts an attempt or refuses it with the reason. A repeated request gets the same reply while the
 // attempt runs, and afterwards how it ended.
 func (w *Worker) handleRun(_ core.Address, in *protocol.Run, r rpc.Responder) {
 	w.commands.Answer(r, func() {

@@ -46,7 +46,7 @@ type Worker struct {
 	tombstones    tombstones // jobs that were stopped, and attempts that were forgotten
 	leaving       role.Shutdown
 	leftAt        core.Instant // when the shutdown was requested
-	dismissed     bool         // since then, the manager has answered that it needs nothing more of this worker
+	dismissed     bool         // since then, the manager has responded that it needs nothing more of this worker
 	idle          bool         // its last attempt was over, and the manager was sent a heartbeat at once
 	replaced      bool         // another process has its name
 	level         backpressure.Level

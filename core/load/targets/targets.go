@@ -24,6 +24,7 @@ import (
 type Rules struct {
 	hosts    []string // in lower case and ASCII; ".example.com" stands for every name below it
 	networks []netip.Prefix
+	job      *Rules // a second list that must allow a target, too: see Narrow
 }
 
 // maxEntries bounds a list of rules: each connection is compared with all of them.
@@ -56,6 +57,24 @@ func Parse(list []string) (Rules, error) {
 		r.hosts = append(r.hosts, host)
 	}
 	return r, nil
+}
+
+// Narrow returns rules that allow only what both r and the list of a job allow. r may be nil, which allows every
+// target. With an empty list it returns r.
+func (r *Rules) Narrow(list []string) (*Rules, error) {
+	if len(list) == 0 {
+		return r, nil
+	}
+	job, err := Parse(list)
+	if err != nil {
+		return nil, fmt.Errorf("the job's allowed targets: %w", err)
+	}
+	var both Rules
+	if r != nil {
+		both = *r
+	}
+	both.job = &job
+	return &both, nil
 }
 
 // unmapped returns a network of IPv4 addresses that is written as one of IPv6 (::ffff:10.0.0.0/104) as one of IPv4.
@@ -105,12 +124,16 @@ type NotAllowedError struct {
 	Host     string
 	Address  netip.Addr
 	Reserved string // what kind of address it is, if it is reserved
+	ByPolicy bool   // the worker allows it, but the gate's policy for the job does not
 }
 
 func (e *NotAllowedError) Error() string {
 	target := e.Host
 	if address := e.Address.String(); address != strings.Trim(e.Host, "[]") {
 		target += " (" + address + ")"
+	}
+	if e.ByPolicy {
+		return fmt.Sprintf("the target %s is not allowed: the gate's policy does not list it for this team", target)
 	}
 	if e.Reserved != "" {
 		return fmt.Sprintf("the target %s is not allowed: it is %s, which the worker's --allow-targets must list",
@@ -132,14 +155,24 @@ func (r Rules) Check(host string, address netip.Addr) error {
 			}
 		}
 	}
-	if r.isEmpty() || r.listsName(host) || r.lists(address.Unmap(), netip.Prefix{}) {
-		return nil
+	if !r.admits(host, address) {
+		return &NotAllowedError{Host: host, Address: address}
 	}
-	return &NotAllowedError{Host: host, Address: address}
+	if r.job != nil && !r.job.admits(host, address) {
+		return &NotAllowedError{Host: host, Address: address, ByPolicy: true}
+	}
+	return nil
+}
+
+// admits reports whether this one list is empty, or has the host or the address.
+func (r Rules) admits(host string, address netip.Addr) bool {
+	return r.isEmpty() || r.listsName(host) || r.lists(address.Unmap(), netip.Prefix{})
 }
 
 // NeedsAddress reports whether the decision about a host name depends on its address, apart from reserved ones.
-func (r Rules) NeedsAddress(host string) bool { return !r.isEmpty() && !r.listsName(host) }
+func (r Rules) NeedsAddress(host string) bool {
+	return !r.isEmpty() && !r.listsName(host) || r.job != nil && r.job.NeedsAddress(host)
+}
 
 func (r Rules) isEmpty() bool { return len(r.hosts)+len(r.networks) == 0 }
 
