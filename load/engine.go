@@ -74,7 +74,8 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 			cause := causeNoRow
 			if row, ok := iteration.Rows.Row(arrival.Number); ok {
 				read, err := table.Row(row)
-				if user.row, cause = &read, ""; err != nil {
+				user.row, cause = &read, ""
+				if err != nil {
 					cause = firstLine(err)
 				}
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// excerpt is the beginning of an answer's body, as far as the function has read it.
+// excerpt is the beginning of a response's body, as far as the function has read it.
 type excerpt struct {
 	io.ReadCloser
 	requests *requests // its lock guards the rest
@@ -27,7 +27,7 @@ func (e *excerpt) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// keepBody keeps what the function reads of an answer that will be shown as a failure.
+// keepBody keeps what the function reads of a response that will be shown as a failure.
 func (r *requests) keepBody(e *exchange, answer *http.Response) {
 	if r.explains == nil || answer.StatusCode < http.StatusBadRequest ||
 		!r.explains.WantsExchange("", stats.Failed, answer.StatusCode, "") {
@@ -39,7 +39,7 @@ func (r *requests) keepBody(e *exchange, answer *http.Response) {
 	answer.Body = e.body
 }
 
-// explain returns the sample of a request with its answer, if that is wanted. Called under the lock.
+// explain returns the sample of a request with its response, if that is wanted. Called under the lock.
 func (r *requests) explain(e *exchange) load.Sample {
 	s := e.Sample
 	if r.explains == nil || !r.explains.WantsExchange("", s.Outcome, s.Status, s.Cause) {

@@ -14,7 +14,7 @@ import (
 // requests counts what one iteration sends: each request of User.HTTP, and each step that sends none of these, because
 // it speaks another protocol. If there is neither, the iteration itself is one request.
 //
-// A request is recorded when the next one begins, or the iteration ends: a function may find out later that an answer
+// A request is recorded when the next one begins, or the iteration ends: a function may find out later that a response
 // is wrong, and that is a failure of the request.
 type requests struct {
 	env      core.Env
@@ -32,10 +32,10 @@ type requests struct {
 // exchange is one request of User.HTTP, with the redirects that it follows.
 type exchange struct {
 	load.Sample
-	request  *http.Request // the latest, as the answer
+	request  *http.Request // the latest, as the response
 	answer   *http.Response
-	body     *excerpt // of the answer; nil if it is not kept
-	finished bool     // the answer was read
+	body     *excerpt // of the response; nil if it is not kept
+	finished bool     // the response was read
 }
 
 // start counts a request that is being sent. It returns the exchange that it belongs to.
@@ -62,7 +62,7 @@ func (r *requests) start(request *http.Request) *exchange {
 	return e
 }
 
-// answered records the header of an answer, or why there is none.
+// answered records the header of a response, or why there is none.
 func (r *requests) answered(ctx context.Context, e *exchange, answer *http.Response, err error) {
 	now := r.env.Now()
 	r.mu.Lock()
@@ -79,7 +79,7 @@ func (r *requests) answered(ctx context.Context, e *exchange, answer *http.Respo
 	}
 }
 
-// read records that the body of an answer was read, or closed.
+// read records that the body of a response was read, or closed.
 func (r *requests) read(e *exchange) {
 	now := r.env.Now()
 	r.mu.Lock()
@@ -135,8 +135,8 @@ func (r *requests) step(name string, before int, s load.Sample) {
 	r.blame(s)
 }
 
-// blame makes the latest request fail like the function that has found its answer wrong, unless another one has failed.
-// Called under the lock.
+// blame makes the latest request fail like the function that has found its response wrong, unless another one has
+// failed. Called under the lock.
 func (r *requests) blame(s load.Sample) {
 	for _, e := range r.open {
 		r.failed = r.failed || e.finished && e.Outcome != stats.OK
@@ -162,7 +162,7 @@ func (r *requests) end(whole load.Sample) {
 	defer r.mu.Unlock()
 	r.blame(whole)
 	for _, e := range r.open {
-		if e.End == 0 { // a goroutine of the function still waits for the answer
+		if e.End == 0 { // a goroutine of the function still waits for the response
 			e.End, e.Outcome, e.Cause = whole.End, stats.Unknown, causeAbandoned
 		}
 		r.record(r.explain(e))
@@ -197,7 +197,7 @@ func (b bound) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// countedBody is the body of an answer. It reports when it was read or closed.
+// countedBody is the body of a response. It reports when it was read or closed.
 type countedBody struct {
 	io.ReadCloser
 	ended func()

@@ -24,12 +24,12 @@ const (
 var blocked atomic.Int64
 
 // alarm wakes the pacer. Go's own timers have a resolution of about a millisecond when a process has nothing else to
-// do (golang/go#44343). The system's timerfd wakes it within tens of microseconds, and takes no processor time until
+// do (golang/go#44343). The system's timerfd wakes it within tens of microseconds, and takes no CPU time until
 // then.
 //
 // To wait for it like for a connection costs Go's scheduler more than the sleep itself. So in short sleeps the pacer
 // blocks in the system call, and keeps its thread and its place in the scheduler (a P). At least one P always remains
-// for answers that arrive meanwhile.
+// for responses that arrive meanwhile.
 type alarm struct {
 	env core.Env
 	fd  int
@@ -85,7 +85,8 @@ func (a *alarm) block(d time.Duration) bool {
 	}
 	began := time.Now()
 	runtime.Gosched() // the arrivals that were just released run first: they have to wait for this P
-	if d -= time.Since(began); d <= 0 {
+	d -= time.Since(began)
+	if d <= 0 {
 		return true
 	}
 	if !set(a.blocking, d) {

@@ -71,7 +71,8 @@ func pace(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder
 			}
 			n := min(due, MaxBurst)
 			release(n, pacer, to, workers)
-			if due -= n; due == 0 {
+			due -= n
+			if due == 0 {
 				break
 			}
 		}

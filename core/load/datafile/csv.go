@@ -69,6 +69,10 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 	}
 	l, body, err = titled(all, options.Columns)
 	l.separator = separator
+	if err == nil && options.Warn != nil && beginsWithUnits(body) {
+		options.Warn(&Error{Line: body[0].line, Text: "this row is sent as data, but has text where all others have " +
+			"numbers: remove it if it has units or descriptions"})
+	}
 	return l, body, err
 }
 

@@ -29,6 +29,8 @@ type Options struct {
 	Separator rune     // by default the one with which the rows have the same number of values
 	// KeepCommas leaves 12,50 as it is in a file that is separated by semicolons.
 	KeepCommas bool
+	// Warn is called for a row that is read as data, but looks like something else. It may be nil.
+	Warn func(*Error)
 }
 
 // Error is why a file cannot be read.

@@ -219,3 +219,18 @@ func TestThousandsHaveNoSeparatorsInRequests(t *testing.T) {
 		require.Equal(t, [][]string{{"a", "1234.50"}, {"b", "2"}}, got.Rows, text)
 	}
 }
+
+func TestARowOfUnitsIsReported(t *testing.T) {
+	for text, line := range map[string]int{
+		"item,weight,price\n,kg,EUR\nnut,1,2.5\nbolt,3,4\n":  2,
+		"Stock\n\nitem;weight\ntext;[kg]\nnut;1,5\nbolt;3\n": 4,
+		"item,weight\nnut,1\nbolt,3\npin,4\n":                0,
+		"item,size\nnut,S\nbolt,M\npin,4\n":                  0,
+		"id,size\n1,XL\n2,40\n3,42\n":                        0,
+	} {
+		warned := 0
+		_, err := datafile.Parse([]byte(text), datafile.Options{Warn: func(e *datafile.Error) { warned = e.Line }})
+		require.NoError(t, err, text)
+		require.Equal(t, line, warned, text)
+	}
+}

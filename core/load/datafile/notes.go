@@ -62,22 +62,30 @@ func isSetApart(all []row, n int) bool {
 	if gap || len(all[n-1].values) == 1 && len(all[n].values) > 2 {
 		return true
 	}
-	for _, column := range filled(all[n]) {
-		values := 0
-		for _, r := range all[n+1:] {
-			if column >= len(r.values) || r.values[column] == "" {
-				continue
-			}
-			if values++; !noName.MatchString(r.values[column]) {
-				values = 0
-				break
-			}
-		}
-		if values > 0 {
-			return true
-		}
+	return slices.ContainsFunc(filled(all[n]), func(column int) bool { return countData(all[n+1:], column) > 0 })
+}
+
+// beginsWithUnits reports whether the first row of a table's body seems to describe the columns: it has no number, date
+// or address, and a column in which it has text has nothing but these in at least two rows below.
+func beginsWithUnits(body []row) bool {
+	if len(body) == 0 || hasData(body[0]) {
+		return false
 	}
-	return false
+	return slices.ContainsFunc(filled(body[0]), func(column int) bool { return countData(body[1:], column) >= 2 })
+}
+
+// countData returns how many values a column has, or 0 if one of them could be a name.
+func countData(all []row, column int) (n int) {
+	for _, r := range all {
+		if column >= len(r.values) || r.values[column] == "" {
+			continue
+		}
+		if !noName.MatchString(r.values[column]) {
+			return 0
+		}
+		n++
+	}
+	return n
 }
 
 // noName matches values that are not the name of a column: numbers, dates, and addresses of mail and pages.

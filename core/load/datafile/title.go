@@ -27,7 +27,8 @@ func titled(all []row, named []string) (l layout, below []row, err error) {
 	}
 	columns := make([]string, width)
 	for i := range columns {
-		if columns[i] = strings.TrimSpace(first.values[i]); columns[i] == "" && !emptyColumn(all, i) {
+		columns[i] = strings.TrimSpace(first.values[i])
+		if columns[i] == "" && !emptyColumn(all, i) {
 			return l, nil, errorAt(first.line, "column %d has no name: the first row must name every column; for a "+
 				"file without such a row, give the names as columns", i+1)
 		}

@@ -72,7 +72,8 @@ func Parse(text string) (e Expression, known bool, err error) {
 	arguments = strings.TrimSpace(strings.TrimSuffix(arguments, ")"))
 	switch name {
 	case "uuid":
-		if e.kind = sameUUID; isCall {
+		e.kind = sameUUID
+		if isCall {
 			e.kind = newUUID
 		}
 		err = without(arguments, "uuid, or uuid() for another one at each place")

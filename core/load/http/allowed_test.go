@@ -4,12 +4,14 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/targets"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -77,4 +79,28 @@ func TestANameIsDecidedByItsAddresses(t *testing.T) {
 		require.Equal(t, allowed, c.CheckTarget(t.Context(), r) == nil)
 		c.Close()
 	}
+}
+
+// The job may connect to 127.0.0.1 only by the name localhost, and the worker to everything.
+func TestTheListOfAJobHoldsForProxiesAndRedirects(t *testing.T) {
+	other, connections := serveCounted(t)
+	own, _ := serve(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, other, http.StatusFound) })
+	own = strings.Replace(own, "127.0.0.1", "localhost", 1)
+	for name, target := range map[string]load.Target{
+		"url":            {URL: other},
+		"proxy":          {URL: own, Proxy: other},
+		"behind a proxy": {URL: other, Proxy: own},
+		"redirect":       {URL: own, Redirects: 1, RedirectHosts: []string{"127.0.0.1"}},
+	} {
+		target.Method, target.Timeout, target.Allowed = "GET", time.Minute, []string{"localhost"}
+		c, err := NewClientFor(t.Context(), newMachine(), Config{}, load.Assignment{Target: target})
+		require.NoError(t, err)
+		r, err := NewRequest(target)
+		require.NoError(t, err)
+		got := c.Do(Call{Request: r})
+		c.Close()
+		require.Equal(t, causeNotAllowed, got.Cause, name)
+		require.ErrorContains(t, got.Err, "the gate's policy", name)
+	}
+	require.Zero(t, connections.Load())
 }

@@ -35,7 +35,7 @@ func (a *Answer) header(name string) (value string, ok bool) {
 	return values[0], true
 }
 
-// cookie returns the value that a cookie has after the answer. One that was deleted has none.
+// cookie returns the value that a cookie has after the response. One that was deleted has none.
 func (a *Answer) cookie(name string) (value string, ok bool) {
 	for _, c := range a.cookies() {
 		if c.Name == name && !isDeleted(c) {
@@ -45,11 +45,11 @@ func (a *Answer) cookie(name string) (value string, ok bool) {
 	return "", false
 }
 
-// cookies returns the cookies that the answer and the redirects before it have set, each name once: the last one
+// cookies returns the cookies that the response and the redirects before it have set, each name once: the last one
 // counts, as for browsers.
 func (a *Answer) cookies() []*http.Cookie {
 	var last []*http.Cookie
-	for _, c := range slices.Concat(a.redirects, (&http.Response{Header: a.Header}).Cookies()) {
+	for _, c := range slices.Concat(a.redirects, setCookies(a.Header)) {
 		last = slices.DeleteFunc(last, func(before *http.Cookie) bool { return before.Name == c.Name })
 		last = append(last, c)
 	}
@@ -58,7 +58,8 @@ func (a *Answer) cookies() []*http.Cookie {
 
 // read reads a body up to the limit, and reports whether that was all of it. It keeps the first bytes.
 func (c *Client) read(body io.Reader, limit int64, keep int, got *Answer) (whole bool, err error) {
-	if keep = int(min(int64(keep), MaxKept, limit)); keep > 0 {
+	keep = int(min(int64(keep), MaxKept, limit))
+	if keep > 0 {
 		got.Body, got.Whole, err = keepUpTo(keep, body)
 		if got.Whole || err != nil {
 			return got.Whole, err

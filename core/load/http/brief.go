@@ -10,7 +10,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// brief is a plain answer of HTTP/1.1, as it has arrived.
+// brief is a plain response of HTTP/1.1, as it has arrived.
 type brief struct {
 	status    int
 	text      []byte // valid until the next read of the connection
@@ -18,7 +18,7 @@ type brief struct {
 	isEncoded bool   // it has a Content-Encoding
 }
 
-// keepIn sets the body of an answer. The header is parsed only if it is needed after all: see Answer.parseHeader.
+// keepIn sets the body of a response. The header is parsed only if it is needed after all: see Answer.parseHeader.
 func (b *brief) keepIn(got *Answer) {
 	text := bytes.Clone(b.text)
 	got.head, got.Body, got.Whole = text[:b.head], text[b.head:], true
@@ -27,7 +27,7 @@ func (b *brief) keepIn(got *Answer) {
 	}
 }
 
-// parseHeader sets the header of an answer that was kept as a brief one.
+// parseHeader sets the header of a response that was kept as a brief one.
 func (a *Answer) parseHeader() {
 	if a.head != nil {
 		_, lines, _ := bytes.Cut(a.head, []byte("\n"))
@@ -36,10 +36,10 @@ func (a *Answer) parseHeader() {
 	}
 }
 
-// takeBrief takes an answer that the reader has already buffered as a whole. It takes only
-// plain answers, of which each part is certain: a final status that is no redirect, no cookies, and a body of less than
-// limit bytes with a stated length, on a connection that stays open. From others it takes nothing and returns false:
-// net/http reads them, and those whose status is wanted for an exchange.
+// takeBrief takes a response that the reader has already buffered as a whole. It takes only
+// plain responses, of which each part is certain: a final status that is no redirect, no cookies, and a body of less
+// than limit bytes with a stated length, on a connection that stays open. From others it takes nothing and returns
+// false: net/http reads them, and those whose status is wanted for an exchange.
 //
 // For load this is the usual case, and it needs neither memory nor a map of headers.
 func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b brief, ok bool) {
@@ -68,7 +68,8 @@ func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) 
 			if length >= 0 {
 				return b, false
 			}
-			if length = briefLength(value); length < 0 || length >= limit {
+			length = briefLength(value)
+			if length < 0 || length >= limit {
 				return b, false
 			}
 		case is(name, "Content-Encoding"):
@@ -91,8 +92,8 @@ func is(text []byte, name string) bool {
 	return len(text) == len(name) && bytes.EqualFold(text, []byte(name))
 }
 
-// briefStatus returns the status of an answer that can have a body and is no redirect, and the length of its first
-// line; 0 for other answers.
+// briefStatus returns the status of a response that can have a body and is no redirect, and the length of its first
+// line; 0 for other responses.
 func briefStatus(answer []byte) (status, length int) {
 	const version = "HTTP/1.1 "
 	length = bytes.IndexByte(answer, '\n') + 1

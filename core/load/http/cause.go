@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// failure is why a request has no complete answer.
+// failure is why a request has no complete response.
 type failure struct {
 	outcome stats.Outcome
 	reason  stats.Reason // when it is NotSent
@@ -151,7 +151,7 @@ func certificateCause(err error) string {
 	return causeConnect
 }
 
-// unanswered returns the failure of a request that was written, at least in part, but has no complete answer.
+// unanswered returns the failure of a request that was written, at least in part, but has no complete response.
 func unanswered(err error, begun bool) *failure {
 	f := &failure{outcome: stats.Unknown, written: true}
 	var other *net.OpError
@@ -170,7 +170,7 @@ func unanswered(err error, begun bool) *failure {
 	case errors.As(err, &other):
 		f.cause, f.err = causeBroken, err
 	default:
-		// The error's text may quote the answer, which must not be shown.
+		// The error's text may quote the response, which must not be shown.
 		f.outcome, f.cause = stats.Failed, causeMalformed
 	}
 	return f

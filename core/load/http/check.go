@@ -87,7 +87,7 @@ func (c *patternCache) compile(text string) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
-// judge sets the outcome of an answer, and the cause if it does not meet a check.
+// judge sets the outcome of a response, and the cause if it does not meet a check.
 func (c *checks) judge(got *Answer) {
 	if got.Status >= 400 && !c.anyStatus {
 		got.Outcome = stats.Failed
@@ -99,14 +99,15 @@ func (c *checks) judge(got *Answer) {
 		if k.isMet(got, &document) {
 			continue
 		}
-		if got.Outcome = stats.Failed; k.Kind != load.CheckStatus { // the status itself is the cause
+		got.Outcome = stats.Failed
+		if k.Kind != load.CheckStatus { // the status itself is the cause
 			got.Cause = k.failure
 		}
 		return
 	}
 }
 
-// acceptsStatus reports whether an answer with this status can be OK.
+// acceptsStatus reports whether a response with this status can be OK.
 func (c *checks) acceptsStatus(status int) bool {
 	if !c.anyStatus {
 		return status < 400

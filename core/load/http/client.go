@@ -15,7 +15,7 @@ import (
 // dialer makes connections: (*net.Dialer).DialContext, or a test's function.
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Client sends single requests over connections of its own, and yields the answers. An Engine has one for each run.
+// Client sends single requests over connections of its own, and yields the responses. An Engine has one for each run.
 // It may be used from any number of goroutines.
 type Client struct {
 	ctx    context.Context // ends when requests in flight are given up
@@ -39,19 +39,20 @@ type Call struct {
 	// Planned is when the schedule planned the request: response times start there. For a request that was not
 	// planned, it is the present time.
 	Planned core.Instant
-	// Keep is how many bytes of the answer's body are kept in Answer.Body: at most MaxKept. The rest is read and
+	// Keep is how many bytes of the response's body are kept in Answer.Body: at most MaxKept. The rest is read and
 	// discarded. With checks of the body, load.MaxChecked are kept.
 	Keep int
-	// Jar provides the cookies that are sent, and receives those that answers set, also in redirects. nil: only
-	// the cookies of the request's own headers are sent, and in redirects those that the answers before them set.
+	// Jar provides the cookies that are sent, and receives those that responses set, also in redirects. nil: only
+	// the cookies of the request's own headers are sent, and in redirects those that the responses before them set.
 	Jar http.CookieJar
 	// Counts counts the request, in Step, when it is about to be written: once, however often it is sent again. It may
 	// be nil.
 	Counts load.RequestRecorder
 	Step   string
-	// Exchanges decides for which answers Sample.Exchange is set. It may be nil.
+	// Exchanges decides for which responses Sample.Exchange is set. It may be nil.
 	Exchanges load.ExchangeRecorder
-	// StatusOnly is set if the caller needs no header, and no body without Keep. Most answers are then cheaper to read.
+	// StatusOnly is set if the caller needs no header, and no body without Keep. Most responses are then cheaper to
+	// read.
 	StatusOnly bool
 }
 
@@ -61,10 +62,10 @@ const MaxKept = 1 << 20
 // Answer is how a call ended. Its Sample is complete, ready for a load.Recorder.
 type Answer struct {
 	load.Sample
-	Header http.Header // nil without an answer, and possibly with Call.StatusOnly
+	Header http.Header // nil without a response, and possibly with Call.StatusOnly
 	Body   []byte      // the first bytes of the body, as received: see Call.Keep and Decoded
 	Whole  bool        // Body is the whole body
-	// redirects are the cookies that the answers before this one have set.
+	// redirects are the cookies that the responses before this one have set.
 	redirects []*http.Cookie
 	counts    load.RequestRecorder // of the Call, as the next two
 	exchanges load.ExchangeRecorder
@@ -75,7 +76,7 @@ type Answer struct {
 	head      []byte         // the header as it has arrived, if it is not parsed
 	sent      *Request       // the latest of the request and its redirects
 	before    *load.Exchange // with the latest redirect, if it is wanted
-	begun     core.Instant   // when the first byte of the answer arrived
+	begun     core.Instant   // when the first byte of the response arrived
 }
 
 // NewClient returns a client, or a *load.FieldError for an invalid config. When ctx ends, requests in flight are
@@ -88,6 +89,17 @@ func NewClient(ctx context.Context, env core.Env, config Config) (*Client, error
 	return newClient(ctx, env, config, DialAllowed(config.Targets)), nil
 }
 
+// NewClientFor is NewClient for the requests of an assignment: it keeps a connection for each that may be in flight,
+// and connects only to what both the config and load.Target.Allowed allow.
+func NewClientFor(ctx context.Context, env core.Env, config Config, a load.Assignment) (*Client, error) {
+	allowed, err := config.Targets.Narrow(a.Target.Allowed)
+	if err != nil {
+		return nil, err
+	}
+	config.Targets, config.MaxIdle = allowed, a.InFlight()
+	return NewClient(ctx, env, config)
+}
+
 func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *Client {
 	c := &Client{
 		ctx: ctx, env: env, config: config, dial: dial, pause: pauseBeforeResend,
@@ -98,8 +110,8 @@ func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *C
 	return c
 }
 
-// Do sends a request and follows its redirects. It returns when the answer was read, or the request has failed. How
-// it ended is in the answer's Outcome, Status and Cause: a failure is a result and no error.
+// Do sends a request and follows its redirects. It returns when the response was read, or the request has failed. How
+// it ended is in the response's Outcome, Status and Cause: a failure is a result and no error.
 func (c *Client) Do(call Call) Answer {
 	got := answers.Get().(*Answer)
 	c.do(&call, got)
@@ -112,7 +124,7 @@ func (c *Client) Do(call Call) Answer {
 // answers are those that are in progress. Carriers get their address, so they cannot be on the stack.
 var answers = sync.Pool{New: func() any { return new(Answer) }}
 
-// do is Do into an answer that is zero.
+// do is Do into a response that is zero.
 func (c *Client) do(call *Call, got *Answer) {
 	checks := call.Request.checks
 	got.Planned, got.Sent = call.Planned, c.env.Now()
@@ -144,18 +156,20 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 		}
 		isFollowed := f == nil && call.Request.target.Redirects > 0 && isRedirect(got.Status)
 		if got.Header["Set-Cookie"] != nil && (jar != nil || isFollowed) {
-			set := (&http.Response{Header: got.Header}).Cookies()
+			set := setCookies(got.Header)
 			if jar == nil {
 				jar = &Jar{}
 			}
-			if jar.SetCookies(next.jarURL(), set); isFollowed {
+			jar.SetCookies(next.jarURL(), set)
+			if isFollowed {
 				got.redirects = append(got.redirects, set...)
 			}
 		}
 		if isFollowed {
 			var to *Request
-			if to, f = next.redirected(got.Header, got.Status, hop); f == nil {
-				got.Explain() // before the next answer replaces this one
+			to, f = next.redirected(got.Header, got.Status, hop)
+			if f == nil {
+				got.Explain() // before the next response replaces this one
 				got.before, got.Exchange = got.Exchange, nil
 				next = to
 				continue
@@ -215,7 +229,7 @@ func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fre
 	}
 }
 
-// try sends a request over one connection and reads the answer.
+// try sends a request over one connection and reads the response.
 func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	got.Status, got.Header, got.Body, got.Whole, got.begun, got.head = 0, nil, nil, false, 0, nil
 	connected := got.Connected

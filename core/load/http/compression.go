@@ -16,8 +16,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// decompressed decodes an answer's Content-Encoding. It returns nil for an unknown encoding, and only the first part of
-// a result that is longer than MaxKept.
+// decompressed decodes a response's Content-Encoding. It returns nil for an unknown encoding, and only the first part
+// of a result that is longer than MaxKept.
 func decompressed(header http.Header, body []byte) (part []byte, whole bool) {
 	if header["Content-Encoding"] == nil {
 		return body, true

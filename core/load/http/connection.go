@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// maxHeader bounds the header of an answer, in bytes.
+	// maxHeader bounds the header of a response, in bytes.
 	maxHeader = 1 << 20
-	// writtenAtOnce is the maximum size of a request that is written completely before its answer is read: a socket
+	// writtenAtOnce is the maximum size of a request that is written completely before its response is read: a socket
 	// accepts that much without waiting for the target.
 	writtenAtOnce = 32 << 10
 
@@ -32,7 +32,8 @@ type connection struct {
 	net.Conn      // the TCP connection, or TLS over it
 	tcp           *counting
 	origin        *origin
-	reader        *bufio.Reader // of the present answer; from readers, since most of the time there is none
+	http2         *shared       // nil with HTTP/1.1
+	reader        *bufio.Reader // of the present response; from readers, since most of the time there is none
 	readable      func()        // waits until there is something to read, if the system can do so without a buffer
 	writtenBefore uint64        // the bytes written before the present request
 	allowed       int64         // how many bytes may still be read
@@ -78,10 +79,10 @@ func newConnection(o *origin, tcp *counting) *connection {
 // readerSize is the size of a reader's buffer, in bytes.
 const readerSize = 4 << 10
 
-// readers are for the connections on which an answer is arriving.
+// readers are for the connections on which a response is arriving.
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, readerSize) }}
 
-// awaitAnswer returns when the first bytes of an answer have arrived, or will not. A connection needs its buffer only
+// awaitAnswer returns when the first bytes of a response have arrived, or will not. A connection needs its buffer only
 // from then on, which matters when thousands wait for a stalled target.
 func (c *connection) awaitAnswer() error {
 	if c.Conn == c.tcp { // TLS may have buffered the bytes itself
@@ -122,7 +123,7 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.
 		}
 		return nil, &failure{outcome: stats.Failed, cause: causeClosed, err: err, resends: 1}
 	}
-	// After another error the target may still have answered: it may refuse a long body without reading all of it.
+	// After another error the target may still have responded: it may refuse a long body without reading all of it.
 	if err := c.awaitAnswer(); err != nil {
 		return nil, c.unanswered(err)
 	}
@@ -133,7 +134,7 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.
 	return c.readHeader(r, got)
 }
 
-// readHeader reads the header of the final answer, and returns its body.
+// readHeader reads the header of the final response, and returns its body.
 func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *failure) {
 	for {
 		//nolint:bodyclose // the caller reads it to its end; the connection is ours
@@ -151,7 +152,7 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 	}
 }
 
-// takeBrief sets the status of a plain answer that has arrived as a whole, and its body if that is kept.
+// takeBrief sets the status of a plain response that has arrived as a whole, and its body if that is kept.
 func (c *connection) takeBrief(r *Request, got *Answer) bool {
 	limit := r.maxAnswer(c.origin.client.config.MaxAnswer)
 	if got.keep > 0 {
@@ -167,11 +168,11 @@ func (c *connection) takeBrief(r *Request, got *Answer) bool {
 	return ok
 }
 
-// mayBeUnread reports whether a target that gave this answer may have stopped reading the request, although the system
-// has taken all of it.
+// mayBeUnread reports whether a target that gave this response may have stopped reading the request, although the
+// system has taken all of it.
 func (r *Request) mayBeUnread(status int) bool { return len(r.text) > writtenAtOnce && status >= 400 }
 
-// unanswered returns the failure of a request without an answer. A target that closed the connection before any
+// unanswered returns the failure of a request without a response. A target that closed the connection before any
 // part of the request had arrived has certainly not processed it.
 func (c *connection) unanswered(err error) *failure {
 	f := unanswered(err, false)
@@ -193,7 +194,7 @@ func (c *connection) unanswered(err error) *failure {
 
 // release implements carrier.
 func (c *connection) release(whole bool, to *load.Sample) {
-	// What follows an answer must not be taken for the next one (RFC 9112, 6.3). After a short answer it is in the
+	// What follows a response must not be taken for the next one (RFC 9112, 6.3). After a short response it is in the
 	// reader's buffer.
 	isShort := c.tcp.received.Load()-c.tcp.reported.received < readerSize
 	c.tcp.report(to)
@@ -217,7 +218,7 @@ func (c *connection) isHTTP2() bool {
 	return c.origin.wanted == load.HTTP2
 }
 
-// write writes a request. A long one is written while its answer is read, because a target may answer early and
+// write writes a request. A long one is written while its response is read, because a target may respond early and
 // then stop reading.
 func (c *connection) write(text []byte) error {
 	if len(text) <= writtenAtOnce {
@@ -232,7 +233,7 @@ func (c *connection) write(text []byte) error {
 	return nil
 }
 
-// isReusable reports whether the connection can carry another request, after the answer was read to its end.
+// isReusable reports whether the connection can carry another request, after the response was read to its end.
 func (c *connection) isReusable() bool {
 	if c.writing != nil {
 		select {

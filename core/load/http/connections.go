@@ -9,6 +9,8 @@ import (
 	"net/http/httptrace"
 	"time"
 
+	"golang.org/x/net/http2"
+
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -81,12 +83,7 @@ func (c *Client) removeOrigin() (oldest *origin) {
 // connect makes a connection, including the TLS handshake if needed. The bytes of a failed one are added to the
 // sample; those of others are when they are released.
 func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*connection, error) {
-	if o.proxy.address != "" {
-		if err := c.checkBehindProxy(ctx, o.address); err != nil {
-			return nil, err
-		}
-	}
-	tcp, err := c.dialTCP(ctx, o.connectTo, &to.Phases)
+	tcp, err := c.dialOrigin(ctx, o, &to.Phases)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +149,7 @@ func (c *Client) close(dropped []*connection) {
 	}
 	c.mu.Unlock()
 	switch {
-	case dropped[0].origin.tls != nil:
+	case dropped[0].closesSlowly():
 		for _, made := range dropped {
 			c.closing.Go(func() {
 				made.hangUp()
@@ -172,9 +169,18 @@ func (c *Client) close(dropped []*connection) {
 	}
 }
 
-// hangUp closes a connection. Closing TLS sends a last message, which could block if the target has stalled.
+// maxClosing is how long a last message may take to be written: the target may have stalled.
+const maxClosing = 250 * time.Millisecond
+
+// closesSlowly reports whether closing the connection sends a last message, of TLS or of HTTP/2.
+func (c *connection) closesSlowly() bool { return c.origin.tls != nil || c.http2 != nil }
+
+// hangUp closes a connection that closes slowly.
 func (c *connection) hangUp() {
-	force := time.AfterFunc(250*time.Millisecond, func() { c.tcp.Conn.Close() })
+	if c.http2 != nil {
+		c.http2.goAway(http2.ErrCodeNo)
+	}
+	force := time.AfterFunc(maxClosing, func() { c.tcp.Conn.Close() })
 	defer force.Stop()
 	c.Close()
 }
@@ -192,7 +198,7 @@ func (c *Client) interrupt() {
 func (c *Client) Close() {
 	c.mu.Lock()
 	for made := range c.open {
-		if made.origin.tls == nil {
+		if !made.closesSlowly() {
 			made.Close() // it does not wait, and thousands of goroutines would need memory
 		} else {
 			c.closing.Go(made.hangUp)

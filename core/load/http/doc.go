@@ -1,5 +1,5 @@
 // Package http sends real HTTP/1.1 and HTTP/2 requests. Engine implements load.Engine. Client sends single requests
-// and returns their answers, for engines with workflows of their own.
+// and returns their responses, for engines with workflows of their own.
 //
 // Package arrivals releases the arrivals on time and runs the goroutines that send.
 //
@@ -32,22 +32,25 @@
 // because of that maximum is sent late: the wait is a delay of the generator (Sample.Sent), and does not count in its
 // timeout. If it has waited for as long as its timeout, it is not sent.
 //
+// A connection is made only to a target that Config.Targets and load.Target.Allowed allow. That holds for a proxy and
+// the host behind it, and for the hosts of redirects.
+//
 // # How a request ends
 //
-//	answered, status under 400             OK
-//	answered, other status                 Failed
+//	a response with a status under 400       OK
+//	a response with another status           Failed
 //	no connection: refused, no such host,
-//	TLS, or none within the timeout        Failed: certainly not sent
+//	TLS, or none within the timeout          Failed: certainly not sent
 //	no file, port or memory for one, or
-//	none became free                       NotSent, also after a redirect
-//	a connection, but no complete answer:
-//	timeout, broken, attempt stopped       Unknown: it may have reached the target
+//	none became free                         NotSent, also after a redirect
+//	a connection, but no complete response:
+//	timeout, broken, attempt stopped         Unknown: it may have reached the target
 //
-// Each sample names its cause. Error texts that could quote an answer or a URL are not shown.
+// Each sample names its cause. Error texts that could quote a response or a URL are not shown.
 //
-// Answers are read to their end and discarded, up to Config.MaxAnswer; a longer answer is not read further, and its
+// Responses are read to their end and discarded, up to Config.MaxAnswer; a longer response is not read further, and its
 // connection is closed. A sample ends with the last byte that is read. Values for later workflows are taken from
-// the first OK answer that has them, after its sample has ended.
+// the first OK response that has them, after its sample has ended.
 //
 // This package is exempt from the determinism rules: it uses goroutines, channels and the machine's clock.
 //

@@ -13,7 +13,7 @@ import (
 
 // Config configures an Engine or a Client.
 type Config struct {
-	// MaxAnswer is how many bytes of an answer's body are read: 1 KiB to 1 GiB; 0: 64 MiB.
+	// MaxAnswer is how many bytes of a response's body are read: 1 KiB to 1 GiB; 0: 64 MiB.
 	MaxAnswer int64
 	// MaxIdle is how many idle connections to one origin a Client keeps; 0: load.DefaultMaxInFlight. An Engine keeps
 	// as many as its assignment may have in flight.
@@ -41,7 +41,7 @@ func (c Config) complete() (Config, error) {
 // Engine sends real requests. Each run has its own connections.
 type Engine struct {
 	config Config
-	dial   dialer
+	dial   dialer // replaces DialAllowed in tests
 }
 
 // New returns an engine, or a *load.FieldError for an invalid config.
@@ -50,7 +50,7 @@ func New(config Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Engine{config: config, dial: DialAllowed(config.Targets)}, nil
+	return &Engine{config: config}, nil
 }
 
 // Run implements load.Engine.
@@ -68,10 +68,14 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	// Not a child of ctx: requests in flight when ctx ends still get the drain time.
 	requestCtx, abandon := context.WithCancel(context.Background())
 	defer abandon()
-	config := e.config
-	config.MaxIdle = a.InFlight()
-	client := newClient(requestCtx, env, config, e.dial)
+	client, err := NewClientFor(requestCtx, env, e.config, a)
+	if err != nil {
+		return err
+	}
 	defer client.Close()
+	if e.dial != nil {
+		client.dial = e.dial
+	}
 	if err := client.CheckTarget(ctx, request); err != nil {
 		return err
 	}

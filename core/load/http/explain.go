@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// isWanted reports whether an answer with this status must be read as a whole, because its exchange will be wanted.
+// isWanted reports whether a response with this status must be read as a whole, because its exchange will be wanted.
 // What a check finds in a body is not known yet, but then the body is kept anyway.
 func (a *Answer) isWanted(status int) bool {
 	if a.exchanges == nil {
@@ -30,7 +30,7 @@ func (a *Answer) isWanted(status int) bool {
 	return a.exchanges.WantsExchange(a.step, outcome, status, cause)
 }
 
-// foresee returns how an answer with an accepted status will end, as far as its time until now and its header show it.
+// foresee returns how a response with an accepted status will end, as far as its time until now and its header show it.
 func (c *checks) foresee(got *Answer) (outcome stats.Outcome, cause string) {
 	for i := range c.all {
 		k := &c.all[i]
@@ -50,7 +50,7 @@ func (a *Answer) Explain() {
 	}
 }
 
-// describe returns the latest request, and its answer.
+// describe returns the latest request, and its response.
 func (a *Answer) describe() stats.Exchange {
 	r := a.sent
 	shown := *r.url
@@ -67,7 +67,7 @@ func (a *Answer) describe() stats.Exchange {
 	return out
 }
 
-// Describe returns a request of net/http, and its answer if there is one, of which part was read.
+// Describe returns a request of net/http, and its response if there is one, of which part was read.
 func Describe(request *http.Request, answer *http.Response, part []byte, whole bool) stats.Exchange {
 	shown := *request.URL
 	shown.User = nil
@@ -88,12 +88,13 @@ func Describe(request *http.Request, answer *http.Response, part []byte, whole b
 	return out
 }
 
-// contentOf returns an answer of which a part was read.
+// contentOf returns a response of which a part was read.
 func contentOf(header http.Header, part []byte, whole bool) stats.Content {
 	out := stats.Content{Headers: lines(header), Cut: !whole}
 	if header.Get("Content-Encoding") != "" {
 		decoded, all := decompressed(header, part)
-		if out.Cut = out.Cut || !all; decoded != nil {
+		out.Cut = out.Cut || !all
+		if decoded != nil {
 			part = decoded
 		}
 	}
@@ -129,7 +130,7 @@ func textOf(body []byte) (text string, cut bool) {
 	return strings.ToValidUTF8(string(part), "\ufffd"), len(part) < len(body)
 }
 
-// finishPhases assigns what is left of the service time: to the wait for the answer, or without a connection to the
+// finishPhases assigns what is left of the service time: to the wait for the response, or without a connection to the
 // phase in which connecting has ended. So the phases add up to it.
 func (a *Answer) finishPhases() {
 	p := &a.Phases

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Extractor takes values out of answers. It may be used from any number of goroutines.
+// Extractor takes values out of responses. It may be used from any number of goroutines.
 type Extractor struct{ wanted []extraction }
 
 // extraction is a load.Provide that is ready to be used.
@@ -43,12 +43,12 @@ func NewExtractor(wanted []load.Provide) (*Extractor, error) {
 	return e, nil
 }
 
-// NeedsHeader reports whether a value is taken from the header of an answer: see Call.StatusOnly.
+// NeedsHeader reports whether a value is taken from the header of a response: see Call.StatusOnly.
 func (e *Extractor) NeedsHeader() bool {
 	return slices.ContainsFunc(e.wanted, func(w extraction) bool { return w.Header+w.Cookie != "" })
 }
 
-// From returns the values that an answer has. Its body must have been kept: see Call.Keep.
+// From returns the values that a response has. Its body must have been kept: see Call.Keep.
 func (e *Extractor) From(got Answer) (found []load.Value) {
 	document := document{answer: &got}
 	for i := range e.wanted {
@@ -70,10 +70,10 @@ func (e *Extractor) WhyNot(got Answer, name string) error {
 			}
 		}
 	}
-	return fmt.Errorf("no value for %q in an answer with %d bytes", name, len(got.Body))
+	return fmt.Errorf("no value for %q in a response with %d bytes", name, len(got.Body))
 }
 
-// from returns the value in an answer.
+// from returns the value in a response.
 func (w *extraction) from(document *document) (value load.Value, ok bool) {
 	got := document.answer
 	switch {

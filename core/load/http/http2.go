@@ -36,7 +36,7 @@ const (
 )
 
 // shared is an HTTP/2 connection. A request queues its stream and waits for its end. One goroutine writes all that is
-// queued at once (http2_write.go); another reads the answers into those who wait (http2_read.go).
+// queued at once (http2_write.go); another reads the responses into those who wait (http2_read.go).
 //
 // Only frames and header compression come from a library. The client of net/http makes a call of the system and a
 // goroutine for each request, and does not tell whether a request was written.
@@ -60,11 +60,13 @@ type shared struct {
 }
 
 // newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the requests that may share
-// it, and the target refuses those beyond. Its goroutines end when the connection is closed.
+// it, and the target refuses those beyond. If the limit is 0, it waits for a higher one (RFC 9113, 6.5.2). Its
+// goroutines end when the connection is closed.
 func newShared(ctx context.Context, c *connection) (*shared, error) {
 	s := &shared{connection: c, streams: map[uint32]*stream{}, empty: time.Now()}
 	s.work.L, s.nextID, s.window, s.streamWindow = &s.mu, 1, firstWindow, firstWindow
 	s.maxHeaderList, s.settled = math.MaxUint32, make(chan error, 1)
+	s.written, c.http2 = make(chan struct{}), s
 	s.limit.Store(defaultStreams)
 	s.encoder, s.decoder = hpack.NewEncoder(&s.block), hpack.NewDecoder(headerTable, s.addField)
 	s.decoder.SetMaxStringLength(maxHeader)
@@ -103,7 +105,7 @@ func (s *shared) tooLate() *failure {
 	return &failure{outcome: stats.Failed, cause: causeClosed, resends: resendsOfHTTP2, tooLate: s.nextID > 1}
 }
 
-// end ends a stream, with a failure or with its answer, and wakes its request. Called under the lock.
+// end ends a stream, with a failure or with its response, and wakes its request. Called under the lock.
 func (s *shared) end(st *stream, f *failure) {
 	isThis := func(other *stream) bool { return other == st }
 	if st.id == 0 {
@@ -116,13 +118,14 @@ func (s *shared) end(st *stream, f *failure) {
 	st.done.Done()
 }
 
-// breakOff ends a stream that was written, and has no complete answer. Called under the lock.
+// breakOff ends a stream that was written, and has no complete response. Called under the lock.
 func (s *shared) breakOff(st *stream, err error) {
 	if st.got.Status == 0 {
 		s.end(st, unanswered(err, false))
 		return
 	}
-	if st.bodyErr = err; errors.Is(err, io.EOF) {
+	st.bodyErr = err
+	if errors.Is(err, io.EOF) {
 		st.bodyErr = io.ErrUnexpectedEOF
 	}
 	s.end(st, nil)
@@ -135,14 +138,14 @@ func (s *shared) reset(st *stream) {
 }
 
 // silence detects a target that no longer reads a connection. After a request on it has timed out, a PING is sent; a
-// living target answers it.
+// living target acknowledges it.
 type silence struct {
 	since    time.Time // when a request timed out; zero if something was received afterwards
 	received uint64    // the bytes until then
 	before   bool      // little was received while that request waited, either: see stream.noteTimeout
 }
 
-// maxSilence is how long an answer to a PING may take.
+// maxSilence is how long a response to a PING may take.
 const maxSilence = time.Second
 
 // isSilent reports whether the connection is certainly of no more use. Called under the origin's lock.
@@ -164,13 +167,13 @@ func (s *shared) join() carrier {
 }
 
 // isOver reports whether a connection without a free stream will never have one, because it was closed or the
-// target no longer answers on it.
+// target no longer responds on it.
 func (s *shared) isOver() bool {
 	return s.active == 0 && (s.closed.Load() || s.isSilent() || time.Since(s.empty) > time.Second)
 }
 
 // stream is the share of one request in an HTTP/2 connection. Until it has ended, the connection's lock guards it and
-// its answer.
+// its response.
 type stream struct {
 	on      *shared
 	request *Request
@@ -182,7 +185,7 @@ type stream struct {
 	unsent []byte // of the request's body
 	window int64  // how much of it may be sent
 
-	keep     int   // bytes of the answer's body
+	keep     int   // bytes of the response's body
 	received int64 // of them
 	length   int64 // that the header has stated; -1 if it has not
 
@@ -254,7 +257,8 @@ func (st *stream) release(_ bool, to *load.Sample) {
 	if st.timedOut {
 		st.noteTimeout()
 	}
-	if s.active--; s.active == 0 {
+	s.active--
+	if s.active == 0 {
 		s.empty = time.Now()
 	}
 	if o.noKeepAlive {

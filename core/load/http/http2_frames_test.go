@@ -102,14 +102,20 @@ func (c *h2Conn) writeFields(stream uint32, last bool, fields ...string) {
 	})
 }
 
+// withFields responds with 200 and these names and values.
+func withFields(fields ...string) func(*h2Conn, uint32) {
+	return func(c *h2Conn, id uint32) { c.writeFields(id, true, append([]string{":status", "200"}, fields...)...) }
+}
+
+func withBody(length, body string) func(*h2Conn, uint32) {
+	return func(c *h2Conn, id uint32) {
+		c.writeFields(id, false, ":status", "200", "content-length", length)
+		_ = c.WriteDataPadded(id, true, []byte(body), make([]byte, 7))
+	}
+}
+
 func TestHowOddHTTP2AnswersEnd(t *testing.T) {
 	malformed := load.Sample{Outcome: stats.Failed, Cause: causeMalformed}
-	withBody := func(length, body string) func(*h2Conn, uint32) {
-		return func(c *h2Conn, id uint32) {
-			c.writeFields(id, false, ":status", "200", "content-length", length)
-			_ = c.WriteDataPadded(id, true, []byte(body), make([]byte, 7))
-		}
-	}
 	for name, c := range map[string]struct {
 		answer func(c *h2Conn, stream uint32)
 		want   load.Sample
@@ -121,6 +127,21 @@ func TestHowOddHTTP2AnswersEnd(t *testing.T) {
 			func(c *h2Conn, id uint32) { c.writeFields(id, true, ":status", "304", "content-length", "9") },
 			load.Sample{Status: 304},
 		},
+		"odd but valid": {withFields("a{b", "é \t.", "e", ""), load.Sample{Status: 200}},
+		"same length":   {withFields("content-length", "0", "content-length", "0"), load.Sample{Status: 200}},
+		"two lengths":   {withFields("content-length", "1", "content-length", "0"), malformed},
+		"no length":     {withFields("content-length", "abc"), malformed},
+		"upper case":    {withFields("Server", "a"), malformed},
+		"line break":    {withFields("a", "b\r\nc: d"), malformed},
+		"leading space": {withFields("a", " b"), malformed},
+		"connection":    {withFields("connection", "keep-alive"), malformed},
+		"chunked":       {withFields("transfer-encoding", "chunked"), malformed},
+		"two statuses":  {withFields(":status", "200"), malformed},
+		"switching":     {func(c *h2Conn, id uint32) { c.writeFields(id, false, ":status", "101") }, malformed},
+		"status in trailer": {func(c *h2Conn, id uint32) {
+			c.writeStatus(id, false)
+			c.writeStatus(id, true)
+		}, load.Sample{Status: 200, Outcome: stats.Failed, Cause: causeMalformed}},
 		"no status":  {func(c *h2Conn, id uint32) { c.writeFields(id, true, "a", "b") }, malformed},
 		"odd status": {func(c *h2Conn, id uint32) { c.writeFields(id, true, ":status", "-20") }, malformed},
 		"only hints": {func(c *h2Conn, id uint32) { c.writeFields(id, true, ":status", "103") }, malformed},

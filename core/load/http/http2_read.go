@@ -5,7 +5,6 @@ import (
 	"io"
 	"math"
 	"net/http"
-	"strconv"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -15,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// errMalformed is about an answer or a frame that HTTP/2 does not allow.
+// errMalformed is about a response or a frame that HTTP/2 does not allow.
 var errMalformed = errors.New(causeMalformed)
 
 // maxUnwritten bounds the replies to a target that sends frames and reads none, in bytes.
@@ -23,7 +22,7 @@ const maxUnwritten = 4 << 20
 
 // incoming is the state of the reader of an HTTP/2 connection.
 type incoming struct {
-	settled  chan error // receives whether the first frame, the target's settings, was processed
+	settled  chan error // receives whether the target's settings allow a stream
 	consumed uint32     // bytes of the connection's window, since it was last extended
 
 	decoder    *hpack.Decoder
@@ -43,26 +42,69 @@ func (r timedReader) Read(b []byte) (int, error) {
 
 // readFrames reads until the connection fails or is closed, and then ends its streams.
 func (s *shared) readFrames() {
-	frame, err := s.framer.ReadFrame()
-	if _, is := frame.(*http2.SettingsFrame); is {
-		err = s.process(frame)
-	} else if !isAlert(err) {
-		err = errNoHTTP2
-	}
-	for s.settled <- err; err == nil; {
-		if frame, err = s.framer.ReadFrame(); err == nil {
-			err = s.process(frame)
-		}
+	err := s.readSettings()
+	s.settled <- err
+	for err == nil {
+		err = s.readFrame()
 	}
 	s.mu.Lock()
-	s.stopped = true
-	s.work.Signal()
 	s.refuseMore()
 	for _, st := range s.streams {
 		s.breakOff(st, err)
 	}
 	s.mu.Unlock()
+	s.goAway(codeOf(err))
 	s.tcp.Conn.Close()
+}
+
+// readSettings reads the target's first frame, and more until it allows a stream.
+func (s *shared) readSettings() error {
+	frame, err := s.framer.ReadFrame()
+	if isAlert(err) {
+		return err
+	}
+	if _, is := frame.(*http2.SettingsFrame); !is {
+		return errNoHTTP2
+	}
+	if err := s.process(frame); err != nil {
+		return err
+	}
+	for s.limit.Load() == 0 {
+		if s.closed.Load() {
+			return errNoStreams
+		}
+		if err := s.readFrame(); err != nil {
+			return errNoStreams
+		}
+	}
+	return nil
+}
+
+func (s *shared) readFrame() error {
+	frame, err := s.framer.ReadFrame()
+	if err != nil {
+		return err
+	}
+	return s.process(frame)
+}
+
+// codeOf returns the code with which the error of the reader ends a connection (RFC 9113, 5.4.1).
+func codeOf(err error) http2.ErrCode {
+	var (
+		connection http2.ConnectionError
+		stream     http2.StreamError
+	)
+	switch {
+	case errors.As(err, &connection):
+		return http2.ErrCode(connection)
+	case errors.As(err, &stream):
+		return stream.Code
+	case errors.Is(err, http2.ErrFrameTooLarge):
+		return http2.ErrCodeFrameSize
+	case errors.Is(err, errMalformed), errors.Is(err, errNoHTTP2):
+		return http2.ErrCodeProtocol
+	}
+	return http2.ErrCodeNo
 }
 
 // process applies a frame. An error ends the connection. Frames of streams that have ended are ignored.
@@ -158,31 +200,38 @@ func (s *shared) takeReset(st *stream, code http2.ErrCode) {
 
 // addField is called by the decoder.
 func (s *shared) addField(field hpack.HeaderField) {
-	if s.fieldsSize = min(s.fieldsSize+field.Size(), math.MaxInt32); s.fieldsSize <= maxHeader {
+	s.fieldsSize = min(s.fieldsSize+field.Size(), math.MaxInt32)
+	if s.fieldsSize <= maxHeader {
 		s.fields = append(s.fields, field)
 	}
 }
 
 // takeFragment decodes a part of a header, also of a stream that has ended: later headers refer to it.
 func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
-	if _, err := s.decoder.Write(fragment); err != nil || s.fieldsSize > maxHeader {
+	if _, err := s.decoder.Write(fragment); err != nil {
+		return http2.ConnectionError(http2.ErrCodeCompression)
+	}
+	if s.fieldsSize > maxHeader {
 		return errMalformed
 	}
 	if !last {
 		return nil
 	}
-	if err := s.decoder.Close(); err != nil || st == nil {
-		return err
+	if err := s.decoder.Close(); err != nil {
+		return http2.ConnectionError(http2.ErrCodeCompression)
+	}
+	if st == nil {
+		return nil
 	}
 	isTrailer := st.got.Status != 0
-	switch status := statusOf(s.fields); {
-	case isTrailer && s.endsStream:
-	case isTrailer || status == 0 || status < http.StatusOK && s.endsStream:
+	switch head, ok := parseHead(s.fields); {
+	case isTrailer && s.endsStream && areValid(s.fields):
+	case isTrailer || !ok || head.status < http.StatusOK && s.endsStream:
 		s.refuse(st)
 		return nil
-	case status >= http.StatusOK:
+	case head.status >= http.StatusOK:
 		st.got.begun = core.Instant(s.lastRead.Load())
-		st.takeHeader(status, s.fields[1:])
+		st.takeHeader(head, s.fields[1:])
 	}
 	if s.endsStream {
 		s.complete(st)
@@ -190,29 +239,15 @@ func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
 	return nil
 }
 
-// statusOf returns the status with which a header begins, or 0.
-func statusOf(fields []hpack.HeaderField) int {
-	if len(fields) == 0 || fields[0].Name != ":status" || len(fields[0].Value) != len("200") {
-		return 0
+// takeHeader begins the response. It gets a map of the fields only if somebody reads them.
+func (st *stream) takeHeader(head responseHead, fields []hpack.HeaderField) {
+	got, status := st.got, head.status
+	got.Status, st.keep, st.length = status, got.keep, head.length
+	if st.request.target.Method == http.MethodHead || status == http.StatusNotModified ||
+		status == http.StatusNoContent {
+		st.length = 0 // whatever the header says (RFC 9113, 8.1.1)
 	}
-	if status, err := strconv.Atoi(fields[0].Value); err == nil && status >= http.StatusContinue {
-		return status
-	}
-	return 0
-}
-
-// takeHeader begins the answer. It gets a map of the fields only if somebody reads them.
-func (st *stream) takeHeader(status int, fields []hpack.HeaderField) {
-	got, hasCookie := st.got, false
-	got.Status, st.keep, st.length = status, got.keep, -1
-	hasBody := st.request.target.Method != http.MethodHead && status != http.StatusNotModified &&
-		status != http.StatusNoContent
-	for _, field := range fields {
-		if hasCookie = hasCookie || field.Name == "set-cookie"; field.Name == "content-length" && hasBody {
-			st.length = briefLength([]byte(field.Value))
-		}
-	}
-	if !got.noHeader || hasCookie || isRedirect(status) || got.keep > 0 || got.isWanted(status) {
+	if !got.noHeader || head.hasCookie || isRedirect(status) || got.keep > 0 || got.isWanted(status) {
 		got.Header = make(http.Header, len(fields))
 		for _, field := range fields {
 			got.Header.Add(field.Name, field.Value)
@@ -230,7 +265,8 @@ func (st *stream) maxAnswer() int64 {
 
 // takeData counts a part of a body, and keeps what the request asks for.
 func (s *shared) takeData(st *stream, f *http2.DataFrame) {
-	if s.consumed += f.Length; s.consumed >= ownWindow/4 {
+	s.consumed += f.Length
+	if s.consumed >= ownWindow/4 {
 		_ = s.framer.WriteWindowUpdate(0, s.consumed)
 		s.consumed = 0
 	}
@@ -238,7 +274,8 @@ func (s *shared) takeData(st *stream, f *http2.DataFrame) {
 		return
 	}
 	data, got := f.Data(), st.got
-	if st.received += int64(len(data)); got.Status == 0 || st.length >= 0 && st.received > st.length {
+	st.received += int64(len(data))
+	if got.Status == 0 || st.length >= 0 && st.received > st.length {
 		s.refuse(st)
 		return
 	}
@@ -253,21 +290,22 @@ func (s *shared) takeData(st *stream, f *http2.DataFrame) {
 
 // complete ends a stream that the target has ended.
 func (s *shared) complete(st *stream) {
-	if len(st.unsent) > 0 { // it has answered without the rest
+	if len(st.unsent) > 0 { // it has responded without the rest
 		s.reset(st)
 	}
 	if st.received < st.length {
 		s.breakOff(st, io.ErrUnexpectedEOF)
 		return
 	}
-	if st.got.Whole = st.keep > 0 && st.received <= int64(st.keep); st.got.Whole && st.got.Body == nil {
+	st.got.Whole = st.keep > 0 && st.received <= int64(st.keep)
+	if st.got.Whole && st.got.Body == nil {
 		st.got.Body = []byte{}
 	}
 	s.end(st, nil)
 }
 
-// refuse ends a stream whose answer is malformed.
+// refuse ends a stream whose response is malformed (RFC 9113, 8.1.1).
 func (s *shared) refuse(st *stream) {
-	s.reset(st)
+	_ = s.framer.WriteRSTStream(st.id, http2.ErrCodeProtocol)
 	s.breakOff(st, errMalformed)
 }

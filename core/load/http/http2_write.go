@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"golang.org/x/net/http/httpguts"
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
@@ -16,11 +18,13 @@ import (
 
 // outgoing is what an HTTP/2 connection has to write, and may.
 type outgoing struct {
-	queued    []*stream    // that are not written yet
-	uploading []*stream    // whose bodies are not written completely
-	unwritten bytes.Buffer // frames for the next write
-	pinged    bool         // a PING has no answer yet
-	stopped   bool         // nothing more is written
+	queued    []*stream     // that are not written yet
+	uploading []*stream     // whose bodies are not written completely
+	unwritten bytes.Buffer  // frames for the next write
+	pinged    bool          // a PING has no response yet
+	leaving   bool          // GOAWAY is among the frames
+	stopped   bool          // nothing more is written
+	written   chan struct{} // closed when the writer has ended
 
 	nextID        uint32
 	window        int64  // bytes of bodies that may be sent
@@ -40,10 +44,12 @@ func (s *shared) writeFrames() {
 	var frames bytes.Buffer
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	defer close(s.written)
 	for !s.stopped {
-		if s.collect(); s.unwritten.Len() == 0 {
+		s.collect()
+		if s.unwritten.Len() == 0 {
 			s.work.Wait()
-			// The answers that one read has brought wake many users. Their next requests then share a write.
+			// The responses that one read has brought wake many users. Their next requests then share a write.
 			s.mu.Unlock()
 			runtime.Gosched()
 			s.mu.Lock()
@@ -51,14 +57,33 @@ func (s *shared) writeFrames() {
 		}
 		frames.Reset()
 		frames, s.unwritten = s.unwritten, frames
+		if s.leaving { // these frames end with GOAWAY
+			s.stopped = true
+			_ = s.SetWriteDeadline(time.Now().Add(maxClosing)) // an error will show when writing
+		}
 		s.mu.Unlock()
 		_, err := s.Write(frames.Bytes())
 		s.mu.Lock()
-		if err != nil { // the reader has the same error, after the answers that have arrived
+		if err != nil { // the reader has the same error, after the responses that have arrived
 			s.stopped = true
 			s.refuseMore()
 		}
 	}
+}
+
+// goAway tells the target why the connection is about to be closed (RFC 9113, 6.8), and waits until the writer has
+// ended. Only the first call sends a frame.
+func (s *shared) goAway(code http2.ErrCode) {
+	s.mu.Lock()
+	if !s.leaving {
+		s.leaving = true
+		s.refuseMore()
+		_ = s.framer.WriteGoAway(0, code, nil)             // the target has opened no stream
+		_ = s.SetWriteDeadline(time.Now().Add(maxClosing)) // for a write that is blocked
+		s.work.Signal()
+	}
+	s.mu.Unlock()
+	<-s.written
 }
 
 // collect makes frames of the requests that wait, and of as much of their bodies as the target allows.
@@ -128,9 +153,10 @@ func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
 		add("content-length", strconv.Itoa(len(r.target.Body)))
 	}
 	for _, h := range r.target.Headers {
-		switch name := strings.ToLower(h.Name); name {
-		case "host", "keep-alive", "proxy-connection": // the last two make a request malformed (RFC 9113, 8.2.2)
-		default:
+		switch name := strings.ToLower(h.Name); {
+		case name == "te" && httpguts.HeaderValuesContainsToken([]string{h.Value}, "trailers"):
+			add(name, "trailers") // its only value in HTTP/2
+		case name != "host" && !isConnectionSpecific(name) && !r.isForProxy(h):
 			add(name, strings.Trim(h.Value, " \t"))
 		}
 	}

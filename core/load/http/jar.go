@@ -3,11 +3,17 @@ package http
 import (
 	"net/http"
 	"net/http/cookiejar"
+	"net/textproto"
 	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Jar is a cookie jar that costs nothing until an answer sets a cookie. The zero value is empty. Only one goroutine may
-// use it at a time.
+// Jar is a cookie jar that costs nothing until a response sets a cookie. The zero value is empty. Only one goroutine
+// may use it at a time.
 type Jar struct{ filled *cookiejar.Jar }
 
 // SetCookies implements http.CookieJar.
@@ -30,4 +36,73 @@ func (j *Jar) Cookies(u *url.URL) []*http.Cookie {
 func isEmpty(jar http.CookieJar) bool {
 	own, is := jar.(*Jar)
 	return jar == nil || is && own.filled == nil
+}
+
+// setCookies returns the cookies that a response sets. Names and values are taken as browsers take them (RFC 6265,
+// 5.2); net/http would drop a cookie with a quote, a backslash or an accented letter in it.
+func setCookies(header http.Header) (set []*http.Cookie) {
+	for _, line := range header["Set-Cookie"] {
+		pair, attributes, _ := strings.Cut(line, ";")
+		name, value, hasValue := strings.Cut(pair, "=")
+		name, value = textproto.TrimString(name), textproto.TrimString(value)
+		cookie, err := http.ParseSetCookie("name=value;" + attributes)
+		if !hasValue || name == "" || err != nil {
+			continue
+		}
+		cookie.Name, cookie.Value, cookie.Raw = name, value, line
+		if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
+			cookie.Value, cookie.Quoted = value[1:len(value)-1], true
+		}
+		set = append(set, cookie)
+	}
+	return set
+}
+
+// withCookies adds cookies to those in headers, and replaces cookies of the same name.
+func withCookies(headers []load.Header, set []*http.Cookie) []load.Header {
+	if len(set) == 0 {
+		return headers
+	}
+	var pairs []string
+	headers = slices.DeleteFunc(headers, func(h load.Header) bool {
+		if !strings.EqualFold(h.Name, "Cookie") {
+			return false
+		}
+		for pair := range strings.SplitSeq(h.Value, ";") {
+			name, _, _ := strings.Cut(strings.TrimSpace(pair), "=")
+			if !slices.ContainsFunc(set, func(c *http.Cookie) bool { return c.Name == name }) {
+				pairs = append(pairs, strings.TrimSpace(pair))
+			}
+		}
+		return true
+	})
+	pairs = append(pairs, cookiePairs(set)...)
+	if len(pairs) == 0 {
+		return headers
+	}
+	return append(headers, load.Header{Name: "Cookie", Value: strings.Join(pairs, "; ")})
+}
+
+// cookiePairs returns cookies as they were set (RFC 6265, 5.4), without those that are being deleted.
+func cookiePairs(set []*http.Cookie) (pairs []string) {
+	for _, c := range set {
+		switch {
+		case isDeleted(c):
+		case c.Quoted:
+			pairs = append(pairs, c.Name+`="`+c.Value+`"`)
+		default:
+			pairs = append(pairs, c.Name+"="+c.Value)
+		}
+	}
+	return pairs
+}
+
+// deleted returns those of the cookies that are being deleted.
+func deleted(set []*http.Cookie) []*http.Cookie {
+	return slices.DeleteFunc(set, func(c *http.Cookie) bool { return !isDeleted(c) })
+}
+
+// isDeleted reports whether a cookie is deleted by being set. Max-Age has precedence over Expires (RFC 6265, 5.3).
+func isDeleted(c *http.Cookie) bool {
+	return c.MaxAge < 0 || c.MaxAge == 0 && !c.Expires.IsZero() && !c.Expires.After(time.Now())
 }

@@ -298,7 +298,8 @@ func TestARequestIsSentAgainAsOftenAsNetHTTPDoes(t *testing.T) {
 			require.Equal(t, want, one.exchange(), "%s, %d times", name, refused)
 			require.Equal(t, []time.Duration{0, time.Second}, pauses[:2])
 			one.client.pause = func(int) time.Duration { return time.Hour }
-			if received.Store(0); refused == 2 {
+			received.Store(0)
+			if refused == 2 {
 				want = load.Sample{Outcome: stats.Failed, Cause: name}
 				require.Equal(t, want, one.exchange(), "not after its timeout")
 			}
@@ -426,7 +427,7 @@ func TestTheNumberOfConnectionsIsBoundedWhileTheTargetStalls(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var open, maxOpen atomic.Int64
 			e := engine(t)
-			dial := e.dial
+			dial := DialAllowed(nil)
 			e.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 				c, err := dial(ctx, network, address)
 				if err == nil {

@@ -15,11 +15,11 @@ import (
 
 // carrier is a connection, or a share in one, for one request.
 type carrier interface {
-	// send sends a request, and sets the status and header of its answer, and got.begun. It returns the unread body,
-	// or nil if it has read the answer to its end, and has kept what got.keep asks for. With got.noHeader, the answer
-	// may have no header.
+	// send sends a request, and sets the status and header of its response, and got.begun. It returns the unread body,
+	// or nil if it has read the response to its end, and has kept what got.keep asks for. With got.noHeader, the
+	// response may have no header.
 	send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure)
-	// release returns the connection, and adds to a sample what was transferred. whole reports that the answer was
+	// release returns the connection, and adds to a sample what was transferred. whole reports that the response was
 	// read to its end.
 	release(whole bool, to *load.Sample)
 }
@@ -187,7 +187,7 @@ func (o *origin) take(fresh, hadTurn bool) way {
 // recheckInterval is how long requests wait for an HTTP/2 stream before the first of them looks for one again.
 const recheckInterval = 10 * time.Millisecond
 
-// wait adds a request to those that wait for a connection. An HTTP/2 connection may answer a PING, or allow more
+// wait adds a request to those that wait for a connection. An HTTP/2 connection may acknowledge a PING, or allow more
 // streams, after the last request on it has ended. Then no request is left that would give the next one its turn, so a
 // timer does. Called under the lock.
 func (o *origin) wait(hadTurn bool) <-chan struct{} {
@@ -226,7 +226,8 @@ func (o *origin) takeIdle() *connection {
 	for len(o.idle) > 0 {
 		last := len(o.idle) - 1
 		c := o.idle[last]
-		if c.idleFor = now.Sub(c.idleSince); o.closesAfter > 0 && c.idleFor >= o.closesAfter/2 {
+		c.idleFor = now.Sub(c.idleSince)
+		if o.closesAfter > 0 && c.idleFor >= o.closesAfter/2 {
 			if now.Sub(o.idle[0].idleSince) < 2*o.closesAfter {
 				return nil
 			}
@@ -294,7 +295,8 @@ func (o *origin) connect(deadline time.Time, to *load.Sample) (carrier, *failure
 	defer o.unlock()
 	var f *failure
 	if err != nil {
-		if f = unconnected(err); o.client.ctx.Err() != nil {
+		f = unconnected(err)
+		if o.client.ctx.Err() != nil {
 			f = stopped(false)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // valueAt returns the value at a JSON pointer (RFC 6901) in valid JSON. It decodes only that value: decoding a whole
-// answer costs more than sending its request.
+// response costs more than sending its request.
 func valueAt(text []byte, pointer string) (value load.Value, ok bool) {
 	text = bytes.Trim(text, jsonSpace)
 	if _, tokens, nested := strings.Cut(pointer, "/"); nested {
@@ -19,7 +19,8 @@ func valueAt(text []byte, pointer string) (value load.Value, ok bool) {
 			if strings.Contains(token, "~") {
 				token = unescape.Replace(token)
 			}
-			if text = element(text, token); text == nil {
+			text = element(text, token)
+			if text == nil {
 				return value, false
 			}
 		}
@@ -74,7 +75,8 @@ func cutValue(text []byte) (value, rest []byte) {
 		case '}', ']':
 			depth--
 		case '"':
-			for end++; text[end] != '"'; end++ {
+			end++
+			for ; text[end] != '"'; end++ {
 				if text[end] == '\\' {
 					end++
 				}

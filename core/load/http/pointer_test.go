@@ -47,7 +47,8 @@ func drawJSON(t *rapid.T, depth int) string {
 	}
 	parts := make([]string, rapid.IntRange(0, 4).Draw(t, "length"))
 	for i := range parts {
-		if parts[i] = drawJSON(t, depth-1); kind > 2 {
+		parts[i] = drawJSON(t, depth-1)
+		if kind > 2 {
 			parts[i] = space() + rapid.SampledFrom(texts).Draw(t, "name") + space() + ":" + parts[i]
 		}
 	}

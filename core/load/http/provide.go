@@ -14,7 +14,7 @@ import (
 // maxSearched is the maximum size of a body, in bytes, that is searched with a JSON pointer.
 const maxSearched = 64 << 10
 
-// provider extracts values from answers, each once in an attempt, and reports them. A nil provider extracts none.
+// provider extracts values from responses, each once in an attempt, and reports them. A nil provider extracts none.
 type provider struct {
 	pass    func(load.Value)
 	missing atomic.Pointer[[]load.Provide] // the values that were not found yet; nil: none
@@ -30,10 +30,10 @@ func newProvider(a load.Assignment) *provider {
 	return p
 }
 
-// isSearching reports whether answers are still searched, so that their bodies must be kept for take.
+// isSearching reports whether responses are still searched, so that their bodies must be kept for take.
 func (p *provider) isSearching() bool { return p != nil && p.missing.Load() != nil }
 
-// take searches an OK answer for the values that are still missing. Answers are searched in parallel, because
+// take searches an OK response for the values that are still missing. Responses are searched in parallel, because
 // decoding one can take long.
 func (p *provider) take(got *Answer) {
 	missing := p.missing.Load()
@@ -47,7 +47,7 @@ func (p *provider) take(got *Answer) {
 	}
 }
 
-// first returns those values that no other answer provided before, and removes them from the missing ones.
+// first returns those values that no other response provided before, and removes them from the missing ones.
 func (p *provider) first(found []load.Value) (first []load.Value) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -64,13 +64,14 @@ func (p *provider) first(found []load.Value) (first []load.Value) {
 			first = append(first, found[i])
 		}
 	}
-	if p.missing.Store(&rest); len(rest) == 0 {
+	p.missing.Store(&rest)
+	if len(rest) == 0 {
 		p.missing.Store(nil)
 	}
 	return first
 }
 
-// search returns the values that an answer has.
+// search returns the values that a response has.
 func search(got Answer, wanted []load.Provide) []load.Value {
 	extractor, err := NewExtractor(wanted)
 	if err != nil {
@@ -104,7 +105,8 @@ func (d *document) text() []byte {
 // at returns the value at a JSON pointer (RFC 6901), without a name.
 func (d *document) at(pointer string) (value load.Value, ok bool) {
 	if d.json == nil {
-		if d.json = d.text(); !d.answer.Whole || !json.Valid(d.json) {
+		d.json = d.text()
+		if !d.answer.Whole || !json.Valid(d.json) {
 			d.json = []byte("null")
 		}
 	}

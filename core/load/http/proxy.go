@@ -5,13 +5,15 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
+	"net/textproto"
 	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
@@ -24,7 +26,9 @@ type proxy struct {
 	authorization string // value of a header; "": none
 }
 
-// proxyOf returns the proxy of a valid target.
+const proxyAuthorization = "Proxy-Authorization"
+
+// proxyOf returns the proxy of a valid target. A header takes precedence over a user in the URL of the proxy.
 func proxyOf(t load.Target) proxy {
 	u, err := url.Parse(t.Proxy)
 	if t.Proxy == "" || err != nil {
@@ -39,6 +43,11 @@ func proxyOf(t load.Target) proxy {
 		password, _ := u.User.Password()
 		p.authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(u.User.Username()+":"+password))
 	}
+	for _, h := range t.Headers {
+		if strings.EqualFold(h.Name, proxyAuthorization) {
+			p.authorization = h.Value
+		}
+	}
 	return p
 }
 
@@ -49,13 +58,23 @@ func (k originKey) needsTunnel() bool {
 	return k.proxy.address != "" && (k.scheme == "https" || k.wanted == load.HTTP2)
 }
 
-// proxyError is the answer of a proxy that opens no tunnel.
-type proxyError struct{ status string }
+// isForProxy reports whether a header is meant for the request's proxy, and not for its origin.
+func (r *Request) isForProxy(h load.Header) bool {
+	return r.origin.proxy.address != "" && strings.EqualFold(h.Name, proxyAuthorization)
+}
 
-func (e *proxyError) Error() string { return "the proxy answered " + e.status }
+// proxyError is the response of a proxy that opens no tunnel.
+type proxyError struct{ status int }
 
-// maxProxyAnswer bounds the answer of a proxy to a request for a tunnel, in bytes.
-const maxProxyAnswer = 64 << 10
+func (e *proxyError) Error() string {
+	if e.status == 0 {
+		return "the proxy's response is not HTTP"
+	}
+	return strings.TrimSpace(fmt.Sprintf("the proxy responded with %d %s", e.status, http.StatusText(e.status)))
+}
+
+// maxProxyResponse bounds the response of a proxy to a request for a tunnel, in bytes.
+const maxProxyResponse = 64 << 10
 
 // openTunnel asks the proxy for a connection to the origin, over one to the proxy.
 func (k originKey) openTunnel(ctx context.Context, tcp net.Conn) error {
@@ -68,53 +87,49 @@ func (k originKey) openTunnel(ctx context.Context, tcp net.Conn) error {
 	var request bytes.Buffer
 	fmt.Fprintf(&request, "CONNECT %s HTTP/1.1\r\nHost: %[1]s\r\n", k.address)
 	if k.proxy.authorization != "" {
-		fmt.Fprintf(&request, "Proxy-Authorization: %s\r\n", k.proxy.authorization)
+		fmt.Fprintf(&request, "%s: %s\r\n", proxyAuthorization, k.proxy.authorization)
 	}
 	request.WriteString("\r\n")
 	if _, err := tcp.Write(request.Bytes()); err != nil {
 		return err
 	}
 	// Byte by byte: what follows the header belongs to the target.
-	reader := bufio.NewReaderSize(io.LimitReader(oneByte{tcp}, maxProxyAnswer), 16)
-	answer, err := http.ReadResponse(reader, &http.Request{Method: http.MethodConnect})
+	reader := textproto.NewReader(bufio.NewReaderSize(io.LimitReader(oneByte{tcp}, maxProxyResponse), 16))
+	for {
+		status, err := readStatus(reader)
+		switch {
+		case err != nil:
+			return err
+		case status/100 == 2:
+			return nil
+		case status/100 != 1 || status == http.StatusSwitchingProtocols:
+			return &proxyError{status}
+		}
+	}
+}
+
+var statusLine = regexp.MustCompile(`^HTTP/1\.[0-9] +([0-9]{3})(?: |$)`)
+
+// readStatus reads the head of a response to CONNECT. It ignores all fields: the tunnel begins after the head of any
+// 2xx, whatever Content-Length or Transfer-Encoding say (RFC 9110, 9.3.6).
+func readStatus(from *textproto.Reader) (int, error) {
+	line, err := from.ReadLine()
 	if err != nil {
-		return err
+		return 0, err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return &proxyError{answer.Status}
+	found := statusLine.FindStringSubmatch(line)
+	if found == nil {
+		return 0, &proxyError{}
 	}
-	return nil
+	for line != "" {
+		line, err = from.ReadLine()
+		if err != nil {
+			return 0, err
+		}
+	}
+	return strconv.Atoi(found[1])
 }
 
 type oneByte struct{ io.Reader }
 
 func (r oneByte) Read(b []byte) (int, error) { return r.Reader.Read(b[:min(len(b), 1)]) }
-
-// errUnchecked is the error for a target that only the proxy can find.
-var errUnchecked = errors.New("the worker cannot look up the target, and so not check whether it is allowed")
-
-// checkBehindProxy returns an error if the client may not send to an address that a proxy connects to. It needs to know
-// all addresses of a name, since it does not see which one the proxy takes.
-func (c *Client) checkBehindProxy(ctx context.Context, address string) error {
-	rules := c.config.Targets
-	if rules == nil {
-		return nil
-	}
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return err
-	}
-	addresses := []netip.Addr{}
-	if literal, err := netip.ParseAddr(host); err == nil {
-		addresses = append(addresses, literal)
-	} else if addresses, err = net.DefaultResolver.LookupNetIP(ctx, "ip", host); err != nil || len(addresses) == 0 {
-		return errors.Join(errUnchecked, err)
-	}
-	for _, address := range addresses {
-		if err := rules.Check(host, address); err != nil {
-			return err
-		}
-	}
-	return nil
-}

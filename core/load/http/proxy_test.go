@@ -1,12 +1,14 @@
 package http
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -84,6 +86,13 @@ func TestRequestsGoThroughAProxy(t *testing.T) {
 			require.Equal(t, causeProxy, refused.Cause)
 		}
 		require.Equal(t, []string{want, want}, seen)
+		for _, version := range []load.HTTPVersion{load.HTTP1, load.HTTPAuto} {
+			byHeader := clientFor(t, server.URL, func(target *load.Target) {
+				target.Insecure, target.Proxy, target.Version = true, p.URL, version
+				target.Headers = []load.Header{{Name: "proxy-authorization", Value: "Basic YW5uOnM="}}
+			})
+			require.EqualValues(t, http.StatusTeapot, byHeader.exchange().Status)
+		}
 	}
 }
 
@@ -100,4 +109,34 @@ func TestAProxyLeadsToAllowedTargetsOnly(t *testing.T) {
 		return nil, errors.New("it should not connect")
 	}
 	require.Equal(t, causeNotAllowed, s.exchange().Cause)
+}
+
+// The proxy and the target are one connection here, on which the response to CONNECT is followed by the target's.
+func TestAnySuccessOpensATunnel(t *testing.T) {
+	for head, opens := range map[string]bool{
+		"HTTP/1.1 204 No Content": true,
+		"HTTP/1.0 200":            true,
+		"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked":  true,
+		"HTTP/1.1 200 OK\r\nContent-Length: 3":           true,
+		"HTTP/1.1 200 OK\r\nContent-Length: none":        true,
+		"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK":   true,
+		"HTTP/1.1 403 Forbidden\r\nContent-Length: 1000": false,
+		"SSH-2.0": false,
+	} {
+		address := serveRaw(t, func(conn net.Conn, from *bufio.Reader) {
+			readRequest(from)
+			_, _ = io.WriteString(conn, head+"\r\n\r\ntarget")
+		})
+		conn, err := net.Dial("tcp", strings.TrimPrefix(address, "http://"))
+		require.NoError(t, err)
+		err = originKey{address: "127.0.0.1:1"}.openTunnel(t.Context(), conn)
+		rest, _ := io.ReadAll(conn)
+		conn.Close()
+		if !opens {
+			require.Equal(t, causeProxy, connectCause(err), head)
+			continue
+		}
+		require.NoError(t, err, head)
+		require.Equal(t, "target", string(rest), head)
+	}
 }

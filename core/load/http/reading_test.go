@@ -82,7 +82,8 @@ func (p playedAnswer) dial(size int) dialer {
 		go func() {
 			defer far.Close()
 			for requests := bufio.NewReader(far); readRequest(requests) != nil; {
-				if p.writeTo(far, size); p.ends {
+				p.writeTo(far, size)
+				if p.ends {
 					return
 				}
 			}
@@ -102,7 +103,8 @@ func (p playedAnswer) writeTo(conn net.Conn, size int) {
 // measure returns the samples of three requests.
 func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples []load.Sample) {
 	target := assignment("http://127.0.0.1/", 1, time.Second).Target
-	if target.MaxAnswer = 100; p.method != "" {
+	target.MaxAnswer = 100
+	if p.method != "" {
 		target.Method = p.method
 	}
 	request, err := NewRequest(target)

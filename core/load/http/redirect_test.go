@@ -95,7 +95,8 @@ func TestAShortageBetweenRedirectsIsNotSent(t *testing.T) {
 	s.request.target.Redirects = 5
 	dial, hops := s.client.dial, 0
 	s.client.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if hops++; hops > 2 {
+		hops++
+		if hops > 2 {
 			return nil, dialError(syscall.EMFILE)
 		}
 		return dial(ctx, network, address)
@@ -218,4 +219,45 @@ func TestARedirectToTheHostOfTheHeaderStaysAtTheTarget(t *testing.T) {
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, map[string]uint64{"status 200": 1}, causes(b))
 	require.Equal(t, []string{"GET shop.test /", "GET shop.test /a"}, got.lines)
+}
+
+func TestCredentialsStayAtTheirOrigin(t *testing.T) {
+	headers := []load.Header{
+		{Name: "Accept", Value: "*/*"}, {Name: "authorization", Value: "Bearer t"}, {Name: "Cookie", Value: "a=1"},
+		{Name: "X-Api-Key", Value: "k"},
+	}
+	r, err := NewRequest(load.Target{Method: "GET", URL: "https://a.test/", Redirects: 1, Headers: headers})
+	require.NoError(t, err)
+	for location, kept := range map[string]int{
+		"/b": 4, "https://A.test:443/": 4, "http://a.test/": 1, "http://a.test:443/": 1, "https://a.test:8443/": 1,
+	} {
+		next, f := r.redirected(http.Header{"Location": {location}}, http.StatusFound, 0)
+		require.Nil(t, f, location)
+		require.Equal(t, headers[:kept], next.target.Headers, location)
+	}
+}
+
+func TestALocationMayHaveALonePercentSign(t *testing.T) {
+	r, err := NewRequest(load.Target{Method: "GET", URL: "http://a.test/", Redirects: 1})
+	require.NoError(t, err)
+	next, f := r.redirected(http.Header{"Location": {"/50%/a%2Fb%z?off=5%#%"}}, http.StatusFound, 0)
+	require.Nil(t, f)
+	require.Equal(t, "/50%25/a%2Fb%25z?off=5%25", next.url.RequestURI())
+}
+
+func TestCookiesAreSentBackAsTheyWereSet(t *testing.T) {
+	cookies := []string{"a=reader,writer", "b=two words", `c="quoted"`, `d={"id":"\1"}`, "e=é", "f[0]=", `g="`}
+	var got seen
+	target, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/" {
+			got.add(r)
+			return
+		}
+		w.Header()["Set-Cookie"] = append([]string{"no value", "=no name"}, cookies...)
+		http.Redirect(w, r, "/next", http.StatusFound)
+	})
+	s := clientFor(t, target, func(target *load.Target) { target.Redirects = 1 })
+	require.Equal(t, 200, s.exchange().Status)
+	_, sent, _ := strings.Cut(got.lines[0], "/next  ")
+	require.Equal(t, strings.Join(cookies, "; "), sent)
 }

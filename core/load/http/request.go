@@ -1,6 +1,7 @@
 package http
 
 import (
+	"cmp"
 	"hash/maphash"
 	"net"
 	"net/http"
@@ -49,7 +50,7 @@ func (r *Request) Refill(t *load.Target) (*Request, error) {
 			return nil, err
 		}
 	}
-	if u.Scheme != r.url.Scheme || u.Host != r.url.Host {
+	if u.Scheme != r.url.Scheme || u.Host != r.url.Host || t.Proxy != "" && proxyOf(*t) != r.origin.proxy {
 		return requestTo(u, *t, r.checks)
 	}
 	refilled := &Request{
@@ -75,24 +76,26 @@ func requestTo(u *url.URL, t load.Target, checks *checks) (*Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	port := u.Port()
-	if port == "" {
-		port = map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	}
 	r := &Request{
-		target: t, url: u, address: net.JoinHostPort(host, port), host: hostOf(t.Headers, hostHeader(u, host)),
-		checks: checks,
+		target: t, url: u, address: net.JoinHostPort(host, portOf(u)),
+		host: hostOf(t.Headers, hostHeader(u, host)), checks: checks,
 	}
 	r.origin = originKey{
 		scheme: u.Scheme, address: r.address, connectTo: t.ConnectTo(r.address), insecure: t.Insecure,
 		certificates: hashOf(t.CA, t.Certificate), wanted: t.Version,
 		noKeepAlive: t.NoKeepAlive, connections: t.Connections,
 	}
-	if r.origin.proxy = proxyOf(t); r.origin.proxy.address != "" {
+	r.origin.proxy = proxyOf(t)
+	if r.origin.proxy.address != "" {
 		r.origin.connectTo = r.origin.proxy.address
 	}
 	r.text = r.write()
 	return r, nil
+}
+
+// portOf returns the port of a URL, or that of its scheme.
+func portOf(u *url.URL) string {
+	return cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 }
 
 var hashSeed = maphash.MakeSeed()
@@ -100,14 +103,15 @@ var hashSeed = maphash.MakeSeed()
 // hashOf returns a hash of several texts; it is 0 if all are empty.
 func hashOf(texts ...[]byte) (sum uint64) {
 	for _, text := range texts {
-		if sum *= 31; len(text) > 0 {
+		sum *= 31
+		if len(text) > 0 {
 			sum += maphash.Bytes(hashSeed, text)
 		}
 	}
 	return sum
 }
 
-// maxAnswer returns how many bytes of an answer's body are read.
+// maxAnswer returns how many bytes of a response's body are read.
 func (r *Request) maxAnswer(atMost int64) int64 {
 	if r.target.MaxAnswer == 0 {
 		return atMost
@@ -176,7 +180,8 @@ func hostHeader(u *url.URL, ascii string) string {
 func (r *Request) write() []byte {
 	size, name := 128+len(r.target.URL)+len(r.target.Body), "Host"
 	for _, h := range r.target.Headers {
-		if size += len(h.Name) + len(h.Value) + len(": \r\n"); strings.EqualFold(h.Name, "Host") {
+		size += len(h.Name) + len(h.Value) + len(": \r\n")
+		if strings.EqualFold(h.Name, "Host") {
 			name = h.Name
 		}
 	}
@@ -186,12 +191,13 @@ func (r *Request) write() []byte {
 			text = append(text, part...)
 		}
 	}
-	if add(r.target.Method, " "); r.origin.namesURL() {
+	add(r.target.Method, " ")
+	if r.origin.namesURL() {
 		add("http://", r.address)
 	}
 	add(r.url.RequestURI(), " HTTP/1.1\r\n", name, ": ", r.host, "\r\n")
 	if r.origin.namesURL() && r.origin.proxy.authorization != "" {
-		add("Proxy-Authorization: ", r.origin.proxy.authorization, "\r\n")
+		add(proxyAuthorization, ": ", r.origin.proxy.authorization, "\r\n")
 	}
 	if r.target.NoKeepAlive {
 		add("Connection: close\r\n")
@@ -200,7 +206,7 @@ func (r *Request) write() []byte {
 		add("Content-Length: ", strconv.Itoa(len(r.target.Body)), "\r\n")
 	}
 	for _, h := range r.target.Headers {
-		if !strings.EqualFold(h.Name, "Host") {
+		if !strings.EqualFold(h.Name, "Host") && !r.isForProxy(h) {
 			add(h.Name, ": ", h.Value, "\r\n")
 		}
 	}

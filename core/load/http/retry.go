@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// retry sends a request again as often as its target says, like a client that does not give up at once. The answer is
+// retry sends a request again as often as its target says, like a client that does not give up at once. The response is
 // then that of the last try, with the time and the traffic of all.
 func (c *Client) retry(call *Call, got *Answer) {
 	for n := range call.Request.target.Retries {
@@ -31,7 +31,7 @@ func (c *Client) retry(call *Call, got *Answer) {
 	}
 }
 
-// mayRetry reports whether a client may try again: the target did not answer, or says that it could not at the moment.
+// mayRetry reports whether a client may try again: the target did not respond, or says that it could not at the moment.
 func (a *Answer) mayRetry() bool {
 	switch a.Outcome {
 	case stats.Unknown:

@@ -31,7 +31,8 @@ func accept(t *testing.T, l net.Listener, handle func(net.Conn)) {
 				return
 			}
 			mu.Lock()
-			if open = append(open, conn); over {
+			open = append(open, conn)
+			if over {
 				conn.Close()
 			}
 			mu.Unlock()

@@ -35,7 +35,8 @@ func Pack(columns []string, rows [][]string, needed func(column string) bool) (T
 		}
 		t.Columns = append(t.Columns, column)
 		for _, row := range rows {
-			if size += len(row[i]); size > MaxText {
+			size += len(row[i])
+			if size > MaxText {
 				return t, fmt.Errorf("its values have more than %d bytes: split the file", MaxText)
 			}
 			value = append(binary.AppendUvarint(value[:0], uint64(len(row[i]))), row[i]...)

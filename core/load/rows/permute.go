@@ -13,7 +13,8 @@ func permute(i, count, round uint64) uint64 {
 		for key := range uint64(6) {
 			left, right = right, left^(mix(right+mix(round<<3|key))&mask)
 		}
-		if i = left<<half | right; i < count {
+		i = left<<half | right
+		if i < count {
 			return i
 		}
 	}

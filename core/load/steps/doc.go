@@ -1,5 +1,5 @@
 // Package steps is the load engine for iterations: arrivals that use a row of a data file, or that consist of several
-// requests. Later ones can use values from the answers to earlier ones. It implements load.Engine with the client of
+// requests. Later ones can use values from the responses to earlier ones. It implements load.Engine with the client of
 // package load/http.
 //
 // An arrival is one iteration, by a new user with a cookie jar of its own. It is counted once, and ends with its first

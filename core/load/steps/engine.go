@@ -44,9 +44,7 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	// Not a child of ctx: iterations in flight when ctx ends still get the drain time.
 	iterationCtx, abandon := context.WithCancel(context.Background())
 	defer abandon()
-	config := e.config
-	config.MaxIdle = a.InFlight()
-	client, err := http.NewClient(iterationCtx, env, config)
+	client, err := http.NewClientFor(iterationCtx, env, e.config, a)
 	if err != nil {
 		return err
 	}
@@ -80,7 +78,7 @@ func newRun(env core.Env, a load.Assignment, to load.Recorder, files datafile.Fo
 	r.several = r.plan[0].name != ""
 	if iteration := a.Target.Iteration; iteration != nil {
 		r.values, r.defined, r.generated = iteration.Values, iteration.Defined, generated(&a.Target)
-		r.rowPerUser = a.Plan.Closed && iteration.RowPerUser()
+		r.perUser = a.Plan.Closed && iteration.RowPerUser()
 		if !iteration.Rows.IsZero() {
 			r.table = &iteration.Rows
 			if r.rows, err = datafile.Open(r.table, files); err != nil {

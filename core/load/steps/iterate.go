@@ -41,7 +41,7 @@ type run struct {
 	several      bool                  // the arrivals are iterations: each has steps
 	provided     *provided
 	users        []user // of a closed plan; each is used by one goroutine at a time
-	rowPerUser   bool
+	perUser      bool   // a user keeps its row and its defined values, because it takes some steps only once
 }
 
 // user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new one.
@@ -50,7 +50,7 @@ type user struct {
 	jar    http.Jar
 	now    iteration   // the present one; its memory is used again
 	taken  []bool      // steps that it takes only once, and has taken
-	seen   []provision // what these have provided
+	seen   []provision // what these have provided, after the defined values
 }
 
 // iteration is one user's way through the steps.
@@ -120,7 +120,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 	}
 	whole.End = r.env.Now()
 	r.done(whole, paused)
-	arrival.PauseAfter(pause) // the time after the last answer is not part of the iteration
+	arrival.PauseAfter(pause) // the time after the last response is not part of the iteration
 }
 
 // record records how a request ended, if the arrivals are iterations. If the first one was not sent, nothing of the
@@ -156,7 +156,7 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 	if it.run.table == nil {
 		return ""
 	}
-	if it.run.rowPerUser {
+	if it.run.perUser {
 		number = it.user.number
 	}
 	row, ok := it.run.table.Row(number)
@@ -170,14 +170,19 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 	return ""
 }
 
-// define adds the values that the iteration has from its start on. A name without a value stays a placeholder.
+// define adds the values that the iteration has from its start on. A name without a value stays a placeholder. A
+// user with steps that it takes once keeps those of its first iteration: later requests refer to what these have made.
 func (it *iteration) define() {
-	if len(it.run.defined) > 0 {
-		it.at = time.Now()
+	if len(it.run.defined) == 0 || len(it.user.seen) > 0 {
+		return
 	}
+	it.at = time.Now()
 	for _, v := range it.run.defined {
 		value, _ := v.Define(it.value)
 		it.seen = append(it.seen, provision{Value: value})
+	}
+	if it.run.perUser {
+		it.user.seen = slices.Clone(it.seen)
 	}
 }
 
@@ -209,7 +214,8 @@ func add(whole *load.Sample, step load.Sample, first bool) {
 	whole.Reused += before.Reused
 	if !first && step.Outcome == stats.NotSent {
 		// A step before it was sent, so the arrival is not "not sent".
-		if whole.Outcome = stats.Failed; step.Reason == stats.Cancelled {
+		whole.Outcome = stats.Failed
+		if step.Reason == stats.Cancelled {
 			whole.Outcome = stats.Interrupted
 		}
 	}

@@ -107,8 +107,8 @@ func newProvided(a load.Assignment) *provided {
 	return &provided{pass: a.Provided}
 }
 
-// add passes on what one answer provides. Its values belong together, for example a token and its session, so none of
-// them may come from another answer that arrives at the same time.
+// add passes on what one response provides. Its values belong together, for example a token and its session, so none of
+// them may come from another response that arrives at the same time.
 func (p *provided) add(found []load.Value) {
 	if p == nil {
 		return
@@ -118,7 +118,7 @@ func (p *provided) add(found []load.Value) {
 	}
 }
 
-// first returns those values that no other answer provided before.
+// first returns those values that no other response provided before.
 func (p *provided) first(found []load.Value) (first []load.Value) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

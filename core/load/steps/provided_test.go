@@ -19,7 +19,8 @@ func TestValuesOfOneAnswerStayTogether(t *testing.T) {
 	p.add(answer("nobody"))
 	p = &provided{}
 	p.pass = func(v load.Value) {
-		if passed = append(passed, v); len(passed) == 1 {
+		passed = append(passed, v)
+		if len(passed) == 1 {
 			p.add(answer("bob")) // arrives while the values of the first answer are passed on
 		}
 	}

@@ -202,7 +202,8 @@ func users(t *testing.T, target load.Target, iterations uint32) stats.Tally {
 	var tally load.Tally
 	var counted stats.Tally
 	plan := load.WithUsers(load.Stage{From: 2, To: 2, For: 500 * time.Millisecond})
-	if plan.Iterations = iterations; iterations > 0 {
+	plan.Iterations = iterations
+	if iterations > 0 {
 		plan.Stages[0].For, plan.Duration = time.Hour, time.Hour
 	}
 	require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{

@@ -107,7 +107,7 @@ func (t *team) setTargets(value yamlfile.Node, path string) error {
 	if err != nil {
 		return value.Errorf(path, "%v", err)
 	}
-	t.targets, t.rights.Check = &rules, t.checkTargets
+	t.targets, t.hosts, t.rights.Check = &rules, hosts, t.checkTargets
 	return nil
 }
 

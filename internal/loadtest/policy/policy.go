@@ -23,7 +23,6 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/gate"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/targets"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
@@ -38,6 +37,7 @@ type team struct {
 	clients names
 	rights  gate.Rights
 	targets *targets.Rules // nil: all
+	hosts   []string       // the list that targets were parsed from
 }
 
 // names are names of clients; one that ends with * stands for all that begin like it.
@@ -77,19 +77,17 @@ func (p *Policy) teamOf(client string) *team {
 	return nil
 }
 
-// checkTargets returns why a job's requests may not be sent, or nil. Names are compared as they are written: workers
-// check the addresses to which they lead (--allow-targets).
+// checkTargets restricts a job to the team's targets, which workers enforce for each connection. A job that names
+// another host is refused at once: that is a clearer message, and older workers do not know the restriction.
 func (t *team) checkTargets(spec *protocol.JobSpec) error {
 	for i := range spec.Workflows {
-		for _, request := range spec.Workflows[i].Target.Requests() {
-			u, err := load.ParseURL(request.URL)
-			if err != nil {
-				continue // functions in Go have no URL, and others were validated
-			}
-			if host := u.Hostname(); !t.allows(host) {
+		target := &spec.Workflows[i].Target
+		for _, host := range target.Hosts() {
+			if !t.allows(host) {
 				return fmt.Errorf("%s may not send load to %s by the gate's policy", t.rights.Group, host)
 			}
 		}
+		target.Allowed = t.hosts
 	}
 	return nil
 }
