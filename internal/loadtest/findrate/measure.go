@@ -145,7 +145,8 @@ func badRequests(c *jobfile.Condition, measured *series.Measured) (bad, allowed 
 		bad = requests - float64(latency.AtMost(time.Duration(c.Limit)))
 		reason = fmt.Sprintf("%s was %s", c.Name, outcome.Duration(latency.Quantile(c.Quantile)))
 	case jobfile.Mean:
-		if requests = float64(latency.Count()); float64(latency.Mean()) > c.Limit {
+		requests = float64(latency.Count())
+		if float64(latency.Mean()) > c.Limit {
 			bad = requests
 		}
 		reason = fmt.Sprintf("%s was %s", c.Name, outcome.Duration(latency.Mean()))

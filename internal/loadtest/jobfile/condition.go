@@ -101,7 +101,8 @@ func ParseCondition(text string) (c Condition, err error) {
 	if c.Figure, c.Quantile, err = parseFigure(name); err != nil {
 		return c, err
 	}
-	if c.part = strings.TrimSpace(parts[2]); c.part != "" {
+	c.part = strings.TrimSpace(parts[2])
+	if c.part != "" {
 		name += "{" + c.part + "}"
 	}
 	c.Name, c.Operator, c.Bound = name, parts[3], parts[3]+" "+limit

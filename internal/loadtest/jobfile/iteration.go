@@ -118,7 +118,8 @@ func (r *reader) iterate(path string, w *workflow) error {
 	if len(w.steps) > 0 {
 		w.Target = summary(w.Target, iteration.Steps)
 	}
-	if w.Target.Iteration = iteration; w.function == "" {
+	w.Target.Iteration = iteration
+	if w.function == "" {
 		w.Engine = steps.Name
 	}
 	return r.rows(path+".data", w)

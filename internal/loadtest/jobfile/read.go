@@ -256,7 +256,8 @@ func (r *reader) setScalar(path string, n yamlfile.Node, text string, to any) (e
 		}
 	case *compressed:
 		var accepts bool
-		if accepts, err = parseBool(text); accepts {
+		accepts, err = parseBool(text)
+		if accepts {
 			r.imply("Accept-Encoding", "gzip, deflate, br, zstd")
 		}
 	default:

@@ -187,7 +187,8 @@ func (r *reader) join(path string, n yamlfile.Node, all []stage, to *stages) err
 				continue
 			}
 			unit := uint64(rate.Per) / greatestDivisor(uint64(rate.Per), rate.Count)
-			if per = per / greatestDivisor(per, unit) * unit; per > uint64(24*time.Hour) {
+			per = per / greatestDivisor(per, unit) * unit
+			if per > uint64(24*time.Hour) {
 				return n.Errorf(fmt.Sprintf("%s[%d]", path, i), "%v: has no common unit with the rates before: "+
 					"write all of them per second, minute or hour", rate)
 			}

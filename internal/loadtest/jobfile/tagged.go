@@ -24,7 +24,8 @@ type Tagged struct {
 // FindTagged finds what has the tag of a resolved condition, if it is about one.
 func (c *Condition) FindTagged(workflows []WorkflowTags) error {
 	tag := c.Of.Tag
-	if c.Tagged = nil; tag == (load.Tag{}) {
+	c.Tagged = nil
+	if tag == (load.Tag{}) {
 		return nil
 	}
 	for _, w := range workflows {
@@ -34,7 +35,8 @@ func (c *Condition) FindTagged(workflows []WorkflowTags) error {
 				part.Steps = append(part.Steps, step)
 			}
 		}
-		if slices.Sort(part.Steps); (c.Of.Workflow == "" || c.Of.Workflow == w.Workflow) &&
+		slices.Sort(part.Steps)
+		if (c.Of.Workflow == "" || c.Of.Workflow == w.Workflow) &&
 			(part.AllBut || len(part.Steps) > 0) {
 			c.Tagged = append(c.Tagged, part)
 		}

@@ -190,7 +190,8 @@ func parseDuration(text string) (time.Duration, error) {
 		if err != nil {
 			return 0, err
 		}
-		if sum += d; sum < 0 {
+		sum += d
+		if sum < 0 {
 			return 0, errDuration
 		}
 	}

@@ -65,7 +65,8 @@ func text(s string, limit int) string {
 		if unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp) {
 			r = '\ufffd'
 		}
-		if used += columnsOf(r); used > limit {
+		used += columnsOf(r)
+		if used > limit {
 			return cut(out.String(), limit-1) + "…"
 		}
 		out.WriteRune(r)
@@ -77,7 +78,8 @@ func text(s string, limit int) string {
 func cut(s string, limit int) string {
 	used := 0
 	for i, r := range s {
-		if used += columnsOf(r); used > limit {
+		used += columnsOf(r)
+		if used > limit {
 			return s[:i]
 		}
 	}

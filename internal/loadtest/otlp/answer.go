@@ -82,7 +82,8 @@ func field(message []byte, number protowire.Number) (n uint64, text []byte) {
 			break
 		}
 		message = message[size:]
-		if size = protowire.ConsumeFieldValue(found, kind, message); size < 0 {
+		size = protowire.ConsumeFieldValue(found, kind, message)
+		if size < 0 {
 			break
 		}
 		if found == number && kind == protowire.VarintType {

@@ -48,7 +48,8 @@ func FromEnvironment(getenv func(string) string, endpoint string) (*Config, erro
 	kind := strings.ToLower(getenv("OTEL_METRICS_EXPORTER"))
 	from := "--otlp"
 	if endpoint == "" {
-		if endpoint, from = of("ENDPOINT"); endpoint == "" && strings.Contains(kind, "otlp") {
+		endpoint, from = of("ENDPOINT")
+		if endpoint == "" && strings.Contains(kind, "otlp") {
 			endpoint, from = defaultEndpoint, "OTEL_METRICS_EXPORTER"
 		}
 		off := strings.EqualFold(getenv("OTEL_SDK_DISABLED"), "true") || kind != "" && !strings.Contains(kind, "otlp")
@@ -141,7 +142,8 @@ func certificates(of func(string) (string, string)) (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", from, err)
 		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("%s: %s has no certificate in PEM format", from, path)
 		}
 	}

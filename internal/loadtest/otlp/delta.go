@@ -23,17 +23,20 @@ func since(before, now []*metricspb.Metric) (all []*metricspb.Metric) {
 		if m.GetSum() != nil {
 			sum := &metricspb.Sum{AggregationTemporality: delta, IsMonotonic: true}
 			for _, p := range m.GetSum().DataPoints {
-				if p = sumSince(sums[keyOf(m, p)], p); p.GetAsInt() != 0 {
+				p = sumSince(sums[keyOf(m, p)], p)
+				if p.GetAsInt() != 0 {
 					sum.DataPoints = append(sum.DataPoints, p)
 				}
 			}
-			if part.Data = (&metricspb.Metric_Sum{Sum: sum}); len(sum.DataPoints) == 0 {
+			part.Data = (&metricspb.Metric_Sum{Sum: sum})
+			if len(sum.DataPoints) == 0 {
 				continue
 			}
 		} else {
 			histogram := &metricspb.ExponentialHistogram{AggregationTemporality: delta}
 			for _, p := range m.GetExponentialHistogram().GetDataPoints() {
-				if p = histogramSince(histograms[keyOf(m, p)], p); p.Count != 0 {
+				p = histogramSince(histograms[keyOf(m, p)], p)
+				if p.Count != 0 {
 					histogram.DataPoints = append(histogram.DataPoints, p)
 				}
 			}

@@ -98,7 +98,8 @@ func (e *Exporter) run() {
 func (e *Exporter) last() {
 	pause, err := max(0, time.Until(e.busyUntil)), e.busy
 	for waited, limit := time.Duration(0), maxLast; ; {
-		if waited += pause; waited > limit {
+		waited += pause
+		if waited > limit {
 			e.say(err)
 			return
 		}
@@ -110,7 +111,8 @@ func (e *Exporter) last() {
 			e.say(err)
 			return
 		}
-		if limit = e.config.Timeout; e.busy != nil {
+		limit = e.config.Timeout
+		if e.busy != nil {
 			limit = maxLast
 		}
 	}

@@ -295,7 +295,8 @@ func TestBucketsContainTheirTimes(t *testing.T) {
 		require.LessOrEqual(t, len(h.Positive.BucketCounts), maxBuckets)
 		base, rank, seen := math.Exp2(math.Exp2(-float64(h.Scale))), uint64(float64(s.Count())*0.9), h.ZeroCount
 		for i, n := range h.Positive.BucketCounts {
-			if seen += n; seen > rank {
+			seen += n
+			if seen > rank {
 				upper := math.Pow(base, float64(int(h.Positive.Offset)+i+1))
 				require.InEpsilon(t, s.Quantile(0.9).Seconds(), upper, base-1+0.16, "at scale %d", h.Scale)
 				break

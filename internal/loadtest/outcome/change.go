@@ -44,7 +44,8 @@ func Paused(s protocol.JobStatus) bool {
 		if w.State != protocol.WorkflowRunning {
 			continue
 		}
-		if paused = (load.Plan{Changes: protocol.ChangesOf(s.Changes, w.Name)}).Paused(); !paused {
+		paused = (load.Plan{Changes: protocol.ChangesOf(s.Changes, w.Name)}).Paused()
+		if !paused {
 			return false
 		}
 	}

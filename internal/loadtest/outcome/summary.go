@@ -36,7 +36,8 @@ type Ending struct {
 func (e *Ending) Summary(verbose bool) string {
 	var b strings.Builder
 	if e.Highest != nil {
-		if e.highest(&b); !verbose {
+		e.highest(&b)
+		if !verbose {
 			return b.String()
 		}
 		b.WriteString("\n")

@@ -93,7 +93,8 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 		}
 		free[first] = max(sent, free[first]) + service
 		end := free[first] + q.slow.Seconds()
-		if last = max(last, end); end >= warmUp {
+		last = max(last, end)
+		if end >= warmUp {
 			s.Requests++
 			if end-at >= q.limit.Seconds() || random.Float64() < q.errors {
 				s.Bad++

@@ -115,7 +115,8 @@ func terminalPage(d *results.Document, width int, dark bool) string {
 		"36": "color:#199",
 	}
 	text = regexp.MustCompile(`\x1b\[(\d+)m`).ReplaceAllStringFunc(text, func(code string) string {
-		if code = strings.Trim(code, "\x1b[m"); code != "0" {
+		code = strings.Trim(code, "\x1b[m")
+		if code != "0" {
 			return `<span style="` + colours[code] + `">`
 		}
 		return "</span>"

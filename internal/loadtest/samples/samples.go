@@ -147,7 +147,8 @@ func (r *rows) add(step string, s *load.Sample) {
 		return
 	}
 	t.block = r.appendRow(t.block, step, s)
-	if t.rows++; len(t.block) < blockSize {
+	t.rows++
+	if len(t.block) < blockSize {
 		return
 	}
 	select {

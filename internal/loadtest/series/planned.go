@@ -40,11 +40,13 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 		return
 	}
 	for at, plan := range r.plans {
-		if plan.Changes = protocol.ChangesOf(all, at.workflow); plan.Validate() == nil {
+		plan.Changes = protocol.ChangesOf(all, at.workflow)
+		if plan.Validate() == nil {
 			r.plans[at] = plan
 		}
 	}
-	if r.changes = len(all); r.table != nil {
+	r.changes = len(all)
+	if r.table != nil {
 		r.changed = r.table.first // a status may come later than windows
 	}
 }

@@ -280,7 +280,8 @@ func (s *Series) setSent() {
 	for _, line := range s.lines() {
 		for i := range line.Points {
 			p := &line.Points[i]
-			if p.Sent = nil; sent >= ended {
+			p.Sent = nil
+			if sent >= ended {
 				p.Sent = &p.started
 			}
 		}

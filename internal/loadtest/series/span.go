@@ -44,7 +44,8 @@ func (r *Recorder) due(workflow string, requests bool) (begin, end time.Duration
 		if !r.completed {
 			from, to, delay = from+delay, min(to+delay, r.newest()), 0
 		}
-		if begin = min(begin, from); to > end || to == end && delay > shift {
+		begin = min(begin, from)
+		if to > end || to == end && delay > shift {
 			end, shift = to, delay
 		}
 	}
@@ -60,7 +61,8 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 	if !known {
 		return from, r.newest(), 0
 	}
-	if delay, known = r.delays[workflow]; !known {
+	delay, known = r.delays[workflow]
+	if !known {
 		delay = window / 2
 	}
 	to = from + plan.Duration // the last windows may be missing, because nothing ended in them

@@ -296,7 +296,8 @@ func (r *RunCommand) runAt(
 	}
 	var control web.Control
 	if step == nil { // a search chooses its rates itself
-		if control = controlOf(gate, submitter, submitted.Job); p.group != nil {
+		control = controlOf(gate, submitter, submitted.Job)
+		if p.group != nil {
 			defer announce(submitted.Job, gate)()
 		}
 	}

@@ -24,7 +24,8 @@ func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		tries := 0
 		_, err := untilDecided(ctx, func() (protocol.Submitted, error) {
-			switch tries++; tries {
+			tries++
+			switch tries {
 			case 4:
 				if c.tries == 4 {
 					return protocol.Submitted{}, c.last

@@ -103,7 +103,8 @@ func (v *viewFlags) openScreen(c *commandIO, title string) (close func()) {
 	if v.Lines || c.Terminal == nil {
 		return func() {}
 	}
-	if c.screen = live.NewScreen(c.Terminal, c.Out); c.screen != nil {
+	c.screen = live.NewScreen(c.Terminal, c.Out)
+	if c.screen != nil {
 		c.Out, c.Err = c.screen.Above(c.Out), c.screen.Above(c.Err)
 	}
 	return c.closeScreen
