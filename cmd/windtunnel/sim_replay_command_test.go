@@ -17,7 +17,9 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 	folder := t.TempDir()
 	t.Chdir(folder)
 	require.NoError(t, os.MkdirAll("bank/testdata", 0o755))
-	test := "package bank\n\nfunc TestDeposits(t *testing.T) {}\n"
+	test := "package bank\n\nimport \"github.com/windtunnel/windtunnel/sim/simtest\"\n\n" +
+		"func TestDeposits(t *testing.T) {}\n\n" +
+		`func TestAll(t *testing.T) { simtest.Budget(t, o, []simtest.Scenario{{Name: "overdraft"}}) }`
 	require.NoError(t, os.WriteFile("bank/bank_test.go", []byte(test), 0o600))
 	require.NoError(t, os.WriteFile("go", []byte("#!/bin/sh\nprintf '[%s]' \"$@\"\nexit 1\n"), 0o700))
 	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
@@ -37,6 +39,7 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 			"TestDeposits", []string{"--explain", "--trace", "page.html", "--export", "chrome=run.json"}, 1,
 			"[-sim.explain][-sim.trace=" + folder + "/page.html][-sim.export=chrome=" + folder + "/run.json]",
 		},
+		{"overdraft", nil, 1, "\n[test][./bank][-run][^TestAll$][-sim.replay=FILE]"},
 		{"TestElsewhere", nil, 2, "\n  go test PACKAGE -run '^TestElsewhere$' -sim.replay=FILE\n"},
 		{"somebody-elses", nil, 2, "this program has no scenario \"somebody-elses\"; `windtunnel scenarios` lists"},
 	} {

@@ -5,7 +5,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -53,7 +52,7 @@ func mixed() campaign.Result {
 
 func TestJUnitHasACaseForEveryCause(t *testing.T) {
 	var b bytes.Buffer
-	require.NoError(t, campaign.JUnit(&b, mixed()))
+	require.NoError(t, mixed().Report().JUnit(&b))
 	var read struct {
 		Suites []struct {
 			Tests    int `xml:"tests,attr"`
@@ -85,7 +84,7 @@ func TestJUnitHasACaseForEveryCause(t *testing.T) {
 
 func TestAnnotationsAreReadAsGitHubReadsThem(t *testing.T) {
 	var b bytes.Buffer
-	campaign.Annotations(&b, mixed())
+	mixed().Report().Annotations(&b)
 	command := regexp.MustCompile(`^::error ([^:]*)::(.*)$`)
 	decode := func(text string) string {
 		return strings.NewReplacer("%0A", "\n", "%0D", "\r", "%3A", ":", "%2C", ",", "%25", "%").Replace(text)
@@ -116,7 +115,7 @@ func TestAnnotationsAreReadAsGitHubReadsThem(t *testing.T) {
 
 func TestMarkdownHasRunsFailuresAndMissingCoverage(t *testing.T) {
 	var b bytes.Buffer
-	require.NoError(t, campaign.Markdown(&b, mixed()))
+	require.NoError(t, mixed().Report().Markdown(&b))
 	page := b.String()
 	require.Contains(t, page, "# windtunnel sim: FAILED\n")
 	var rows [][]string // of the table, its head first
@@ -189,59 +188,8 @@ func TestTableAndPageHaveTheRareBranches(t *testing.T) {
 	campaign.Table(&table, r)
 	require.Contains(t, table.String(), "n/gone in 0 of 0, n/short in 10 of 93, n/small in 0 of 9\n")
 	require.Contains(t, table.String(), "\nrare branch \"n/gone\" ")
-	require.NoError(t, campaign.Markdown(&page, r))
+	require.NoError(t, r.Report().Markdown(&page))
 	require.Contains(t, page.String(), "\n- rare branch \"n/small\" ")
-}
-
-func TestCausesAreKeysAndFunctionsNotMessages(t *testing.T) {
-	found := func(index int, f explore.Failure) explore.Found {
-		return explore.Found{Index: index, Outcome: explore.Outcome{Failure: &f}}
-	}
-	causes := campaign.Causes([]explore.Found{
-		found(0, explore.Failure{Key: "a.go:1", Function: "f", Message: "x"}),
-		found(1, explore.Failure{Key: "once", Invariant: true, Message: "of j1"}),
-		found(2, explore.Failure{Key: "a.go:9", Function: "f", Message: "y"}),
-		found(3, explore.Failure{Key: "once", Invariant: true, Message: "of j2"}),
-		found(4, explore.Failure{Key: "a.go:20", Function: "g", Message: "x"}),
-	})
-	var indices [][]int
-	for _, same := range causes {
-		var of []int
-		for _, f := range same {
-			of = append(of, f.Index)
-		}
-		indices = append(indices, of)
-	}
-	require.Equal(t, [][]int{{0, 2}, {1, 3}, {4}}, indices)
-}
-
-func TestDamagedFailureFilesAreReported(t *testing.T) {
-	kept, unreadable := campaign.ReadCorpus(t.TempDir() + "/none")
-	require.Empty(t, unreadable)
-	require.Empty(t, kept)
-
-	folder := t.TempDir()
-	failure := &explore.Failure{Key: "once", Invariant: true}
-	file := explore.NewFile("everything", "random", 1, explore.Outcome{Failure: failure}, explore.Choices{})
-	path, err := file.Write(folder)
-	require.NoError(t, err)
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	for name, content := range map[string]string{
-		"results.json": `{"job": 1}`,               // not a failure file
-		"half.json":    string(text[:len(text)/2]), // a full disk
-		"empty.json":   "",
-		"newer.json":   strings.Replace(string(text), `"format": 1`, `"format": 99`, 1),
-	} {
-		require.NoError(t, os.WriteFile(folder+"/"+name, []byte(content), 0o600))
-	}
-	kept, unreadable = campaign.ReadCorpus(folder)
-	require.Len(t, kept, 1)
-	require.Equal(t, path, kept[0].Path)
-	require.Len(t, unreadable, 3)
-	for i, name := range []string{"empty.json", "half.json", "newer.json"} {
-		require.ErrorContains(t, unreadable[i], name)
-	}
 }
 
 func TestCampaignFailsIfSomethingCouldNotBeChecked(t *testing.T) {
@@ -253,11 +201,11 @@ func TestCampaignFailsIfSomethingCouldNotBeChecked(t *testing.T) {
 	} {
 		require.True(t, result.Failed(), name)
 		var xml, page, notes bytes.Buffer
-		require.NoError(t, campaign.JUnit(&xml, result))
+		require.NoError(t, result.Report().JUnit(&xml))
 		require.Contains(t, xml.String(), `errors="1"`, name)
-		require.NoError(t, campaign.Markdown(&page, result))
+		require.NoError(t, result.Report().Markdown(&page))
 		require.Contains(t, page.String(), "FAILED", name)
-		campaign.Annotations(&notes, result)
+		result.Report().Annotations(&notes)
 		require.Contains(t, notes.String(), "::error ", name)
 	}
 }
@@ -366,20 +314,10 @@ func TestMissedIsABoundAndNeedsMeasuredMutants(t *testing.T) {
 }
 
 func TestReportThatCannotBeWrittenIsAnError(t *testing.T) {
-	require.Error(t, campaign.JUnit(broken{}, mixed()))
-	require.Error(t, campaign.Markdown(broken{}, mixed()))
+	require.Error(t, mixed().Report().JUnit(broken{}))
+	require.Error(t, mixed().Report().Markdown(broken{}))
 }
 
 type broken struct{}
 
 func (broken) Write([]byte) (int, error) { return 0, errors.New("full") }
-
-func TestAnnotationsOfGoTestsNameTheirPlaceAndReplay(t *testing.T) {
-	var b bytes.Buffer
-	campaign.Annotations(&b, campaign.Result{Scenarios: []campaign.Scenario{{Failures: []campaign.Failure{{
-		Cause: explore.Failure{Key: "data race at cache.go:22"}, File: "/a/b.json",
-		Replay: "windtunnel test --replay b.json",
-	}}}}})
-	require.Contains(t, b.String(), "::error file=cache.go,line=22,title=")
-	require.Contains(t, b.String(), "%0Areplay: windtunnel test --replay b.json\n")
-}

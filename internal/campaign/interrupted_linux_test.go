@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/interrupt"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -52,7 +53,7 @@ func TestFilesAreWholeWhereverACommandIsKilled(t *testing.T) {
 		require.NoError(t, err, "state %d", i)
 		require.Len(t, guided, 1)
 		require.Len(t, append(guided["old"], guided["new"]...), 2, "state %d", i)
-		failures, unreadable := campaign.ReadCorpus(state)
+		failures, unreadable := findings.Read(state)
 		require.Empty(t, unreadable, "state %d", i)
 		require.Len(t, failures, 1, "state %d", i)
 		require.Contains(t, versions, failures[0].File.Failure.Message)

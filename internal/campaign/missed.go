@@ -29,23 +29,37 @@ const listedAbove = 0.001
 // the median of the scenario's mutants. The highest probability comes first. The result is empty for other strategies
 // than random, and if no scenario had enough runs.
 func Missed(r Result) []string {
-	bounds := estimates(r)
-	if len(bounds) == 0 {
+	items := missedItems(r)
+	if len(items) == 0 {
 		return nil
 	}
-	lines := []string{"Probability, at most, that these runs missed a bug of medium difficulty (the median of the " +
-		"known bugs in testdata/mutants):"}
+	lines := []string{missedIntroduction}
+	for _, item := range items {
+		lines = append(lines, "  "+item)
+	}
+	return append(lines, missedAssumption())
+}
+
+const missedIntroduction = "Probability, at most, that these runs missed a bug of medium difficulty (the median of " +
+	"the known bugs in testdata/mutants):"
+
+func missedAssumption() string {
+	return fmt.Sprintf("This assumes that each run finds the bug independently and with the same probability. "+
+		"The difficulty of a known bug is its median over %d base seeds.", measuredBases)
+}
+
+// missedItems returns the probability for each scenario, and one for all that are negligible.
+func missedItems(r Result) []string {
+	var items []string
+	bounds := estimates(r)
 	for i, m := range bounds {
 		if i > 0 && m.below <= listedAbove {
-			lines = append(lines, fmt.Sprintf("  %v in the other %d scenarios", listedAbove, len(bounds)-i))
-			break
+			return append(items, fmt.Sprintf("%v in the other %d scenarios", listedAbove, len(bounds)-i))
 		}
-		lines = append(lines, fmt.Sprintf("  %s in %s: %d runs; the median of %d known bugs takes %d",
+		items = append(items, fmt.Sprintf("%s in %s: %d runs; the median of %d known bugs takes %d",
 			probability(m.below), m.scenario, m.runs, m.known, m.median))
 	}
-	return append(lines, fmt.Sprintf("This assumes that each run finds the bug independently and with the same "+
-		"probability. The difficulty of a known bug is its median over %d base seeds.",
-		measuredBases))
+	return items
 }
 
 // estimates returns the bounds for all scenarios that have one, the highest first.

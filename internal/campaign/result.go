@@ -1,10 +1,9 @@
 package campaign
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -44,12 +43,11 @@ type Failure struct {
 	File  string // the smallest failure file; empty if none could be written
 	Story string // the report, as text
 
-	Replay string // the command that replays File; by default "windtunnel replay FILE"
-
-	Annotated bool // Annotate has written it
+	Annotated bool // its GitHub annotation was written
 }
 
-func (f Failure) replayCommand() string { return cmp.Or(f.Replay, "windtunnel replay "+f.File) }
+// ReplayCommand returns the command that replays a failure file.
+func ReplayCommand(path string) string { return "windtunnel replay " + findings.ShellQuote(path) }
 
 // sums returns the sums over all scenarios. failures counts causes and everything else that makes the campaign
 // fail: a seed with two traces, histories that could not be checked in time, kept files that could not be replayed.
@@ -84,20 +82,4 @@ func (s Scenario) faults() (injected, effective uint64) {
 		injected, effective = injected+f.Injected, effective+f.Biting
 	}
 	return injected, effective
-}
-
-// Causes groups failures by cause, in the order of the first failure of each.
-func Causes(found []explore.Found) [][]explore.Found {
-	var causes [][]explore.Found
-	for _, f := range found {
-		at := slices.IndexFunc(causes, func(same []explore.Found) bool {
-			return same[0].Outcome.Failure.Same(f.Outcome.Failure)
-		})
-		if at < 0 {
-			causes = append(causes, []explore.Found{f})
-			continue
-		}
-		causes[at] = append(causes[at], f)
-	}
-	return causes
 }

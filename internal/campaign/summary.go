@@ -58,7 +58,7 @@ func failed(out io.Writer, r Result) {
 		for _, f := range s.Failures {
 			fmt.Fprintf(out, "failed: %s: %s, in %s\n", s.Scenario, f.Cause.Key, Plural(f.Times, "run"))
 			if f.File != "" {
-				fmt.Fprintf(out, "  replay: %s\n", f.replayCommand())
+				fmt.Fprintf(out, "  replay: %s\n", ReplayCommand(f.File))
 			}
 		}
 	}

@@ -3,9 +3,9 @@ package campaign
 import (
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -25,8 +25,8 @@ type Watch struct {
 	printed  time.Time // the last line
 
 	named, reached map[state]bool
-	failures       map[string][]*explore.Failure // one per cause, by scenario
-	causes, runs   int
+	failures       findings.ByCause[struct{}]
+	runs           int
 	virtual        time.Duration
 	hasLine        bool // the terminal shows a progress line
 
@@ -43,7 +43,7 @@ func NewWatch(
 ) *Watch {
 	w := &Watch{
 		out: out, terminal: terminal, begun: now, printed: now,
-		named: map[state]bool{}, reached: map[state]bool{}, failures: map[string][]*explore.Failure{},
+		named: map[state]bool{}, reached: map[state]bool{},
 		orders: map[string]int{},
 	}
 	for scenario, d := range demands {
@@ -66,9 +66,8 @@ func (w *Watch) Saw(ran explore.Ran, now time.Time) {
 			w.reached[s] = true
 		}
 	}
-	if f := ran.Outcome.Failure; f != nil && !slices.ContainsFunc(w.failures[ran.Scenario], f.Same) {
-		w.failures[ran.Scenario] = append(w.failures[ran.Scenario], f)
-		w.causes++
+	if f := ran.Outcome.Failure; f != nil {
+		w.failures.Add(ran.Scenario, f)
 	}
 	every := intervalOfLines
 	if w.terminal {
@@ -100,7 +99,7 @@ func (w *Watch) line(now time.Time) string {
 	}
 	return fmt.Sprintf("%d runs, %.0f/s, %.4f %s, states %d of %d, %sfailures %d",
 		w.runs, float64(w.runs)/now.Sub(w.begun).Seconds(), float64(w.virtual)/year, years,
-		len(w.reached), len(w.named), covered, w.causes)
+		len(w.reached), len(w.named), covered, len(w.failures.All()))
 }
 
 // End removes the line from the terminal.

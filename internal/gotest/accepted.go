@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/windtunnel/windtunnel/internal/yamlfile"
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // acceptedFile lists, beside the failure files of a package, those that are no reason to fail.
@@ -76,12 +75,4 @@ func (a Accepted) read(folder string, list yamlfile.Node) error {
 		a[path] = reason
 	}
 	return nil
-}
-
-// CauseOf returns the failure that a file has recorded.
-func CauseOf(file explore.File) *explore.Failure {
-	return &explore.Failure{
-		Key: file.Failure.Key, Invariant: file.Failure.Invariant, Function: file.Failure.Function,
-		Message: file.Failure.Message,
-	}
 }

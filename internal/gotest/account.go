@@ -23,7 +23,11 @@ type Account struct {
 	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
+	// Log is the output of its nodes, and LastLines the part that precedes the failure.
+	Log, LastLines Log
+	Details
 
+	passed  bool // the test itself; it may have left goroutines behind
 	delays  []overlay.Taken
 	events  []overlay.Taken // all operations by which goroutines synchronised, in the order in which they began
 	virtual time.Duration
@@ -64,10 +68,17 @@ func (t Test) Describe(ctx context.Context, choices explore.Choices) (Account, e
 		return Account{}, err
 	}
 	a := t.account(result)
+	if !result.Passed {
+		_, a.Details = t.failure(result)
+	}
 	if result.Nodes > 0 {
 		a.Cluster = &explore.Answer{
 			Outcome: t.outcome(result, true), Verdict: explore.Identical, Choices: choices,
 			Asked: chooser.Asked() + uint64(len(result.Delays)),
+		}
+		a.Log = logOf(result.Trace)
+		if f := a.Cluster.Outcome.Failure; f != nil && a.Store == nil { // these messages have the output that matters
+			a.LastLines = a.Log.tail(f.At, a.EndedNode)
 		}
 	}
 	return a, nil
@@ -75,7 +86,9 @@ func (t Test) Describe(ctx context.Context, choices explore.Choices) (Account, e
 
 // account describes a run that had Run.Describe set.
 func (t Test) account(r overlay.Result) Account {
-	a := Account{Notes: r.Notes, delays: r.Delays, events: r.Events, virtual: r.Virtual, nodes: r.Nodes}
+	a := Account{
+		Notes: r.Notes, passed: r.Passed, delays: r.Delays, events: r.Events, virtual: r.Virtual, nodes: r.Nodes,
+	}
 	names, source := t.goroutines(r), sourceFiles{}
 	type point struct{ goroutine, number uint32 }
 	held, first, slow := map[point]bool{}, r.Virtual, false

@@ -68,7 +68,8 @@ func CountAssertions(
 	counts := tally.Counts(declared)
 	for i, c := range counts {
 		for _, p := range packages { // those of a workspace have several modules
-			if counts[i].File = p.relative(c.File); counts[i].File != c.File {
+			counts[i].File = p.relative(c.File)
+			if counts[i].File != c.File {
 				break
 			}
 		}

@@ -92,24 +92,8 @@ func (t Test) run(ctx context.Context, chooser choice.Chooser, schedule choice.S
 		t.Package.alone.Lock()
 		defer t.Package.alone.Unlock()
 	}
-	run := overlay.Run{
-		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Args,
-		Seed:      uint64(choice.NewStream(choice.Seed, "program").Ask(chooser, seeds, nil)),
-		DelaySeed: schedule.Seed, Strategy: overlay.StrategyOf(schedule.Seed, t.Points),
-		Describe: describe, Outside: t.Outside, Timeout: t.Timeout,
-		MaxSteps: t.MaxSteps, Prepare: t.prepare,
-	}
-	if t.Programs {
-		run.Strategy = programStrategy(schedule.Seed)
-	} else if t.Cluster {
-		run.Strategy = clusterStrategy(schedule.Seed)
-	}
-	run.Env = []string{t.work(run.Seed).Variable()}
-	for key, answer := range schedule.Answers {
-		if delay, ok := delayOf(key, answer); ok {
-			run.Delays = append(run.Delays, delay)
-		}
-	}
+	run := t.runOf(uint64(choice.NewStream(choice.Seed, "program").Ask(chooser, seeds, nil)), schedule)
+	run.Describe = describe
 	began := time.Now()
 	result, err := t.start(ctx, run, chooser)
 	if t.saw != nil {
@@ -124,12 +108,34 @@ func (t Test) run(ctx context.Context, chooser choice.Chooser, schedule choice.S
 	return result, err
 }
 
+// runOf returns the process for a schedule. seed is that of the random numbers of the program.
+func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
+	run := overlay.Run{
+		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Args,
+		Seed: seed, DelaySeed: schedule.Seed, Strategy: overlay.StrategyOf(schedule.Seed, t.Points),
+		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Prepare: t.prepare,
+	}
+	if t.Programs {
+		run.Strategy = programStrategy(schedule.Seed)
+	} else if t.Cluster {
+		run.Strategy = clusterStrategy(schedule.Seed)
+	}
+	run.Env = []string{t.work(run.Seed).Variable()}
+	for key, answer := range schedule.Answers {
+		if delay, ok := delayOf(key, answer); ok {
+			run.Delays = append(run.Delays, delay)
+		}
+	}
+	return run
+}
+
 func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	o := explore.Outcome{Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults)}
 	o.Faults = counts(r.Faults)
+	var details Details
 	switch {
 	case !r.Passed:
-		o.Failure = t.failure(r)
+		o.Failure, details = t.failure(r)
 	case r.Left > 0 && t.EndsAll:
 		o.Failure = t.leak(r)
 	}
@@ -138,7 +144,7 @@ func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	}
 	names := t.goroutines(r)
 	if r.Nodes > 0 {
-		t.traceCluster(&o, r, names)
+		t.traceCluster(&o, r, names, details.EndedNode)
 		return o
 	}
 	for _, taken := range r.Delays {

@@ -3,7 +3,7 @@ package gotest
 import (
 	"bytes"
 	"context"
-	"regexp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -62,32 +62,29 @@ func startsNodes(r overlay.Result) bool { return bytes.Contains(r.Output, []byte
 
 // brokenInvariant describes the first invariant that the test of a cluster has found broken. It is not ok if there is
 // none.
-func brokenInvariant(f *explore.Failure, r overlay.Result) bool {
-	broken, ok := control.FirstBroken(string(r.Output))
+func brokenInvariant(f *explore.Failure, output string) bool {
+	broken, ok := control.FirstBroken(output)
 	if ok {
 		f.Key, f.Invariant, f.Message, f.At, f.Who = broken.Name, true, broken.Message, broken.At, "test"
 	}
 	return ok
 }
 
-var endedNode = regexp.MustCompile(`\nnode (\S+)` + nodes.EndedByItself + `(.*):\n`)
-
-// nodeFailure describes the failure of a test whose node has ended by itself. It is not ok if none has.
-func (t Test) nodeFailure(f *explore.Failure, output string) bool {
-	at := endedNode.FindStringSubmatchIndex(output)
-	if at == nil {
-		return false
+// nodeFailure describes the failure of a test whose node has exited unexpectedly, crashed, or had a data race.
+func (t Test) nodeFailure(f *explore.Failure, ended control.Ended) {
+	node := "node " + ended.Node
+	f.Who, f.At = ended.Node, ended.At
+	switch {
+	case strings.Contains(ended.Output, "SIGQUIT: quit"): // the host has stopped it
+		t.stacks(f, waitsOutside, node+" waits for something outside of the cluster:", ended.Output)
+		return
+	case t.crash(f, ended.Output):
+	case strings.Contains(ended.Output, raceWarning):
+		t.race(f, ended.Output)
+		f.Message = node + ": " + f.Message
+		return
+	default:
+		f.Key, f.Message = node+" ends", lastLines(ended.Output, 10)
 	}
-	node, how, printed := output[at[2]:at[3]], output[at[4]:at[5]], output[at[1]:]
-	if strings.Contains(printed, "SIGQUIT: quit") { // the host has stopped it
-		t.stacks(f, "wait in real time", "node "+node+" waits for something outside of the cluster:", printed)
-		f.Who = node
-		return true
-	}
-	if !t.crash(f, printed) {
-		f.Key, f.Message = "node "+node+" ends", lastLines(printed, 10)
-	}
-	f.Who = node
-	f.Message = "node " + node + nodes.EndedByItself + how + "\n" + f.Message
-	return true
+	f.Message = fmt.Sprintf("%s has ended by itself, exit code %d\n%s", node, ended.Code, f.Message)
 }

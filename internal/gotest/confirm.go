@@ -125,7 +125,7 @@ func (t Test) cannotConfirm(a Account, cause *explore.Failure) error {
 	switch {
 	case len(a.Notes) > 0: // nothing would refuse it now
 		return fmt.Errorf("it wants connections to other machines: %s", strings.Join(a.Notes, ", "))
-	case strings.HasPrefix(cause.Message, "the test passes"):
+	case a.passed:
 		return errors.New("it does not report goroutines that are left")
 	case a.nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
@@ -195,5 +195,5 @@ func sameNatively(failure, cause *explore.Failure) bool {
 		return false
 	}
 	hangs := failure.Blocked || strings.Contains(failure.Message, "all goroutines are asleep")
-	return failure.Same(cause) || hangs && strings.HasPrefix(cause.Key, "deadlock")
+	return failure.Same(cause) || hangs && symptomOf(cause) == deadlock
 }

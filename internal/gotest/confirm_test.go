@@ -157,7 +157,8 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 func TestOnlyNeededPausesAreShown(t *testing.T) {
 	at := func(line, turn int) pause { // in turn 0, a goroutine was held back
 		p := pause{place: Place{File: "a.go", Line: line}, turn: turn, at: overlay.Taken{}}
-		if p.at.Goroutine = uint32(line); turn == 0 {
+		p.at.Goroutine = uint32(line)
+		if turn == 0 {
 			p.length = nativeSleep
 		}
 		return p

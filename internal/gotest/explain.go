@@ -3,7 +3,6 @@ package gotest
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -46,7 +45,7 @@ func (x Explainer) Explain(
 	if err != nil {
 		return best, err
 	}
-	if OfProgram(first.Outcome.Failure) {
+	if best.Account.Program != nil {
 		others = nil
 	}
 	for i, seed := range others {
@@ -71,7 +70,7 @@ func (x Explainer) reduce(ctx context.Context, t Test, found explore.Found, limi
 		t, found = reduced, single
 	}
 	full := t
-	if strings.HasPrefix(found.Outcome.Failure.Key, "no end") && t.MaxSteps >= spareSteps && !t.Programs {
+	if symptomOf(found.Outcome.Failure) == outOfSteps && t.MaxSteps >= spareSteps && !t.Programs {
 		t.MaxSteps -= spareSteps - endlessSteps
 	}
 	shrunk, err := explore.Shrinking{For: limit, Parallel: x.Parallel}.Shrink(ctx, t.Scenario(ctx).Body, found.File)
@@ -88,9 +87,10 @@ func (x Explainer) reduce(ctx context.Context, t Test, found explore.Found, limi
 		}
 	}
 	e.Account, e.NotTried = t.Describe(ctx, e.File.Choices)
-	if e.NotTried == nil && !OfProgram(e.Cause) { // a program becomes a test of its own
+	if e.NotTried == nil && e.Account.Program == nil { // a program becomes a test of its own
 		var native Confirmation
-		if native, e.NotTried = t.Confirm(ctx, x.Overlay, e.Account, e.Cause, x.Flags); e.NotTried == nil {
+		native, e.NotTried = t.Confirm(ctx, x.Overlay, e.Account, e.Cause, x.Flags)
+		if e.NotTried == nil {
 			e.Native = &native
 		}
 	}

@@ -2,6 +2,7 @@ package gotest
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -24,8 +26,7 @@ var (
 )
 
 const (
-	leaked      = "leak"
-	noEnd       = "the test does not end"
+	noEnd       = "the test does not end" // the key of a run that was ended from outside
 	raceWarning = "WARNING: DATA RACE"
 	// What the scheduler prints before the stacks of all goroutines.
 	endless    = "windtunnel: the test has not ended after "
@@ -34,58 +35,82 @@ const (
 	busy = "without a synchronisation operation that the scheduler can see"
 )
 
+// Details are the records that come with some failures. At most one is set.
+type Details struct {
+	Program   *program.Finding      `json:"-"`                    // a program of package sim/ops has failed
+	Store     *control.StoreFailure `json:"store,omitempty"`      // cluster.Store has
+	EndedNode string                `json:"ended_node,omitempty"` // its program has exited unexpectedly, or crashed
+}
+
 // failure finds out from a test's output why it failed.
-func (t Test) failure(r overlay.Result) *explore.Failure {
-	at, output := control.CutFailed(string(r.Output))
+func (t Test) failure(r overlay.Result) (*explore.Failure, Details) {
+	ended, output := control.CutEnded(string(r.Output))
+	at, output := control.CutFailed(colorCode.ReplaceAllString(output, ""))
 	f := &explore.Failure{Step: r.Steps, At: cmp.Or(at, r.Virtual)}
 	if t.Programs {
 		output = program.WithoutInternals(output)
 	}
-	if !brokenInvariant(f, r) && !t.brokenAssertion(f, r) && !t.nodeFailure(f, output) &&
-		!t.programFailure(f, r, output) {
-		t.ordinaryFailure(f, r, output)
+	if brokenInvariant(f, output) || t.brokenAssertion(f, r) {
+		return f, Details{}
 	}
-	nameStoreFailure(f)
-	return f
+	if ended != nil {
+		t.nodeFailure(f, *ended)
+		return f, Details{EndedNode: ended.Node}
+	}
+	if found := t.programFailure(f, r, output); found != nil {
+		return f, Details{Program: found}
+	}
+	t.ordinaryFailure(f, r, output)
+	store, message := control.CutStoreFailure(f.Message)
+	if store != nil { // one line of the test has them all
+		f.Key, f.Message = f.Key+": "+store.Name(), message
+	}
+	return f, Details{Store: store}
 }
 
 func (t Test) ordinaryFailure(f *explore.Failure, r overlay.Result, output string) {
 	switch {
 	case strings.Contains(output, busy):
 		report := following(output, busy)
-		t.locate(f, "it runs", stackFrame, report)
-		f.Key, f.Message, f.Blocked = noEnd, "a goroutine never waits for another one; "+f.Key, true
+		f.Key, f.Message, f.Blocked = noEnd, "a goroutine never waits for another one", true
+		if function, line, ok := t.firstFrame(stackFrame, report); ok {
+			f.Function, f.Message = function, f.Message+"; it runs at "+line
+		}
 		if _, stack, ok := strings.Cut(report, "\ngoroutine "); ok {
 			stack, _, _ = strings.Cut(stack, "\n\n")
 			f.Stack = clip("goroutine "+stack, 30)
 		}
 	case strings.Contains(output, endless):
-		t.stacks(f, "no end", "the test does not end; its goroutines:", following(output, endless))
+		t.stacks(f, outOfSteps, "the test does not end; its goroutines:", following(output, endless))
 	case r.TimedOut:
 		f.Key, f.Message, f.Blocked = noEnd, cmp.Or(lastLines(output, 10), "it prints nothing"), true
 	case strings.Contains(output, raceWarning):
-		report := following(output, raceWarning)
-		t.locate(f, "data race", raceFrame, report)
-		f.Message = "data race" + clip(report, 40)
+		t.race(f, output)
 	case strings.Contains(output, "found unexpected goroutines"): // by go.uber.org/goleak
 		report := following(output, "found unexpected goroutines")
-		t.locate(f, "leak", stackFrame, report)
+		t.locate(f, leak, stackFrame, report)
 		f.Message = "goroutines are left" + clip(report, 20)
 	case strings.Contains(output, "deadlock: all goroutines in bubble are blocked"):
-		t.stacks(f, "deadlock", "no goroutine can continue:", output)
+		t.stacks(f, deadlock, "no goroutine can continue:", output)
 	default:
-		if !t.crash(f, output) {
+		if !t.ginkgoFailure(f, output) && !t.crash(f, output) {
 			t.assertion(f, output)
 		}
 	}
 }
 
-// locate sets the key to the first place outside of the standard library.
-func (t Test) locate(f *explore.Failure, kind string, frames *regexp.Regexp, stack string) {
-	f.Key = kind
-	if function, line, ok := t.firstFrame(frames, stack); ok {
-		f.Function, f.Key = function, kind+" at "+line
-	}
+// race describes the first data race in an output.
+func (t Test) race(f *explore.Failure, output string) {
+	report := following(output, raceWarning)
+	t.locate(f, dataRace, raceFrame, report)
+	f.Message = "data race" + clip(report, 40)
+}
+
+// locate names a failure after the first place outside of the standard library.
+func (t Test) locate(f *explore.Failure, s symptom, frames *regexp.Regexp, stack string) {
+	function, line, _ := t.firstFrame(frames, stack)
+	f.Function = function
+	s.name(f, line)
 }
 
 // firstFrame returns the innermost function of a stack that is outside of the standard library, and its line.
@@ -103,16 +128,18 @@ const maxWaiting = 10
 
 // stacks describes a failure by the places at which goroutines are. It is named after that of the test itself, if the
 // test is among them.
-func (t Test) stacks(f *explore.Failure, kind, message, output string) {
-	f.Key = kind
+func (t Test) stacks(f *explore.Failure, s symptom, message, output string) {
+	s.name(f, "")
 	var places []string
 	times := map[string]int{}
 	for _, g := range t.stopped(output) {
 		if f.Stack == "" || strings.Contains(g.stack, "testing.tRunner") {
-			f.Function, f.Stack, f.Key = g.function, g.stack, kind+" at "+g.line
+			f.Function, f.Stack = g.function, g.stack
+			s.name(f, g.line)
 		}
 		place := fmt.Sprintf("%s is at %s (%s)", g.function, g.line, g.state)
-		if times[place]++; times[place] == 1 {
+		times[place]++
+		if times[place] == 1 {
 			places = append(places, place)
 		}
 	}
@@ -156,17 +183,20 @@ func (t Test) stopped(output string) []stopped {
 // maxReplay is how long the replay of a test may take. The search measures each test, a replay does not.
 const maxReplay = 5 * time.Minute
 
-// IsRace reports whether a failure is one that only the race detector notices.
-func IsRace(file explore.File) bool { return strings.HasPrefix(file.Failure.Key, "data race") }
-
-// ForReplay returns the test with the limits that reproduce a failure.
-func (t Test) ForReplay(file explore.File) Test {
-	t.Timeout, t.EndsAll = maxReplay, strings.HasPrefix(file.Failure.Key, leaked)
-	t.MaxSteps = spareSteps + 100*file.Steps
-	if _, _, t.Programs = program.Repeated(file.Failure.Message); t.Programs {
+// ForReplay returns the test with the settings that reproduce a failure. It runs the test once, as a search does first,
+// to find out whether it generates programs or starts nodes.
+func (t Test) ForReplay(ctx context.Context, file explore.File) Test {
+	s := symptomOf(CauseOf(file))
+	t.Timeout, t.EndsAll, t.MaxSteps = maxReplay, s == leak, spareSteps+100*file.Steps
+	t.Programs = false
+	probe, err := t.startAlone(ctx, t.runOf(0, choice.Schedule{}))
+	if err == nil { // otherwise the replay has the error, too
+		t.Programs, t.Cluster = playsPrograms(probe), startsNodes(probe)
+	}
+	if t.Programs {
 		t.MaxSteps = maxProgramSteps
 	}
-	if strings.HasPrefix(file.Failure.Key, "no end") {
+	if s == outOfSteps {
 		t.MaxSteps = file.Steps
 	}
 	return t
@@ -179,7 +209,7 @@ func (t Test) leak(r overlay.Result) *explore.Failure {
 		goroutines = fmt.Sprintf("%d goroutines are", r.Left)
 	}
 	f := &explore.Failure{Step: r.Steps, At: r.Virtual}
-	t.stacks(f, leaked, "the test passes, but "+goroutines+" still there 10s later:",
+	t.stacks(f, leak, "the test passes, but "+goroutines+" still there 10s later:",
 		following(string(r.Output), leftBehind))
 	return f
 }
@@ -210,7 +240,7 @@ func (t Test) crash(f *explore.Failure, output string) bool {
 			stack = stack[at+1:]
 		}
 		kind, _, _ := strings.Cut(line, ":")
-		t.locate(f, kind, stackFrame, stack)
+		t.locate(f, symptom(kind), stackFrame, stack)
 		f.Stack = clip("goroutine "+stack, 30)
 		return true
 	}

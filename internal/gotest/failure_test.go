@@ -16,6 +16,11 @@ func sample() Test {
 	}}
 }
 
+// stored returns the failure of a file with a key.
+func stored(key string) *explore.Failure {
+	return CauseOf(explore.File{Failure: explore.FileFailure{Key: key}})
+}
+
 // These are outputs of go1.26, shortened.
 var failingOutputs = map[string]struct {
 	output   string
@@ -89,13 +94,26 @@ var failingOutputs = map[string]struct {
 			Message: "a goroutine never waits for another one; it runs at queue/queue.go:12",
 		},
 	},
+	"spec of Ginkgo": {
+		output: "\x1b[38;5;9m• [FAILED] [0.000 seconds]\x1b[0m\nthe counter [It] loses no update\n" +
+			"/m/queue/x_test.go:18\n\n  \x1b[38;5;9m[FAILED] Expected\n      <int32>: 1\n  to be equivalent to\n" +
+			"      <int>: 2\x1b[0m\n  In [It] at: /m/queue/x_test.go:25 @ 03/11/26 10:17:36\n" +
+			strings.Repeat("-", 30) + "\n\nSummarizing 1 Failure:\n  [FAIL] the counter [It] loses no update\n" +
+			"  /m/queue/x_test.go:25\n\n--- FAIL: TestX (0.00s)\nFAIL\n",
+		want: explore.Failure{
+			Key:     "queue/x_test.go:25",
+			Message: "the counter [It] loses no update\nExpected\n    <int32>: 1\nto be equivalent to\n    <int>: 2",
+		},
+	},
 	"exit without a word": {want: explore.Failure{Key: "the test fails"}},
 }
 
 func TestFailuresAreNamedAfterTheirPlace(t *testing.T) {
 	for name, c := range failingOutputs {
 		t.Run(name, func(t *testing.T) {
-			got := *sample().failure(overlay.Result{Output: []byte(c.output), TimedOut: c.timedOut})
+			failure, _ := sample().failure(overlay.Result{Output: []byte(c.output), TimedOut: c.timedOut})
+			got := *failure
+			c.want.Kind = stored(c.want.Key).Kind // a file has the same symptom as its run
 			if name == "busy loop" {
 				require.True(t, strings.HasPrefix(got.Stack, "goroutine 7 gp=0x1"), got.Stack)
 				require.True(t, strings.HasSuffix(got.Stack, "queue.go:12 +0x1"), got.Stack)
@@ -133,8 +151,10 @@ func TestFaultsOfTheProgramComeFirst(t *testing.T) {
 		{"panic at queue/x_test.go:14", late, Timing},
 		{"data race at queue/x_test.go:14", late, TestRace},
 		{"queue/x_test.go:14", late, Timing},
+		{"leaky/x_test.go:14", nil, WrongResult},
+		{"panics/x_test.go:14", nil, WrongResult},
 	} {
-		require.Equal(t, c.want, KindOf(&explore.Failure{Key: c.key}, c.choices), c.key)
+		require.Equal(t, c.want, KindOf(stored(c.key), c.choices), c.key)
 	}
 	require.Equal(t, NoEnd, KindOf(&explore.Failure{Key: "the test does not end", Blocked: true}, nil))
 	require.True(t, Crash < Race && Race < Deadlock && Deadlock < NoEnd && NoEnd < TestRace && TestRace < TestCrash &&

@@ -6,9 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // Kind says what a failure is. Those that are most likely faults of the program come first.
@@ -45,41 +43,39 @@ func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
 // KindOf classifies a failure. choices are those that it needs, or nil if they are not known.
 func KindOf(f *explore.Failure, choices explore.Choices) Kind {
-	if f.Blocked {
-		return NoEnd
-	}
-	if f.Invariant {
-		return Broken
-	}
-	if !strings.Contains(f.Key, "_test.go:") {
-		for prefix, kind := range map[string]Kind{
-			"data race": Race, "panic": Crash, "fatal error": Crash, "deadlock": Deadlock,
-			"a call panics": Crash, "a call never returns": Deadlock, "goroutines are left": Leak, // of programs
-		} {
-			if strings.HasPrefix(f.Key, prefix) {
-				return kind
-			}
-		}
-	}
+	s := symptomOf(f)
+	crash := s == panics || s == fatalError || s == callPanics || s == processCrashes
 	switch {
-	case strings.HasPrefix(f.Key, "deadlock"):
-		return Deadlock
-	case strings.HasPrefix(f.Key, leaked):
-		return Leak
-	case strings.HasPrefix(f.Key, "no end"):
+	case f.Blocked, s == outOfSteps:
 		return NoEnd
-	case strings.HasPrefix(f.Key, "data race"):
+	case f.Invariant:
+		return Broken
+	case s == deadlock, s == callHangs:
+		return Deadlock
+	case s == leak, s == callsLeak:
+		return Leak
+	case s == dataRace && InTestCode(f):
 		return TestRace
-	}
-	for key, answer := range choices {
-		if strings.HasPrefix(key, choice.Stall.String()+" ") && answer >= int(overlay.MinStall) {
-			return Timing
-		}
-	}
-	if strings.HasPrefix(f.Key, "panic") || strings.HasPrefix(f.Key, "fatal error") {
+	case s == dataRace:
+		return Race
+	case crash && !InTestCode(f):
+		return Crash
+	case needsTimers(choices):
+		return Timing
+	case crash:
 		return TestCrash
 	}
 	return WrongResult
+}
+
+// needsTimers reports whether a goroutine is delayed while timers fire.
+func needsTimers(choices explore.Choices) bool {
+	for key, answer := range choices {
+		if d, ok := delayOf(key, answer); ok && d.Point != 0 && d.Kind.Stall() > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Finding is a failure of a test that a search or a replay has found.
@@ -100,6 +96,10 @@ type Finding struct {
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
 	Machines []MachineFault `json:"machines,omitempty"`
 	Disks    string         `json:"disks,omitempty"`
+	// LastLines is what its nodes have printed last, and Log the file with all their output.
+	LastLines Log    `json:"last_lines,omitempty"`
+	Log       string `json:"log,omitempty"`
+	Details
 	// Native is what plain go test does; nil if that was not tried. NotTried says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
@@ -114,6 +114,11 @@ type Finding struct {
 	Stack string `json:"-"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.
 	Remark string `json:"remark,omitempty"`
+}
+
+// Describe adds the account of a failing run.
+func (f *Finding) Describe(a Account) {
+	f.Held, f.Machines, f.Steps, f.LastLines, f.Details = a.Held, a.Machines, a.Steps, a.LastLines, a.Details
 }
 
 const (
@@ -150,6 +155,7 @@ func (f Finding) Text() string {
 	f.machines(&b)
 	f.delays(&b)
 	f.order(&b)
+	f.logs(&b)
 	if f.Stack != "" && (f.Kind == Crash || f.Kind == NoEnd) {
 		b.WriteString("stack:\n")
 		indent(&b, clip(strings.TrimSpace(withoutRunner(f.Stack)), maxStackLine))

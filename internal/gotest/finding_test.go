@@ -125,7 +125,7 @@ func TestReportsHaveEveryTestAndFailure(t *testing.T) {
 		Problems: []error{errors.New("old.json: damaged")},
 	}
 	var out bytes.Buffer
-	require.NoError(t, JUnit(&out, result))
+	require.NoError(t, result.Report().JUnit(&out))
 	var suites struct {
 		Suite struct {
 			Name     string `xml:"name,attr"`
@@ -152,13 +152,13 @@ func TestReportsHaveEveryTestAndFailure(t *testing.T) {
 	require.Contains(t, out.String(), `"kind":"data race"`)
 
 	out.Reset()
-	require.NoError(t, Markdown(&out, result))
+	require.NoError(t, result.Report().Markdown(&out))
 	require.Contains(t, out.String(), "# windtunnel test: FAILED\n\nCoverage: searched 0 of 4 tests; ")
 	require.Contains(t, out.String(), "\n\n15 runs of 2 tests in 3s, base seed 7.\n")
 	require.Contains(t, out.String(), "- example.com/m.TestC: two runs with one seed were different\n")
 	require.Contains(t, out.String(), "````\n--- FAIL: example.com/m.TestA: data race")
 
 	out.Reset()
-	Annotations(&out, result)
+	result.Report().Annotations(&out)
 	require.Contains(t, out.String(), "::error file=m.go,line=3,title=example.com/m.TestA")
 }

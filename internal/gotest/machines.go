@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -87,15 +86,6 @@ func withLine(text string, p Place) string {
 		return strings.TrimSuffix(text, ", by")
 	}
 	return strings.TrimSpace(fmt.Sprintf("%s %s  %s", text, p, p.Text))
-}
-
-var storeFailure = regexp.MustCompile(`^the (?:empty )?store [a-z ]+: `)
-
-// nameStoreFailure tells the failures apart that cluster.Store reports at one line of a test.
-func nameStoreFailure(f *explore.Failure) {
-	if how := storeFailure.FindString(f.Message); how != "" {
-		f.Key += ": " + strings.TrimSuffix(how, ": ")
-	}
 }
 
 // counts returns how often each kind of fault was injected into a run, and took effect.

@@ -1,13 +1,17 @@
 package gotest
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
@@ -44,13 +48,44 @@ func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
 }
 
 func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
-	for message, key := range map[string]string{
-		"the store loses data: after the power cut, it lacks 3": "store_test.go:9: the store loses data",
-		"the empty store is broken: exit code 1":                "store_test.go:9: the empty store is broken",
-		"the answer is wrong: 3":                                "store_test.go:9",
+	for key, store := range map[string]control.StoreFailure{
+		"queue/x_test.go:9: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
+		"queue/x_test.go:9: the empty store is broken": {Verdict: control.StoreIsBroken, Empty: true},
 	} {
-		f := explore.Failure{Key: "store_test.go:9", Message: message}
-		nameStoreFailure(&f)
+		output := "    x_test.go:9: any words" + strings.ReplaceAll(store.Record(), "\n", "\n        ") + "\nFAIL\n"
+		f, details := sample().failure(overlay.Result{Output: []byte(output)})
 		require.Equal(t, key, f.Key)
+		require.Equal(t, "any words", f.Message)
+		require.Equal(t, &store, details.Store)
 	}
+}
+
+func TestEndOfANodeIsKnownByItsRecord(t *testing.T) {
+	for key, printed := range map[string]string{
+		"node a ends":                    "no licence\n",
+		"panic at queue/queue.go:31":     failingOutputs["panic"].output,
+		"data race at queue/queue.go:12": failingOutputs["data race"].output,
+	} {
+		output := "PASS\n" + control.Ended{Node: "a", Code: 2, At: time.Second, Output: printed}.Record()
+		f, details := sample().failure(overlay.Result{Output: []byte(output)})
+		require.Equal(t, []any{key, "a", time.Second, "a"}, []any{f.Key, f.Who, f.At, details.EndedNode})
+	}
+	f, _ := sample().failure(overlay.Result{Output: []byte("\nnode a has ended by itself, exit code 1:\n")})
+	require.Equal(t, "the test fails", f.Key, "a test may print anything")
+}
+
+func TestReportsHaveTheLastOutputOfEachNode(t *testing.T) {
+	var events []trace.Event
+	for second := range 10 {
+		for _, node := range []string{"b", "a", "ended"} {
+			at := time.Duration(second) * time.Second
+			events = append(events, trace.Event{At: at, Lane: node, Kind: trace.Log, Text: strconv.Itoa(second)})
+		}
+	}
+	log := logOf(events)
+	require.Contains(t, string(log.Bytes()), "\n    9.000000 ended: 9\n")
+	text := Finding{LastLines: log.tail(7*time.Second, "ended"), Log: "x.log"}.Text()
+	require.Contains(t, text, "last output of its nodes:\n  a after 3s: 3\n")
+	require.Contains(t, text, "\n  a after 7s: 7\n  b after 3s: 3\n")
+	require.Contains(t, text, "\n  b after 7s: 7\nall output: x.log\n")
 }

@@ -11,10 +11,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -125,7 +127,8 @@ func copyModule(from, to string) (path string, err error) {
 		if err != nil {
 			return err
 		}
-		if size += int64(len(text)); size > maxModule {
+		size += int64(len(text))
+		if size > maxModule {
 			return errors.New("the module is too large to change a copy of it")
 		}
 		return os.WriteFile(target, text, 0o600)
@@ -169,7 +172,7 @@ func (n native) run(ctx context.Context, t Test, env []string) *explore.Failure 
 	args := append([]string{"-test.run", t.Pattern(), "-test.timeout", "0"}, t.Args...)
 	command := exec.CommandContext(limited, n.binary, args...)
 	command.Dir = t.Package.Folder
-	command.Env = append(os.Environ(), env...)
+	command.Env = slices.Concat(os.Environ(), env, []string{program.ReportVariable + "=1"})
 	command.WaitDelay = time.Second
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
@@ -180,5 +183,6 @@ func (n native) run(ctx context.Context, t Test, env []string) *explore.Failure 
 	for copied, original := range n.copies { // a failure is known by its place
 		text = bytes.ReplaceAll(text, []byte(copied), []byte(original))
 	}
-	return t.failure(overlay.Result{Output: text, TimedOut: limited.Err() != nil})
+	failure, _ := t.failure(overlay.Result{Output: text, TimedOut: limited.Err() != nil})
+	return failure
 }

@@ -81,7 +81,8 @@ func scheduled(pauses []pause, selected map[int]bool) []pause {
 	all := slices.Clone(pauses)
 	now, ends := time.Duration(0), map[uint32]time.Duration{} // of the latest pause of each goroutine
 	for i := range all {
-		if all[i].length = 0; !selected[i] {
+		all[i].length = 0
+		if !selected[i] {
 			continue
 		}
 		now += nativeSleep

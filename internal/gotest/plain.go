@@ -16,7 +16,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/choice"
-	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -56,9 +55,12 @@ const (
 // WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go test.
 // There is an error, and no file, if it never does.
 func (t Test) WritePlain(
-	ctx context.Context, o overlay.Overlay, a Account, cause *explore.Failure, flags []string, path string,
+	ctx context.Context, o overlay.Overlay, a Account, flags []string, path string,
 ) (PlainTest, error) {
-	finding, err := t.programFinding(ctx, cause)
+	if a.Program == nil {
+		return PlainTest{}, errors.New("the failure is not that of a program of ops.Check")
+	}
+	finding, err := t.specified(ctx, *a.Program)
 	if err != nil {
 		return PlainTest{}, err
 	}
@@ -104,15 +106,10 @@ func (p PlainTest) comment(source plaintest.Source, a Account) string {
 	return b.String()
 }
 
-// programFinding returns what a failure says of a program, and what that program does sequentially.
-func (t Test) programFinding(ctx context.Context, cause *explore.Failure) (plaintest.Finding, error) {
-	name, text, ok := program.Repeated(cause.Message)
-	if !ok {
-		return plaintest.Finding{}, errors.New("the failure is not that of a program of ops.Check")
-	}
-	f := plaintest.Finding{Test: name, Program: text, Kind: cause.Key}
-	f.Text, _, _ = strings.Cut(cause.Message, "repeat it: ")
-	t = t.plays(name, []string{text})
+// specified returns a finding with what its program does sequentially.
+func (t Test) specified(ctx context.Context, found program.Finding) (plaintest.Finding, error) {
+	f := plaintest.Finding{Finding: found}
+	t = t.plays(found.Test, []string{found.Program})
 	t.specify = true
 	chooser := choice.NewSeeded(1)
 	schedule, _, _ := choice.ScheduleOf(chooser)
@@ -133,7 +130,8 @@ func (t Test) programFinding(ctx context.Context, cause *explore.Failure) (plain
 
 // runPlain builds the package with the test, and runs it without the seeded scheduler, with some pauses.
 func (t Test) runPlain(
-	ctx context.Context, o overlay.Overlay, source plaintest.Source, kind string, pauses []pause, flags []string,
+	ctx context.Context, o overlay.Overlay, source plaintest.Source, kind program.Kind, pauses []pause,
+	flags []string,
 ) (p PlainTest, err error) {
 	folder, err := os.MkdirTemp("", "windtunnel-plain-")
 	if err != nil {
@@ -153,7 +151,7 @@ func (t Test) runPlain(
 		var output bytes.Buffer
 		command.Stdout, command.Stderr = &output, &output
 		p.Runs++
-		if group.Run(command) != nil && showsKind(output.String(), kind) {
+		if group.Run(command) != nil && plaintest.Shows(output.String(), kind) {
 			p.Failed++
 		}
 		if p.Failed == 0 && p.Runs == plainTries {
@@ -173,17 +171,4 @@ func unusedFile(folder, name string) string {
 		}
 		path = filepath.Join(folder, fmt.Sprintf("%s_%d_plain_test.go", name, n))
 	}
-}
-
-// showsKind reports whether the output of a plain test has a failure of this kind.
-func showsKind(output, kind string) bool {
-	for prefix, message := range map[string]string{
-		"a call never returns": "a call never returns", "goroutines are left": "goroutines are left",
-		"data race": raceWarning, "the ": "in no sequential order",
-	} {
-		if strings.HasPrefix(kind, prefix) {
-			return strings.Contains(output, message)
-		}
-	}
-	return strings.Contains(output, "panic: ") || strings.Contains(output, "fatal error: ")
 }

@@ -65,64 +65,43 @@ func playsPrograms(r overlay.Result) bool {
 	return found && err == nil
 }
 
-// programFailure describes the failure of a program. It is not ok if no program has failed.
-func (t Test) programFailure(f *explore.Failure, r overlay.Result, output string) (ok bool) {
+// programFailure describes the failure of a program. It returns nil if no program has failed.
+func (t Test) programFailure(f *explore.Failure, r overlay.Result, output string) *program.Finding {
 	before, _, _ := strings.Cut(output, raceWarning) // the process continues after a data race
 	if begun, ok := program.LastBegun([]byte(before)); ok {
 		t.ordinaryFailure(f, r, output)
-		f.Message += "\n" + begun.Calls + program.Advice(f.Message) + "repeat it: " +
-			program.RepeatCommand(begun.Test, begun.Program)
-		return true
+		found := program.Finding{
+			Kind: program.Crash, Test: begun.Test, Program: begun.Program, Text: f.Message + "\n" + begun.Calls,
+		}
+		if symptomOf(f) == dataRace {
+			found.Kind = program.Race
+		}
+		f.Message = found.Details()
+		return &found
 	}
-	test, _, ok := program.Repeated(output)
+	found, ok := program.FirstFinding([]byte(output))
 	if !ok {
-		return false
+		return nil
 	}
-	kind, text := reported(output)
-	if t.crash(f, text) { // of another process, which plain go test has started
-		f.Message = text
-		return true
+	if !t.crash(f, found.Text) { // of another process, which plain go test has started
+		f.Kind, f.Key = string(found.Kind), string(found.Kind)+" in "+found.Test
 	}
-	f.Key, f.Message = kind+" in "+test, text
-	return true
-}
-
-// OfProgram reports whether a failure is that of a program. A test that makes up programs can fail otherwise, too.
-func OfProgram(f *explore.Failure) bool {
-	_, _, ok := program.Repeated(f.Message)
-	return ok
-}
-
-// reported returns the first line and the others of what Check has reported about a program, as t.Error prints it.
-func reported(output string) (kind, text string) {
-	var lines []string
-	indentation := "        " // of the lines after the first; that of a subtest is larger
-	for line := range strings.Lines(output) {
-		if found := assertion.FindStringSubmatch(strings.TrimRight(line, "\n")); found != nil {
-			kind, lines = found[3], nil
-			indentation = line[:len(line)-len(strings.TrimLeft(line, " "))] + "    "
-			continue
-		}
-		rest, indented := strings.CutPrefix(line, indentation)
-		if indented {
-			lines = append(lines, rest)
-		}
-		if _, _, last := program.Repeated(line); last && indented {
-			break
-		}
-	}
-	return kind, strings.Join(lines, "")
+	f.Message = found.Details() + "\n"
+	return &found
 }
 
 // ReduceProgram returns the test that plays only the simplest program with the same failure, and the failing run. It is
 // not ok if the failure is not that of a program.
 func (t Test) ReduceProgram(ctx context.Context, found explore.Found, limit time.Duration) (Test, explore.Found, bool) {
-	cause := found.Outcome.Failure
-	name, text, ok := program.Repeated(cause.Message)
-	if !ok {
+	if !t.Programs {
 		return t, found, false
 	}
-	p, err := program.Parse(text)
+	account, err := t.Describe(ctx, found.File.Choices)
+	if err != nil || account.Program == nil {
+		return t, found, false
+	}
+	cause, name := found.Outcome.Failure, account.Program.Test
+	p, err := program.Parse(account.Program.Program)
 	if err != nil {
 		return t, found, false
 	}
@@ -166,10 +145,9 @@ func (t Test) firstFailing(ctx context.Context, cause *explore.Failure) (program
 		if result.Passed {
 			continue
 		}
-		failure := t.failure(result)
-		_, text, ok := program.Repeated(failure.Message)
-		if p, err := program.Parse(text); ok && err == nil && failure.Same(cause) {
-			return p, true
+		if failure, details := t.failure(result); details.Program != nil && failure.Same(cause) {
+			p, err := program.Parse(details.Program.Program)
+			return p, err == nil
 		}
 	}
 	return program.Program{}, false

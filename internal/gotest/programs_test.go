@@ -3,7 +3,6 @@ package gotest
 import (
 	"bytes"
 	"os/exec"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,40 +17,30 @@ const crashed = "panic: send on closed channel\n\ngoroutine 9 [running]:\n" +
 	"example.com/a.(*Queue).Put.func1()\n\t/a/queue.go:12 +0x1\n"
 
 func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
-	var seeded bytes.Buffer
-	program.Reporter{Out: &seeded}.Report(program.BeginsWord, program.Begun{
-		Test: "TestQueue", Program: "Put;Close", Calls: "goroutine 1: Put(1)\ngoroutine 2: Close()\n",
+	reported := func(word string, value any) string {
+		var out bytes.Buffer
+		program.Reporter{Out: &out}.Report(word, value)
+		return out.String()
+	}
+	const calls = "goroutine 1: Put(1)\ngoroutine 2: Close()\n"
+	seeded := reported(program.BeginsWord, program.Begun{Test: "TestQueue", Program: "Put;Close", Calls: calls})
+	native := reported(program.FindingWord, program.Finding{
+		Kind: program.Crash, Test: "TestQueue", Program: "Put;Close", Text: calls + crashed,
 	})
-	seeded.WriteString(crashed)
-	native := func(indentation string) string {
-		output := "--- FAIL: TestQueue (0.01s)\n" + indentation + "queue_test.go:9: the process crashes\n"
-		for line := range strings.Lines("goroutine 1: Put(1)\n" + crashed + "repeat it: " +
-			program.RepeatCommand("TestQueue", "Put;Close") + "\n") {
-			output += indentation + "    " + line
-		}
-		return output + "FAIL\n"
-	}
-	hung := "    queue_test.go:9: a call never returns\n        goroutine 1: Put(1) never returns\n" +
-		"        repeat it: " + program.RepeatCommand("TestQueue", "Put") + "\nFAIL\n"
-
 	in := Test{Package: Package{Module: "/a", library: "/go/src"}, Name: "TestQueue"}
-	var causes []*explore.Failure
-	for _, output := range []string{seeded.String(), native("    "), native("        ")} {
-		f := in.failure(overlay.Result{Output: []byte(output)})
+	for _, output := range []string{seeded + crashed, native} {
+		f, details := in.failure(overlay.Result{Output: []byte(output)})
 		require.Equal(t, "panic at queue.go:12", f.Key)
-		require.Contains(t, f.Message, "goroutine 1: Put(1)\n")
-		test, text, ok := program.Repeated(f.Message)
-		require.True(t, ok)
-		require.Equal(t, "TestQueue/Put;Close", test+"/"+text)
-		causes = append(causes, f)
+		require.Contains(t, f.Message, calls)
+		require.Equal(t, "TestQueue/Put;Close", details.Program.Test+"/"+details.Program.Program)
 	}
-	require.True(t, causes[0].Same(causes[1]), "plain go test has the same failure")
-	require.True(t, causes[0].Same(causes[2]), "in a subtest, too")
 
-	f := in.failure(overlay.Result{Output: []byte(hung)})
+	f, _ := in.failure(overlay.Result{Output: []byte(reported(program.FindingWord, program.Finding{
+		Kind: program.Hang, Test: "TestQueue", Program: "Put", Text: "goroutine 1: Put(1) never returns\n",
+	}))})
 	require.Equal(t, "a call never returns in TestQueue", f.Key)
 	require.Equal(t, Deadlock, KindOf(f, nil))
-	require.Regexp(t, `^goroutine 1: Put\(1\) never returns\nrepeat it: `, f.Message)
+	require.Equal(t, "goroutine 1: Put(1) never returns\nrepeat it: go test -run '^TestQueue$/Put'\n", f.Message)
 }
 
 func TestGoroutinesOfProgramsAreNoLeakOfTheTest(t *testing.T) {
@@ -80,10 +69,16 @@ func TestWorkFollowsFromTheNameOfATest(t *testing.T) {
 	require.Zero(t, Test{Name: "TestOther"}.work(7).Count)
 }
 
-// There may have been no time to reduce the program: then the file has the seed from which Check made it up.
-func TestReplaysMakeUpThePrograms(t *testing.T) {
-	var file explore.File
-	require.Zero(t, Test{Name: "TestPool"}.ForReplay(file).work(7).Count)
-	file.Failure.Message = "goroutine 1: Put(1) never returns\nrepeat it: " + program.RepeatCommand("TestPool", "Put")
-	require.Equal(t, programsOfRun, Test{Name: "TestPool"}.ForReplay(file).work(7).Count)
+// There may have been no time to reduce the program: then the file has the seed from which Check generated it.
+func TestReplaysGenerateThePrograms(t *testing.T) {
+	var check bytes.Buffer
+	program.Reporter{Out: &check}.Report(program.CheckWord, "TestPool")
+	for output, want := range map[string]int{"PASS": 0, check.String(): programsOfRun} {
+		test := sample()
+		test.Package.Folder = t.TempDir()
+		test.prepare = func(command *exec.Cmd) { // in place of the test binary
+			command.Path, command.Args = "/bin/sh", []string{"sh", "-c", `echo "$1"`, "sh", output}
+		}
+		require.Equal(t, want, test.ForReplay(t.Context(), explore.File{}).work(7).Count)
+	}
 }

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/junit"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -118,111 +117,42 @@ func JSON(out io.Writer, r Result) error {
 	}{"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage()})
 }
 
-// JUnit writes a test case for each test and for each failure. Readers expect at most one failure in a case.
-func JUnit(out io.Writer, r Result) error {
-	s := junit.Suite{
-		Name: "windtunnel test", Time: fmt.Sprintf("%.3f", r.Took.Seconds()),
+// Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.
+func (r Result) Report() findings.Report {
+	report := findings.Report{
+		Command: "windtunnel test", Took: r.Took,
 		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
+		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n",
+			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base),
 	}
 	failed := map[string]bool{}
 	for _, f := range r.Findings {
+		test := f.Package + "." + f.Test
+		c := findings.Case{
+			Class: f.Package, Name: f.Test, Verdict: findings.Failed, Kind: f.Kind.String(), Message: f.Message,
+			Text: f.Text(), Title: test + ": " + f.Key, Note: f.Kind.String(), Replay: f.Replay,
+			Cause: explore.Failure{Key: f.Key, Invariant: f.Kind == Broken},
+		}
 		if f.Accepted != "" {
-			continue
+			c.Verdict, c.Note = findings.Accepted, c.Note+", accepted"
+		} else if failed[test] {
+			c.Name += ": " + f.Key
 		}
-		name := f.Test
-		if failed[f.Package+"."+f.Test] {
-			name += ": " + f.Key
-		}
-		failed[f.Package+"."+f.Test] = true
-		s.Cases = append(s.Cases, junit.Case{Class: f.Package, Name: name, Failure: &junit.Problem{
-			Message: f.Message, Kind: f.Kind.String(), Text: f.Text(),
-		}})
+		failed[test] = failed[test] || f.Accepted == ""
+		report.Cases = append(report.Cases, c)
 	}
 	for _, t := range r.Tests {
-		switch {
-		case failed[t.Name()]:
-		case t.Reason != "":
-			s.Cases = append(s.Cases, junit.Case{
-				Class: t.Package, Name: t.Test, Skipped: &junit.Skipped{Message: "not searched: " + t.Reason},
-			})
-		default:
-			s.Cases = append(s.Cases, junit.Case{Class: t.Package, Name: t.Test, Out: fmt.Sprintf("%d runs", t.Runs)})
+		c := findings.Case{Class: t.Package, Name: t.Test, Title: t.Name(), Text: fmt.Sprintf("%d runs", t.Runs)}
+		if t.Reason != "" {
+			c.Verdict, c.Message = findings.Skipped, t.Reason
+		}
+		if !failed[t.Name()] {
+			report.Cases = append(report.Cases, c)
 		}
 	}
 	for _, problem := range r.Problems {
-		s.Cases = append(s.Cases, junit.Case{Class: "windtunnel.test", Name: "search", Error: &junit.Problem{
-			Message: "the search is incomplete", Kind: "problem", Text: problem.Error(),
-		}})
+		report.Cases = append(report.Cases,
+			findings.Problem("windtunnel.test", "search", "problem", "the search is incomplete", problem.Error()))
 	}
-	return junit.Write(out, s)
-}
-
-// Markdown writes a summary for a CI job.
-func Markdown(out io.Writer, r Result) error {
-	var b strings.Builder
-	verdict := "no failures"
-	if r.Failed() {
-		verdict = "FAILED"
-	}
-	fmt.Fprintf(&b, "# windtunnel test: %s\n\nCoverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n",
-		verdict, r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base)
-	for _, f := range r.Findings {
-		accepted := ""
-		if f.Accepted != "" {
-			accepted = ", accepted"
-		}
-		fmt.Fprintf(&b, "\n## %s: %s%s\n\n", inMarkdown.Replace(f.Test), f.Kind, accepted)
-		fenced(&b, f.Text())
-	}
-	for _, problem := range r.Problems {
-		b.WriteString("\n## The search is incomplete\n\n")
-		fenced(&b, problem.Error())
-	}
-	first := true
-	for _, t := range r.Tests {
-		if t.Reason == "" {
-			continue
-		}
-		if first {
-			b.WriteString("\n## Not searched\n\n")
-			first = false
-		}
-		reason, _, _ := strings.Cut(t.Reason, "\n")
-		fmt.Fprintf(&b, "- %s: %s\n", inMarkdown.Replace(t.Name()), inMarkdown.Replace(reason))
-	}
-	_, err := io.WriteString(out, b.String())
-	return err
-}
-
-// inMarkdown keeps names and messages text.
-var inMarkdown = strings.NewReplacer(
-	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "<", "&lt;", "&", "&amp;", "|", `\|`)
-
-// fenced writes text as a code block. The fence is longer than any fence within the text.
-func fenced(b *strings.Builder, text string) {
-	fence := "```"
-	for strings.Contains(text, fence) {
-		fence += "`"
-	}
-	fmt.Fprintf(b, "%s\n%s\n%s\n", fence, strings.TrimRight(text, "\n"), fence)
-}
-
-// Annotations writes a GitHub workflow command for every failure. GitHub shows it beside the code.
-func Annotations(out io.Writer, r Result) {
-	for _, problem := range r.Problems {
-		campaign.AnnotateProblem(out, "the search is incomplete", problem)
-	}
-	var c campaign.Result
-	for _, f := range r.Findings {
-		if f.Accepted != "" {
-			continue
-		}
-		c.Scenarios = append(c.Scenarios, campaign.Scenario{
-			Report: explore.Report{Scenario: f.Package + "." + f.Test},
-			Failures: []campaign.Failure{{
-				Cause: explore.Failure{Key: f.Key, Message: f.Message}, File: f.File, Replay: f.Replay,
-			}},
-		})
-	}
-	campaign.Annotations(out, c)
+	return report
 }

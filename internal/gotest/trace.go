@@ -15,8 +15,8 @@ import (
 const testNode = "test"
 
 // traceCluster gives the outcome of a described run with nodes its trace and its choices: what the host has seen, the
-// goroutines of all nodes, and the failure.
-func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint32]string) {
+// goroutines of all nodes, and the failure. ended is the node whose end is the failure, if there is one.
+func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint32]string, ended string) {
 	laneOf := func(point overlay.Taken) string {
 		if point.Node == "" {
 			return testNode + "/" + names[point.Goroutine]
@@ -30,7 +30,7 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 			Text: t.describe(d),
 		})
 	}
-	events, last := slices.Clone(r.Trace), trace.Event{}
+	events, last := withFewerLogs(r.Trace), trace.Event{}
 	for _, point := range r.Events {
 		text, ok := t.pointText(point)
 		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}
@@ -40,10 +40,9 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 	}
 	if f := o.Failure; f != nil {
 		f.Who = cmp.Or(f.Who, testNode)
-		for _, e := range r.Trace {
-			if e.Lane == f.Who && strings.HasPrefix(e.Text, "exit ") && !f.Invariant { // it has ended by itself
-				f.At = e.At
-			}
+		exits := func(e trace.Event) bool { return e.Kind == trace.Node && e.Lane == ended && e.At >= f.At }
+		if at := slices.IndexFunc(r.Trace, exits); at >= 0 {
+			f.At = r.Trace[at].At
 		}
 		events = append(events, trace.Event{At: f.At, Lane: f.Who, Kind: trace.Fail, Text: f.Key})
 	}
@@ -53,6 +52,26 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 		// Nodes continue while the test ends. Only the last event is kept of that: it has the last step.
 		o.Trace = slices.Delete(o.Trace, at+1, max(at+1, len(o.Trace)-1))
 	}
+}
+
+// maxTraceLogs is how many lines of output of each node a trace has. The log file of a failure has all.
+const maxTraceLogs = 2000
+
+// withFewerLogs returns a copy of the events with only the last lines of output.
+func withFewerLogs(events []trace.Event) []trace.Event {
+	left := map[string]int{}
+	for _, line := range logOf(events) {
+		left[line.Node]++
+	}
+	var kept []trace.Event
+	for _, e := range events {
+		if e.Kind == trace.Log && left[e.Lane] > maxTraceLogs {
+			left[e.Lane]--
+			continue
+		}
+		kept = append(kept, e)
+	}
+	return kept
 }
 
 // inOrder sorts the events of several nodes by time, and numbers them again. The windows of nodes overlap, so an event
@@ -71,10 +90,14 @@ func inOrder(events []trace.Event) []trace.Event {
 	last := trace.Event{Step: 1}
 	for i := range events {
 		e := &events[i]
-		if e.ID != 0 {
-			renumbered[e.ID] = uint64(i + 1)
+		if e.Kind == trace.Log { // neither numbered nor hashed
+			e.ID, e.Step = 0, last.Step
+			continue
 		}
-		e.ID, e.Step = uint64(i+1), max(e.Step, last.Step)
+		if e.ID != 0 {
+			renumbered[e.ID] = last.ID + 1
+		}
+		e.ID, e.Step = last.ID+1, max(e.Step, last.Step)
 		e.Hash = choice.HashString(last.Hash, e.Lane+" "+e.Text)
 		node, _, _ := strings.Cut(e.Lane, "/")
 		switch e.Kind {

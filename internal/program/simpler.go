@@ -94,7 +94,8 @@ func (p Program) beforehand(add func(Program)) {
 		q := p
 		q.Before = append(slices.Clone(p.Before), calls[0])
 		q.Beside = slices.Clone(p.Beside)
-		if q.Beside[i] = calls[1:]; len(calls) == 1 {
+		q.Beside[i] = calls[1:]
+		if len(calls) == 1 {
 			q.Beside = slices.Delete(q.Beside, i, i+1)
 		}
 		add(q)

@@ -38,7 +38,7 @@ type Work struct {
 	Runs  int           `json:",omitempty"`
 	Each  time.Duration `json:",omitempty"`
 	For   time.Duration `json:",omitempty"`
-	Only  string        `json:",omitempty"` // findings of other kinds are passed over
+	Only  Kind          `json:",omitempty"` // findings of other kinds are passed over
 
 	// Specify asks for the Specification of the first of Programs instead of concurrent runs.
 	Specify bool `json:",omitempty"`
@@ -88,9 +88,9 @@ const (
 
 	BeginsWord     = "program"    // a Begun; it runs sequentially first
 	ConcurrentWord = "concurrent" // the concurrent runs of this program begin
-	FindingWord    = "finding"
-	SpecifiedWord  = "specified" // a Specification
-	CheckWord      = "check"     // the name of a test that plays programs, if it has no work
+	FindingWord    = "finding"    // a Finding
+	SpecifiedWord  = "specified"  // a Specification
+	CheckWord      = "check"      // the name of a test that plays programs, if it has no work
 	DoneWord       = "done"
 )
 
@@ -148,27 +148,13 @@ func LastBegun(output []byte) (b Begun, ok bool) {
 	return b, ok && err == nil
 }
 
-// RepeatCommand returns the command that repeats a program of a test.
-func RepeatCommand(test, program string) string {
+// repeatCommand returns the command that repeats a program of a test.
+func repeatCommand(test, program string) string {
 	return fmt.Sprintf("go test -run '^%s$/%s'", inPattern.Replace(regexp.QuoteMeta(test)), program)
 }
 
-var (
-	repeatCommand = regexp.MustCompile(`go test -run '\^(.+)\$/([^/']+)'`)
-	// A subtest has a pattern of its own. An apostrophe would end the argument of the shell.
-	inPattern     = strings.NewReplacer("/", "$/^", "'", `\x27`)
-	fromPattern   = strings.NewReplacer("$/^", "/", `\x27`, "'")
-	escapedLetter = regexp.MustCompile(`\\(.)`)
-)
-
-// Repeated returns the test and the program of the first RepeatCommand in a text.
-func Repeated(text string) (test, program string, ok bool) {
-	found := repeatCommand.FindStringSubmatch(text)
-	if found == nil {
-		return "", "", false
-	}
-	return escapedLetter.ReplaceAllString(fromPattern.Replace(found[1]), "$1"), found[2], true
-}
+// inPattern gives each subtest a pattern of its own. An apostrophe would end the argument of the shell.
+var inPattern = strings.NewReplacer("/", "$/^", "'", `\x27`)
 
 // misuses has what a failure contains that may be a misuse of the type, and the advice for it.
 var misuses = [][2]string{
@@ -183,8 +169,8 @@ var misuses = [][2]string{
 const mixedTypes = "this is no race, but a value of a type that others do not have: " +
 	"if all must have the same one, make them with ops.Arg"
 
-// Advice returns a line for readers of a failure that may be a misuse of the type, or "".
-func Advice(failure string) string {
+// advice returns a line for readers of a failure that may be a misuse of the type, or "".
+func advice(failure string) string {
 	for _, misuse := range misuses {
 		if strings.Contains(failure, misuse[0]) {
 			return misuse[1] + "\n"

@@ -38,20 +38,29 @@ func TestWorkIsPassedInTheEnvironment(t *testing.T) {
 }
 
 func TestCommandThatRepeatsAProgramNamesItsTest(t *testing.T) {
-	require.Equal(t, "go test -run '^TestPool$/Put;Close'", RepeatCommand("TestPool", "Put;Close"))
+	require.Equal(t, "go test -run '^TestPool$/Put;Close'", repeatCommand("TestPool", "Put;Close"))
 	require.Equal(t, `go test -run '^TestPool$/^can\x27t_grow_\(yet\)$/12@Put.1'`,
-		RepeatCommand("TestPool/can't_grow_(yet)", "12@Put.1"))
-	for _, name := range []string{"TestPool", "TestPool/full", "TestPool/can't_grow_(yet)/#01"} {
-		test, program, ok := Repeated("a message\nrepeat it: " + RepeatCommand(name, "12@Put.1;after:Len") + "\n")
-		require.True(t, ok)
-		require.Equal(t, []string{name, "12@Put.1;after:Len"}, []string{test, program})
-	}
+		repeatCommand("TestPool/can't_grow_(yet)", "12@Put.1"))
 }
 
 func TestMisuseHasAdvice(t *testing.T) {
-	require.Contains(t, Advice("panic: sync: WaitGroup misuse: Add called concurrently with Wait"), "pass ops.End")
-	require.Contains(t, Advice("Wait() panics: sync: WaitGroup is reused before previous Wait has returned"), "ops.End")
-	require.Contains(t, Advice("panic: sync/atomic: store of inconsistently typed value into Value"), "ops.Arg")
-	require.Contains(t, Advice("panic: interface conversion: interface {} is string, not int"), "no race")
-	require.Empty(t, Advice("panic: close of closed channel"))
+	require.Contains(t, advice("panic: sync: WaitGroup misuse: Add called concurrently with Wait"), "pass ops.End")
+	require.Contains(t, advice("Wait() panics: sync: WaitGroup is reused before previous Wait has returned"), "ops.End")
+	require.Contains(t, advice("panic: sync/atomic: store of inconsistently typed value into Value"), "ops.Arg")
+	require.Contains(t, advice("panic: interface conversion: interface {} is string, not int"), "no race")
+	require.Empty(t, advice("panic: close of closed channel"))
+}
+
+func TestFirstFindingIsReadBack(t *testing.T) {
+	var out bytes.Buffer
+	r := Reporter{&out}
+	r.Report(BeginsWord, Begun{Test: "TestPool/full", Program: "Put"})
+	_, ok := FirstFinding(out.Bytes())
+	require.False(t, ok)
+	r.Report(FindingWord, Finding{Kind: Hang, Program: "Put"}) // as earlier releases do: without the test
+	r.Report(BeginsWord, Begun{Test: "TestPool/empty", Program: "Get"})
+	r.Report(FindingWord, Finding{Kind: Leak, Test: "TestPool/empty", Program: "Get"})
+	first, ok := FirstFinding(out.Bytes())
+	require.True(t, ok)
+	require.Equal(t, Finding{Kind: Hang, Test: "TestPool/full", Program: "Put"}, first)
 }

@@ -61,8 +61,11 @@ type storeCheck struct {
 	program string
 	args    []string
 	stored  map[int]bool // the records that must be there
-	after   string       // what has happened to the store last: "the power cut"; empty at first
+	after   string       // what has happened to the store last, such as afterPowerCut; empty at first
+	lost    []int        // the stored records that the latest read lacks
 }
+
+const afterPowerCut = "the power cut"
 
 // maxStoreTime is how long a call may take, in virtual time.
 const maxStoreTime = 10 * time.Minute
@@ -78,13 +81,14 @@ func (s *storeCheck) write(doomed bool) (powerFailed bool) {
 	maps.Copy(s.stored, numbers(string(end.Output), "stored"))
 	switch {
 	case end.Off:
-		s.after = "the power cut"
+		s.after = afterPowerCut
 	case end.Code == 0:
 		s.after = "another start"
 	case s.after == "":
-		s.fail("fails", "write 0 ends with exit code %d, though nothing has gone wrong:\n%s", end.Code, end.Output)
+		s.fail(control.StoreFails, "write 0 ends with exit code %d, though nothing has gone wrong:\n%s",
+			end.Code, end.Output)
 	default:
-		s.fail("is broken", "after %s it can be read, but write %d ends with exit code %d:\n%s",
+		s.fail(control.StoreIsBroken, "after %s it can be read, but write %d ends with exit code %d:\n%s",
 			s.after, next, end.Code, end.Output)
 	}
 	return end.Off
@@ -105,8 +109,8 @@ func (s *storeCheck) call(doomed bool, words ...string) (end control.Reply) {
 	select {
 	case end = <-ended:
 	case <-time.After(maxStoreTime):
-		s.fail("never ends", "%s has not ended after %v; it has printed:\n%s", strings.Join(words, " "), maxStoreTime,
-			s.n.Output())
+		s.fail(control.StoreNeverEnds, "%s has not ended after %v; it has printed:\n%s",
+			strings.Join(words, " "), maxStoreTime, s.n.Output())
 	}
 	return end
 }
@@ -116,30 +120,36 @@ func (s *storeCheck) compare() map[int]bool {
 	s.t.Helper()
 	end := s.call(false, "read")
 	if end.Code != 0 {
-		s.fail("is broken", "after %s, read ends with exit code %d:\n%s", s.after, end.Code, end.Output)
+		s.fail(control.StoreIsBroken, "after %s, read ends with exit code %d:\n%s", s.after, end.Code, end.Output)
 	}
 	has := numbers(string(end.Output), "has")
-	var lost []int
 	for _, n := range slices.Sorted(maps.Keys(s.stored)) {
 		if !has[n] {
-			lost = append(lost, n)
+			s.lost = append(s.lost, n)
 		}
 	}
-	if len(lost) > 0 {
-		s.fail("loses data", "after %s, it lacks %s of the records that it had stored; it has %s",
-			s.after, list(lost), list(slices.Sorted(maps.Keys(has))))
+	if len(s.lost) > 0 {
+		s.fail(control.StoreLosesData, "after %s, it lacks %s, which it had stored; it has %s",
+			s.after, records(s.lost), list(slices.Sorted(maps.Keys(has))))
 	}
 	return has
 }
 
-// fail ends the test. The first words tell the failures of a test apart.
-func (s *storeCheck) fail(how, format string, args ...any) {
+// fail ends the test.
+func (s *storeCheck) fail(verdict control.StoreVerdict, format string, args ...any) {
 	s.t.Helper()
-	what := "the store "
-	if len(s.stored) == 0 {
-		what = "the empty store "
+	failure := control.StoreFailure{
+		Verdict: verdict, Empty: len(s.stored) == 0, AfterPowerCut: s.after == afterPowerCut, Lost: s.lost,
 	}
-	s.t.Fatalf("%s", what+how+": "+strings.TrimSpace(fmt.Sprintf(format, args...)))
+	s.t.Fatalf("%s: %s%s", failure.Name(), strings.TrimSpace(fmt.Sprintf(format, args...)), failure.Record())
+}
+
+// records names sorted records: "record 19", or "records 0 to 4, 7".
+func records(numbers []int) string {
+	if len(numbers) == 1 {
+		return "record " + list(numbers)
+	}
+	return "records " + list(numbers)
 }
 
 // numbers returns the numbers in the lines of an output that consist of a word and a number.

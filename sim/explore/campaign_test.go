@@ -146,7 +146,8 @@ func TestRunsGoToTheScenarioThatIsChosen(t *testing.T) {
 			for _, scenario := range open {
 				opened[scenario] = true
 			}
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				return -1
 			}
 			return open[len(open)-1]
@@ -266,7 +267,8 @@ func TestBlockedRepetitionIsNoDivergence(t *testing.T) {
 	}{{false, 0}, {true, 0}, {true, -1}} {
 		fails, runs := of.fails, 0
 		body := func(chooser choice.Chooser, keep bool) explore.Outcome {
-			if runs++; runs == 2 {
+			runs++
+			if runs == 2 {
 				blocked := explore.Failure{Key: "lock.go:1", Blocked: true, Message: "it blocks"}
 				return explore.Outcome{Failure: &blocked}
 			}

@@ -111,7 +111,8 @@ func DescribeDemands(reports []Report, demands []Demands) string {
 	var b strings.Builder
 	for i, r := range reports {
 		var lists strings.Builder
-		if demands[i].describe(&lists, r); lists.Len() > 0 {
+		demands[i].describe(&lists, r)
+		if lists.Len() > 0 {
 			fmt.Fprintf(&b, "%s, %d runs\n%s", r.Scenario, r.Runs, lists.String())
 		}
 	}

@@ -148,7 +148,8 @@ func tornWorld(w *sim.World) {
 	w.Workload(n, "first", func(env core.Env) {
 		seen += "a"
 		env.Yield("between")
-		if seen += "a"; seen == "abba" {
+		seen += "a"
+		if seen == "abba" {
 			w.Fail("torn", "the second task came between")
 		}
 	})

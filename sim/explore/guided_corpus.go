@@ -94,7 +94,8 @@ func (c *corpus) draw(random *rand.Rand) *keptRun {
 	}
 	at := random.IntN(total)
 	for _, k := range c.runs {
-		if at -= k.energy(); at < 0 {
+		at -= k.energy()
+		if at < 0 {
 			k.drawn++
 			return k
 		}

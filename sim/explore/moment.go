@@ -65,7 +65,8 @@ func (m Moments) Decided(ctx context.Context, body Body, file File, outcome Outc
 	}
 	moments := rises(0, uint64(len(times)-1), m.Continuations, s.failing)
 	for i, moment := range moments {
-		if moments[i].At = times[moment.Step]; moment.Steps > 0 {
+		moments[i].At = times[moment.Step]
+		if moment.Steps > 0 {
 			moments[i].Since = times[moment.Step-moment.Steps+1]
 		}
 	}

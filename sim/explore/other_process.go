@@ -139,7 +139,10 @@ func (r RerunRequest) Send(ctx context.Context, args, settings []string) ([]Reru
 	if err == nil {
 		err = json.Unmarshal(data, &answers)
 	}
-	if err != nil || len(answers) != len(r.Seeds) {
+	if err == nil && len(answers) != len(r.Seeds) {
+		err = fmt.Errorf("%d runs for %d seeds", len(answers), len(r.Seeds))
+	}
+	if err != nil {
 		return nil, fmt.Errorf("run in another process: no answer for %s (%w)\n%s", r.Scenario, err, output)
 	}
 	return answers, nil

@@ -40,6 +40,9 @@ type Failure struct {
 	Key string
 	// Invariant reports whether Key is the name of an invariant.
 	Invariant bool
+	// Kind classifies the failure for the Body that reports it, such as "data race". It may be empty. This package
+	// passes it on, and neither compares nor stores it.
+	Kind string
 	// Function contains the assertion or panic. Editing a file moves its lines but seldom its functions, so two
 	// failures in one function are considered the same.
 	Function string

@@ -21,7 +21,8 @@ func orders(strategy explore.Strategy, seeds int) map[string]int {
 			return func(env core.Env) {
 				_ = env.Sleep(env.Context(), time.Second)
 				for i := range n {
-					if order += name; i < n-1 {
+					order += name
+					if i < n-1 {
 						env.Yield("between")
 					}
 				}

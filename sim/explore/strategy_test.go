@@ -29,7 +29,8 @@ func twice(w *sim.World) {
 				_ = env.Sleep(env.Context(), time.Millisecond)
 				seen += name
 				env.Yield("between")
-				if seen += name; strings.HasPrefix(seen, "cb") && strings.HasSuffix(seen, "ac") {
+				seen += name
+				if strings.HasPrefix(seen, "cb") && strings.HasSuffix(seen, "ac") {
 					w.Fail("torn", seen)
 				}
 			}

@@ -2,10 +2,13 @@ package ops
 
 import (
 	"fmt"
+	"os"
 	"reflect"
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/program"
 )
 
 // Operation is an operation with a rule for its calls. A function without a rule can be passed to Check as it is.
@@ -125,6 +128,9 @@ func Check(t *testing.T, construct any, operations ...any) {
 		t.Fatalf("ops.Check: %v", err)
 	}
 	found, done, err := c.search(t.Context())
+	if found != nil && os.Getenv(program.ReportVariable) != "" {
+		program.Reporter{Out: os.Stdout}.Report(program.FindingWord, found)
+	}
 	if failure := c.failure(found, done, err); failure != "" {
 		t.Errorf("%s", failure)
 	} else {
@@ -133,12 +139,12 @@ func Check(t *testing.T, construct any, operations ...any) {
 }
 
 // failure returns why the test fails, or "".
-func (c *checker) failure(found *finding, done progress, err error) string {
+func (c *checker) failure(found *program.Finding, done progress, err error) string {
 	switch {
 	case err != nil:
 		return fmt.Sprintf("ops.Check: %v", err)
 	case found != nil:
-		return c.message(found)
+		return fmt.Sprintf("%s\n%s\n", found.Kind, found.Details())
 	case done.Runs == 0 && !c.seeded: // windtunnel test only wants to know here which tests call Check
 		return fmt.Sprintf("ops.Check: %v", done)
 	}

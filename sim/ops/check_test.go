@@ -36,7 +36,7 @@ func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
 const maxSearches = 30
 
 // find returns what Check would report.
-func find(t *testing.T, construct any, operations ...any) (finding, string) {
+func find(t *testing.T, construct any, operations ...any) (program.Finding, string) {
 	t.Helper()
 	c := newChecker(t, construct, operations)
 	require.NoError(t, c.validate("", 0))
@@ -44,16 +44,16 @@ func find(t *testing.T, construct any, operations ...any) (finding, string) {
 		found, _, err := c.search(t.Context())
 		require.NoError(t, err)
 		if found != nil {
-			return *found, c.message(found)
+			return *found, c.failure(found, progress{}, nil)
 		}
 	}
 	t.Fatal("no finding")
-	return finding{}, ""
+	return program.Finding{}, ""
 }
 
 func TestLostUpdateIsFound(t *testing.T) {
 	found, text := find(t, func() *lostUpdate { return &lostUpdate{} }, (*lostUpdate).Add)
-	require.Equal(t, wrongResult, found.Kind)
+	require.Equal(t, program.WrongResult, found.Kind)
 	require.Equal(t, "Add;Add", found.Program)
 	require.Equal(t, `the results are those of no sequential order
 goroutine 1: Add(1) = 1
@@ -65,14 +65,14 @@ repeat it: go test -run '^TestLostUpdateIsFound$/Add;Add'
 
 func TestDoubleCloseIsFound(t *testing.T) {
 	found, text := find(t, func() *doubleClose { return &doubleClose{done: make(chan struct{})} }, (*doubleClose).Close)
-	require.Equal(t, panics, found.Kind)
+	require.Equal(t, program.Panics, found.Kind)
 	require.Contains(t, text, "Close() panics: close of closed channel\n")
 	requireShort(t, found.Program, "Close", "Close")
 }
 
 func TestDeadlockIsFound(t *testing.T) {
 	found, text := find(t, func() *lockOrder { return &lockOrder{} }, (*lockOrder).AtoB, (*lockOrder).BtoA)
-	require.Equal(t, hang, found.Kind)
+	require.Equal(t, program.Hang, found.Kind)
 	require.Contains(t, text, "AtoB() never returns\n")
 	require.Contains(t, text, "BtoA() never returns\n")
 }
@@ -80,7 +80,7 @@ func TestDeadlockIsFound(t *testing.T) {
 func TestCrashOfAnotherGoroutineIsFound(t *testing.T) {
 	found, text := find(t, func() *sendAfterClose { return &sendAfterClose{out: make(chan int, 9)} },
 		(*sendAfterClose).Put, (*sendAfterClose).Close)
-	require.Equal(t, crash, found.Kind)
+	require.Equal(t, program.Crash, found.Kind)
 	require.Contains(t, text, "panic: send on closed channel\n")
 	require.Contains(t, text, "sendAfterClose).Put.func1()")
 	requireShort(t, found.Program, "Put", "Close")
@@ -106,7 +106,7 @@ func requireShort(t *testing.T, program string, calls ...string) {
 func TestLeakIsFound(t *testing.T) {
 	found, text := find(t, func() *leakOnTimeout { return &leakOnTimeout{} },
 		(*leakOnTimeout).Do, Last((*leakOnTimeout).Close))
-	require.Equal(t, leak, found.Kind)
+	require.Equal(t, program.Leak, found.Kind)
 	require.Contains(t, text, "1 more goroutines are left")
 }
 
@@ -184,7 +184,7 @@ func TestCallsThatWaitAreComparedWithCare(t *testing.T) {
 	possible := []result{{returned, "0"}, {returned, "1"}, {State: returned}, {State: returned}}
 	require.Empty(t, s.judge(outcome{results: possible, times: make([][2]int64, 4)}))
 	hung := []result{{State: running}, {returned, "0"}, {State: returned}, {State: returned}}
-	require.Equal(t, hang, s.judge(outcome{results: hung, times: make([][2]int64, 4)}))
+	require.Equal(t, program.Hang, s.judge(outcome{results: hung, times: make([][2]int64, 4)}))
 }
 
 func TestACallThatPanicsWithALockIsOneFinding(t *testing.T) {
@@ -195,7 +195,7 @@ func TestACallThatPanicsWithALockIsOneFinding(t *testing.T) {
 	s, ok := c.specify(p)
 	require.True(t, ok)
 	results := []result{{returned, "1"}, {panicked, "close of closed channel"}, {State: running}}
-	require.Equal(t, panics, s.judge(outcome{results: results, times: make([][2]int64, 3)}))
+	require.Equal(t, program.Panics, s.judge(outcome{results: results, times: make([][2]int64, 3)}))
 }
 
 // A type with goroutines of its own may answer late, so that only its state in the end is compared. Its calls must then
@@ -216,7 +216,7 @@ func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 		{outcome{results: results("1", "old", "new")}, []int{1, 0}},
 	}}
 	found := outcome{results: results("1", "old", "old"), times: [][2]int64{{1, 3}, {2, 4}, {5, 6}}}
-	require.Equal(t, wrongState, s.judge(found))
+	require.Equal(t, program.WrongState, s.judge(found))
 	found.times = [][2]int64{{1, 2}, {3, 4}, {5, 6}}
 	require.Empty(t, s.judge(found), "Put began after Add had returned")
 }
@@ -254,7 +254,7 @@ func (p *pooled) Close() {
 func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
-	require.Equal(t, panics, found.Kind)
+	require.Equal(t, program.Panics, found.Kind)
 
 	c := newChecker(t, func() *pooled { return &pooled{} }, []any{(*pooled).Request})
 	require.NoError(t, c.validate("", 0))

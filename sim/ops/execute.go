@@ -141,7 +141,8 @@ func (c *caller) call(i int) {
 	started := time.Now()
 	state, text := returned, ""
 	for round := range max(call.Repeat, 1) {
-		if state, text = c.callOnce(call.Call, round); state != returned {
+		state, text = c.callOnce(call.Call, round)
+		if state != returned {
 			break
 		}
 	}

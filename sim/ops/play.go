@@ -42,7 +42,7 @@ const (
 )
 
 // play plays programs until the first finding. It reports the progress on the standard output.
-func (c *checker) play(w program.Work) (*finding, progress) {
+func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := program.Reporter{Out: os.Stdout}
 	var done progress
 	started, limit := time.Now(), maxGoroutines
@@ -71,7 +71,7 @@ func (c *checker) play(w program.Work) (*finding, progress) {
 		}
 		found, runs := c.playProgram(p, this, out)
 		done.Runs += runs
-		if found != nil && (w.Only == "" || string(found.Kind) == w.Only) {
+		if found != nil && (w.Only == "" || found.Kind == w.Only) {
 			out.Report(program.FindingWord, found)
 			out.Report(program.DoneWord, done)
 			return found, done
@@ -111,7 +111,7 @@ const firstRuns = 10
 const minRuns = 3
 
 // playProgram runs a program until a run is a finding.
-func (c *checker) playProgram(p program.Program, w program.Work, out program.Reporter) (found *finding, runs int) {
+func (c *checker) playProgram(p program.Program, w program.Work, out program.Reporter) (found *program.Finding, runs int) {
 	started := time.Now()
 	more := func() bool {
 		return (w.Runs == 0 || runs < w.Runs) && (w.Each == 0 || runs < minRuns || time.Since(started) < w.Each) &&
@@ -130,12 +130,12 @@ func (c *checker) playProgram(p program.Program, w program.Work, out program.Rep
 	}
 	out.Report(program.ConcurrentWord, true)
 	concurrent := time.Now()
-	judge := func(o outcome) *finding {
+	judge := func(o outcome) *program.Finding {
 		kind := s.judge(o)
 		if kind == "" {
 			return nil
 		}
-		f := &finding{Kind: kind, Program: p.String(), Took: time.Since(concurrent)}
+		f := &program.Finding{Kind: kind, Test: c.t.Name(), Program: p.String(), Took: time.Since(concurrent)}
 		f.Text = c.describe(p, f, s, o)
 		return f
 	}

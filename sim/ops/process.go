@@ -19,7 +19,7 @@ import (
 // played is what a process has done.
 type played struct {
 	progress
-	found  *finding
+	found  *program.Finding
 	misuse string // calls panicked, or the process crashed, in a sequential run: what they printed
 }
 
@@ -124,9 +124,9 @@ func readPlayed(output []byte, ended error) (played, error) {
 		}
 		return p, fmt.Errorf("the test ended before Check played a program (%s):\n%s", why, clip(string(rest), 4000))
 	case strings.Contains(message, "WARNING: DATA RACE"):
-		p.found = &finding{Kind: race, Program: last.Program, Text: text}
+		p.found = &program.Finding{Kind: program.Race, Test: last.Test, Program: last.Program, Text: text}
 	case concurrent:
-		p.found = &finding{Kind: crash, Program: last.Program, Text: text}
+		p.found = &program.Finding{Kind: program.Crash, Test: last.Test, Program: last.Program, Text: text}
 	default:
 		p.misuse = text
 	}

@@ -7,16 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/program"
 )
 
-// message returns what Check reports about a finding.
-func (c *checker) message(f *finding) string {
-	return fmt.Sprintf("%s\n%s%srepeat it: %s\n",
-		f.Kind, f.Text, program.Advice(f.Text), program.RepeatCommand(c.t.Name(), f.Program))
-}
-
 // describe returns a run that is a finding as lines for readers.
-func (c *checker) describe(p program.Program, f *finding, s *specification, o outcome) string {
+func (c *checker) describe(p program.Program, f *program.Finding, s *specification, o outcome) string {
 	text := c.describeAll(p, o.results)
-	if f.Kind == leak {
+	if f.Kind == program.Leak {
 		return fmt.Sprintf("%s%d more goroutines are left than after any sequential order\n", text, o.left-s.left)
 	}
 	text += "no sequential order gives this"

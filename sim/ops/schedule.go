@@ -3,18 +3,16 @@ package ops
 import (
 	"reflect"
 	"runtime"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // The seeded scheduler of `windtunnel test` delays goroutines at their synchronisation operations. Those of this
 // package are not part of what is tested. The scheduler takes two arguments of runtime.GOMAXPROCS, which change nothing
 // otherwise, as commands for the running goroutine and those that it starts.
-const (
-	exempt  = -0x5eed0
-	include = -0x5eed1
-)
 
-func exemptThisGoroutine()  { runtime.GOMAXPROCS(exempt) }
-func includeThisGoroutine() { runtime.GOMAXPROCS(include) }
+func exemptThisGoroutine()  { runtime.GOMAXPROCS(shm.Exempt) }
+func includeThisGoroutine() { runtime.GOMAXPROCS(shm.Include) }
 
 // included calls f, which is part of what is tested if the run is concurrent.
 func (r *run) included(f func()) {

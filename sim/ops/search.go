@@ -25,13 +25,15 @@ const (
 
 // search plays programs as they run on this machine, and returns the simplest one that is a finding. A process that
 // was started to play programs ends the test here.
-func (c *checker) search(ctx context.Context) (*finding, progress, error) {
+func (c *checker) search(ctx context.Context) (*program.Finding, progress, error) {
 	w, assigned := program.AssignedWork()
-	if c.seeded = w.Seeded; c.seeded {
+	c.seeded = w.Seeded
+	if c.seeded {
 		return c.searchSeeded(w)
 	}
 	if assigned && w.Test == c.t.Name() {
-		if c.realTime = w.RealTime; c.realTime {
+		c.realTime = w.RealTime
+		if c.realTime {
 			c.patience = realPatience
 		}
 		c.play(w)
@@ -77,7 +79,7 @@ func (c *checker) search(ctx context.Context) (*finding, progress, error) {
 
 // needsRealTime reports whether programs failed, or could not be played, because goroutines, channels or timers from
 // before the test do not take part in virtual time. The runtime names package synctest then.
-func needsRealTime(found *finding, total progress, misuse string) bool {
+func needsRealTime(found *program.Finding, total progress, misuse string) bool {
 	if found != nil {
 		return strings.Contains(found.Text, "synctest")
 	}
@@ -87,7 +89,7 @@ func needsRealTime(found *finding, total progress, misuse string) bool {
 // searchFor starts processes until there is a finding or the time is over. If there was no concurrent run, misuse is
 // how a sequential one has crashed.
 func (c *checker) searchFor(ctx context.Context, w program.Work) (
-	found *finding, total progress, misuse string, err error,
+	found *program.Finding, total progress, misuse string, err error,
 ) {
 	started, limit := time.Now(), w.For
 	for w.For > 0 {
@@ -112,7 +114,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 }
 
 // searchSeeded plays programs under the seeded scheduler of `windtunnel test`, which has started this process.
-func (c *checker) searchSeeded(w program.Work) (*finding, progress, error) {
+func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, error) {
 	program.Reporter{Out: os.Stdout}.Report(program.CheckWord, c.t.Name())
 	text, named, err := c.programInPattern()
 	switch {
@@ -167,7 +169,7 @@ func (c *checker) validateProgram(text string) error {
 }
 
 // reduce looks for the simplest program with the same kind of finding.
-func (c *checker) reduce(ctx context.Context, found finding, realTime bool) finding {
+func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bool) program.Finding {
 	try := min(max(4*found.Took, minTry), maxTry)
 	for started := time.Now(); time.Since(started) < reduceTime; {
 		p, err := program.Parse(found.Program)
@@ -179,7 +181,7 @@ func (c *checker) reduce(ctx context.Context, found finding, realTime bool) find
 			texts = append(texts, simpler.String())
 		}
 		next := c.tryEach(ctx, texts, program.Work{
-			Each: try, For: reduceTime, Only: string(found.Kind), RealTime: realTime,
+			Each: try, For: reduceTime, Only: found.Kind, RealTime: realTime,
 		})
 		if next == nil {
 			break
@@ -190,14 +192,14 @@ func (c *checker) reduce(ctx context.Context, found finding, realTime bool) find
 }
 
 // tryEach plays programs until one is a finding. One that ends the process otherwise is passed over.
-func (c *checker) tryEach(ctx context.Context, texts []string, w program.Work) *finding {
+func (c *checker) tryEach(ctx context.Context, texts []string, w program.Work) *program.Finding {
 	for len(texts) > 0 {
 		w.Programs = texts
 		p, err := c.start(ctx, w)
 		if err != nil {
 			return nil
 		}
-		if p.found != nil && string(p.found.Kind) == w.Only {
+		if p.found != nil && p.found.Kind == w.Only {
 			return p.found
 		}
 		texts = texts[min(max(p.Programs, 1), len(texts)):]

@@ -53,7 +53,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 	found, _ := find(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
 		End((*sessions).Logins))
-	require.Equal(t, wrongResult, found.Kind)
+	require.Equal(t, program.WrongResult, found.Kind)
 	require.Contains(t, found.Text, "Logins() = 1\n")
 }
 

@@ -4,31 +4,9 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/program"
 )
-
-// kind says what a finding is. Its text begins reports.
-type kind string
-
-const (
-	crash       kind = "the process crashes"
-	race        kind = "data race"
-	panics      kind = "a call panics"
-	hang        kind = "a call never returns"
-	leak        kind = "goroutines are left"
-	wrongState  kind = "the last calls show a state that no sequential order leads to"
-	wrongResult kind = "the results are those of no sequential order"
-)
-
-// finding is a run that no sequential order explains.
-type finding struct {
-	Kind    kind
-	Program string
-	Text    string        // the calls and their results, for readers
-	Took    time.Duration // from the program's first concurrent run to this one
-}
 
 // specification is what a program does sequentially.
 type specification struct {
@@ -106,28 +84,28 @@ func (s *specification) repeatedWaits(o outcome) bool {
 }
 
 // judge returns why no sequential order explains an outcome, or "".
-func (s *specification) judge(o outcome) kind {
+func (s *specification) judge(o outcome) program.Kind {
 	s.anyOrder = s.anyOrder || o.active
 	switch {
 	case o.end > deadlock || s.repeatedWaits(o):
 		return ""
 	case !s.explainsState(o, panicked):
-		return panics // first, because others may wait for a lock that this call still has
+		return program.Panics // first, because others may wait for a lock that this call still has
 	case s.c.realTime:
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
-		return hang
+		return program.Hang
 	case o.has(running) || o.has(notMade) || o.end != ended || o.waited:
 		return ""
 	case !s.c.mayLeak && s.hasLast() && o.left > s.left && s.leaks(o):
-		return leak
+		return program.Leak
 	case s.c.anyResult || s.waits || s.explains(o):
 		return ""
 	case !s.anyOrder && !s.explainsAfterMoreRuns(o) && !s.dependsOnTime():
-		return wrongResult
+		return program.WrongResult
 	case s.anyOrder && !s.c.takeTime(s.p) && s.explainsBeginning(o) && !s.explainsAfterMoreRuns(o) &&
 		!s.dependsOnTime():
-		return wrongState
+		return program.WrongState
 	}
 	return ""
 }
@@ -187,7 +165,8 @@ func (s *specification) leaks(o outcome) bool {
 		also := s.c.sequential(s.p, order, atRest).left
 		if !s.c.seeded {
 			var next int
-			if next, also = newestBubble(); next == bubble {
+			next, also = newestBubble()
+			if next == bubble {
 				continue
 			}
 		}
@@ -280,7 +259,8 @@ func (s *specification) explainsAfterMoreRuns(o outcome) bool {
 		return s.explains(o)
 	}
 	if s.varies == nil {
-		if s.findVarying(); s.explains(o) {
+		s.findVarying()
+		if s.explains(o) {
 			return true
 		}
 	}

@@ -99,7 +99,7 @@ func TestPictureThatCannotBeDrawnIsReported(t *testing.T) {
 	output, _ := goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.export=gif=x")
 	assert.Contains(t, output, `-sim.export: export: no format "gif"; there are: chrome, `)
 	output, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.export=chrome")
-	assert.Contains(t, output, `-sim.export is "chrome": want FORMAT=FILE`)
+	assert.Contains(t, output, "-sim.export chrome: must be FORMAT=FILE")
 	output, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.out=found",
 		"-sim.export=porcupine=x", "-sim.trace=no/where")
 	assert.Contains(t, output, "no picture: open "+folder+"/no/where")

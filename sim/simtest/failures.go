@@ -1,7 +1,9 @@
 package simtest
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/stop"
 	"github.com/windtunnel/windtunnel/sim/story"
@@ -19,31 +22,29 @@ import (
 func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Found, test string) (
 	text string, shrinking reportShrinking,
 ) {
-	file, runStory := found.File, story.Of(base, found, "")
+	f := findings.AsFound(base, found)
 	if found.Outcome.Failure.Blocked {
-		runStory.Replay = seedCommand(test, found)
-		return runStory.Text(), shrinking
+		f.Story.Replay = seedCommand(test, found)
+		return f.Story.Text(), shrinking
 	}
 	if *simFlags.shrink > 0 && !fuzzing() {
 		began := time.Now()
 		ctx, cancel := searchContext(t)
 		defer cancel()
-		file, runStory = story.Reduce(ctx, explore.Shrinking{For: *simFlags.shrink}, body, base, found)
+		f, _ = findings.Shrink(ctx, explore.Shrinking{For: *simFlags.shrink}, body, base, found) // it repeats
 		shrinking = reportShrinking{
-			Before: len(found.File.Choices), After: len(file.Choices), Unverified: file.Unverified,
-			Runs: runStory.Runs, Milliseconds: time.Since(began).Milliseconds(),
+			Before: len(found.File.Choices), After: len(f.File.Choices), Unverified: f.File.Unverified,
+			Runs: f.Story.Runs, Milliseconds: time.Since(began).Milliseconds(),
 		}
 	}
 	folder, err := outFolder(t)
-	path := ""
 	if err == nil {
-		path, err = file.Write(folder)
+		err = f.Write(folder, func(path string) string { return replayCommand(test, path) })
 	}
 	if err != nil {
-		return runStory.Text() + fmt.Sprintf("no failure file: %v\n", err), shrinking
+		return f.Story.Text() + fmt.Sprintf("no failure file: %v\n", err), shrinking
 	}
-	runStory.Replay = replayCommand(test, path)
-	return runStory.Text() + draw(runStory, file), shrinking
+	return f.Story.Text() + draw(f), shrinking
 }
 
 // fuzzing reports whether go test's fuzzer is running: it minimizes failing inputs itself, and runs hundreds of
@@ -95,7 +96,8 @@ func (s suite) replay(t *testing.T) {
 			t.Fatal("-sim.until and -sim.break need a test that calls Check, CheckWith or Budget")
 		}
 		text, failed := point.Replay(file, s.bodies[at])
-		if fmt.Fprint(t.Output(), text); failed {
+		fmt.Fprint(t.Output(), text)
+		if failed {
 			t.Fail()
 		}
 		return
@@ -120,7 +122,7 @@ func (s suite) replay(t *testing.T) {
 			runStory = story.Explain(ctx, s.scenarios[at].Body, file, answer)
 		}
 		runStory.Replay = replayCommand(s.test(t, at), path)
-		finding{failures: []string{runStory.Text() + draw(runStory, file)}}.reportTo(t)
+		finding{failures: []string{runStory.Text() + draw(findings.Failure{File: file, Story: runStory})}}.reportTo(t)
 	} else {
 		hint(t)
 	}
@@ -135,47 +137,33 @@ func replayKept(ctx context.Context, scenario explore.Scenario, test string, all
 	if err != nil {
 		return nil, "", err
 	}
-	for _, path := range files {
-		file, err := explore.ReadFile(path)
+	for _, kept := range files {
+		if kept.File.Scenario != scenario.Name {
+			continue
+		}
+		r, err := kept.Replay(ctx, scenario.Body, nearbyKept)
 		if err != nil {
 			return nil, "", err
 		}
-		if file.Scenario != scenario.Name {
-			continue
-		}
-		answer, err := explore.ReplayNearby(ctx, file, scenario.Body, nearbyKept)
-		if err != nil {
-			return nil, "", fmt.Errorf("%s: %w", path, err)
-		}
-		if answer.Verdict != explore.Gone && !(allowUnjudged && answer.Unjudged()) {
-			text := story.OfReplay(file, answer, replayCommand(test, path)).Text()
-			if len(returned) == 0 {
-				key = answer.Outcome.Failure.Key
-			}
-			returned = append(returned, "a kept failure is back: "+answer.Explain(file)+"\n"+text)
+		if r.Verdict != explore.Gone && !(allowUnjudged && r.Unjudged()) {
+			key = cmp.Or(key, r.Outcome.Failure.Key)
+			text := r.Failure(replayCommand(test, r.Path)).Story.Text()
+			returned = append(returned, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
 	}
 	return returned, key, nil
 }
 
-// keptFiles returns the files in testdata/failures of the package and of the module, each once.
-func keptFiles() ([]string, error) {
-	folders := []string{"testdata/failures"}
-	if root, err := moduleRoot(); err == nil {
-		folders = append(folders, filepath.Join(root, "testdata", "failures"))
+// keptFiles returns the files in testdata/failures of the package and of the module.
+func keptFiles() ([]findings.Kept, error) {
+	here, err := os.Getwd()
+	if err != nil {
+		return nil, err
 	}
-	var files []string
-	for _, folder := range folders {
-		absolute, err := filepath.Abs(folder)
-		if err != nil {
-			return nil, err
-		}
-		found, err := filepath.Glob(filepath.Join(absolute, "*.json"))
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, found...)
+	kept, unreadable := findings.Read(filepath.Join(here, "testdata", "failures"))
+	if root, err := moduleRoot(); err == nil && root != here {
+		more, moreUnreadable := findings.Read(filepath.Join(root, "testdata", "failures"))
+		kept, unreadable = append(kept, more...), append(unreadable, moreUnreadable...)
 	}
-	slices.Sort(files)
-	return slices.Compact(files), nil
+	return kept, errors.Join(unreadable...)
 }

@@ -149,7 +149,8 @@ func chain(r *check.Run) {
 		w.Workload(n, name, func(env core.Env) {
 			for round := range 8 {
 				_ = env.Sleep(env.Context(), time.Second)
-				if came += name; strings.HasSuffix(came, "cba") && further == round {
+				came += name
+				if strings.HasSuffix(came, "cba") && further == round {
 					further++
 					r.Reached(fmt.Sprint("round ", further))
 				}

@@ -62,7 +62,8 @@ func (o Options) apply() (Options, error) {
 	if *simFlags.strategy != "" {
 		o.Strategy = *simFlags.strategy
 	}
-	return o, checkPictures()
+	_, err := pictures()
+	return o, err
 }
 
 // narrowed reports whether a flag selects less than the whole suite, or something else.

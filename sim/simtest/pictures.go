@@ -1,58 +1,46 @@
 package simtest
 
 import (
-	"bytes"
 	"fmt"
-	"os"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
-	"github.com/windtunnel/windtunnel/sim/story/timeline"
+	"github.com/windtunnel/windtunnel/internal/findings"
 )
 
-// checkPictures validates the value of -sim.export.
-func checkPictures() error {
+// pictures returns what the flags -sim.trace and -sim.export ask for.
+func pictures() ([]findings.Picture, error) {
+	var wanted []findings.Picture
+	if *simFlags.trace != "" {
+		wanted = append(wanted, findings.Picture{Path: *simFlags.trace})
+	}
 	if *simFlags.export == "" {
-		return nil
+		return wanted, nil
 	}
-	format, path, _ := strings.Cut(*simFlags.export, "=")
-	if err := timeline.CheckFormat(format); err != nil {
-		return fmt.Errorf("-sim.export: %w", err)
-	}
-	if path == "" {
-		return fmt.Errorf("-sim.export is %q: want FORMAT=FILE", *simFlags.export)
-	}
-	return nil
+	export, err := findings.ParseExport("-sim.export", *simFlags.export)
+	return append(wanted, export), err
 }
 
 // draw draws a failure as requested by the flags. It returns lines with the paths, or with the errors, which
 // must not hide the failure.
-func draw(runStory story.Story, file explore.File) string {
+func draw(f findings.Failure) string {
+	wanted, err := pictures()
+	if err != nil {
+		return fmt.Sprintf("no picture: %v\n", err)
+	}
 	var lines strings.Builder
-	writePicture := func(path string, write func(*bytes.Buffer) error) {
-		var text bytes.Buffer
-		err := write(&text)
+	for _, picture := range wanted {
+		picture.Path, err = fromRoot(picture.Path)
 		if err == nil {
-			path, err = fromRoot(path)
-		}
-		if err == nil {
-			err = os.WriteFile(path, text.Bytes(), 0o644)
+			err = picture.Write(f)
 		}
 		if err != nil {
 			fmt.Fprintf(&lines, "no picture: %v\n", err)
-			return
+			continue
 		}
 		if root, err := moduleRoot(); err == nil {
-			path = relativeToRoot(root, path)
+			picture.Path = relativeToRoot(root, picture.Path)
 		}
-		fmt.Fprintf(&lines, "see: %s\n", path)
-	}
-	if *simFlags.trace != "" {
-		writePicture(*simFlags.trace, func(w *bytes.Buffer) error { return timeline.WritePage(w, runStory, file) })
-	}
-	if format, path, requested := strings.Cut(*simFlags.export, "="); requested {
-		writePicture(path, func(w *bytes.Buffer) error { return timeline.Export(w, format, runStory.Outcome) })
+		fmt.Fprintf(&lines, "see: %s\n", picture.Path)
 	}
 	return lines.String()
 }

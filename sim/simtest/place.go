@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -35,7 +36,7 @@ func replayCommand(test, file string) string {
 	if root, err := moduleRoot(); err == nil {
 		folder, shown = packageFolder(root), relativeToRoot(root, file)
 	}
-	return fmt.Sprintf("go test %s -run '%s' -sim.replay=%s", folder, runPattern(test), shellWord(shown))
+	return fmt.Sprintf("go test %s -run '%s' -sim.replay=%s", folder, runPattern(test), findings.ShellQuote(shown))
 }
 
 // seedCommand returns the command that runs a seed again without a failure file, to be run at the module's
@@ -87,11 +88,4 @@ func runPattern(test string) string {
 		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
 	}
 	return strings.Join(parts, "/")
-}
-
-func shellWord(s string) string {
-	if strings.ContainsAny(s, " '\"$&;()*?<>|\\`") {
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-	}
-	return s
 }

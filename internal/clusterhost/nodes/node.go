@@ -28,6 +28,11 @@ type node struct {
 	disk    *nodedisk.Disk
 	output  *os.File // what the processes of its program have printed
 
+	outputBegins   int64  // the offset of what the latest process has printed
+	outputRecorded int64  // up to this offset, the output is in the trace
+	woke           int64  // when its latest window began
+	crash          []byte // the record of its first panic, fatal error or data race; nil: it has had none
+
 	process *process        // nil: none runs
 	result  *overlay.Result // of the latest process, when it has ended
 	code    int             // its exit code
@@ -102,6 +107,7 @@ func (c *cluster) label(name string) string {
 
 // free removes the files of a node whose process has ended.
 func (c *cluster) free(n *node) {
+	c.reportCrash(n)
 	if n.disk != nil {
 		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
 	}
@@ -150,6 +156,7 @@ func (c *cluster) boot(n *node) error {
 	n.process, n.off, n.paused, n.ending, n.result = p, false, false, n.program.Ends, nil
 	n.diskErrors = c.diskErrors(n)
 	c.record.booted(n)
+	c.beginOutput(n)
 	go func() {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
@@ -227,6 +234,7 @@ func (n *node) due() int64 {
 func (c *cluster) grant(n *node, until int64) {
 	memory := n.process.memory
 	pending := n.pending
+	n.woke = max(min(n.due(), until), n.resumed)
 	n.pending = memory.receive(pending, until)
 	if len(n.pending) > 0 {
 		until = min(until, n.pending[0].at) // there was no room for more
@@ -246,6 +254,7 @@ func (c *cluster) await(n *node) {
 	waits := p.link.wait()
 	c.watchdog.end()
 	if waits {
+		c.recordOutput(n, false)
 		n.next = int64(min(p.memory.get(fieldNext), never))
 		return
 	}
@@ -254,6 +263,8 @@ func (c *cluster) await(n *node) {
 		c.fail(fmt.Errorf("node %s: %w", n.name, p.err))
 	}
 	n.next, n.result = never, &p.result
+	c.recordOutput(n, true)
+	c.checkCrash(n)
 	if n != c.test {
 		for _, taken := range [][]overlay.Taken{p.result.Delays, p.result.Events} {
 			for i := range taken {
@@ -270,12 +281,6 @@ func (c *cluster) endOf(n *node) control.Reply {
 	return control.Reply{Code: n.code, Output: n.printed(), Off: n.off}
 }
 
-// printed returns what the processes of the node have printed.
-func (n *node) printed() []byte {
-	text, _ := os.ReadFile(n.output.Name())
-	return text
-}
-
 // gone notes that the process of the node has ended. Its machine answers those that are connected to it, unless the
 // power is off.
 func (c *cluster) gone(n *node) {
@@ -289,7 +294,8 @@ func (c *cluster) gone(n *node) {
 	if !n.off {
 		c.closed(n)
 	}
-	if n.code = -1; command != nil { // otherwise it could not be started
+	n.code = -1
+	if command != nil { // otherwise it could not be started
 		n.code = command.ProcessState.ExitCode()
 	}
 	c.record.ended(n, false)
@@ -298,7 +304,7 @@ func (c *cluster) gone(n *node) {
 	} else if !n.ending && c.diskErrors(n) > n.diskErrors { // a program may end for that
 		c.after(restartDelay, func() { c.restart(n) })
 	} else if !n.ending && c.failed == nil {
-		c.failed = fmt.Appendf(nil, "\nnode %s%sexit code %d:\n%s", n.name, EndedByItself, n.code, n.printed())
+		c.failed = c.endRecord(n, n.code)
 	}
 	for _, waiting := range n.waiting {
 		waiting.reply(c.endOf(n))

@@ -3,6 +3,7 @@ package nodes
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,13 +19,14 @@ type Programs struct {
 	Overlay overlay.Overlay
 	Folder  string   // for the binaries
 	Flags   []string // of go build: -race, -tags and so on
-	// Building is called before a program is built, and returns a function that is called when it is. Nil: nobody wants
-	// to know.
-	Building func(program string) (built func())
+	// Building is called before a program is built, and returns a function that is called with the result. It may be
+	// nil.
+	Building func(program string) (done func(error))
 
 	mu    sync.Mutex
 	built map[[2]string]*build
 	took  time.Duration
+	errs  []error
 }
 
 // build is one program.
@@ -49,12 +51,14 @@ func (p *Programs) Build(ctx context.Context, folder, program string) (string, e
 	p.mu.Unlock()
 	b.once.Do(func() {
 		if p.Building != nil {
-			defer p.Building(program)()
+			done := p.Building(program)
+			defer func() { done(b.err) }()
 		}
 		began := time.Now()
 		b.err = p.build(ctx, folder, program, b.binary)
 		p.mu.Lock()
 		p.took += time.Since(began)
+		p.errs = append(p.errs, b.err)
 		p.mu.Unlock()
 	})
 	return b.binary, b.err
@@ -65,6 +69,13 @@ func (p *Programs) Took() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.took
+}
+
+// Err returns the errors of the programs that could not be built, or nil.
+func (p *Programs) Err() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return errors.Join(p.errs...)
 }
 
 func (p *Programs) build(ctx context.Context, folder, program, binary string) error {

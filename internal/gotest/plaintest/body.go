@@ -62,8 +62,8 @@ func (w *writer) free(name string) string {
 
 // body returns the statements that take the place of the call of Check.
 func (w *writer) body() (string, error) {
-	if w.Took > maxTook {
-		return "", fmt.Errorf("a call takes %v of real time", w.Took.Round(time.Millisecond))
+	if w.Specification.Took > maxTook {
+		return "", fmt.Errorf("a call takes %v of real time", w.Specification.Took.Round(time.Millisecond))
 	}
 	construct, ok := w.pkg.TypesInfo.TypeOf(w.call.Args[1]).Underlying().(*types.Signature)
 	if !ok || construct.Results().Len() != 1 {
@@ -172,7 +172,7 @@ func (w *writer) construction() string {
 
 // round returns the statements that make the calls once.
 func (w *writer) round(compare bool) string {
-	leaks := strings.HasPrefix(w.Kind, "goroutines are left")
+	leaks := w.Kind == program.Leak
 	var b strings.Builder
 	if leaks {
 		w.imports["runtime"] = "runtime"
@@ -201,7 +201,7 @@ func (w *writer) round(compare bool) string {
 			fmt.Fprintf(&b, "+%d", w.Left)
 		}
 		b.WriteString("; time.Sleep(time.Millisecond) {\nif time.Now().After(limit) {\n" +
-			"t.Fatalf(\"%d goroutines are left\", runtime.NumGoroutine()-before)\n}\n}\n")
+			"t.Fatalf(\"%d " + failsLeak + "\", runtime.NumGoroutine()-before)\n}\n}\n")
 	}
 	if compare {
 		if w.program.Crowd() {
@@ -212,7 +212,7 @@ func (w *writer) round(compare bool) string {
 		}
 		w.imports["strings"] = "strings"
 		b.WriteString("if got := strings.Join(results, \"; \"); !possible[got] {\n" +
-			"t.Fatalf(\"the calls return %s, which they do in no sequential order\", got)\n}\n")
+			"t.Fatalf(\"the calls return %s, which they do " + failsOrder + "\", got)\n}\n")
 	}
 	return b.String()
 }
@@ -261,7 +261,7 @@ func (w *writer) callStatements(compare bool) string {
 	fmt.Fprintf(&b, "for n := 0; n < %d; n++ {\nselect {\ncase <-returned:\ncase <-time.After(%s):\n", n,
 		duration(w.limit()))
 	if !w.waits {
-		b.WriteString("t.Fatal(\"a call never returns\")\n")
+		b.WriteString("t.Fatal(\"" + failsHang + "\")\n")
 	}
 	b.WriteString("}\n}\n")
 	if len(w.after) > 0 && w.Active {
@@ -274,9 +274,9 @@ func (w *writer) callStatements(compare bool) string {
 // limit is how long the test waits for a goroutine.
 func (w *writer) limit() time.Duration {
 	if w.waits {
-		return shortWait + w.Took.Truncate(shortWait)
+		return shortWait + w.Specification.Took.Truncate(shortWait)
 	}
-	return maxCall + w.Took.Truncate(time.Second)
+	return maxCall + w.Specification.Took.Truncate(time.Second)
 }
 
 // statement writes a call. target gets its results as text, unless it is empty.

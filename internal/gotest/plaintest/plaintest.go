@@ -23,10 +23,7 @@ import (
 
 // Finding is what the test has to show.
 type Finding struct {
-	Test    string // that calls Check, perhaps with a subtest
-	Program string
-	Kind    string // of the report, such as "a call never returns"
-	Text    string // the calls and what they did, for readers
+	program.Finding
 	program.Specification
 }
 

@@ -46,7 +46,9 @@ func TestPlainTestsFailForEachKindOfFinding(t *testing.T) {
 	var names []string
 	for _, f := range findings {
 		source, err := plaintest.Write(t.Context(), folder, nil, plaintest.Finding{
-			Test: f.test, Program: f.program, Kind: f.kind, Text: "goroutine 1: ...\n",
+			Finding: program.Finding{
+				Test: f.test, Program: f.program, Kind: program.Kind(f.kind), Text: "goroutine 1: ...\n",
+			},
 			Specification: specification(t, binary, f.test, f.program),
 		})
 		require.NoError(t, err, f.test)

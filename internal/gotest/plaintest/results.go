@@ -6,6 +6,8 @@ import (
 	"go/types"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/program"
 )
 
 // textForm says how a result of a call is compared, as text.
@@ -78,10 +80,10 @@ func (w *writer) possible() ([]string, error) {
 	for _, results := range w.Possible {
 		w.waits = w.waits || slices.ContainsFunc(results, func(values []string) bool { return values == nil })
 	}
-	if w.waits && strings.HasPrefix(w.Kind, "a call never returns") {
+	if w.waits && w.Kind == program.Hang {
 		return nil, errors.New("some of its calls wait also when they are made one after the other")
 	}
-	if !strings.Contains(w.Kind, "no sequential order") {
+	if w.Kind != program.WrongResult && w.Kind != program.WrongState {
 		return nil, nil
 	}
 	for call, c := range calls {
@@ -94,7 +96,8 @@ func (w *writer) possible() ([]string, error) {
 			}
 		}
 	}
-	if w.recorded = recordedOf(calls); w.recorded == 0 {
+	w.recorded = recordedOf(calls)
+	if w.recorded == 0 {
 		return nil, errors.New("its results cannot be compared as text")
 	}
 	var all []string
@@ -131,4 +134,23 @@ func recordedOf(calls []*call) int {
 		}
 	}
 	return n
+}
+
+// The words with which a plain test fails. It may use only the standard library, so it cannot report a typed record.
+const (
+	failsHang  = "a call never returns"
+	failsLeak  = "goroutines are left"
+	failsOrder = "in no sequential order"
+)
+
+// Shows reports whether the output of a plain test that has failed shows a finding of this kind.
+func Shows(output string, kind program.Kind) bool {
+	words, own := map[program.Kind]string{
+		program.Hang: failsHang, program.Leak: failsLeak, program.WrongResult: failsOrder,
+		program.WrongState: failsOrder, program.Race: "WARNING: DATA RACE",
+	}[kind]
+	if own {
+		return strings.Contains(output, words)
+	}
+	return strings.Contains(output, "panic: ") || strings.Contains(output, "fatal error: ")
 }

@@ -90,17 +90,11 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	if s.Seeds < 0 || s.For < 0 || s.Parallel < 0 || s.Shrink < 0 {
 		return explore.Campaign{}, errors.New("--seeds, --for, --parallel and --shrink must not be negative")
 	}
-	search := explore.Campaign{
-		Strategy: strategy, Base: s.Seed, For: s.For, Parallel: s.Parallel, Collect: true,
+	base, err := baseSeed(s.Seed, s.SeedOf)
+	if err != nil {
+		return explore.Campaign{}, err
 	}
-	if s.SeedOf != "" {
-		if search.Base, err = seedOf(s.SeedOf); err != nil {
-			return explore.Campaign{}, err
-		}
-	}
-	for search.Base == 0 {
-		search.Base = randomSeed()
-	}
+	search := explore.Campaign{Strategy: strategy, Base: base, For: s.For, Parallel: s.Parallel, Collect: true}
 	if s.Seeds == 0 && s.For == 0 {
 		s.Seeds = 1000
 	}
@@ -122,10 +116,11 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	if !s.JSON {
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
 	}
-	kept, unreadable := s.replayKept(c, search.Scenarios)
+	failures := &simFailures{SimCommand: s, c: c, base: search.Base}
+	unreadable := failures.replayKept(search.Scenarios)
 	defer collectLessOften()()
 	started := time.Now()
-	reports, early, err := s.explore(c, search, demands, kept)
+	reports, err := s.explore(c, search, demands, failures)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, err)
 	}
@@ -136,7 +131,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	for i, report := range reports {
 		result.Scenarios = append(result.Scenarios, campaign.Scenario{
 			Report: report, Demands: demands[report.Scenario],
-			Failures: s.failures(c, search.Scenarios[i].Body, report, kept[report.Scenario], early),
+			Failures: failures.finish(search.Scenarios[i].Body, report),
 		})
 	}
 	unwritten := errors.Join(s.report(c, result), s.keepGuided(search.Kept, reports))
@@ -180,17 +175,18 @@ func (s *SimCommand) keepGuided(before campaign.Guided, reports []explore.Report
 
 // explore runs the campaign, shows its progress, and reports each new failure at once.
 func (s *SimCommand) explore(
-	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, kept map[string]replayed,
-) ([]explore.Report, *earlyFailures, error) {
+	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, failures *simFailures,
+) ([]explore.Report, error) {
 	ctx, stop := context.WithCancel(c.Ctx)
 	defer stop()
 	watch := campaign.NewWatch(c.Out, onTerminal(c.Out), demands, time.Now())
 	defer watch.End()
-	early := &earlyFailures{command: s, console: c, base: search.Base, began: time.Now()}
+	began, first := time.Now(), true
 	search.NewFailure = func(scenario string, found explore.Found) {
-		if kept[scenario].find(found.Outcome.Failure) == nil {
-			watch.End()
-			early.report(scenario, found)
+		watch.End()
+		if failures.announce(scenario, found, time.Since(began)) && first && !s.StopEarly {
+			first = false
+			fmt.Fprintln(c.Err, "the search continues, and shrinks new failures at its end")
 		}
 	}
 	search.Each = func(ran explore.Ran) {
@@ -200,12 +196,11 @@ func (s *SimCommand) explore(
 			watch.Saw(ran, time.Now())
 		}
 		failure := ran.Outcome.Failure
-		if s.StopEarly && failure != nil && kept[ran.Scenario].find(failure) == nil {
+		if s.StopEarly && failure != nil && !failures.isKnown(ran.Scenario, failure) {
 			stop()
 		}
 	}
-	reports, err := search.Explore(ctx)
-	return reports, early, err
+	return search.Explore(ctx)
 }
 
 // onTerminal reports whether out is a terminal, where a line can be rewritten.
@@ -216,6 +211,17 @@ func onTerminal(out io.Writer) bool {
 	}
 	info, err := file.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// baseSeed returns the seed for the flags --seed and --seed-of: a random one if neither is set.
+func baseSeed(seed uint64, commit string) (uint64, error) {
+	if commit != "" {
+		return seedOf(commit)
+	}
+	for seed == 0 {
+		seed = randomSeed()
+	}
+	return seed, nil
 }
 
 // commitDigits is how many digits of a commit's hash make its seed. The seed stays below 2^53, which every JSON reader

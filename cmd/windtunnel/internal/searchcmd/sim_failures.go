@@ -2,227 +2,176 @@ package searchcmd
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
 )
 
-// replayed is the result of replaying the kept failure files of one scenario.
-type replayed struct {
-	known  []*replayedFailure // one per cause, with its smallest file
-	others []explore.Found    // files that now fail in a different way
+// simFailures are the failures of one campaign, each cause once.
+type simFailures struct {
+	*SimCommand
+	c      *console.Console
+	base   uint64 // seed
+	causes findings.ByCause[simCause]
 }
 
-// replayedFailure is a failure that still exists.
-type replayedFailure struct {
+// simCause is one cause of failure.
+type simCause struct {
 	campaign.Failure
-	choices  int            // number of them in its file
-	unshrunk *explore.Found // set if the file was never shrunk: an earlier campaign was killed
+	toShrink  []explore.Found // empty if its file is shrunk already
+	choices   int             // the number in its file, if that was kept
+	announced bool
 }
 
-// find returns the known failure with the cause of f, or nil.
-func (r replayed) find(f *explore.Failure) *replayedFailure {
-	for _, known := range r.known {
-		if known.Cause.Same(f) {
-			return known
-		}
-	}
-	return nil
-}
-
-// replayKept replays the failure files of --out, and returns their results by scenario and an error for each file that
-// could not be replayed.
-func (s *SimCommand) replayKept(c *console.Console, all []explore.Scenario) (map[string]replayed, []error) {
-	files, unreadable := campaign.ReadCorpus(s.Out)
-	kept := map[string]replayed{}
-	for _, scenario := range all {
-		r := kept[scenario.Name]
-		for _, k := range files {
-			if k.File.Scenario == scenario.Name && c.Ctx.Err() == nil {
-				if err := r.replay(c, scenario.Body, k); err != nil {
-					unreadable = append(unreadable, err)
-				}
+// replayKept replays the failure files of --out. It returns an error for each that could not be replayed.
+func (s *simFailures) replayKept(scenarios []explore.Scenario) []error {
+	files, unreadable := findings.Read(s.Out)
+	for _, scenario := range scenarios {
+		for _, kept := range files {
+			if kept.File.Scenario != scenario.Name || s.c.Ctx.Err() != nil {
+				continue
+			}
+			replayed, err := kept.Replay(s.c.Ctx, scenario.Body, maxSimilar)
+			switch {
+			case err == nil:
+				s.addReplayed(replayed)
+			case s.c.Ctx.Err() == nil:
+				unreadable = append(unreadable, err)
 			}
 		}
-		kept[scenario.Name] = r
 	}
 	for _, err := range unreadable {
-		c.Problem(err)
+		s.c.Problem(err)
 	}
-	return kept, unreadable
+	return unreadable
 }
 
-// replay returns an error if the file cannot be replayed.
-func (r *replayed) replay(c *console.Console, body explore.Body, k campaign.Kept) error {
-	answer, err := explore.ReplayNearby(c.Ctx, k.File, body, maxSimilar)
-	if err != nil {
-		return fmt.Errorf("%s: %w", k.Path, err)
+// addReplayed notes a kept failure that still exists, with its smallest file. One that fails in another way is new.
+func (s *simFailures) addReplayed(r findings.Replayed) {
+	fmt.Fprintf(s.c.Err, "replayed %s: %s\n", r.Path, r.Verdict)
+	if r.Verdict == explore.Gone {
+		return
 	}
-	if answer.Verdict == explore.Gone && c.Ctx.Err() != nil {
-		return nil //nolint:nilerr // interrupted before similar schedules were tried
-	}
-	fmt.Fprintf(c.Err, "replayed %s: %s\n", k.Path, answer.Verdict)
-	if answer.Verdict == explore.Gone {
-		return nil
-	}
-	found := explore.Found{
-		Index: -1, Times: 1, Seed: k.File.Seed, Outcome: answer.Outcome, Asked: answer.Asked,
-		File: explore.NewFile(k.File.Scenario, k.File.Strategy, k.File.Seed, answer.Outcome, answer.Choices),
-	}
-	if answer.Verdict == explore.OtherFailure {
-		r.others = append(r.others, found)
-		return nil
-	}
-	failure := replayedFailure{
-		Failure: campaign.Failure{
-			Cause: *answer.Outcome.Failure, Known: true, File: k.Path,
-			Story: story.OfReplay(k.File, answer, "windtunnel replay "+k.Path).Text(),
-		},
-		choices: len(k.File.Choices),
-	}
-	if k.File.ShrunkFrom == 0 && failure.choices > 0 {
-		failure.unshrunk = &found
-	}
-	switch known := r.find(&failure.Cause); {
-	case known == nil:
-		r.known = append(r.known, &failure)
-	case failure.choices < known.choices:
-		*known = failure
-	}
-	return nil
-}
-
-// failures returns each cause of a scenario once, known ones first, and writes files for the new ones. early has those
-// that were reported while the campaign was running.
-func (s *SimCommand) failures(
-	c *console.Console, body explore.Body, report explore.Report, kept replayed, early *earlyFailures,
-) []campaign.Failure {
-	var fresh []campaign.Failure
-	for _, same := range campaign.Causes(append(kept.others, report.Found...)) {
-		times := 0
-		for _, found := range same {
-			times += found.Times
+	cause, _ := s.causes.Add(r.File.Scenario, r.Outcome.Failure)
+	switch {
+	case cause.Known && (r.Verdict == explore.OtherFailure || len(r.File.Choices) >= cause.choices):
+	case r.Verdict == explore.OtherFailure:
+		cause.Times++
+		cause.toShrink = append(cause.toShrink, r.Found())
+	default:
+		*cause = simCause{choices: len(r.File.Choices), Failure: campaign.Failure{
+			Cause: *r.Outcome.Failure, Known: true, File: r.Path,
+			Story: r.Failure(campaign.ReplayCommand(r.Path)).Story.Text(),
+		}}
+		if r.File.ShrunkFrom == 0 && cause.choices > 0 { // an earlier campaign was killed
+			cause.toShrink = []explore.Found{r.Found()}
 		}
-		if known := kept.find(same[0].Outcome.Failure); known != nil {
-			known.Times += times
+	}
+}
+
+// isKnown reports whether a kept file has a failure.
+func (s *simFailures) isKnown(scenario string, f *explore.Failure) bool {
+	cause := s.causes.Find(scenario, f)
+	return cause != nil && cause.Known
+}
+
+// announce prints a new cause while the campaign is running, and reports whether it did. It writes the file at once, so
+// that a campaign that is killed loses none. When it ends, the shrunk failure replaces the content.
+func (s *simFailures) announce(scenario string, found explore.Found, after time.Duration) bool {
+	cause, _ := s.causes.Add(scenario, found.Outcome.Failure)
+	if cause.Known || cause.announced {
+		return false
+	}
+	f := findings.AsFound(s.base, found)
+	f.Story.Replay, f.Story.Strategy = s.seedCommand(scenario, found.Seed), s.Strategy
+	if found.Diverged == nil && !found.Outcome.Failure.Blocked {
+		if err := f.Write(s.Out, campaign.ReplayCommand); err != nil {
+			s.c.Problem(err)
+		}
+	}
+	cause.announced, cause.Cause, cause.File, cause.Annotated = true, *found.Outcome.Failure, f.Path, s.GitHub
+	fmt.Fprintf(s.c.Err, "--- new failure: %s, after %v\n%s", scenario, after.Round(time.Second), f.Story.Brief())
+	if s.GitHub {
+		cause.Case(scenario).Annotate(s.c.Err)
+	}
+	return true
+}
+
+// seedCommand returns the command that repeats the run of a seed.
+func (s *SimCommand) seedCommand(scenario string, seed uint64) string {
+	return fmt.Sprintf("windtunnel sim %s --seed %d --seeds 1 --strategy %s", scenario, seed, s.Strategy)
+}
+
+// finish shrinks and prints the failures of a scenario, and returns them: known ones first.
+func (s *simFailures) finish(body explore.Body, report explore.Report) []campaign.Failure {
+	for _, found := range report.Found {
+		cause, _ := s.causes.Add(report.Scenario, found.Outcome.Failure)
+		cause.Times += found.Times
+		if !cause.Known {
+			cause.toShrink = append(cause.toShrink, found)
+		}
+	}
+	var known, fresh []campaign.Failure
+	for _, cause := range s.causes.Of(report.Scenario) {
+		if len(cause.toShrink) > 0 && (!cause.Known || s.Shrink > 0 && s.c.Ctx.Err() == nil) {
+			s.keep(body, report.Scenario, cause)
+		}
+		if !cause.Known {
+			fresh = append(fresh, cause.Failure)
 			continue
 		}
-		reported := early.find(report.Scenario, same[0].Outcome.Failure)
-		failure := s.keep(c, body, report, same, reported.File)
-		failure.Times, failure.Annotated = times, reported.Annotated
-		fresh = append(fresh, failure)
+		fmt.Fprintf(s.c.Err, "--- known failure: %s: %s, again in %s\nreplay: %s\n",
+			report.Scenario, cause.Cause.Key, campaign.Plural(cause.Times, "run"), campaign.ReplayCommand(cause.File))
+		known = append(known, cause.Failure)
 	}
-	var all []campaign.Failure
-	for _, known := range kept.known {
-		if known.unshrunk != nil && s.Shrink > 0 && c.Ctx.Err() == nil {
-			times := known.Times
-			known.Failure = s.keep(c, body, report, []explore.Found{*known.unshrunk}, known.File)
-			known.Times, known.Known = times, true
-		}
-		fmt.Fprintf(c.Err, "--- known failure: %s: %s, again in %s\nreplay: windtunnel replay %s\n",
-			report.Scenario, known.Cause.Key, campaign.Plural(known.Times, "run"), known.File)
-		all = append(all, known.Failure)
-	}
-	return append(all, fresh...)
+	return append(known, fresh...)
 }
 
-// maxShrunk is how many failures of one cause are shrunk to find the smallest.
-const maxShrunk = 3
-
-// keep shrinks a failure, prints its report and writes its files: the failure, the report and the page. The failure
-// replaces that at path, which is empty for a new file.
-func (s *SimCommand) keep(
-	c *console.Console, body explore.Body, report explore.Report, same []explore.Found, path string,
-) campaign.Failure {
-	failure := campaign.Failure{Cause: *same[0].Outcome.Failure}
-	if failure.Cause.Blocked {
-		failure.Story = fmt.Sprintf("%s\nrun it again: %s\n",
-			failure.Cause.Message, s.seedCommand(report.Scenario, same[0].Seed))
-		fmt.Fprintf(c.Err, "--- FAIL: %s\n%s", report.Scenario, failure.Story)
-		return failure
+// keep shrinks a failure, prints its report and writes its files: the failure, the report and the page.
+func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause) {
+	first := cause.toShrink[0]
+	cause.Cause = *first.Outcome.Failure
+	if cause.Cause.Blocked {
+		cause.Story = fmt.Sprintf("%s\nrun it again: %s\n", cause.Cause.Message, s.seedCommand(scenario, first.Seed))
+		fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, cause.Story)
+		return
 	}
-	file, shrunk, ok := s.smallest(c, body, report, same)
+	f, ok := findings.Shrink(s.c.Ctx, s.shrinking(), body, s.base, cause.toShrink...)
 	if !ok {
 		unstable := fmt.Errorf("%s failed (%s), but repeating the run gave a different trace: %w",
-			report.Scenario, failure.Cause.Key, s.explainDivergence(same[0].Diverged))
-		c.Problem(unstable)
-		failure.File, failure.Story = path, unstable.Error()
-		return failure
+			scenario, cause.Cause.Key, s.explainDivergence(first.Diverged))
+		s.c.Problem(unstable)
+		cause.Story = unstable.Error()
+		return
 	}
-	failure.Cause = *shrunk.Outcome.Failure
-	path, err := s.writeFailure(file, path)
-	if err == nil {
-		failure.File, shrunk.Replay = path, "windtunnel replay "+path
+	if s.Shrink > 0 && s.c.Ctx.Err() != nil && f.File.ShrunkFrom == 0 {
+		f.Story.Remark = "not shrunk: interrupted; the next search with the same --out shrinks it"
 	}
-	failure.Story = shrunk.Text()
-	fmt.Fprintf(c.Err, "--- FAIL: %s\n%s", report.Scenario, failure.Story)
+	f.Path = cause.File
+	err := f.Write(s.Out, campaign.ReplayCommand)
+	cause.Cause, cause.File, cause.Story = *f.Story.Outcome.Failure, f.Path, f.Story.Text()
+	fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, cause.Story)
 	if err == nil {
-		drawBeside(c, path, shrunk, file)
-		err = outfile.Write(strings.TrimSuffix(path, ".json")+".txt", []byte(failure.Story))
+		drawBeside(s.c, f)
+		err = outfile.Write(findings.Beside(f.Path, ".txt"), []byte(cause.Story))
 	}
 	if err != nil {
-		c.Problem(err)
+		s.c.Problem(err)
 	}
-	return failure
 }
 
-// writeFailure replaces the failure file at path, or writes a new one if path is empty.
-func (s *SimCommand) writeFailure(file explore.File, path string) (string, error) {
-	if path == "" {
-		return file.Write(s.Out)
-	}
-	text, err := file.Encode()
-	if err == nil {
-		err = outfile.Write(path, text)
-	}
-	if err != nil {
-		return "", fmt.Errorf("failure file: %w", err)
-	}
-	return path, nil
-}
-
-// smallest shrinks failures of one cause and returns the one with the fewest choices. ok is false if none of them
-// could be reproduced.
-func (s *SimCommand) smallest(
-	c *console.Console, body explore.Body, report explore.Report, same []explore.Found,
-) (file explore.File, shrunk story.Story, ok bool) {
-	tried := 0
-	for _, found := range same {
-		if found.Diverged != nil || tried == maxShrunk {
-			continue
-		}
-		tried++
-		f, t := found.File, story.Of(report.Base, found, "")
-		switch {
-		case s.Shrink == 0:
-		case c.Ctx.Err() != nil:
-			t.Remark = "not shrunk: interrupted; the next search with the same --out shrinks it"
-		default:
-			f, t = s.reduce(c, body, report.Base, found)
-		}
-		if !ok || len(f.Choices) < len(file.Choices) {
-			file, shrunk, ok = f, t, true
-		}
-	}
-	return file, shrunk, ok
-}
-
-// reduce shrinks a failure and prints its progress once a second.
-func (s *SimCommand) reduce(
-	c *console.Console, body explore.Body, base uint64, found explore.Found,
-) (explore.File, story.Story) {
+// shrinking returns the settings for a failure, which print the progress once a second.
+func (s *simFailures) shrinking() explore.Shrinking {
 	last := time.Now()
-	shrinking := explore.Shrinking{For: s.Shrink, Progress: func(p explore.Progress) {
+	return explore.Shrinking{For: s.Shrink, Progress: func(p explore.Progress) {
 		if now := time.Now(); now.Sub(last) >= time.Second {
 			last = now
-			fmt.Fprintf(c.Err, "%s: shrinking, %d of %d choices left after %d runs\n",
+			fmt.Fprintf(s.c.Err, "%s: shrinking, %d of %d choices left after %d runs\n",
 				p.Scenario, p.Choices, p.Before, p.Runs)
 		}
 	}}
-	return story.Reduce(c.Ctx, shrinking, body, base, found)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/story/timeline"
@@ -19,7 +20,7 @@ func TestARunWithoutAHistoryHasNoneToExport(t *testing.T) {
 	folder := t.TempDir()
 	wanted, err := pictures{Export: []string{"porcupine=" + filepath.Join(folder, "x")}}.begin()
 	require.NoError(t, err)
-	err = wanted.finish(story.Story{}, explore.File{})
+	err = draw(wanted, findings.Failure{})
 	require.ErrorIs(t, err, timeline.ErrNoHistory)
 	require.ErrorContains(t, err, "export: porcupine: the run judged no history")
 	left, err := os.ReadDir(folder)
@@ -34,7 +35,9 @@ func TestCampaignDrawsWhatItFound(t *testing.T) {
 		Failure: &explore.Failure{Key: "once", Message: "made up"},
 		Trace:   []trace.Event{{ID: 1, Lane: "g1", Kind: trace.Node, Text: "boot"}},
 	}}
-	drawBeside(&console.Console{Err: &said}, path, report, explore.File{Scenario: "everything"})
+	drawBeside(&console.Console{Err: &said}, findings.Failure{
+		Path: path, Story: report, File: explore.File{Scenario: "everything"},
+	})
 	page := path[:len(path)-len(".json")] + ".html"
 	require.Equal(t, "see: "+page+"\n", said.String())
 	text, err := os.ReadFile(page)

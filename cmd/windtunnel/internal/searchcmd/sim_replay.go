@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -17,7 +19,7 @@ import (
 
 // ReplayCommand reproduces a recorded failure.
 type ReplayCommand struct {
-	Failure string `arg:"" help:"Failure file of a campaign or a Go test."`
+	Failure string `arg:"" help:"Failure file of a scenario, simtest, Go test, ops.Check or cluster."`
 	Explain bool   `help:"Also show the closest run that passes, and when the failure became likely."`
 	Until   uint64 `help:"Stop after this step and print the state of every node." placeholder:"STEP"`
 	Break   string `help:"The same after the first event with this text: 'g1 pushed'." placeholder:"TEXT"`
@@ -45,15 +47,15 @@ func (r *ReplayCommand) Run(c *console.Console) error {
 	if r.point().IsSet() {
 		return r.stop(c, file, all[i].Play)
 	}
-	pending, err := r.begin()
-	if err != nil {
-		return exitcode.With(exitcode.Usage, err)
-	}
-	return r.replay(c, file, check.Scenario(file.Scenario, all[i].Play).Body, pending)
+	return r.replay(c, file, check.Scenario(file.Scenario, all[i].Play).Body)
 }
 
 // replay runs a failure to its end and prints its report.
-func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explore.Body, pending pendingFiles) error {
+func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explore.Body) error {
+	wanted, err := r.begin()
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
 	answer, err := explore.Nearness{Runs: maxSimilar, Progress: nearbyProgress(c, time.Now)}.Replay(c.Ctx, file, body)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, err)
@@ -66,8 +68,8 @@ func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explo
 	if r.Explain && answer.Verdict != explore.Gone {
 		report = story.Explain(c.Ctx, body, file, answer)
 	}
-	report.Replay = "windtunnel replay " + r.Failure
-	pictureErr := pending.finish(report, file)
+	report.Replay = campaign.ReplayCommand(r.Failure)
+	pictureErr := draw(wanted, findings.Failure{File: file, Story: report})
 	if answer.Verdict != explore.Gone {
 		c.Printf("%s", report.Text())
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -45,20 +46,19 @@ func (r simReports) writable(failures string) error {
 	return nil
 }
 
-func (r simReports) write(c *console.Console, result campaign.Result) error {
+func (r simReports) write(c *console.Console, report findings.Report) error {
 	if r.GitHub {
-		campaign.Annotations(c.Err, result)
+		report.Annotations(c.Err)
 	}
-	return errors.Join(
-		writeReport(r.JUnit, result, campaign.JUnit), writeReport(r.Summary, result, campaign.Markdown))
+	return errors.Join(writeReport(r.JUnit, report.JUnit), writeReport(r.Summary, report.Markdown))
 }
 
-func writeReport[R any](path string, result R, write func(io.Writer, R) error) error {
+func writeReport(path string, write func(io.Writer) error) error {
 	if path == "" {
 		return nil
 	}
 	var b bytes.Buffer
-	if err := write(&b, result); err != nil {
+	if err := write(&b); err != nil {
 		return err
 	}
 	if err := outfile.Write(path, b.Bytes()); err != nil {
@@ -96,5 +96,5 @@ func (s *SimCommand) report(c *console.Console, result campaign.Result) error {
 	default:
 		campaign.Summary(c.Out, result)
 	}
-	return s.write(c, result)
+	return s.write(c, result.Report())
 }

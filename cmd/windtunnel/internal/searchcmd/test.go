@@ -3,22 +3,16 @@ package searchcmd
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // TestCommand searches ordinary Go tests for schedules under which they fail.
@@ -58,74 +52,74 @@ func (*TestCommand) Help() string {
 		"--min-searched asks for, 130 interrupted.\n"
 }
 
-// testSearch is one call of the command.
-type testSearch struct {
-	*TestCommand
-	c        *console.Console // its out is standard error with --json
-	base     uint64           // seed
-	overlay  overlay.Overlay
-	packages []gotest.Package
-	tests    map[string]gotest.Test // by the name of their scenario
-	examined map[string]gotest.Examined
-	programs *nodes.Programs // that tests start on nodes
-	binaries assertions.Binaries
-	tally    assertions.Tally
-	cache    string                   // the folder for what calls share
-	memory   map[string]gotest.Memory // of earlier calls, by package
-	failing  failingRuns
-	atOnce   []explore.Report // of tests whose failure needs no delay
-	spent    time.Duration    // of For, to examine the tests
-	result   gotest.Result
-}
-
 // Run executes the command.
 func (t *TestCommand) Run(c *console.Console) error {
 	if err := t.validate(); err != nil {
 		return err
 	}
-	binaries, err := os.MkdirTemp("", "windtunnel-")
+	base, err := baseSeed(t.Seed, t.SeedOf)
 	if err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
+		return exitcode.With(exitcode.Usage, err)
 	}
-	defer os.RemoveAll(binaries)
-	s := &testSearch{TestCommand: t, c: c, base: t.Seed}
-	s.tests, s.examined = map[string]gotest.Test{}, map[string]gotest.Examined{}
-	if t.SeedOf != "" {
-		if s.base, err = seedOf(t.SeedOf); err != nil {
-			return exitcode.With(exitcode.Usage, err)
-		}
+	engine := search.New(c.Ctx, t.config(c, base))
+	defer engine.Close()
+	if t.Replay == "" {
+		result, err := engine.Search(t.Packages)
+		return t.finish(c, result, err)
 	}
-	for s.base == 0 {
-		s.base = randomSeed()
+	file, err := explore.ReadFile(t.Replay)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
 	}
+	if _, _, ok := search.TestOf(file.Scenario); !ok {
+		return exitcode.With(exitcode.Usage,
+			fmt.Errorf("%s is not a failure of a Go test: use `windtunnel replay`", t.Replay))
+	}
+	result, err := engine.Replay(findings.Kept{Path: t.Replay, File: file}, t.Packages)
+	return t.finish(c, result, err)
+}
+
+// config returns the search that the flags describe.
+func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
+	config := withOutput(search.Config{
+		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
+		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug,
+		Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
+		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink,
+	}, c)
 	if t.JSON {
-		people := *c
-		people.Out = c.Err
-		s.c = &people
+		config.Out = config.Err
 	}
-	if t.Replay != "" {
-		err = s.replay(binaries)
-	} else {
-		err = s.searchAll(binaries)
+	return config
+}
+
+// withOutput makes a search print to a console.
+func withOutput(config search.Config, c *console.Console) search.Config {
+	config.Out, config.Err, config.Warn = c.Writer(), (&console.Console{Out: c.Err}).Writer(), c.Problem
+	return config
+}
+
+// finish writes the reports and returns the error for the exit code. failed is why the search could not run.
+func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed error) error {
+	interrupted := c.Ctx.Err() != nil
+	if failed != nil && !interrupted { // a reader of the reports must learn of it, too
+		result.Problems = append(result.Problems, failed)
 	}
-	wrong := (*exitcode.Error)(nil)
-	if errors.As(err, &wrong) && wrong.Code == exitcode.Usage {
-		return err
+	var unwritten error
+	if t.JSON {
+		unwritten = gotest.JSON(c.Data, result)
 	}
-	if err != nil && c.Ctx.Err() == nil { // a reader of the reports must learn of it, too
-		s.result.Problems = append(s.result.Problems, err)
-	}
-	unwritten := s.write(c)
+	unwritten = errors.Join(unwritten, t.write(c, result.Report()))
 	switch {
-	case err != nil && c.Ctx.Err() == nil:
-		return errors.Join(err, unwritten)
-	case c.Ctx.Err() != nil:
+	case interrupted:
 		return exitcode.With(exitcode.Cancelled, unwritten)
-	case s.result.Failed():
+	case failed != nil:
+		return exitcode.With(exitcode.NotStarted, errors.Join(failed, unwritten))
+	case result.Failed():
 		return exitcode.With(exitcode.Failed, unwritten)
-	case t.Replay == "" && s.result.Coverage().Percent() < t.MinDone:
+	case t.Replay == "" && result.Coverage().Percent() < t.MinDone:
 		return exitcode.With(exitcode.Incomplete, errors.Join(unwritten, fmt.Errorf(
-			"%d%% of the tests were searched, fewer than --min-searched %d", s.result.Coverage().Percent(), t.MinDone)))
+			"%d%% of the tests were searched, fewer than --min-searched %d", result.Coverage().Percent(), t.MinDone)))
 	case unwritten != nil:
 		return exitcode.With(exitcode.NotWritten, unwritten)
 	}
@@ -161,163 +155,6 @@ func (t *TestCommand) validate() error {
 	return nil
 }
 
-// searchAll builds, examines and searches the tests, and prints the failures.
-func (s *testSearch) searchAll(binaries string) error {
-	if err := s.build(binaries, s.Packages); err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
-	}
-	if len(s.packages) == 0 {
-		s.c.Printf("no test can differ since %s\n", s.Changed)
-		return nil
-	}
-	all, err := s.listTests()
-	if err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
-	}
-	s.recall()
-	known := s.replayKept(all)
-	searched := s.examine(all)
-	if len(searched)+len(known)+len(s.atOnce) == 0 && s.c.Ctx.Err() == nil {
-		return exitcode.With(exitcode.NotStarted, errors.New("none of these tests can be searched"))
-	}
-	if err := s.search(searched, known); err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
-	}
-	return nil
-}
-
-// write prints the result as JSON and as annotations, and writes the reports.
-func (s *testSearch) write(c *console.Console) error {
-	var unwritten error
-	if s.JSON {
-		unwritten = gotest.JSON(c.Data, s.result)
-	}
-	if s.GitHub {
-		gotest.Annotations(c.Err, s.result)
-	}
-	return errors.Join(unwritten,
-		writeReport(s.JUnit, s.result, gotest.JUnit), writeReport(s.Summary, s.result, gotest.Markdown))
-}
-
-// build compiles the tests of the packages that match patterns.
-func (s *testSearch) build(binaries string, patterns []string) error {
-	toolchain, err := overlay.FindToolchain(s.c.Ctx, ".")
-	if err != nil {
-		return err
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return err
-	}
-	s.cache = filepath.Join(cache, "windtunnel")
-	if s.overlay, err = overlay.Prepare(toolchain, s.cache); err != nil {
-		return err
-	}
-	modules := gotest.Modules(s.c.Ctx, s.overlay, ".")
-	patterns = gotest.InWorkspace(workingFolder(), modules, patterns)
-	for i, module := range modules {
-		scratch := filepath.Join(binaries, fmt.Sprintf("overlay%d", i))
-		if s.overlay, err = s.overlay.ForModule(module, scratch); err != nil {
-			return err
-		}
-	}
-	if s.packages, err = gotest.Packages(s.c.Ctx, s.overlay, ".", patterns, s.Tags); err != nil {
-		return err
-	}
-	if len(s.packages) == 0 {
-		return errors.New("these packages have no tests")
-	}
-	if s.Changed != "" && s.Replay == "" {
-		s.packages, err = gotest.ChangedSince(s.c.Ctx, s.overlay, ".", s.Changed, s.Tags, s.packages)
-		if err != nil || len(s.packages) == 0 {
-			return err
-		}
-	}
-	s.programs = &nodes.Programs{Overlay: s.overlay, Folder: binaries, Flags: s.flags(), Building: s.sayProgram}
-	started := time.Now()
-	stop := s.sayBuilding()
-	failed := make([]error, len(s.packages))
-	build := func(i int) {
-		flags := s.flags()
-		if s.Debug {
-			flags = append(flags, s.packages[i].DebugFlags()...)
-		}
-		failed[i] = s.packages[i].Build(s.c.Ctx, s.overlay, binaries, flags)
-	}
-	build(0) // the others find the standard library compiled
-	inParallel(s.Parallel, len(s.packages)-1, func(i int) { build(i + 1) })
-	stop()
-	if err := errors.Join(failed...); err != nil {
-		return err
-	}
-	built := 0
-	for _, p := range s.packages {
-		if p.Binary != "" {
-			built++
-		}
-	}
-	s.c.Printf("built the tests of %s in %v\n",
-		campaign.Plural(built, "package"), time.Since(started).Round(100*time.Millisecond))
-	return nil
-}
-
-// sayBuilding prints that a long build still runs, until stop is called.
-func (s *testSearch) sayBuilding() (stop func()) {
-	started, ticks, built := time.Now(), time.NewTicker(10*time.Second), make(chan struct{})
-	var printing sync.WaitGroup
-	printing.Go(func() {
-		defer ticks.Stop()
-		for reason := firstBuild; ; reason = "" {
-			select {
-			case <-ticks.C:
-				fmt.Fprintf(s.c.Err, "%v: compiling%s\n", time.Since(started).Round(time.Second), reason)
-			case <-built:
-				return
-			}
-		}
-	})
-	return func() { close(built); printing.Wait() }
-}
-
-// sayProgram prints that a program is built for a node, until built is called.
-func (s *testSearch) sayProgram(program string) (built func()) {
-	started, stop := time.Now(), s.sayBuilding()
-	return func() {
-		stop()
-		fmt.Fprintf(s.c.Err, "built %s in %v\n", program, time.Since(started).Round(100*time.Millisecond))
-	}
-}
-
-const firstBuild = "; the first time, that includes the standard library and takes a minute or more"
-
-// flags returns the flags of go test for the build.
-func (t *TestCommand) flags() []string {
-	flags := []string{"-tags=" + t.Tags}
-	if t.Race {
-		flags = append(flags, "-race")
-	}
-	return flags
-}
-
-// test returns a test with the flags of this call.
-func (t *TestCommand) test(p gotest.Package, name string) gotest.Test {
-	test := gotest.Test{Package: p, Name: name, Outside: t.Outside}
-	if t.Without != "" { // it may name subtests
-		test.Args = append(test.Args, "-test.skip="+t.Without)
-	}
-	if t.Short {
-		test.Args = append(test.Args, "-test.short")
-	}
-	return test
-}
-
-// test returns a test with the flags of this call, whose nodes run the programs of this search.
-func (s *testSearch) test(p gotest.Package, name string) gotest.Test {
-	test := s.TestCommand.test(p, name)
-	test.Servers, test.Assertions = s.programs, &s.binaries
-	return test
-}
-
 // GoTestFlags returns the arguments with the flags of go test as this command spells them: -run X as --run X.
 func GoTestFlags(args []string) []string {
 	if len(args) == 0 || args[0] != "test" {
@@ -331,29 +168,4 @@ func GoTestFlags(args []string) []string {
 		}
 	}
 	return spelled
-}
-
-func workingFolder() string {
-	folder, err := os.Getwd()
-	if err != nil {
-		return "."
-	}
-	return folder
-}
-
-// inParallel calls do for 0 to n-1, several at a time; 0 means one per core.
-func inParallel(workers, n int, do func(int)) {
-	if workers == 0 {
-		workers = runtime.GOMAXPROCS(0)
-	}
-	var running sync.WaitGroup
-	free := make(chan struct{}, workers)
-	for i := range n {
-		free <- struct{}{}
-		running.Go(func() {
-			do(i)
-			<-free
-		})
-	}
-	running.Wait()
 }

@@ -70,7 +70,8 @@ func (s *search) removeEach(groups []schedule, size int) []schedule {
 	}
 	var left []schedule
 	for _, group := range groups {
-		if group = s.best.common(group); len(group) > 0 {
+		group = s.best.common(group)
+		if len(group) > 0 {
 			left = append(left, group)
 		}
 	}

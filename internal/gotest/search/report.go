@@ -1,4 +1,4 @@
-package searchcmd
+package search
 
 import (
 	"cmp"
@@ -8,13 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
 )
 
 // foundFailure is a failure of the search before it is reduced.
@@ -31,25 +31,25 @@ func (f *foundFailure) add(test gotest.Test, found explore.Found, report explore
 		f.also = append(f.also, test.Name)
 		return
 	}
-	_, name, _ := testOf(f.scenario)
+	_, name, _ := TestOf(f.scenario)
 	f.also = append(f.also, name)
 	f.Found, f.scenario, f.runs = found, report.Scenario, report.Runs
 }
 
 // distinct returns each failure once, the most serious kinds first. Tests that fail at the same place of the program,
 // not of a test, share a failure. Known ones are counted only.
-func (s *testSearch) distinct(reports []explore.Report, known map[string][]knownFailure) []*foundFailure {
+func (s *Engine) distinct(reports []explore.Report) []*foundFailure {
 	var all []*foundFailure
 	byPlace := map[string]*foundFailure{}
 	for _, report := range reports {
 		test := s.tests[report.Scenario]
 		for _, found := range report.Found {
 			cause := found.Outcome.Failure
-			if k := findKnown(known[report.Scenario], cause); k != nil {
+			if k := s.known.Find(report.Scenario, cause); k != nil {
 				k.finding.Times, k.finding.Runs = found.Times, report.Runs
 				continue
 			}
-			if gotest.KindOf(cause, nil) <= gotest.Leak && !strings.Contains(cause.Key, "_test.go:") {
+			if gotest.KindOf(cause, nil) <= gotest.Leak && !gotest.InTestCode(cause) {
 				place := test.Package.Path + " " + cause.Key
 				if first := byPlace[place]; first != nil {
 					first.add(test, found, report)
@@ -78,13 +78,13 @@ func (s *testSearch) distinct(reports []explore.Report, known map[string][]known
 }
 
 // repeatable removes the failures that did not happen again with the same seed, and prints them.
-func (s *testSearch) repeatable(reports []explore.Report) {
+func (s *Engine) repeatable(reports []explore.Report) {
 	for i, report := range reports {
 		reports[i].Found = slices.DeleteFunc(slices.Clone(report.Found), func(found explore.Found) bool {
 			if found.Diverged == nil {
 				return false
 			}
-			s.c.Printf("not counted: %s failed once, but not again with the same seed %d: it depends on more than the "+
+			s.printf("not counted: %s failed once, but not again with the same seed %d: it depends on more than the "+
 				"schedule, such as a file or another process; try --parallel 1\n  %s: %s\n",
 				report.Scenario, found.Seed, found.Outcome.Failure.Key, found.Outcome.Failure.Message)
 			return true
@@ -94,27 +94,25 @@ func (s *testSearch) repeatable(reports []explore.Report) {
 
 // reportAll prints the known failures and those that the search has found. It begins to reduce none after two thirds of
 // the time of the search: a minute of search then has its verdict within two.
-func (s *testSearch) reportAll(reports []explore.Report, known map[string][]knownFailure) {
+func (s *Engine) reportAll(reports []explore.Report) {
 	s.repeatable(reports)
-	found := s.distinct(reports, known)
-	for _, failures := range known {
-		for _, k := range failures {
-			if !k.passes || k.finding.Times > 0 {
-				s.result.Findings = append(s.result.Findings, k.finding)
-			}
+	found := s.distinct(reports)
+	for _, k := range s.known.All() {
+		if !k.passes || k.finding.Times > 0 {
+			s.result.Findings = append(s.result.Findings, k.finding)
 		}
 	}
 	slices.SortFunc(s.result.Findings, func(a, b gotest.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	for _, f := range s.result.Findings {
-		s.c.Printf("\n%s", f.Text())
+		s.printf("\n%s", f.Text())
 	}
 	until := time.Now().Add(s.For * 2 / 3)
 	var last []gotest.Finding
 	for i, f := range found {
-		if len(found) > 1 && s.c.Ctx.Err() == nil {
-			fmt.Fprintf(s.c.Err, "reducing failure %d of %d\n", i+1, len(found))
+		if len(found) > 1 && s.ctx.Err() == nil {
+			fmt.Fprintf(s.Err, "reducing failure %d of %d\n", i+1, len(found))
 		}
 		finding := s.report(f, time.Until(until)/time.Duration(len(found)-i))
 		if finding.Kind == gotest.Timing {
@@ -122,31 +120,31 @@ func (s *testSearch) reportAll(reports []explore.Report, known map[string][]know
 			continue
 		}
 		s.result.Findings = append(s.result.Findings, finding)
-		s.c.Printf("\n%s", finding.Text())
+		s.printf("\n%s", finding.Text())
 	}
 	for _, finding := range last {
 		s.result.Findings = append(s.result.Findings, finding)
-		s.c.Printf("\n%s", finding.Text())
+		s.printf("\n%s", finding.Text())
 	}
 	s.list()
 }
 
 // list prints the failures again, one a line, if there are several.
-func (s *testSearch) list() {
+func (s *Engine) list() {
 	if len(s.result.Findings) == 0 {
-		s.c.Printf("no failures%s\n", s.result.Coverage().Caveat())
+		s.printf("no failures%s\n", s.result.Coverage().Caveat())
 	}
 	if len(s.result.Findings) < 2 {
 		return
 	}
-	s.c.Printf("\n%s:\n", campaign.Plural(len(s.result.Findings), "failure"))
+	s.printf("\n%s:\n", campaign.Plural(len(s.result.Findings), "failure"))
 	for _, f := range s.result.Findings {
-		s.c.Printf("  %-22s  %s.%s: %s\n", f.Kind, f.Package, f.Test, f.Key)
+		s.printf("  %-22s  %s.%s: %s\n", f.Kind, f.Package, f.Test, f.Key)
 	}
 }
 
 // report reduces a failure within a time, writes its file and tries it with plain go test.
-func (s *testSearch) report(found *foundFailure, limit time.Duration) gotest.Finding {
+func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding {
 	test, cause := s.tests[found.scenario], found.Outcome.Failure
 	f := s.finding(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
@@ -156,12 +154,12 @@ func (s *testSearch) report(found *foundFailure, limit time.Duration) gotest.Fin
 	}
 	e := gotest.Explanation{Test: test, Cause: cause, File: found.File}
 	limit = min(limit, s.Shrink)
-	reduced := limit > 0 && s.c.Ctx.Err() == nil
+	reduced := limit > 0 && s.ctx.Err() == nil
 	if reduced {
 		var err error
 		explainer := gotest.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
-		e, err = explainer.Explain(s.c.Ctx, test, found.Found, s.failing.others(found.scenario, found.Found), limit)
-		if err != nil && s.c.Ctx.Err() == nil {
+		e, err = explainer.Explain(s.ctx, test, found.Found, s.failing.others(found.scenario, found.Found), limit)
+		if err != nil && s.ctx.Err() == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not reduced: %v", err), s.seedCommand(test, found.Seed)
 			return f
 		}
@@ -174,16 +172,17 @@ func (s *testSearch) report(found *foundFailure, limit time.Duration) gotest.Fin
 		f.Kind = gotest.KindOf(e.Cause, e.File.Choices)
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
-	f.Held, f.Machines, f.Steps, f.Native = e.Account.Held, e.Account.Machines, e.Account.Steps, e.Native
-	path, err := e.File.Write(test.Package.FailureFolder(workingFolder()))
-	if err != nil {
-		s.problem(fmt.Errorf("failure file: %w", err))
+	f.Native = e.Native
+	f.Describe(e.Account)
+	written := findings.Failure{File: e.File}
+	if err := written.Write(test.Package.FailureFolder(workingFolder()), s.replayCommand); err != nil {
+		s.problem(err)
 	} else {
-		f.File, f.Replay = path, s.replayCommand(path)
+		f.File, f.Replay = written.Path, written.Story.Replay
 		s.keepDisks(&f, e)
-		s.drawCluster(&f, e.File, e.Account)
+		s.writeCluster(&f, findings.Kept{Path: f.File, File: e.File}, e.Account)
 	}
-	if reduced && gotest.OfProgram(e.Cause) && e.NotTried == nil {
+	if reduced && e.Account.Program != nil && e.NotTried == nil {
 		s.confirmProgram(&f, e)
 	}
 	if e.NotTried != nil {
@@ -194,12 +193,12 @@ func (s *testSearch) report(found *foundFailure, limit time.Duration) gotest.Fin
 
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
 // build of the program can be started on them.
-func (s *testSearch) keepDisks(f *gotest.Finding, e gotest.Explanation) {
+func (s *Engine) keepDisks(f *gotest.Finding, e gotest.Explanation) {
 	if !e.Account.LosesPower() {
 		return
 	}
-	folder := strings.TrimSuffix(f.File, ".json") + ".disks"
-	if err := e.Test.KeepDisks(s.c.Ctx, e.File.Choices, folder); err != nil {
+	folder := findings.Beside(f.File, ".disks")
+	if err := e.Test.KeepDisks(s.ctx, e.File.Choices, folder); err != nil {
 		s.problem(fmt.Errorf("keep the disks of a failure: %w", err))
 		return
 	}
@@ -209,24 +208,34 @@ func (s *testSearch) keepDisks(f *gotest.Finding, e gotest.Explanation) {
 	f.Disks = shortPath(folder)
 }
 
-// drawCluster writes the space-time diagram of a cluster's failure beside its file.
-func (s *testSearch) drawCluster(f *gotest.Finding, file explore.File, account gotest.Account) {
+// writeCluster writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
+func (s *Engine) writeCluster(f *gotest.Finding, kept findings.Kept, account gotest.Account) {
 	if account.Cluster == nil || account.Cluster.Outcome.Failure == nil {
 		return
 	}
-	page := pendingFile{path: strings.TrimSuffix(f.File, ".json") + ".html"}
-	if err := page.write(story.OfReplay(file, *account.Cluster, f.Replay), file); err != nil {
-		s.c.Problem(fmt.Errorf("picture: %w", err))
+	page, err := findings.Replayed{Kept: kept, Answer: *account.Cluster}.Failure(f.Replay).WritePage()
+	if err != nil {
+		s.Warn(err)
+	} else {
+		f.Page = shortPath(page)
+	}
+	if len(account.Log) == 0 {
 		return
 	}
-	f.Page = shortPath(page.path)
+	log := findings.Beside(kept.Path, ".log")
+	if err := outfile.Write(log, account.Log.Bytes()); err != nil {
+		s.Warn(fmt.Errorf("output of the nodes: %w", err))
+		return
+	}
+	f.Log = shortPath(log)
 }
 
 // unreduced describes a failing run as it was found.
-func (s *testSearch) unreduced(test gotest.Test, found explore.Found) gotest.Explanation {
+func (s *Engine) unreduced(test gotest.Test, found explore.Found) gotest.Explanation {
 	e := gotest.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
-	ctx := context.WithoutCancel(s.c.Ctx) // after an interrupt, a single run still says what was found
-	if e.Account, e.NotTried = test.Describe(ctx, found.File.Choices); e.NotTried == nil {
+	ctx := context.WithoutCancel(s.ctx) // after an interrupt, a single run still says what was found
+	e.Account, e.NotTried = test.Describe(ctx, found.File.Choices)
+	if e.NotTried == nil {
 		e.NotTried = errors.New(s.whyNotReduced())
 	}
 	e.Account.Held = slices.DeleteFunc(e.Account.Held, func(h gotest.Held) bool { return h.File == "" })
@@ -234,9 +243,9 @@ func (s *testSearch) unreduced(test gotest.Test, found explore.Found) gotest.Exp
 }
 
 // whyNotReduced says why a failure is reported as it was found.
-func (s *testSearch) whyNotReduced() string {
+func (s *Engine) whyNotReduced() string {
 	switch {
-	case s.c.Ctx.Err() != nil:
+	case s.ctx.Err() != nil:
 		return "interrupted"
 	case s.Shrink == 0:
 		return "--shrink is 0"
@@ -246,11 +255,11 @@ func (s *testSearch) whyNotReduced() string {
 
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
-func (s *testSearch) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
-	if f.File != "" && s.writePlain(f, e.Test, e.Cause, e.Account) {
+func (s *Engine) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
+	if f.File != "" && s.writePlain(f, e.Test, e.Account) {
 		return
 	}
-	native, err := e.Test.Confirm(s.c.Ctx, s.overlay, e.Account, e.Cause, s.flags())
+	native, err := e.Test.Confirm(s.ctx, s.overlay, e.Account, e.Cause, s.flags())
 	if err != nil {
 		f.NotTried = err.Error()
 		return
@@ -260,11 +269,9 @@ func (s *testSearch) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
 
 // writePlain writes the failure of a program beside its file, as a test that needs only the standard library. It
 // reports whether that test fails with plain go test.
-func (s *testSearch) writePlain(
-	f *gotest.Finding, test gotest.Test, cause *explore.Failure, account gotest.Account,
-) bool {
-	path := strings.TrimSuffix(f.File, ".json") + "_test.go"
-	plain, err := test.WritePlain(s.c.Ctx, s.overlay, account, cause, s.flags(), path)
+func (s *Engine) writePlain(f *gotest.Finding, test gotest.Test, account gotest.Account) bool {
+	path := findings.Beside(f.File, "_test.go")
+	plain, err := test.WritePlain(s.ctx, s.overlay, account, s.flags(), path)
 	if err != nil {
 		f.NotWritten = err.Error()
 		return false

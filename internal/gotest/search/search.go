@@ -1,4 +1,4 @@
-package searchcmd
+package search
 
 import (
 	"cmp"
@@ -8,21 +8,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // problem notes and prints what makes the search fail although no test did.
-func (s *testSearch) problem(err error) {
+func (s *Engine) problem(err error) {
 	s.result.Problems = append(s.result.Problems, err)
-	s.c.Problem(err)
+	s.Warn(err)
 }
 
 // finding returns what is known of a failure without another run.
-func (s *testSearch) finding(test gotest.Test, cause *explore.Failure, choices explore.Choices) gotest.Finding {
+func (s *Engine) finding(test gotest.Test, cause *explore.Failure, choices explore.Choices) gotest.Finding {
 	return gotest.Finding{
 		Package: test.Package.Path, Test: test.Name, Kind: gotest.KindOf(cause, choices), Key: cause.Key,
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack,
@@ -31,18 +31,18 @@ func (s *testSearch) finding(test gotest.Test, cause *explore.Failure, choices e
 
 // search runs the tests under many schedules and prints the failures, those first that are most likely faults of the
 // program.
-func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFailure) error {
+func (s *Engine) search(tests []gotest.Searched) error {
 	started := time.Now()
-	watch := searchWatch{search: s, known: known, started: started, printed: started, noticed: map[string]bool{}}
+	watch := searchWatch{search: s, started: started, printed: started, noticed: map[string]bool{}}
 	reports, err := gotest.Search{
-		Base: s.base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
+		Base: s.Base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
 		Each: watch.saw, NewFailure: watch.newFailure, Tally: &s.tally,
-	}.Explore(s.c.Ctx, tests)
+	}.Explore(s.ctx, tests)
 	if err != nil {
 		return err
 	}
-	s.result.Base, s.result.Took = s.base, time.Since(started)
-	s.remember(reports, known)
+	s.result.Base, s.result.Took = s.Base, time.Since(started)
+	s.remember(reports)
 	all := slices.Clone(s.atOnce)
 	for _, report := range reports {
 		all = append(all, report.Report)
@@ -51,11 +51,11 @@ func (s *testSearch) search(tests []gotest.Searched, known map[string][]knownFai
 	if s.result.Assertions, err = gotest.CountAssertions(&s.tally, &s.binaries, s.packages); err != nil {
 		s.problem(err)
 	}
-	s.c.Printf("%s%s", faultsOf(all), assertions.Describe(s.result.Assertions, s.tally.Runs))
-	s.c.Printf("%s\n%s of %s in %v from base seed %d\n", s.result.Coverage(),
+	s.printf("%s%s", faultsOf(all), assertions.Describe(s.result.Assertions, s.tally.Runs))
+	s.printf("%s\n%s of %s in %v from base seed %d\n", s.result.Coverage(),
 		campaign.Plural(watch.runs, "run"), campaign.Plural(s.result.Searched(), "test"),
-		s.result.Took.Round(time.Second), s.base)
-	s.reportAll(all, known)
+		s.result.Took.Round(time.Second), s.Base)
+	s.reportAll(all)
 	return nil
 }
 
@@ -66,7 +66,7 @@ func faultsOf(reports []explore.Report) string {
 }
 
 // account adds how much each test was searched to the result.
-func (s *testSearch) account(reports []explore.Report, tests []gotest.Searched) {
+func (s *Engine) account(reports []explore.Report, tests []gotest.Searched) {
 	earlier := map[string]int{}
 	for _, test := range tests {
 		earlier[test.Test.ScenarioName()] = test.Before.Runs
@@ -75,10 +75,10 @@ func (s *testSearch) account(reports []explore.Report, tests []gotest.Searched) 
 		searched := searchableOf(s.tests[report.Scenario], s.examined[report.Scenario])
 		searched.Runs, searched.Earlier = report.Runs, earlier[report.Scenario]
 		switch {
-		case s.c.Ctx.Err() != nil:
+		case s.ctx.Err() != nil:
 		case report.Diverged != nil:
 			searched.Reason = "two runs with one seed were different"
-			s.c.Printf("not searched to the end: %s: %s\n", searched.Name(), searched.Reason)
+			s.printf("not searched to the end: %s: %s\n", searched.Name(), searched.Reason)
 		case report.Runs+searched.Earlier == 0 && !searched.Alone:
 			searched.Reason = noTime
 		default:
@@ -93,8 +93,7 @@ func (s *testSearch) account(reports []explore.Report, tests []gotest.Searched) 
 
 // searchWatch prints what happens during a search.
 type searchWatch struct {
-	search           *testSearch
-	known            map[string][]knownFailure
+	search           *Engine
 	started, printed time.Time
 	runs, failed     int
 	noticed          map[string]bool // by package and key: many tests may fail in one place
@@ -109,7 +108,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 	}
 	if time.Since(w.printed) > 5*time.Second {
 		w.printed = time.Now()
-		fmt.Fprintf(w.search.c.Err, "%v: %s, %d of them failed\n",
+		fmt.Fprintf(w.search.Err, "%v: %s, %d of them failed\n",
 			time.Since(w.started).Round(time.Second), campaign.Plural(w.runs, "run"), w.failed)
 	}
 }
@@ -118,7 +117,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	cause := found.Outcome.Failure
 	place := w.search.tests[scenario].Package.Path + " " + cause.Key
-	if found.Diverged == nil && findKnown(w.known[scenario], cause) == nil && !w.noticed[place] {
+	if found.Diverged == nil && w.search.known.Find(scenario, cause) == nil && !w.noticed[place] {
 		w.noticed[place] = true
 		w.search.notice(scenario, found, time.Since(w.started))
 	}
@@ -157,29 +156,29 @@ func (f *failingRuns) others(scenario string, found explore.Found) []uint64 {
 }
 
 // notice prints a new failure while the search continues. When it ends, the failure is reduced and reported.
-func (s *testSearch) notice(scenario string, found explore.Found, after time.Duration) {
+func (s *Engine) notice(scenario string, found explore.Found, after time.Duration) {
 	test, cause := s.tests[scenario], found.Outcome.Failure
 	message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
-	fmt.Fprintf(s.c.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", after.Round(time.Second), scenario,
-		cause.Key, console.Sanitize(message), s.seedCommand(test, found.Seed))
+	fmt.Fprintf(s.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", after.Round(time.Second), scenario,
+		cause.Key, message, s.seedCommand(test, found.Seed))
 }
 
 // seedCommand returns the command that repeats the run of a seed.
-func (t *TestCommand) seedCommand(test gotest.Test, seed uint64) string {
+func (t Config) seedCommand(test gotest.Test, seed uint64) string {
 	return t.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds 1",
-		test.Package.Path, shellQuote(test.Pattern()), seed))
+		test.Package.Path, findings.ShellQuote(test.Pattern()), seed))
 }
 
 // replayCommand returns the command that replays a failure file.
-func (t *TestCommand) replayCommand(path string) string {
-	return t.withFlags("windtunnel test --replay " + shellQuote(shortPath(path)))
+func (t Config) replayCommand(path string) string {
+	return t.withFlags("windtunnel test --replay " + findings.ShellQuote(shortPath(path)))
 }
 
 // withFlags adds the flags that decide what a test does.
-func (t *TestCommand) withFlags(command string) string {
+func (t Config) withFlags(command string) string {
 	for _, flag := range []struct{ name, value string }{{"tags", t.Tags}, {"skip", t.Without}} {
 		if flag.value != "" {
-			command += " --" + flag.name + "=" + shellQuote(flag.value)
+			command += " --" + flag.name + "=" + findings.ShellQuote(flag.value)
 		}
 	}
 	for _, flag := range []struct {

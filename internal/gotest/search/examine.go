@@ -1,4 +1,4 @@
-package searchcmd
+package search
 
 import (
 	"cmp"
@@ -15,14 +15,14 @@ import (
 )
 
 // listTests returns the tests that the flags select. Packages without a usable test binary are reported.
-func (s *testSearch) listTests() ([]gotest.Test, error) {
+func (s *Engine) listTests() ([]gotest.Test, error) {
 	var all []gotest.Test
 	usable := false
 	for _, p := range s.packages {
 		var names []string
 		if p.Problem == "" {
 			var err error
-			if names, err = p.Tests(s.c.Ctx, s.Pattern); err != nil {
+			if names, err = p.Tests(s.ctx, s.Pattern); err != nil {
 				p.Problem = err.Error()
 			}
 		}
@@ -52,7 +52,7 @@ func (s *testSearch) listTests() ([]gotest.Test, error) {
 const maxExcluded = 30
 
 // exclude notes why a test, or a whole package, is not searched, and prints it.
-func (s *testSearch) exclude(excluded gotest.Searchable) {
+func (s *Engine) exclude(excluded gotest.Searchable) {
 	s.result.Tests = append(s.result.Tests, excluded)
 	number := 0
 	for _, t := range s.result.Tests {
@@ -62,17 +62,17 @@ func (s *testSearch) exclude(excluded gotest.Searchable) {
 	}
 	switch {
 	case number <= maxExcluded:
-		s.c.Printf("not searched: %s: %s\n", excluded.Name(), excluded.Reason)
+		s.printf("not searched: %s: %s\n", excluded.Name(), excluded.Reason)
 	case number == maxExcluded+1:
-		s.c.Printf("and more that are not searched; --json and --summary list all\n")
+		s.printf("and more that are not searched; --json and --summary list all\n")
 	}
 }
 
 // examine runs each test twice without delays, prints which cannot be searched and why, and returns the others. It
 // takes at most half of the time of the search. What an earlier call has found out is not examined again.
-func (s *testSearch) examine(all []gotest.Test) []gotest.Searched {
-	began := time.Now()
-	left := func() time.Duration { return s.For/2 + s.programs.Took() - time.Since(began) }
+func (s *Engine) examine(all []gotest.Test) []gotest.Searched {
+	began, builtBefore := time.Now(), s.programs.Took() // building a program is no part of the search
+	left := func() time.Duration { return s.For/2 + s.programs.Took() - builtBefore - time.Since(began) }
 	defer func() { s.spent = s.For/2 - left() }()
 	examined := make([]*gotest.Examined, len(all))
 	before := map[string]gotest.Files{}
@@ -85,17 +85,17 @@ func (s *testSearch) examine(all []gotest.Test) []gotest.Searched {
 		}
 	}
 	// In a random order, so that another call reaches other tests if there is no time for all.
-	order := rand.New(rand.NewPCG(s.base, 0)).Perm(len(all))
+	order := rand.New(rand.NewPCG(s.Base, 0)).Perm(len(all))
 	inParallel(s.Parallel, len(all), func(i int) {
-		if left := left(); left > 0 && examined[order[i]] == nil && s.c.Ctx.Err() == nil {
-			e := all[order[i]].Examine(s.c.Ctx, max(left, 10*time.Second))
+		if left := left(); left > 0 && examined[order[i]] == nil && s.ctx.Err() == nil {
+			e := all[order[i]].Examine(s.ctx, max(left, 10*time.Second))
 			examined[order[i]] = &e
 		}
 	})
 	for _, p := range s.packages {
 		s.examineAgain(p, p.Written(before[p.Path]), all, examined, left)
 	}
-	if s.c.Ctx.Err() != nil {
+	if s.ctx.Err() != nil {
 		return nil
 	}
 	return s.searchable(all, examined)
@@ -103,7 +103,7 @@ func (s *testSearch) examine(all []gotest.Test) []gotest.Searched {
 
 // examineAgain examines the tests of a package that had a problem once more, without others beside them. If that helps,
 // or if a test has written a file in the folder of the package, the tests run one at a time from now on.
-func (s *testSearch) examineAgain(
+func (s *Engine) examineAgain(
 	p gotest.Package, written string, all []gotest.Test, examined []*gotest.Examined,
 	left func() time.Duration,
 ) {
@@ -114,11 +114,11 @@ func (s *testSearch) examineAgain(
 	}
 	for i, test := range all {
 		e := examined[i]
-		if test.Package.Path != p.Path || e == nil || e.Problem == "" || s.c.Ctx.Err() != nil {
+		if test.Package.Path != p.Path || e == nil || e.Problem == "" || s.ctx.Err() != nil {
 			continue
 		}
 		if left := left(); left > 0 {
-			if again := test.Examine(s.c.Ctx, max(left, 10*time.Second)); again.Problem == "" {
+			if again := test.Examine(s.ctx, max(left, 10*time.Second)); again.Problem == "" {
 				*e = again
 				reason = cmp.Or(reason, "its tests disturb each other")
 			}
@@ -127,9 +127,10 @@ func (s *testSearch) examineAgain(
 	if reason == "" {
 		return
 	}
-	s.c.Printf("%s: %s, so they run one at a time\n", p.Path, reason)
+	s.printf("%s: %s, so they run one at a time\n", p.Path, reason)
 	p.Alone()
-	if memory.Alone = reason; memory.Tests != nil {
+	memory.Alone = reason
+	if memory.Tests != nil {
 		s.memory[p.Path] = memory
 	}
 	for i := range all {
@@ -140,7 +141,7 @@ func (s *testSearch) examineAgain(
 }
 
 // searchable returns the tests that were examined without a problem.
-func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) []gotest.Searched {
+func (s *Engine) searchable(all []gotest.Test, examined []*gotest.Examined) []gotest.Searched {
 	var searched []gotest.Searched
 	for i, test := range all {
 		e := examined[i]
@@ -152,7 +153,7 @@ func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) 
 		}
 		s.tally.Add(e.Assertions)
 		if len(e.Notes) > 0 {
-			s.c.Printf("%s.%s wanted from outside: %s\n", test.Package.Path, test.Name, strings.Join(e.Notes, ", "))
+			s.printf("%s.%s wanted from outside: %s\n", test.Package.Path, test.Name, strings.Join(e.Notes, ", "))
 		}
 		if e.Problem != "" {
 			excluded := searchableOf(test, *e)
@@ -174,7 +175,7 @@ func (s *testSearch) searchable(all []gotest.Test, examined []*gotest.Examined) 
 			Before: s.memory[test.Package.Path].Tests[test.Name].Progress,
 		})
 	}
-	s.c.Printf("%d of %d tests repeat exactly\n", len(searched), len(all))
+	s.printf("%d of %d tests repeat exactly\n", len(searched), len(all))
 	s.leftBehind(searched)
 	return searched
 }
@@ -191,7 +192,7 @@ const maxLeft = 10
 
 // leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
 // reports them.
-func (s *testSearch) leftBehind(searched []gotest.Searched) {
+func (s *Engine) leftBehind(searched []gotest.Searched) {
 	if s.Leaks {
 		return
 	}
@@ -211,24 +212,24 @@ func (s *testSearch) leftBehind(searched []gotest.Searched) {
 	if len(places) == 0 {
 		return
 	}
-	s.c.Printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
+	s.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
 	for i, place := range places {
 		if i == maxLeft {
-			s.c.Printf("  and at %s; --json lists all\n", campaign.Plural(len(places)-i, "more place"))
+			s.printf("  and at %s; --json lists all\n", campaign.Plural(len(places)-i, "more place"))
 			return
 		}
 		by := first[place]
 		if more[place] > 0 {
 			by += " and " + campaign.Plural(more[place], "more test")
 		}
-		s.c.Printf("  %s, by %s\n", place, by)
+		s.printf("  %s, by %s\n", place, by)
 	}
 }
 
 const noTime = "no time was left for it"
 
 // outOfTime says that tests were left out for lack of time.
-func (s *testSearch) outOfTime() {
+func (s *Engine) outOfTime() {
 	tests := 0
 	for _, t := range s.result.Tests {
 		if t.Reason == noTime {
@@ -242,13 +243,13 @@ func (s *testSearch) outOfTime() {
 	if len(s.memory) > 0 {
 		advice = "the next call begins with what is left"
 	}
-	s.c.Printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, "test"), advice)
+	s.printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, "test"), advice)
 }
 
 // recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.
-func (s *testSearch) recall() {
+func (s *Engine) recall() {
 	s.memory = map[string]gotest.Memory{}
-	if s.Seed != 0 || s.SeedOf != "" {
+	if !s.Resume {
 		return
 	}
 	for _, p := range s.packages {
@@ -258,7 +259,7 @@ func (s *testSearch) recall() {
 		flags := slices.Concat(s.test(p, "").Args, []string{fmt.Sprint(s.Outside, s.Leaks)})
 		memory, err := p.Recall(s.cache, flags)
 		if err != nil {
-			s.c.Problem(err)
+			s.Warn(err)
 			continue
 		}
 		s.memory[p.Path] = memory
@@ -266,12 +267,12 @@ func (s *testSearch) recall() {
 }
 
 // remember stores what was searched for the next call.
-func (s *testSearch) remember(reports []gotest.Report, known map[string][]knownFailure) {
+func (s *Engine) remember(reports []gotest.Report) {
 	for _, report := range reports {
 		test := s.tests[report.Scenario]
 		failed := report.Diverged != nil || len(report.Unknown) > 0
 		for _, found := range report.Found {
-			k := findKnown(known[report.Scenario], found.Outcome.Failure)
+			k := s.known.Find(report.Scenario, found.Outcome.Failure)
 			failed = failed || k == nil || k.finding.Accepted == ""
 		}
 		if memory := s.memory[test.Package.Path]; memory.Tests != nil {
@@ -280,7 +281,7 @@ func (s *testSearch) remember(reports []gotest.Report, known map[string][]knownF
 	}
 	for _, memory := range s.memory {
 		if err := memory.Write(); err != nil {
-			s.c.Problem(fmt.Errorf("the next call will not know what was searched: %w", err))
+			s.Warn(fmt.Errorf("the next call will not know what was searched: %w", err))
 			return
 		}
 	}

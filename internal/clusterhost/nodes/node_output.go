@@ -1,0 +1,90 @@
+package nodes
+
+import (
+	"bytes"
+	"io"
+	"math"
+	"regexp"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// printed returns what the processes of the node have printed.
+func (n *node) printed() []byte { return n.printedFrom(0) }
+
+func (n *node) printedFrom(offset int64) []byte {
+	text, _ := io.ReadAll(io.NewSectionReader(n.output, offset, math.MaxInt64-offset)) // it is a file of our own
+	return text
+}
+
+// beginOutput notes where the output of the node's next process begins.
+func (c *cluster) beginOutput(n *node) {
+	if n.output == nil { // the test
+		return
+	}
+	size, err := n.output.Seek(0, io.SeekEnd)
+	c.fail(err)
+	n.outputBegins, n.outputRecorded, n.woke = size, size, c.now
+}
+
+// recordOutput adds the lines that a node has printed in its latest window to the trace. An unfinished line waits until
+// the process has ended.
+func (c *cluster) recordOutput(n *node, ended bool) {
+	if c.record == nil || n.output == nil {
+		return
+	}
+	text := n.printedFrom(n.outputRecorded)
+	if !ended {
+		text = text[:bytes.LastIndexByte(text, '\n')+1]
+	}
+	n.outputRecorded += int64(len(text))
+	for line := range bytes.Lines(text) {
+		c.record.latest[n] = max(c.record.latest[n], n.woke)
+		c.record.add(n.woke, n.name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
+	}
+}
+
+// endRecord returns the record of a node whose process has failed the run.
+func (c *cluster) endRecord(n *node, code int) []byte {
+	ended := control.Ended{Node: n.name, Code: code, At: c.passed(), Output: string(n.printedFrom(n.outputBegins))}
+	return []byte(ended.Record())
+}
+
+// checkCrash fails the run if the process of a node, which has ended, has crashed or had a data race. An exit may be
+// expected, but these never are.
+func (c *cluster) checkCrash(n *node) {
+	if n.output == nil || n.process.command == nil || n.crash != nil {
+		return
+	}
+	code := n.process.command.ProcessState.ExitCode()
+	if !crashed(code, n.printedFrom(n.outputBegins)) {
+		return
+	}
+	n.crash = c.endRecord(n, code)
+	if !n.program.Ends { // otherwise the test waits for its exit code, and may have a better verdict
+		c.reportCrash(n)
+	}
+}
+
+// reportCrash makes the crash of a node the failure of the run, unless that has another one.
+func (c *cluster) reportCrash(n *node) {
+	testFailed := c.test.result != nil && !c.test.result.Passed
+	if c.failed == nil && !testFailed {
+		c.failed = n.crash
+	}
+}
+
+// crashCode is the exit code with which the Go runtime ends a program.
+const crashCode = 2
+
+// What the Go runtime prints. A program may log a panic that it has recovered from, and continue.
+var (
+	runtimeCrash = regexp.MustCompile(`(?ms)^(panic|fatal error|SIG(SEGV|BUS|FPE|ILL)): .*^goroutine \d+ `)
+	dataRace     = []byte("==================\nWARNING: DATA RACE\n")
+)
+
+// crashed reports whether a process has panicked, had a fatal error, or had a data race.
+func crashed(code int, output []byte) bool {
+	return code == crashCode && runtimeCrash.Match(output) || bytes.Contains(output, dataRace)
+}

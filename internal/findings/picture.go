@@ -1,0 +1,52 @@
+package findings
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/story/timeline"
+)
+
+// Picture is a file that shows a run.
+type Picture struct {
+	Path   string
+	Format string // of an export; empty for the HTML page
+}
+
+// ParseExport returns the picture for the value of a flag: FORMAT=FILE. The error names the flag.
+func ParseExport(flag, value string) (Picture, error) {
+	format, path, _ := strings.Cut(value, "=")
+	if err := timeline.CheckFormat(format); err != nil {
+		return Picture{}, fmt.Errorf("%s: %w", flag, err)
+	}
+	if path == "" {
+		return Picture{}, fmt.Errorf("%s %s: must be FORMAT=FILE, such as chrome=run.json", flag, value)
+	}
+	return Picture{Path: path, Format: format}, nil
+}
+
+// Write draws a run. After an error, an earlier file is unchanged.
+func (p Picture) Write(f Failure) error {
+	var content bytes.Buffer
+	var err error
+	if p.Format == "" {
+		err = timeline.WritePage(&content, f.Story, f.File)
+	} else {
+		err = timeline.Export(&content, p.Format, f.Story.Outcome)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", p.Path, err)
+	}
+	return outfile.Write(p.Path, content.Bytes())
+}
+
+// WritePage writes the HTML page of a failure beside its file, and returns its path.
+func (f Failure) WritePage() (string, error) {
+	page := Picture{Path: Beside(f.Path, ".html")}
+	if err := page.Write(f); err != nil {
+		return "", fmt.Errorf("picture: %w", err)
+	}
+	return page.Path, nil
+}

@@ -1,0 +1,111 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Config says what is searched, and for how long.
+type Config struct {
+	Pattern, Without string // as -run and -skip of go test
+	Changed          string // a git commit: only tests that may differ since then; empty: all
+	Tags             string
+	Race, Short      bool
+	Outside          bool // connections to other machines are allowed
+	Leaks            bool // goroutines that every run leaves behind are failures
+	Debug            bool // build for a debugger
+
+	Base     uint64 // seed
+	Resume   bool   // continue where earlier searches have ended; otherwise Base decides all runs
+	For      time.Duration
+	Seeds    int           // maximum number of runs of each test
+	Parallel int           // 0: one run per core
+	Shrink   time.Duration // for each failure; 0: it stays as found
+
+	Out  io.Writer   // for results
+	Err  io.Writer   // for progress
+	Warn func(error) // for problems after which the search continues
+}
+
+// Engine is one search, or one replay.
+type Engine struct {
+	Config
+	ctx      context.Context
+	folder   string // for binaries
+	overlay  overlay.Overlay
+	packages []gotest.Package
+	tests    map[string]gotest.Test // by the name of their scenario
+	examined map[string]gotest.Examined
+	programs *nodes.Programs // that tests start on nodes
+	binaries assertions.Binaries
+	tally    assertions.Tally
+	cache    string                   // the folder for what calls share
+	memory   map[string]gotest.Memory // of earlier calls, by package
+	known    findings.ByCause[knownFailure]
+	failing  failingRuns
+	atOnce   []explore.Report // of tests whose failure needs no delay
+	spent    time.Duration    // of For, to examine the tests
+	result   gotest.Result
+}
+
+// New returns an engine that stops early when ctx ends. Close it after use.
+func New(ctx context.Context, config Config) *Engine {
+	return &Engine{
+		Config: config, ctx: ctx, programs: &nodes.Programs{},
+		tests: map[string]gotest.Test{}, examined: map[string]gotest.Examined{},
+	}
+}
+
+// Close removes the binaries that the engine has built.
+func (s *Engine) Close() {
+	_ = os.RemoveAll(s.folder) // it is a temporary folder, or there is none
+}
+
+// Search builds, examines and searches the tests of packages, and prints the failures. An error means that some or all
+// could not run. The result has what is known, also after an error.
+func (s *Engine) Search(packages []string) (gotest.Result, error) {
+	err := s.searchAll(packages)
+	return s.result, errors.Join(err, s.programsErr())
+}
+
+func (s *Engine) searchAll(packages []string) error {
+	if err := s.build(packages); err != nil {
+		return err
+	}
+	if len(s.packages) == 0 {
+		s.printf("no test can differ since %s\n", s.Changed)
+		return nil
+	}
+	all, err := s.listTests()
+	if err != nil {
+		return err
+	}
+	s.recall()
+	s.replayKept(all)
+	searched := s.examine(all)
+	if len(searched)+len(s.known.All())+len(s.atOnce) == 0 && s.ctx.Err() == nil {
+		return errors.New("none of these tests can be searched")
+	}
+	return s.search(searched)
+}
+
+// programsErr returns an error if the program of a node does not build.
+func (s *Engine) programsErr() error {
+	if err := s.programs.Err(); err != nil {
+		return fmt.Errorf("the program of a node does not build: %w", err)
+	}
+	return nil
+}
+
+func (s *Engine) printf(format string, args ...any) { fmt.Fprintf(s.Out, format, args...) }

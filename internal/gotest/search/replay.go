@@ -1,0 +1,175 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// TestOf returns the package and the name of the test that a scenario is: "example.com/a.TestX/sub".
+func TestOf(scenario string) (path, name string, ok bool) {
+	path, name, ok = strings.Cut(scenario, ".Test")
+	return path, "Test" + name, ok
+}
+
+// maxSimilarTests is the number of similar schedules that a replay tries if the recorded one passes.
+const maxSimilarTests = 100
+
+// Replay runs the failure of a Go test again, and prints it. With Config.Debug, the test then runs in the debugger,
+// whose flags are dlvFlags. An error means that it could not run.
+func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (gotest.Result, error) {
+	test, err := s.Recorded(kept.File)
+	if err != nil {
+		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
+	}
+	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests)
+	if err := cmp.Or(s.programsErr(), err, s.ctx.Err()); err != nil {
+		return s.result, err
+	}
+	s.printf("%s\n", replayed.Explain(kept.File))
+	s.result.Tests = []gotest.Searchable{{Package: test.Package.Path, Test: test.Name, Runs: replayed.Tried + 1}}
+	if replayed.Verdict == explore.Gone {
+		return s.result, nil
+	}
+	finding := s.replayed(test, replayed)
+	s.result.Findings = []gotest.Finding{finding}
+	s.printf("%s", finding.Text())
+	if s.Debug {
+		err = s.debug(test, replayed.Choices, finding, dlvFlags)
+	}
+	return s.result, err
+}
+
+// Recorded builds the test whose failure a file has, and returns it with the settings for a replay.
+func (s *Engine) Recorded(file explore.File) (gotest.Test, error) {
+	path, name, _ := TestOf(file.Scenario)
+	s.Race, s.Changed = s.Race || gotest.IsRace(file), ""
+	if err := s.build([]string{path}); err != nil {
+		return gotest.Test{}, err
+	}
+	if problem := s.packages[0].Problem; problem != "" {
+		return gotest.Test{}, fmt.Errorf("%s: %s", path, problem)
+	}
+	test := s.test(s.packages[0], name)
+	if names, err := test.Package.Tests(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
+		return test, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
+	}
+	return test.ForReplay(s.ctx, file), nil
+}
+
+// debug runs a failing test in the debugger.
+func (s *Engine) debug(test gotest.Test, choices explore.Choices, finding gotest.Finding, flags []string) error {
+	if len(finding.Held) > 0 && finding.Held[0].Line > 0 {
+		at := finding.Held[0].Place
+		s.printf("\nto stop where it is held back: break %s:%d, then continue\n", at.File, at.Line)
+	}
+	ignored := make(chan os.Signal, 1)
+	signal.Reset(os.Interrupt) // Ctrl-C stops the test, and the debugger continues
+	signal.Notify(ignored, os.Interrupt)
+	defer signal.Stop(ignored)
+	if err := test.Debug(s.ctx, choices, flags); err != nil {
+		return err
+	}
+	// The test's own process prints PASS if the failure is a leak, a broken assertion, or that of a node.
+	s.printf("the debugger has ended; the recorded run fails: %s\n", finding.Key)
+	return nil
+}
+
+// knownFailure is a failure whose file existed.
+type knownFailure struct {
+	finding gotest.Finding
+	passes  bool // its replay does; it counts if the search finds it again
+}
+
+// replayKept replays the failure files in testdata/failures of the packages, and notes the failures that still exist.
+func (s *Engine) replayKept(all []gotest.Test) {
+	for _, p := range s.packages {
+		folder := p.FailureFolder(workingFolder())
+		kept, unreadable := findings.Read(folder)
+		accepted, err := gotest.ReadAccepted(folder)
+		if err != nil {
+			unreadable = append(unreadable, err)
+		}
+		for _, err := range unreadable {
+			s.problem(err)
+		}
+		for _, k := range kept {
+			// Others are failures of a simulation, or of a test that is not searched now. Packages of the module cache
+			// share a folder.
+			test, scenario, ok := testOfKept(all, k.File.Scenario)
+			if ok && test.Package.Path == p.Path && s.ctx.Err() == nil {
+				s.replayOne(test, scenario, k, accepted[k.Path])
+			}
+		}
+	}
+}
+
+// replayOne replays a kept failure for the search of a scenario. accepted is why it does not count, if it does not.
+func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept, accepted string) {
+	if gotest.IsRace(kept.File) && !s.Race {
+		s.printf("not replayed: %s: a data race is found only with --race\n", shortPath(kept.Path))
+		return
+	}
+	test = test.ForReplay(s.ctx, kept.File)
+	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests/5)
+	if err != nil {
+		if s.ctx.Err() == nil {
+			s.problem(err)
+		}
+		return
+	}
+	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
+	if failure.passes {
+		s.printf("replayed %s: it passes now\n", shortPath(kept.Path))
+		if accepted == "" {
+			return
+		}
+		cause = gotest.CauseOf(kept.File) // a change may only have moved the moment at which it fails
+		failure.finding = s.finding(test, cause, kept.File.Choices)
+		failure.finding.Known, failure.finding.File = true, kept.Path
+	} else {
+		s.printf("replayed %s: it still fails\n", shortPath(kept.Path))
+		failure.finding = s.replayed(test, replayed)
+	}
+	failure.finding.Accepted = accepted
+	// Of several files with one cause, one that fails the search is reported.
+	if known, isNew := s.known.Add(scenario, cause); isNew || known.finding.Accepted != "" && !failure.passes {
+		*known = failure
+	}
+}
+
+// replayed returns the finding of a failure file that still fails.
+func (s *Engine) replayed(test gotest.Test, r findings.Replayed) gotest.Finding {
+	f := s.finding(test, r.Outcome.Failure, r.Choices)
+	f.Known, f.File, f.Replay = true, r.Path, s.replayCommand(r.Path)
+	if account, err := test.Describe(s.ctx, r.Choices); err == nil {
+		f.Describe(account)
+		if r.Verdict != explore.Identical { // which choices matter is not known any more
+			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
+		}
+		s.writeCluster(&f, r.Kept, account)
+	}
+	return f
+}
+
+// testOfKept returns the test to which a kept failure belongs, as it has to be run for it, and the scenario of the
+// search. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test, too.
+func testOfKept(all []gotest.Test, kept string) (test gotest.Test, scenario string, ok bool) {
+	path, name, _ := TestOf(kept)
+	top, _, _ := strings.Cut(name, "/")
+	for _, wanted := range []string{name, top} {
+		for _, test := range all {
+			if test.Package.Path == path && test.Name == wanted {
+				test.Name = name
+				return test, path + "." + wanted, true
+			}
+		}
+	}
+	return gotest.Test{}, "", false
+}

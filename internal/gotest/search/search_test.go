@@ -1,0 +1,122 @@
+package search
+
+import (
+	"bytes"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestNewFailureIsPrintedWithTheCommandThatRepeatsIt(t *testing.T) {
+	var problems bytes.Buffer
+	s := New(t.Context(), Config{Race: true, Err: &problems})
+	s.tests = map[string]gotest.Test{
+		"example.com/a.TestX/sub": {Package: gotest.Package{Path: "example.com/a"}, Name: "TestX/sub"},
+	}
+	s.notice("example.com/a.TestX/sub", explore.Found{Seed: 7, Outcome: explore.Outcome{Failure: &explore.Failure{
+		Key: "a_test.go:9", Message: "\nloaded 2 times\nmore",
+	}}}, 90*time.Second)
+	require.Equal(t, "new failure after 1m30s: example.com/a.TestX/sub: a_test.go:9\n  loaded 2 times\n"+
+		"  repeat it: windtunnel test example.com/a --run '^TestX$/sub' --seed 7 --seeds 1 --race\n", problems.String())
+}
+
+func TestFailuresOfSubtestsNameTheirPackage(t *testing.T) {
+	for scenario, want := range map[string][2]string{
+		"example.com/a.v2/b.TestX":     {"example.com/a.v2/b", "TestX"},
+		"example.com/b.TestX/sub/more": {"example.com/b", "TestX/sub/more"},
+		"counter.TestX":                {"counter", "TestX"},
+	} {
+		path, name, ok := TestOf(scenario)
+		require.True(t, ok, scenario)
+		require.Equal(t, want, [2]string{path, name})
+	}
+	_, _, ok := TestOf("registration-storm")
+	require.False(t, ok)
+}
+
+func TestFlagsOfASearchApplyToItsReplays(t *testing.T) {
+	command := New(t.Context(), Config{Short: true, Outside: true, Race: true, Tags: "a b"})
+	test := command.test(gotest.Package{}, "TestX")
+	require.Equal(t, []string{"-test.short"}, test.Args)
+	require.True(t, test.Outside)
+	require.Equal(t, "windtunnel test --replay 'my queue.json' --tags='a b' --race --short --outside",
+		command.replayCommand("my queue.json"))
+}
+
+func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
+	var problems bytes.Buffer
+	test := gotest.Test{Package: gotest.Package{Path: "example.com/a", Binary: "/does/not/exist"}, Name: "TestX"}
+	s := New(t.Context(), Config{
+		Seeds: 1, For: time.Minute, Base: 1, Out: io.Discard, Err: io.Discard,
+		Warn: func(err error) { problems.WriteString(err.Error()) },
+	})
+	s.tests = map[string]gotest.Test{"example.com/a.TestX": test}
+	require.NoError(t, s.search([]gotest.Searched{{Test: test}}))
+	require.True(t, s.result.Failed())
+	require.Contains(t, problems.String(), "example.com/a.TestX: there are runs without a result: fork/exec /does/not")
+}
+
+func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
+	const place = "queue.(*Queue).run at queue.go:12"
+	for _, leaks := range []bool{false, true} {
+		var out bytes.Buffer
+		s := New(t.Context(), Config{Leaks: leaks, Out: &out})
+		var all []gotest.Test
+		for _, name := range []string{"TestA", "TestB", "TestC"} {
+			all = append(all, gotest.Test{Package: gotest.Package{Path: "example.com/a"}, Name: name})
+		}
+		s.searchable(all, []*gotest.Examined{{Left: []string{place}}, {Left: []string{place}}, {EndsAll: true}})
+		said := strings.Contains(out.String(), "\n  example.com/a: "+place+", by TestA and 1 more test\n")
+		require.Equal(t, !leaks, said, out.String())
+		require.Equal(t, leaks, s.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
+	}
+}
+
+// A failure that was found by -run TestX/sub is still there when all tests are searched.
+func TestKeptFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
+	a := gotest.Package{Path: "example.com/a"}
+	all := []gotest.Test{{Package: a, Name: "TestX"}, {Package: a, Name: "TestY/one"}}
+	for kept, want := range map[string]string{
+		"example.com/a.TestX": "example.com/a.TestX", "example.com/a.TestX/sub": "example.com/a.TestX",
+		"example.com/a.TestY/one": "example.com/a.TestY/one", "example.com/a.TestY/two": "",
+		"example.com/a.TestXY/sub": "", "example.com/b.TestX/sub": "", "registration-storm": "",
+	} {
+		test, scenario, ok := testOfKept(all, kept)
+		require.Equal(t, want, scenario, kept)
+		require.Equal(t, want != "", ok, kept)
+		if ok {
+			require.Equal(t, kept, "example.com/a."+test.Name, "its subtests are those of the file")
+		}
+	}
+}
+
+func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
+	a := gotest.Package{Path: "example.com/a"}
+	s := New(t.Context(), Config{})
+	var reports []explore.Report
+	for _, name := range []string{"TestA", "TestB", "TestC"} {
+		s.tests["example.com/a."+name] = gotest.Test{Package: a, Name: name}
+		report := explore.Report{Scenario: "example.com/a." + name, Runs: 10}
+		for _, key := range []string{
+			"no end at a_test.go:5", "a_test.go:" + name, "panic at a.go:7", "panic at a_test.go:3",
+		} {
+			report.Found = append(report.Found, explore.Found{Times: 1, Outcome: explore.Outcome{
+				Failure: gotest.CauseOf(explore.File{Failure: explore.FileFailure{Key: key}}),
+			}})
+		}
+		reports = append(reports, report)
+	}
+	known, _ := s.known.Add("example.com/a.TestC", &explore.Failure{Key: "a_test.go:TestC"})
+	all := s.distinct(reports)
+	require.Len(t, all, 1+3+2+3)
+	require.Equal(t, "no end at a_test.go:5", all[8].Outcome.Failure.Key, "its runs take long")
+	require.Equal(t, "panic at a.go:7", all[0].Outcome.Failure.Key, "a crash of the program comes first")
+	require.Equal(t, []string{"TestB", "TestC"}, all[0].also)
+	require.Equal(t, 10, known.finding.Runs)
+}

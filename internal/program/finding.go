@@ -1,0 +1,56 @@
+package program
+
+import (
+	"cmp"
+	"encoding/json"
+	"time"
+)
+
+// Kind says what a finding is. The values are part of the keys in failure files, and must not change.
+type Kind string
+
+// The kinds of findings.
+const (
+	Crash       Kind = "the process crashes"
+	Race        Kind = "data race"
+	Panics      Kind = "a call panics"
+	Hang        Kind = "a call never returns"
+	Leak        Kind = "goroutines are left"
+	WrongState  Kind = "the last calls show a state that no sequential order leads to"
+	WrongResult Kind = "the results are those of no sequential order"
+)
+
+// Finding is a run of a program that no sequential order explains.
+type Finding struct {
+	Kind    Kind
+	Test    string // that calls Check, perhaps with a subtest
+	Program string
+	Text    string        // the calls and their results, for readers
+	Took    time.Duration // from the program's first concurrent run to this one
+}
+
+// Details returns the text of the finding with advice, and with the command that repeats it.
+func (f Finding) Details() string {
+	return f.Text + advice(f.Text) + "repeat it: " + repeatCommand(f.Test, f.Program)
+}
+
+// ReportVariable is set in the environment of a plain go test that should report its Finding, besides printing it.
+const ReportVariable = "WINDTUNNEL_OPS_REPORT"
+
+// FirstFinding returns the first finding that a process has reported, if there is one.
+func FirstFinding(output []byte) (f Finding, ok bool) {
+	var begun Begun
+	_, err := ReadReports(output, func(word string, value []byte) error {
+		switch {
+		case ok:
+		case word == BeginsWord:
+			return json.Unmarshal(value, &begun)
+		case word == FindingWord:
+			ok = true
+			return json.Unmarshal(value, &f)
+		}
+		return nil
+	})
+	f.Test = cmp.Or(f.Test, begun.Test) // earlier releases of package ops name the test only there
+	return f, ok && err == nil
+}
