@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -53,7 +54,12 @@ func isOtherJSON(path string) bool {
 		Scenario  *json.RawMessage `json:"scenario"`
 		TraceHash *json.RawMessage `json:"trace_hash"`
 	}
-	return json.Unmarshal(text, &fields) == nil && fields.Scenario == nil && fields.TraceHash == nil
+	if json.Unmarshal(text, &fields) != nil || fields.Scenario != nil || fields.TraceHash != nil {
+		return false
+	}
+	strict := json.NewDecoder(bytes.NewReader(text))
+	strict.DisallowUnknownFields()
+	return strict.Decode(&explore.File{}) != nil // otherwise it is what is left of a failure file
 }
 
 // Replayed is a kept failure that was run again.

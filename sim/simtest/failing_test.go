@@ -102,8 +102,8 @@ func TestPictureThatCannotBeDrawnIsReported(t *testing.T) {
 	assert.Contains(t, output, "-sim.export chrome: must be FORMAT=FILE")
 	output, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.out=found",
 		"-sim.export=porcupine=x", "-sim.trace=no/where")
-	assert.Contains(t, output, "no picture: open "+folder+"/no/where")
-	assert.Contains(t, output, "no picture: export: porcupine: the run judged no history\n")
+	assert.Contains(t, output, "no picture: "+folder+"/no/where: no such file")
+	assert.Contains(t, output, "no picture: "+folder+"/x: export: porcupine: the run judged no history\n")
 	assert.Contains(t, output, "replay: go test ", "the failure matters more")
 }
 
