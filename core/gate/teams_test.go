@@ -71,6 +71,11 @@ func TestAJobStaysWithItsTeam(t *testing.T) {
 			require.Equal(r, allowed, err == nil, client)
 		}
 
+		gate := &Gate{config: g.config}
+		gate.term.Store(g)
+		require.Len(r, gate.JobsFor("ann", 10), 1)
+		require.Empty(r, gate.JobsFor("eva", 10))
+
 		faster := goodJob()
 		faster.Workflows[0].Plan.Changes = []load.Change{{Rate: load.PerSecond(21)}}
 		require.ErrorIs(r, g.admitChange(d, &faster), rpc.NotPermitted, "the budget is still that of shop")

@@ -30,16 +30,19 @@
 //
 // etcd keeps every version of a key until its history is compacted, and by default accepts no more writes at 2 GiB. The
 // owner compacts it every five minutes, as Kubernetes does, for the whole cluster. It does so earlier after 64 MiB,
-// because the whole state of a job is written several times a second.
+// because the whole state of a job is written several times a second. With authentication, etcd lets only the role root
+// compact. A compaction that fails is logged.
 //
 //simvet:outside it talks to a real cluster
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
 	"sync"
@@ -75,6 +78,7 @@ type Config struct {
 	Prefix         string   // of all keys; "" is "windtunnel"
 	TLS            *tls.Config
 	User, Password string
+	Log            *slog.Logger // gets failures that no call returns, such as of a compaction; nil: slog.Default
 }
 
 // Parse reads "etcd://HOST:PORT,HOST:PORT/PREFIX".
@@ -102,6 +106,7 @@ type Ledger struct {
 	connections
 	client *clientv3.Client
 	prefix string
+	log    *slog.Logger
 
 	mu       sync.Mutex // held during a claim, a reading or a commit
 	version  version    // as this process wrote or read it last
@@ -119,7 +124,7 @@ var _ ledger.Shared = (*Ledger)(nil)
 
 // Open returns the ledger of a cluster, which need not answer yet. It fails if the cluster refuses the password.
 func Open(c Config) (*Ledger, error) {
-	l := &Ledger{prefix: "windtunnel/"}
+	l := &Ledger{prefix: "windtunnel/", log: cmp.Or(c.Log, slog.Default())}
 	if c.Prefix != "" {
 		l.prefix = c.Prefix + "/"
 	}
@@ -322,14 +327,19 @@ func (l *Ledger) transact(ctx context.Context, current, next version, operations
 	return answer.Succeeded, nil
 }
 
-// compactHistory removes old versions of keys now and then. It may fail: the next time is soon enough.
+// compactHistory removes old versions of keys now and then. A failure does not fail the commit, and is only logged.
 func (l *Ledger) compactHistory(ctx context.Context, revision int64) {
 	now := time.Now()
 	if now.Before(l.compact) && l.written < compactBytes {
 		return
 	}
 	if l.revision > 0 {
-		_, _ = l.client.Compact(ctx, l.revision)
+		switch _, err := l.client.Compact(ctx, l.revision); {
+		case err == nil, errors.Is(err, rpctypes.ErrCompacted): // etcd, or another of its users, was faster
+		default:
+			l.log.Warn("the history of etcd is not compacted, and etcd refuses writes once it is full: give the "+
+				"gate's user the role root, or start etcd with --auto-compaction-retention=5m", "error", l.explain(err))
+		}
 	}
 	l.compact, l.revision, l.written = now.Add(compactInterval), revision, 0
 }

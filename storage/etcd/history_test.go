@@ -3,12 +3,15 @@ package etcd
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
@@ -22,6 +25,7 @@ type simulated struct {
 	pages    int
 	revision int64
 	history  map[int64]int // bytes by revision
+	refusal  error         // of Compact
 }
 
 func (s *simulated) open() *Ledger {
@@ -52,6 +56,9 @@ func (s *simulated) Get(_ context.Context, key string, options ...clientv3.OpOpt
 func (s *simulated) Compact(
 	_ context.Context, revision int64, _ ...clientv3.CompactOption,
 ) (*clientv3.CompactResponse, error) {
+	if s.refusal != nil {
+		return nil, s.refusal
+	}
 	for old := range s.history {
 		if old < revision {
 			delete(s.history, old)
@@ -96,6 +103,20 @@ func TestTheHistoryOfKeysIsBounded(t *testing.T) {
 	for range 150 {
 		require.NoError(t, l.Commit(t.Context(), 1, changes))
 		require.LessOrEqual(t, s.size(), 2*compactBytes+2*maxBytes)
+	}
+}
+
+func TestAFailedCompactionIsLogged(t *testing.T) {
+	for refusal, logged := range map[error]bool{rpctypes.ErrPermissionDenied: true, rpctypes.ErrCompacted: false} {
+		var log strings.Builder
+		l := (&simulated{history: map[int64]int{}, refusal: refusal}).open()
+		l.log = slog.New(slog.NewTextHandler(&log, nil))
+		for range 2 {
+			l.compact = time.Time{}
+			require.NoError(t, l.Commit(t.Context(), 1, []ledger.Change{{Key: "state"}}))
+		}
+		require.Equal(t, logged, strings.Contains(log.String(), "not compacted"), refusal)
+		require.Equal(t, logged, strings.Contains(log.String(), refusal.Error()), refusal)
 	}
 }
 

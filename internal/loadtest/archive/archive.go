@@ -1,7 +1,8 @@
 // Package archive keeps the results of jobs in a folder, a file results.json each, for as long as an operator wants.
 //
-//	a, err := archive.Open(folder, archive.Limits{Age: 90 * 24 * time.Hour, Bytes: 1 << 30})
-//	err = a.Add(document)      stores a result, and removes what is over the limits
+//	a, err := archive.Open(folder, archive.Limits{Age: 90 * 24 * time.Hour, Bytes: 1 << 30}, log)
+//	err = a.Add(document)      stores a result
+//	a.Expire(time.Now())       removes what is over the limits; its owner calls it regularly
 //	a.List(), a.Read(job)      for a gate, which serves them to clients: it implements gate.Results
 //
 // The files are the only state. Whoever wants to keep one for longer copies it.
@@ -14,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,7 +30,7 @@ import (
 
 // Limits are how much is kept; 0: any amount.
 type Limits struct {
-	Age   time.Duration // since the start of the job
+	Age   time.Duration // since the end of the job
 	Bytes int64
 }
 
@@ -36,6 +38,7 @@ type Limits struct {
 type Archive struct {
 	folder string
 	limits Limits
+	log    *slog.Logger
 
 	mu   sync.Mutex
 	kept []entry // the newest first
@@ -46,8 +49,9 @@ type entry struct {
 	bytes int64
 }
 
-// Open opens a folder, and makes it if there is none. Files that are no results are left alone.
-func Open(folder string, limits Limits) (*Archive, error) {
+// Open opens a folder, and makes it if there is none. Files that are no results are left alone. log gets the
+// failures that no call returns.
+func Open(folder string, limits Limits, log *slog.Logger) (*Archive, error) {
 	if err := os.MkdirAll(folder, 0o750); err != nil {
 		return nil, err
 	}
@@ -55,19 +59,37 @@ func Open(folder string, limits Limits) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Archive{folder: folder, limits: limits}
+	a := &Archive{folder: folder, limits: limits, log: log}
 	for _, file := range files {
 		job, isResult := strings.CutSuffix(file.Name(), ".json")
-		info, err := file.Info()
-		if !isResult || !isJob(job) || err != nil {
+		if !isResult || !isJob(job) {
 			continue
 		}
-		if d, err := results.ReadHead(a.path(job)); err == nil && d.Job == job {
-			a.kept = append(a.kept, entry{summaryOf(d), info.Size()})
+		e, err := a.readEntry(job)
+		if err != nil {
+			log.Warn("a file of the results is left out", "file", a.path(job), "error", err)
+			continue
 		}
+		a.kept = append(a.kept, e)
 	}
 	a.sort()
-	return a, a.expire(time.Now())
+	a.Expire(time.Now())
+	return a, nil
+}
+
+func (a *Archive) readEntry(job string) (entry, error) {
+	info, err := os.Stat(a.path(job))
+	if err != nil {
+		return entry{}, err
+	}
+	d, err := results.ReadHead(a.path(job))
+	if err != nil {
+		return entry{}, err
+	}
+	if d.Job != job {
+		return entry{}, fmt.Errorf("it is the result of job %q", d.Job)
+	}
+	return entry{summaryOf(d), info.Size()}, nil
 }
 
 var jobID = regexp.MustCompile(`^[a-z0-9]{1,64}$`)
@@ -84,7 +106,7 @@ func (a *Archive) sort() {
 // summaryOf returns the main figures of a result.
 func summaryOf(d *results.Document) protocol.KeptResult {
 	kept := protocol.KeptResult{
-		Job: d.Job, Name: d.Name, Owner: d.Owner, State: d.State, Code: uint32(max(d.ExitCode, 0)),
+		Job: d.Job, Name: d.Name, Owner: d.Owner, Team: d.Team, State: d.State, Code: uint32(max(d.ExitCode, 0)),
 		Elapsed: milliseconds(&d.ElapsedMS), Requests: d.Requests, Errors: d.Failed + d.Unknown,
 		P50: milliseconds(d.Latency.P50), P99: milliseconds(d.Latency.P99),
 	}
@@ -112,7 +134,7 @@ func (a *Archive) find(job string) int {
 	return slices.IndexFunc(a.kept, func(e entry) bool { return e.Job == job })
 }
 
-// Add stores a result, in place of an earlier one of its job, and removes those that are over the limits.
+// Add stores a result, in place of an earlier one of its job.
 func (a *Archive) Add(d *results.Document) error {
 	if !isJob(d.Job) {
 		return fmt.Errorf("%q is no id of a job", d.Job)
@@ -131,7 +153,7 @@ func (a *Archive) Add(d *results.Document) error {
 	}
 	a.kept = append(a.kept, entry{summaryOf(d), int64(len(text))})
 	a.sort()
-	return a.expire(time.Now())
+	return nil
 }
 
 // write replaces a file in one step: a crash leaves the earlier one, or none.
@@ -145,30 +167,35 @@ func (a *Archive) write(job string, text []byte) error {
 		err = os.Rename(file.Name(), a.path(job))
 	}
 	if err != nil {
-		_ = os.Remove(file.Name())
+		a.remove(file.Name())
 	}
 	return err
 }
 
-// expire removes the oldest results until the rest is within the limits. The newest one stays.
-func (a *Archive) expire(now time.Time) error {
-	size, keep := int64(0), len(a.kept)
-	for i, e := range a.kept {
-		size += e.bytes
-		old := a.limits.Age > 0 && now.Sub(time.Unix(0, e.Started)) > a.limits.Age
-		if i > 0 && (old || a.limits.Bytes > 0 && size > a.limits.Bytes) {
-			keep = i
-			break
+// Expire removes the results that are too old, and the oldest of the others until the rest is within the size. The
+// newest one stays even if it alone is too large.
+func (a *Archive) Expire(now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	size, kept := int64(0), a.kept[:0]
+	for _, e := range a.kept {
+		old := a.limits.Age > 0 && now.Sub(time.Unix(0, e.Started).Add(e.Elapsed)) > a.limits.Age
+		if !old {
+			size += e.bytes
+		}
+		if old || len(kept) > 0 && a.limits.Bytes > 0 && size > a.limits.Bytes {
+			a.remove(a.path(e.Job))
+		} else {
+			kept = append(kept, e)
 		}
 	}
-	var errs []error
-	for _, e := range a.kept[keep:] {
-		if err := os.Remove(a.path(e.Job)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
+	a.kept = kept
+}
+
+func (a *Archive) remove(path string) {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		a.log.Warn("a file of the results cannot be removed", "error", err)
 	}
-	a.kept = a.kept[:keep]
-	return errors.Join(errs...)
 }
 
 // List implements gate.Results.
@@ -194,5 +221,8 @@ func (a *Archive) Read(job string) (file []byte, owner string, ok bool) {
 		return nil, "", false
 	}
 	file, err := os.ReadFile(a.path(job))
+	if err != nil {
+		a.log.Warn("a result cannot be read", "job", job, "error", err)
+	}
 	return file, owner, err == nil
 }

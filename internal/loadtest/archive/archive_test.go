@@ -2,8 +2,10 @@ package archive
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +19,7 @@ import (
 func result(job string, days int) *results.Document {
 	p99, started := 12.5, time.Now().Add(-time.Duration(days)*24*time.Hour)
 	return &results.Document{
-		Job: job, Name: "shop", Owner: "ann", State: "COMPLETED", Started: &started,
+		Job: job, Name: "shop", Owner: "ann", Team: "retail", State: "COMPLETED", Started: &started,
 		Requests: 100, Failed: 2, Unknown: 1,
 		Latency: results.Quantiles{P99: &p99}, Series: &series.Series{StepMS: 1000, Points: make([]series.Point, 50)},
 	}
@@ -31,31 +33,49 @@ func (a *Archive) jobs() (jobs []string) {
 }
 
 func TestResultsAreKeptWithinTheLimits(t *testing.T) {
-	folder := t.TempDir()
-	a, err := Open(folder, Limits{Age: 10 * 24 * time.Hour})
+	var logged strings.Builder
+	folder, log := t.TempDir(), slog.New(slog.NewTextHandler(&logged, nil))
+	a, err := Open(folder, Limits{Age: 10 * 24 * time.Hour}, log)
 	require.NoError(t, err)
 	for i, days := range []int{3, 1, 11, 2} {
 		require.NoError(t, a.Add(result(fmt.Sprintf("j%d", i), days)))
 	}
+	a.Expire(time.Now())
 	require.Equal(t, []string{"j1", "j3", "j0"}, a.jobs(), "the newest first, without the one that is too old")
 	require.NoFileExists(t, filepath.Join(folder, "j2.json"))
 
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes.json"), []byte("{}"), 0o600))
-	again, err := Open(folder, Limits{})
+	again, err := Open(folder, Limits{}, log)
 	require.NoError(t, err)
 	require.Equal(t, a.List(), again.List())
+	require.Contains(t, logged.String(), "notes.json")
 	kept := again.List()[0]
+	require.Equal(t, "retail", kept.Team)
 	require.Equal(t, [2]uint64{100, 3}, [2]uint64{kept.Requests, kept.Errors})
 	require.Equal(t, 12500*time.Microsecond, kept.P99)
 
 	file, owner, ok := again.Read("j1")
 	require.True(t, ok)
 	require.Equal(t, "ann", owner)
-	small, err := Open(folder, Limits{Bytes: int64(len(file))})
+	small, err := Open(folder, Limits{Bytes: int64(len(file))}, log)
 	require.NoError(t, err)
 	require.Equal(t, []string{"j1"}, small.jobs())
 	require.FileExists(t, filepath.Join(folder, "notes.json"), "it is no result")
 	_, _, ok = small.Read("../secret")
 	require.False(t, ok)
 	require.Error(t, small.Add(result("../secret", 0)))
+}
+
+func TestTheLastResultExpiresToo(t *testing.T) {
+	folder := t.TempDir()
+	a, err := Open(folder, Limits{Age: time.Hour}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	long := result("j1", 1)
+	long.ElapsedMS = float64((24 * time.Hour).Milliseconds())
+	require.NoError(t, a.Add(long))
+	a.Expire(long.Started.Add(25 * time.Hour))
+	require.Equal(t, []string{"j1"}, a.jobs(), "its age counts from the end of the job")
+	a.Expire(long.Started.Add(25*time.Hour + time.Second))
+	require.Empty(t, a.jobs())
+	require.NoFileExists(t, filepath.Join(folder, "j1.json"))
 }

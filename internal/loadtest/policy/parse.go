@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strconv"
@@ -24,8 +25,11 @@ func Parse(file string, text []byte) (*Policy, error) {
 			p.operators, err = list(value, key)
 		case "teams":
 			err = eachKey(value, key, p.addTeam)
+		case "logins":
+			p.logins = &Logins{hashes: map[string][sha256.Size]byte{}, policy: p}
+			err = eachKey(value, key, p.logins.add)
 		default:
-			err = value.Errorf(key, "unknown; there are operators and teams")
+			err = value.Errorf(key, "unknown; there are operators, teams and logins")
 		}
 		return err
 	})

@@ -9,9 +9,12 @@
 //	    max_priority: 5
 //	    jobs: 5
 //	    rate: 2000/s
+//	logins:
+//	  ben: sha256:HEX
 //
 // A team sees and cancels its own jobs, shares a budget, and takes turns with other teams. Operators see and cancel all
-// jobs. Who is neither may not submit any. docs/operating/security.md describes the file.
+// jobs. Who is neither may not submit any. With logins, the gate's pages ask for a password, and show a client only
+// the jobs that it may see. docs/operating/security.md describes the file.
 //
 //simvet:outside it reads files
 package policy
@@ -31,6 +34,7 @@ import (
 type Policy struct {
 	operators names
 	teams     []team
+	logins    *Logins
 }
 
 type team struct {
@@ -54,6 +58,9 @@ func (n names) has(client string) bool {
 // of them has its whole name.
 func (p *Policy) Rights(client string) gate.Rights {
 	rights := gate.Rights{Group: client, MaxPriority: protocol.MaxPriority}
+	if _, taken := p.TeamRights(client); taken {
+		rights.Group = "client " + client // it must not get the jobs of a team that has its name
+	}
 	if of := p.teamOf(client); of != nil {
 		rights = of.rights
 	} else if !p.operators.has(client) {
@@ -64,6 +71,18 @@ func (p *Policy) Rights(client string) gate.Rights {
 	rights.All = p.operators.has(client)
 	return rights
 }
+
+// TeamRights returns what the clients of a team may do.
+func (p *Policy) TeamRights(name string) (rights gate.Rights, known bool) {
+	i := slices.IndexFunc(p.teams, func(t team) bool { return t.rights.Group == name })
+	if i < 0 {
+		return rights, false
+	}
+	return p.teams[i].rights, true
+}
+
+// Logins returns who may open the gate's pages. It is nil if everybody may.
+func (p *Policy) Logins() *Logins { return p.logins }
 
 func (p *Policy) teamOf(client string) *team {
 	for _, has := range []func(names) bool{

@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -51,7 +53,7 @@ func TestWhatClientsMayDo(t *testing.T) {
 func TestMistakesInAPolicyAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "neither teams nor operators",
-		"team: {}":                              "policy.yaml:1:7: team: unknown; there are operators and teams",
+		"team: {}":                              "policy.yaml:1:7: team: unknown; there are operators, teams",
 		"teams: {a: {jobs: 3}}":                 "teams.a: must have clients",
 		"teams: [a]":                            "teams: must have keys with values",
 		"teams: {a: {clients: []}}":             "teams.a.clients: is empty",
@@ -61,8 +63,31 @@ func TestMistakesInAPolicyAreNamed(t *testing.T) {
 		"teams: {a: {clients: [x], targets: ['http://x/']}}": "without a port",
 		"teams: {a: {clients: [x]}, b: {clients: [x]}}":      "x is in team a already",
 		"operators: [ann\nteams:":                            "policy.yaml:",
+		"operators: a\nlogins: {a: a-password}":              "logins.a: must be sha256: and the 64 digits",
+		"operators: a\nlogins: {a: 'sha256:12ab'}":           "logins.a: must be sha256:",
+		"operators: a\nlogins: [a]":                          "logins: must have keys with values",
 	} {
 		_, err := Parse("policy.yaml", []byte(text))
 		require.ErrorContains(t, err, want, text)
+	}
+}
+
+func TestAClientWithTheNameOfATeamIsNotOfIt(t *testing.T) {
+	p, err := Parse("policy.yaml", []byte(shops))
+	require.NoError(t, err)
+	require.NotEqual(t, "shop", p.Rights("shop").Group)
+	shop, known := p.TeamRights("shop")
+	require.True(t, known)
+	require.EqualValues(t, 2000, shop.Rate)
+}
+
+func TestALoginNeedsItsOwnLongPassword(t *testing.T) {
+	const long = "0123456789abcdef"
+	p, err := Parse("policy.yaml", fmt.Appendf([]byte(shops), "logins: {ben: 'sha256:%x', eva: 'sha256:%x'}",
+		sha256.Sum256([]byte(long)), sha256.Sum256([]byte("short"))))
+	require.NoError(t, err)
+	require.True(t, p.Logins().Accepts("ben", long))
+	for client, password := range map[string]string{"ben": long + "x", "eva": "short", "ann": long, "": ""} {
+		require.False(t, p.Logins().Accepts(client, password), client)
 	}
 }

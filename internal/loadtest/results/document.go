@@ -17,6 +17,7 @@ type Document struct {
 	Job      string `json:"job" jsonschema:"the job's id"`
 	Name     string `json:"name" jsonschema:"as in the job file"`
 	Owner    string `json:"owner,omitempty" jsonschema:"who has submitted it; only in results that a gate has kept"`
+	Team     string `json:"team,omitempty" jsonschema:"of the owner at that time, by the gate's policy"`
 	State    string `json:"state" jsonschema:"COMPLETED, PARTIAL, FAILED, TIMEOUT, CANCELLED; or unfinished"`
 	Message  string `json:"message,omitempty" jsonschema:"the reason for the state"`
 	Revision uint64 `json:"revision" jsonschema:"of the result; what arrives late makes a new one"`
@@ -163,9 +164,9 @@ type Lost struct {
 	Shard       uint32 `json:"shard"`
 	Attempt     uint32 `json:"attempt"`
 	LastApplied uint64 `json:"last_applied_entry"`
-	Applied     uint64 `json:"applied" jsonschema:"its requests that are counted"`
+	Applied     uint64 `json:"applied" jsonschema:"its requests that are counted; iterations, with steps"`
 	Answered    bool   `json:"answered" jsonschema:"it has reported the rest since"`
-	Refused     uint64 `json:"refused" jsonschema:"its requests that are not counted"`
+	Refused     uint64 `json:"refused" jsonschema:"those that are not counted"`
 	AtMost      uint64 `json:"missing_at_most"`
 	Uncounted   bool   `json:"no_limit,omitempty" jsonschema:"missing_at_most is no limit, in a closed model"`
 }

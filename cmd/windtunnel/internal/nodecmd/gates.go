@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ func (f *ledgerFlags) check() error {
 }
 
 // open opens the ledger. Without the flag it returns nil.
-func (f *ledgerFlags) open() (kept ledger.Ledger, closeLedger func(), err error) {
+func (f *ledgerFlags) open(log *slog.Logger) (kept ledger.Ledger, closeLedger func(), err error) {
 	if f.Ledger == "" {
 		return nil, func() {}, nil
 	}
@@ -43,6 +44,7 @@ func (f *ledgerFlags) open() (kept ledger.Ledger, closeLedger func(), err error)
 	if err != nil {
 		return nil, nil, exitcode.With(exitcode.Usage, fmt.Errorf("--ledger: %w", err))
 	}
+	config.Log = log
 	config.User, config.Password, _ = strings.Cut(os.Getenv("ETCDCTL_USER"), ":")
 	if password := os.Getenv("ETCDCTL_PASSWORD"); password != "" {
 		config.Password = password

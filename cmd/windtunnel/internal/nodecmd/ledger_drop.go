@@ -21,7 +21,9 @@ func isEtcd(place string) bool { return strings.HasPrefix(place, "etcd://") }
 func dropUnfinished(c *remote.Process, arguments []string) error {
 	open := dataFlag{Data: arguments[0]}.open
 	if isEtcd(arguments[0]) {
-		open = (&ledgerFlags{Ledger: arguments[0]}).open
+		open = func() (ledger.Ledger, func(), error) {
+			return (&ledgerFlags{Ledger: arguments[0]}).open(nodeLogger(c, false))
+		}
 	}
 	kept, closeLedger, err := open()
 	if err != nil {
@@ -33,7 +35,11 @@ func dropUnfinished(c *remote.Process, arguments []string) error {
 		if err := awaitLease(c, shared, self); err != nil {
 			return err
 		}
-		defer func() { _ = shared.Release(c.StopNow, self) }() // otherwise it ends by itself
+		defer func() {
+			if err := shared.Release(c.StopNow, self); err != nil {
+				c.Problem(fmt.Errorf("the lease was not released, so no gate can lead until it has expired: %w", err))
+			}
+		}()
 	}
 	dropped, ended, err := keepEndedJobs(c.Ctx, kept)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 	"github.com/windtunnel/windtunnel/storage"
 )
 
@@ -109,15 +110,17 @@ func (g *GateCommand) Run(c *remote.Process) error {
 		return err
 	}
 	defer closeLog()
+	log := host.Log.With("node", g.Name)
 	if teams != nil {
-		go teams.Follow(c.StopNow, host.Log.With("node", g.Name), "the policy")
+		go teams.Follow(c.StopNow, log, "the policy")
+		g.logins = func() *policy.Logins { return teams.Value().Logins() }
 	}
 	g.warnIfOpen(c, g.Listen)
 	open := g.dataFlag.open
 	if g.Ledger != "" {
-		open = g.ledgerFlags.open
+		open = func() (ledger.Ledger, func(), error) { return g.ledgerFlags.open(log) }
 	}
-	past, err := g.resultsFlags.open()
+	past, err := g.resultsFlags.open(log)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, fmt.Errorf("--results: %w", err))
 	}
@@ -137,7 +140,7 @@ func (g *GateCommand) Run(c *remote.Process) error {
 	c.Printf("gate %s listens on %s\n", g.Name, address)
 	g.dataFlag.report(c, cluster.Jobs(n))
 	if leading, is := n.Role().(*gate.Gate); is && past != nil {
-		go keepResults(c.StopNow, c, leading, address, past, host.Log.With("node", g.Name))
+		go keepResults(c.StopNow, c, leading, address, past, log)
 	}
 	return serve(c, n, &g.nodeFlags, address)
 }

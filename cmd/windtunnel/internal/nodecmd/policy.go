@@ -54,6 +54,11 @@ type livePolicy struct {
 // Rights implements gate.Policy.
 func (p livePolicy) Rights(client string) gate.Rights { return p.file.Value().Rights(client) }
 
+// GroupRights is the optional method of gate.Policy.
+func (p livePolicy) GroupRights(team string) (gate.Rights, bool) {
+	return p.file.Value().TeamRights(team)
+}
+
 // errClientsUnknown is returned for flags that only make sense with certificates.
 var errClientsUnknown = exitcode.With(exitcode.Usage,
 	errors.New("--policy, --shared-jobs, --client-jobs and --client-rate "+

@@ -25,11 +25,11 @@ type resultsFlags struct {
 }
 
 // open opens the directory. Without the flag it returns nil.
-func (f resultsFlags) open() (*archive.Archive, error) {
+func (f resultsFlags) open(log *slog.Logger) (*archive.Archive, error) {
 	if f.Results == "" {
 		return nil, nil
 	}
-	return archive.Open(f.Results, archive.Limits{Age: f.ResultsFor, Bytes: int64(f.ResultsSize) << 20})
+	return archive.Open(f.Results, archive.Limits{Age: f.ResultsFor, Bytes: int64(f.ResultsSize) << 20}, log)
 }
 
 // resultKeeper stores the results of a gate's jobs when they have ended. It reads them like a client that follows a
@@ -39,8 +39,14 @@ type resultKeeper struct {
 	kept   *archive.Archive
 	client *client.Client
 	log    *slog.Logger
-	again  map[string]time.Time // jobs whose result was incomplete, or could not be stored: when to try again
-	failed map[string]bool      // those whose failure was logged
+	jobs   map[string]keeping // that have ended, by id
+}
+
+// keeping is how far the result of a job is stored.
+type keeping struct {
+	done    bool      // it was stored whole, and is not stored again when it has expired
+	retryAt time.Time // if it was incomplete, or could not be stored
+	logged  bool      // a failure was logged
 }
 
 const (
@@ -61,7 +67,7 @@ func keepResults(
 		return
 	}
 	defer stop()
-	k := &resultKeeper{g, kept, gateClient, log, map[string]time.Time{}, map[string]bool{}}
+	k := &resultKeeper{gate: g, kept: kept, client: gateClient, log: log}
 	ticker := time.NewTicker(keepInterval)
 	defer ticker.Stop()
 	for {
@@ -74,27 +80,26 @@ func keepResults(
 	}
 }
 
+// round stores the results that are due, and removes those that have expired.
 func (k *resultKeeper) round(ctx context.Context) {
-	jobs := k.gate.EndedJobs()
-	for _, job := range jobs {
-		again, waits := k.again[job.ID]
-		if ctx.Err() != nil || waits && time.Now().Before(again) || !waits && k.kept.Has(job.ID) {
-			continue
+	jobs := map[string]keeping{} // without those that the gate has forgotten
+	for _, job := range k.gate.EndedJobs() {
+		state, known := k.jobs[job.ID]
+		if !known {
+			state.done = k.kept.Has(job.ID)
 		}
-		complete, err := k.keep(ctx, job)
-		delete(k.again, job.ID)
-		if err != nil || !complete {
-			k.again[job.ID] = time.Now().Add(keepAgainAfter)
+		if !state.done && ctx.Err() == nil && !time.Now().Before(state.retryAt) {
+			complete, err := k.keep(ctx, job)
+			state.done, state.retryAt = complete && err == nil, time.Now().Add(keepAgainAfter)
+			if err != nil && ctx.Err() == nil && !state.logged {
+				state.logged = true
+				k.log.Warn("a result is not kept; trying again while the gate has the job", "job", job.ID, "error", err)
+			}
 		}
-		if err != nil && ctx.Err() == nil && !k.failed[job.ID] {
-			k.failed[job.ID] = true
-			k.log.Warn("a result is not kept; trying again while the gate has the job", "job", job.ID, "error", err)
-		}
+		jobs[job.ID] = state
 	}
-	if len(jobs) == 0 {
-		clear(k.again)
-		clear(k.failed)
-	}
+	k.jobs = jobs
+	k.kept.Expire(time.Now())
 }
 
 // keep stores the result of a job, as it is now.
@@ -133,6 +138,6 @@ func (k *resultKeeper) keep(ctx context.Context, job gate.EndedJob) (complete bo
 	}
 	end.Judge(judged.Thresholds)
 	document := end.Document()
-	document.Owner = job.Owner
+	document.Owner, document.Team = job.Owner, job.Team
 	return document.Complete, k.kept.Add(document)
 }

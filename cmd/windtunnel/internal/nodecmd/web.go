@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
@@ -31,6 +32,8 @@ import (
 // webFlag is the flag of nodes that can be looked at in a browser, and by Prometheus.
 type webFlag struct {
 	Web string `help:"Serve /metrics for Prometheus here, and a gate's jobs: PORT or HOST:PORT." placeholder:"ADDR"`
+
+	logins access
 }
 
 func (w *webFlag) check() error {
@@ -56,17 +59,17 @@ func (w *webFlag) serve(c *remote.Process, gateAt core.Address, nodes ...*cluste
 		all[i] = metrics.Of(process, n.Name(), n.Role())
 		if g, is := n.Role().(*gate.Gate); is {
 			pages = newJobPages(c, g, gateAt)
-			pages.register(mux)
+			pages.register(mux, w.logins)
 		}
 	}
-	mux.Handle("GET /metrics", metrics.Handler(all...))
+	mux.Handle("GET /metrics", w.logins.forOperators(metrics.Handler(all...)))
 	mux.Handle("GET /readyz", metrics.Ready(all...))
 	mux.HandleFunc("GET /healthz", metrics.Alive)
 	server, err := web.Start(web.Address(w.Web), mux)
 	if err != nil {
 		return nil, remote.StartFailure(err)
 	}
-	c.WarnIfOpen(web.Address(w.Web))
+	w.warnIfPublic(c, pages != nil)
 	if pages == nil {
 		c.Printf("see %smetrics\n", server.URL())
 		return server.Stop, nil
@@ -76,6 +79,21 @@ func (w *webFlag) serve(c *remote.Process, gateAt core.Address, nodes ...*cluste
 		server.Stop()
 		pages.stop()
 	}, nil
+}
+
+// warnIfPublic warns if other machines can reach the web server.
+func (w *webFlag) warnIfPublic(c *remote.Process, showsJobs bool) {
+	switch address := web.Address(w.Web); {
+	case remote.IsLoopback(address):
+	case w.logins.logins() != nil:
+		fmt.Fprintf(c.Err, "windtunnel: warning: %s has no TLS, so passwords and results cross the network in the "+
+			"clear: put a proxy with TLS in front of it (docs/operating/security.md)\n", address)
+	case showsJobs:
+		c.WarnOfOpen(address, "it shows the jobs and results of all teams; add logins to the gate's --policy "+
+			"(docs/operating/security.md)")
+	default:
+		c.WarnIfOpen(address)
+	}
 }
 
 // jobPages shows the jobs of a gate. A job is followed while somebody looks at its page, like by `windtunnel follow`.
@@ -88,7 +106,14 @@ type jobPages struct {
 	mu         sync.Mutex
 	client     *client.Client // nil before the first page of a job
 	stopClient func()
-	open       map[string]*web.Page // by job
+	open       map[string]jobPage   // by job
+	lists      map[string]*web.Page // by viewer: one for each login at most
+}
+
+// jobPage is the page of a job, which may outlast the job at its gate.
+type jobPage struct {
+	*web.Page
+	owner, team string
 }
 
 // Bounds of the pages of a gate.
@@ -100,40 +125,59 @@ const (
 
 func newJobPages(c *remote.Process, g *gate.Gate, address core.Address) *jobPages {
 	return &jobPages{
-		console: c, gate: g, address: address, ended: make(chan struct{}), open: map[string]*web.Page{},
-		stopClient: func() {},
+		console: c, gate: g, address: address, ended: make(chan struct{}), open: map[string]jobPage{},
+		lists: map[string]*web.Page{}, stopClient: func() {},
 	}
 }
 
-func (p *jobPages) register(mux *http.ServeMux) {
-	list := web.NewPage(web.List(p.list))
+func (p *jobPages) register(mux *http.ServeMux, logins access) {
+	list, job := logins.forViewers(p.showList), logins.forViewers(p.showJob)
 	mux.Handle("GET /{$}", list)
 	mux.Handle("GET /events", list)
-	job := func(w http.ResponseWriter, r *http.Request) {
-		id := r.PathValue("job")
-		page, err := p.page(id)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusNotFound)
-			return
-		}
-		http.StripPrefix("/jobs/"+id, page).ServeHTTP(w, r)
-	}
-	mux.HandleFunc("GET /jobs/{job}", job)
-	mux.HandleFunc("GET /jobs/{job}/events", job)
-	if kept := p.gate.Results(); kept != nil {
-		mux.HandleFunc("GET /results", func(w http.ResponseWriter, r *http.Request) {
-			showPage(w, func(out io.Writer) error { return report.WriteRuns(out, r.FormValue("name"), kept.List()) })
-		})
-		mux.HandleFunc("GET /results/{job}", func(w http.ResponseWriter, r *http.Request) {
-			showKept(w, r.PathValue("job"), kept)
-		})
+	mux.Handle("GET /jobs/{job}", job)
+	mux.Handle("GET /jobs/{job}/events", job)
+	if p.gate.Results() != nil {
+		mux.Handle("GET /results", logins.forViewers(p.showResults))
+		mux.Handle("GET /results/{job}", logins.forViewers(p.showResult))
 	}
 }
 
-// showKept shows the result of a job that has ended, maybe long ago.
-func showKept(w http.ResponseWriter, job string, kept gate.Results) {
-	file, _, ok := kept.Read(job)
-	if !ok {
+func (p *jobPages) showList(w http.ResponseWriter, r *http.Request, viewer string) {
+	p.mu.Lock()
+	if p.lists[viewer] == nil {
+		p.lists[viewer] = web.NewPage(web.List(func() report.List { return p.list(viewer) }))
+	}
+	list := p.lists[viewer]
+	p.mu.Unlock()
+	list.ServeHTTP(w, r)
+}
+
+func (p *jobPages) showJob(w http.ResponseWriter, r *http.Request, viewer string) {
+	id := r.PathValue("job")
+	page, err := p.page(id, viewer)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusNotFound)
+		return
+	}
+	http.StripPrefix("/jobs/"+id, page).ServeHTTP(w, r)
+}
+
+// results returns the kept results that a viewer may see.
+func (p *jobPages) results(viewer string) []protocol.KeptResult {
+	return slices.DeleteFunc(p.gate.Results().List(), func(kept protocol.KeptResult) bool {
+		return !p.gate.MaySee(viewer, kept.Owner, kept.Team)
+	})
+}
+
+func (p *jobPages) showResults(w http.ResponseWriter, r *http.Request, viewer string) {
+	showPage(w, func(out io.Writer) error { return report.WriteRuns(out, r.FormValue("name"), p.results(viewer)) })
+}
+
+// showResult shows the result of a job that has ended, maybe long ago.
+func (p *jobPages) showResult(w http.ResponseWriter, r *http.Request, viewer string) {
+	job := r.PathValue("job")
+	file, _, ok := p.gate.Results().Read(job)
+	if !ok || !slices.ContainsFunc(p.results(viewer), func(kept protocol.KeptResult) bool { return kept.Job == job }) {
 		http.Error(w, fmt.Sprintf("this gate has no result of job %q", job), http.StatusNotFound)
 		return
 	}
@@ -164,9 +208,9 @@ func (p *jobPages) stop() {
 	p.stopClient()
 }
 
-// list returns the newest jobs, the last one first, and the datacenters.
-func (p *jobPages) list() report.List {
-	jobs := p.gate.Jobs(maxListed)
+// list returns the newest jobs that a viewer may see, the last one first, and the datacenters.
+func (p *jobPages) list(viewer string) report.List {
+	jobs := p.gate.JobsFor(viewer, maxListed)
 	slices.Reverse(jobs)
 	out := make([]report.Job, len(jobs))
 	for i := range jobs {
@@ -196,19 +240,20 @@ func milliseconds(s *stats.Sketch, quantile float64) *float64 {
 	return &ms
 }
 
-// page returns the page of a job, and follows the job if nobody looked at it before.
-func (p *jobPages) page(id string) (*web.Page, error) {
+// page returns the page of a job, and follows the job if nobody looked at it before. A job that the viewer may not
+// see is like one that does not exist.
+func (p *jobPages) page(id, viewer string) (*web.Page, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if page := p.open[id]; page != nil {
+	if page, isOpen := p.open[id]; isOpen && p.gate.MaySee(viewer, page.owner, page.team) {
 		page.Seen() // under the lock: follow must not end it now
-		return page, nil
+		return page.Page, nil
 	}
 	job, known := p.gate.Job(id)
 	switch {
 	case !known && p.gate.StandsBy() != "":
 		return nil, fmt.Errorf("this gate stands by, and has no jobs: %s", p.gate.StandsBy())
-	case !known:
+	case !known || !p.gate.MaySee(viewer, job.Owner, job.Team):
 		return nil, fmt.Errorf("this gate has no job %q", id)
 	case len(p.open) == maxOpen:
 		return nil, fmt.Errorf("the pages of %d jobs are open, the most at once: close one and wait a minute", maxOpen)
@@ -235,7 +280,7 @@ func (p *jobPages) openPage(id string, job gate.JobReport) (*web.Page, error) {
 		return nil, err
 	}
 	page := web.NewPage(criteria.StateOf(session, job.Name, job.Status, nil, recorder))
-	p.open[id] = page
+	p.open[id] = jobPage{page, job.Owner, job.Team}
 	go p.follow(id, job.Name, session, recorder, page)
 	return page, nil
 }

@@ -1,0 +1,112 @@
+package nodecmd
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+)
+
+func passwordOf(client string) string { return "the long password of " + client }
+
+// policyWithLogins has ann in team shop, and eva and tom in ads. root is an operator.
+func policyWithLogins(t *testing.T, clients ...string) *policy.Policy {
+	text := []byte("operators: root\nteams: {shop: {clients: ann}, ads: {clients: [eva, tom]}}\nlogins:\n")
+	for _, client := range clients {
+		text = fmt.Appendf(text, "  %s: sha256:%x\n", client, sha256.Sum256([]byte(passwordOf(client))))
+	}
+	p, err := policy.Parse("policy.yaml", text)
+	require.NoError(t, err)
+	return p
+}
+
+func requestAs(client, path string) *http.Request {
+	r := httptest.NewRequest(http.MethodGet, path, nil)
+	if client != "" {
+		r.SetBasicAuth(client, passwordOf(client))
+	}
+	return r
+}
+
+func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
+	t.Parallel()
+	log, now := slog.New(slog.DiscardHandler), time.Now()
+	kept, err := archive.Open(t.TempDir(), archive.Limits{}, log)
+	require.NoError(t, err)
+	require.NoError(t, kept.Add(&results.Document{ // tom has moved since
+		Job: "j1", Name: "checkout", Owner: "tom", Team: "shop", State: "COMPLETED", Started: &now,
+	}))
+	teams, config := policyWithLogins(t, "ann", "eva", "root"), gate.DefaultConfig()
+	config.Listen, config.Policy, config.Results = "127.0.0.1:0", teams, kept
+	node, address, err := cluster.StartGate("gate", config, cluster.Host{Log: log})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, node.Stop(t.Context())) }()
+	pages, mux := newJobPages(nil, node.Role().(*gate.Gate), address), http.NewServeMux()
+	defer pages.stop()
+	pages.register(mux, teams.Logins)
+	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "checkout") })
+	mux.Handle("/metrics", access(teams.Logins).forOperators(metrics))
+	live := web.Result(func() *results.Document { return &results.Document{Job: "j1", Name: "checkout"} })
+	pages.open["j1"] = jobPage{web.NewPage(live), "tom", "shop"}
+
+	for path, want := range map[string]string{
+		"/results": "ann root", "/results/j1": "ann root", "/jobs/j1": "ann root", "/metrics": "root", "/": "",
+	} {
+		var seenBy []string
+		for _, client := range []string{"", "ann", "eva", "root", "tom"} {
+			response := httptest.NewRecorder()
+			mux.ServeHTTP(response, requestAs(client, path))
+			require.Equal(t, client == "" || client == "tom", response.Code == http.StatusUnauthorized, client+path)
+			if strings.Contains(response.Body.String(), "checkout") {
+				seenBy = append(seenBy, client)
+			}
+		}
+		require.Equal(t, want, strings.Join(seenBy, " "), path)
+	}
+}
+
+func TestAnOpenPageEndsWithItsLogin(t *testing.T) {
+	var teams atomic.Pointer[policy.Policy]
+	teams.Store(policyWithLogins(t, "ann"))
+	response := httptest.NewRecorder()
+	logins := access(func() *policy.Logins { return teams.Load().Logins() })
+	logins.forViewers(func(w http.ResponseWriter, _ *http.Request, _ string) {
+		fmt.Fprint(w, "first")
+		teams.Store(policyWithLogins(t, "eva"))
+		_, err := fmt.Fprint(w, "second")
+		require.Error(t, err)
+	})(response, requestAs("ann", "/events"))
+	require.Equal(t, "first", response.Body.String())
+}
+
+func TestPagesBeyondLoopbackGetAWarning(t *testing.T) {
+	for _, c := range []struct {
+		flag webFlag
+		want string
+	}{
+		{webFlag{Web: "8080"}, "^$"},
+		{webFlag{Web: "0.0.0.0:8080"}, "shows the jobs and results of all teams; add logins"},
+		{webFlag{Web: ":8080", logins: policyWithLogins(t, "ann").Logins}, "has no TLS, so passwords"},
+	} {
+		var said strings.Builder
+		c.flag.warnIfPublic(&remote.Process{Console: &console.Console{Out: io.Discard, Err: &said}}, true)
+		require.Regexp(t, c.want, said.String())
+	}
+}
