@@ -2,7 +2,9 @@ package web
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"strconv"
@@ -40,7 +42,11 @@ func Start(address string, handler http.Handler) (*Server, error) {
 	if at, is := listener.Addr().(*net.TCPAddr); is && at.IP.IsLoopback() {
 		s.server.Handler, s.local = onlyLoopback(handler), true
 	}
-	go func() { _ = s.server.Serve(listener) }() // it returns when the server is stopped
+	go func() {
+		if err := s.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			slog.Error("the web server has ended", "address", s.address, "error", err)
+		}
+	}()
 	return s, nil
 }
 

@@ -108,8 +108,13 @@ func (s *StatusCommand) Run(c *commandIO) error {
 			return nil
 		}
 		text, err := outcome.StatusJSON(status)
-		_, _ = c.Out.Write(text) // as it is: it is read by programs
-		return err
+		if err != nil {
+			return err
+		}
+		if _, err := c.Out.Write(text); err != nil { // as it is: it is read by programs
+			return exitcode.With(exitcode.NotWritten, err)
+		}
+		return nil
 	})
 }
 

@@ -66,10 +66,11 @@ func (r *ResultsCommand) Run(c *commandIO) error {
 	return nil
 }
 
-// eachGate makes a request to each gate, because each has the results of jobs that ended while it led. It returns an
-// error if none has answered it.
-func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client.Client) error) error {
-	var errs []error
+// eachGate makes a request to each gate, because each has the results of jobs that ended while it led. It returns
+// the errors of those that failed, and err if all did.
+func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client.Client) error) (
+	errs []error, err error,
+) {
 	all := strings.Split(f.Gate, ",")
 	for _, gate := range all {
 		one := *f
@@ -79,14 +80,14 @@ func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client
 		}
 	}
 	if len(errs) < len(all) {
-		return nil
+		return errs, nil
 	}
-	return errs[0]
+	return errs, errs[0]
 }
 
 // fetchKept returns the file results.json that a gate has kept of a job.
 func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error) {
-	err = f.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
+	_, err = f.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
 		if file != nil {
 			return nil
 		}
@@ -110,7 +111,7 @@ func keptFailure(err error) error {
 func (r *ResultsCommand) list(c *commandIO) error {
 	found := map[string]protocol.KeptResult{}
 	older := uint32(0)
-	err := r.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
+	failed, err := r.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
 		list, err := gateClient.Kept(ctx, r.Name, r.Limit)
 		for _, kept := range list.Results {
 			found[kept.Job] = kept
@@ -120,6 +121,9 @@ func (r *ResultsCommand) list(c *commandIO) error {
 	})
 	if err != nil {
 		return err
+	}
+	for _, err := range failed {
+		c.Problem(fmt.Errorf("warning: the list lacks the results of one gate: %w", err))
 	}
 	list := make([]protocol.KeptResult, 0, len(found))
 	for _, kept := range found {

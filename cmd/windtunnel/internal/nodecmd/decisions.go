@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
@@ -20,6 +21,7 @@ import (
 type decisionHandler struct {
 	log, decisions slog.Handler // decisions is nil without a file
 	refusals       *refusals
+	failing        *atomic.Bool // the last write to the file has failed
 }
 
 // refusals remembers which refusals were logged.
@@ -82,7 +84,7 @@ func (d decisionHandler) Handle(ctx context.Context, r slog.Record) error {
 			}
 		}
 		if d.decisions != nil {
-			_ = d.decisions.Handle(ctx, r.Clone()) // a full disk must not stop the node
+			d.record(ctx, r.Clone())
 		}
 		if r.Level < slog.LevelWarn {
 			return nil
@@ -92,6 +94,15 @@ func (d decisionHandler) Handle(ctx context.Context, r slog.Record) error {
 		return nil
 	}
 	return d.log.Handle(ctx, r)
+}
+
+// record writes a decision to the file. A full disk must not stop the node, so the first failure in a row is logged.
+func (d decisionHandler) record(ctx context.Context, r slog.Record) {
+	err := d.decisions.Handle(ctx, r)
+	failedBefore := d.failing.Swap(err != nil)
+	if err != nil && !failedBefore {
+		slog.New(d.log).ErrorContext(ctx, "--decisions cannot be written: decisions are missing in it", "error", err)
+	}
 }
 
 // WithAttrs implements slog.Handler.
@@ -122,7 +133,7 @@ func (n *nodeFlags) logger(c *remote.Process) (*slog.Logger, func(), error) {
 	if err != nil {
 		return nil, nil, exitcode.With(exitcode.Usage, fmt.Errorf("--decisions: %w", err))
 	}
-	handler.decisions = slog.NewJSONHandler(file, nil)
+	handler.decisions, handler.failing = slog.NewJSONHandler(file, nil), &atomic.Bool{}
 	return slog.New(handler), func() { _ = file.Close() }, nil
 }
 

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +20,7 @@ func TestDecisionsAreApartAndRepeatedRefusalsAreOmitted(t *testing.T) {
 	var normal, decisions bytes.Buffer
 	handler := decisionHandler{
 		log: slog.NewTextHandler(&normal, nil), decisions: slog.NewTextHandler(&decisions, nil), refusals: &refusals{},
+		failing: &atomic.Bool{},
 	}
 	log := slog.New(handler).With("node", "gate")
 	ann := core.Peer{Name: "ann", Role: "client"}
@@ -56,4 +59,17 @@ func TestRefusalsAreRememberedForAMinuteAndWithinABound(t *testing.T) {
 		admit(fmt.Sprint(i), 0)
 	}
 	require.LessOrEqual(t, len(r.last), maxRefusals)
+}
+
+func TestAFileOfDecisionsThatCannotBeWrittenIsReportedOnce(t *testing.T) {
+	var normal bytes.Buffer
+	reader, file := io.Pipe()
+	reader.CloseWithError(errors.New("disk full"))
+	log := slog.New(decisionHandler{
+		log: slog.NewTextHandler(&normal, nil), decisions: slog.NewTextHandler(file, nil), failing: &atomic.Bool{},
+	})
+	for range 3 {
+		core.LogDecision(log, core.Peer{Name: "ann", Role: "client"}, "job.submit", nil)
+	}
+	require.Equal(t, 1, strings.Count(normal.String(), "disk full"))
 }
