@@ -213,6 +213,9 @@ func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
 	}
 	r.Lost[0].Answered, r.Lost[0].Refused, r.Lost[0].Next = true, stats.Counts{OK: 3}, "w3"
 	require.Contains(t, e.Summary(false), "it sent 3 more requests than are counted; w3 took over\n")
+	withSteps := *r
+	withSteps.Workflows = []protocol.WorkflowResult{{Workflow: r.Lost[0].Stream.Workflow, Requests: &stats.Requests{}}}
+	require.Contains(t, (&Ending{Result: &withSteps}).Summary(false), "it sent 3 more iterations than are counted")
 	r.Lost[0].Refused = stats.Counts{}
 	require.Contains(t, e.Summary(false), "all that it sent is counted; w3 took over\n")
 	require.Contains(t, e.Summary(true), "counted through entry 7")

@@ -109,7 +109,7 @@ func (e *Ending) requests(b *strings.Builder) {
 		causeLines(b, causes, stats.NotSent)
 		for reason, n := range sum.NotSentByReason() {
 			if n > 0 && reason != stats.NoResources { // its causes are more specific
-				fmt.Fprintf(b, "    %d x %s\n", n, reasonText(reason))
+				fmt.Fprintf(b, "    %d x %s\n", n, e.reasonText(reason))
 			}
 		}
 	}
@@ -166,13 +166,16 @@ func (e *Ending) iterationLines(b *strings.Builder) {
 }
 
 // reasonText describes why requests were not sent.
-func reasonText(r stats.Reason) string {
+func (e *Ending) reasonText(r stats.Reason) string {
 	switch r {
 	case stats.NotStarted:
 		return "too many requests were in flight already"
 	case stats.CutOff:
 		return "the worker stopped, because its manager did not answer"
 	case stats.Cancelled:
+		if len(e.Status.Changes) > 0 {
+			return "the job ended first, or a change of the load reached their worker too late"
+		}
 		return "the job ended first"
 	case stats.WorkerLost:
 		return "the worker was lost, and no other had taken over yet"
@@ -380,7 +383,7 @@ func (e *Ending) problems(b *strings.Builder) {
 	}
 	for _, l := range e.Result.Lost {
 		add("worker %s in %s was lost at %s%s; %s; %s", l.Worker, l.Stream.Datacenter,
-			clock(l.At).Format("15:04:05"), because(l.Why), uncounted(l), successor(l.Next))
+			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), successor(l.Next))
 	}
 	if e.Result.State.Terminal() && e.nothingSucceeded() {
 		add("no request succeeded")
@@ -426,18 +429,22 @@ func successor(next string) string {
 	return next + " took over"
 }
 
-// uncounted describes what a lost worker sent without being counted.
-func uncounted(l protocol.LostStream) string {
+// uncounted describes what a lost worker sent without being counted. The gate knows that in arrivals.
+func (e *Ending) uncounted(l protocol.LostStream) string {
+	unit := "requests"
+	if _, has := iterationsOf(e.Result, l.Stream.Workflow); has {
+		unit = "iterations"
+	}
 	if l.Answered && l.Refused.Sent() == 0 {
 		return "all that it sent is counted"
 	}
 	if l.Answered {
-		return fmt.Sprintf("it sent %d more requests than are counted", l.Refused.Sent())
+		return fmt.Sprintf("it sent %d more %s than are counted", l.Refused.Sent(), unit)
 	}
 	if l.Uncounted {
 		return "it may have sent more requests than are counted, without a limit: users have no rate"
 	}
-	return fmt.Sprintf("it may have sent up to %d more requests than are counted", l.AtMost)
+	return fmt.Sprintf("it may have sent up to %d more %s than are counted", l.AtMost, unit)
 }
 
 // clock converts a time of a job's clock.
