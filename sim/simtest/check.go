@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -131,7 +132,7 @@ func (s suite) campaign(t *testing.T, searched []int, findings []finding) {
 		Parallel: o.Parallel, TwinEvery: o.TwinEvery,
 	}
 	for _, i := range searched {
-		c.Scenarios = append(c.Scenarios, s.scenarios[i])
+		c.Scenarios = append(c.Scenarios, announceSlow(s.scenarios[i], slowRun, os.Stderr))
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
@@ -142,6 +143,7 @@ func (s suite) campaign(t *testing.T, searched []int, findings []finding) {
 	for n, i := range searched {
 		findings[i].report = reports[n]
 		findings[i].failures, findings[i].shrinking = s.failuresOf(t, i, reports[n])
+		findings[i].failures = append(findings[i].failures, s.confirmElsewhere(t, i, strategy, reports[n])...)
 		if len(findings[i].failures) == 0 {
 			findings[i].failures = cutShort(ctx, reports[n].Runs, max(o.Seeds, o.AtLeast))
 		}

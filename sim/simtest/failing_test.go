@@ -297,3 +297,11 @@ func TestUseOfTheOuterTestIsNamed(t *testing.T) {
 	assert.False(t, passed)
 	assert.Contains(t, output, "did it call FailNow of the test around it")
 }
+
+func TestFailureOfOneProcessOnlyIsCalledNondeterministic(t *testing.T) {
+	output, passed := goTest(t, module(t), "variable", "-test.run=^TestFixturePackageVariable$")
+	assert.False(t, passed)
+	assert.Regexp(t, `package variable\?\n +not deterministic: seed \d+ of \S+ has .* in another process`, output)
+	output, _ = goTest(t, module(t), "race", "-test.run=^TestFixtureRace$")
+	assert.NotContains(t, output, "not deterministic")
+}

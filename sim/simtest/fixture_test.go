@@ -100,6 +100,23 @@ func TestFixtureSharedState(t *testing.T) {
 	})
 }
 
+// opened is left over from earlier runs, so that seeds fail from the 200th run of a process on.
+var opened int
+
+func TestFixturePackageVariable(t *testing.T) {
+	if !fixture("variable") {
+		return
+	}
+	simtest.CheckWith(t, simtest.Options{Seeds: 300, Parallel: 1, TwinEvery: -1}, func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.Workload(w.AddNode("n1", func(core.Env) {}), "a", func(core.Env) {
+			opened++
+			require.True(r, opened < 200, "too many are open")
+		})
+		w.Run()
+	})
+}
+
 func TestFixtureProcess(t *testing.T) {
 	if !fixture("process") {
 		return

@@ -1,8 +1,11 @@
 package simtest
 
 import (
+	"context"
 	"os"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -49,6 +52,35 @@ func (s suite) compareProcesses(t *testing.T, i int, scenario explore.Scenario) 
 		return []string{s.diverged(t, i, diverged)}
 	}
 	return nil
+}
+
+// searchedBefore has the tests and scenarios that a check of this process has searched.
+var searchedBefore sync.Map
+
+// maxElsewhere is how long another process may take to repeat a failing seed.
+const maxElsewhere = time.Minute
+
+// confirmElsewhere runs the first failing seed of a report in a new process, and describes it if the trace differs. A
+// failure that depends on what earlier runs have left in a package variable repeats in this process only.
+func (s suite) confirmElsewhere(t *testing.T, i int, strategy explore.Strategy, r explore.Report) []string {
+	t.Helper()
+	// Of several checks with one name, the other process would run the first.
+	_, again := searchedBefore.LoadOrStore([2]string{s.test(t, i), r.Scenario}, true)
+	if again || len(r.Found) == 0 || strategy.Name == explore.Guided.Name || fuzzing() {
+		return nil
+	}
+	found := r.Found[0]
+	if found.Diverged != nil || found.Outcome.Failure.Blocked {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), maxElsewhere)
+	defer cancel()
+	diverged, err := explore.Elsewhere(ctx, rerunArgs(s.test(t, i)), s.scenarios[i], strategy, []uint64{found.Seed})
+	if err != nil || diverged == nil { // a test that cannot be started again has its failure all the same
+		return nil
+	}
+	return []string{"this failure may not replay in a new process; is there state in a package variable?\n" +
+		s.diverged(t, i, diverged)}
 }
 
 // rerunArgs returns the arguments with which the test binary reaches the rerunRequest of a test.
