@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -135,7 +134,6 @@ func TestMarkdownHasRunsFailuresAndMissingCoverage(t *testing.T) {
 	require.Contains(t, page,
 		"### everything: core/gate/push,1.go:27 (new, 1 runs)\n\n```\n--- of a line\n```\n")
 	require.Contains(t, page, "## Not covered\n\n- stale-level: \"level | fell\" ")
-	require.Contains(t, page, " in stale-level: 53 runs; the median of ")
 }
 
 func TestTableListsMissingCoverage(t *testing.T) {
@@ -264,54 +262,6 @@ func TestTableHasTheResultsOfGuidance(t *testing.T) {
 }
 
 var claim = regexp.MustCompile(`^  (\S+) in (\S+): (\d+) runs; the median of \d+ known bugs takes (\d+)$`)
-
-func TestMissedIsABoundAndNeedsMeasuredMutants(t *testing.T) {
-	held := func(scenario string, runs int) campaign.Result {
-		return campaign.Result{Strategy: "random", Scenarios: []campaign.Scenario{
-			{Report: explore.Report{Scenario: scenario, Runs: runs}},
-		}}
-	}
-	below := func(r campaign.Result) (median int, bound float64) {
-		t.Helper()
-		lines := campaign.Missed(r)
-		require.Len(t, lines, 3)
-		require.Contains(t, lines[2], "independently")
-		parts := claim.FindStringSubmatch(lines[1])
-		require.NotNil(t, parts, lines[1])
-		median, err := strconv.Atoi(parts[4])
-		require.NoError(t, err)
-		bound, err = strconv.ParseFloat(parts[1], 64)
-		require.NoError(t, err)
-		return median, bound
-	}
-	median, _ := below(held("stale-level", 10_000))
-	for medians, want := range map[int]float64{1: 0.51, 2: 0.26, 10: 0.00098, 1000: 1e-9} {
-		_, bound := below(held("stale-level", medians*median))
-		require.InDelta(t, want, bound, want/1e6, "%d times the median", medians)
-	}
-
-	several := held("stale-level", 2*median)
-	for _, runs := range []int{median, 1000 * median, 2000 * median} {
-		several.Scenarios = append(several.Scenarios, held("stale-level", runs).Scenarios...)
-	}
-	lines := campaign.Missed(several)
-	require.Len(t, lines, 5)
-	require.Contains(t, lines[1], "  0.51 in ", "the highest probability first")
-	require.Equal(t, "  0.001 in the other 2 scenarios", lines[3])
-
-	otherStrategy := held("stale-level", 100)
-	otherStrategy.Strategy = "pct"
-	failed := held("stale-level", 100)
-	failed.Scenarios[0].Failures = []campaign.Failure{{}}
-	undecided := held("stale-level", 100)
-	undecided.Scenarios[0].Unknown = []string{"x"}
-	for name, r := range map[string]campaign.Result{
-		"no mutant": held("everything", 100), "no run": held("stale-level", 0),
-		"other strategy": otherStrategy, "failed": failed, "undecided": undecided,
-	} {
-		require.Empty(t, campaign.Missed(r), name)
-	}
-}
 
 func TestReportThatCannotBeWrittenIsAnError(t *testing.T) {
 	require.Error(t, mixed().Report().JUnit(broken{}))

@@ -3,7 +3,6 @@
 //	Result       the runs, and each failure once per cause
 //	Watch        the progress line
 //	Table        the closing table, with missing coverage
-//	Missed       the probability that a bug of known difficulty was missed
 //	Result.Report    the same for CI, through package findings
 //
 // The package runs no simulation.

@@ -16,7 +16,7 @@ const class = "windtunnel.sim"
 // Report returns the campaign for CI systems: the runs, each failure, and missing coverage.
 func (r Result) Report() findings.Report {
 	report := findings.Report{
-		Command: "windtunnel sim", Took: r.Took, Before: markdownTable(r), After: notCovered(r) + markdownMissed(r),
+		Command: "windtunnel sim", Took: r.Took, Before: markdownTable(r), After: notCovered(r),
 		Properties: []junit.Property{
 			{Name: "base seed", Value: fmt.Sprint(r.Base)}, {Name: "strategy", Value: r.Strategy},
 		},
@@ -98,13 +98,4 @@ func notCovered(r Result) string {
 		return ""
 	}
 	return "\n## Not covered\n\n- " + strings.Join(unmet, "\n- ") + "\n"
-}
-
-func markdownMissed(r Result) string {
-	items := missedItems(r)
-	if len(items) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("\n## Probability of missed bugs\n\n%s\n\n- %s\n\n%s\n\n",
-		missedIntroduction, strings.Join(items, "\n- "), missedAssumption())
 }

@@ -10,7 +10,7 @@ import (
 // maxGaps is how many lines about missing coverage Summary prints.
 const maxGaps = 5
 
-// Summary prints a campaign in a few lines: what it covered, what it may have missed, each failure, and the totals.
+// Summary prints a campaign in a few lines: what it covered, each failure, and the totals.
 // Table has the details.
 func Summary(out io.Writer, r Result) {
 	var states, reached, kinds, effective int
@@ -34,10 +34,6 @@ func Summary(out io.Writer, r Result) {
 			break
 		}
 		fmt.Fprintf(out, "  %s\n", gap)
-	}
-	if missed := estimates(r); len(missed) > 0 {
-		fmt.Fprintf(out, "a bug of medium difficulty is missed with a probability of at most %s in %s\n",
-			probability(missed[0].below), missed[0].scenario)
 	}
 	failed(out, r)
 	fmt.Fprintln(out, totals(r))

@@ -37,7 +37,7 @@ type SimCommand struct {
 	Out       string        `help:"Directory for failure files." default:"out" placeholder:"DIR"`
 	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
 	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
-	Verbose   bool          `short:"v" help:"Also show what every scenario covered and missed."`
+	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
 	simReports
 }
 

@@ -76,7 +76,7 @@ func (s *SimCommand) explainDivergence(d *explore.Divergence) error {
 		d.Scenario, d, d.Scenario, d.Seed, s.Strategy)
 }
 
-// report prints what could not be decided, what the campaign covered and may have missed, and writes the reports.
+// report prints what could not be decided, what the campaign covered, and writes the reports.
 func (s *SimCommand) report(c *console.Console, result campaign.Result) error {
 	for _, scenario := range result.Scenarios {
 		if scenario.Diverged != nil {
@@ -90,9 +90,6 @@ func (s *SimCommand) report(c *console.Console, result campaign.Result) error {
 	case s.JSON:
 	case s.Verbose:
 		campaign.Table(c.Out, result)
-		for _, line := range campaign.Missed(result) {
-			c.Printf("%s\n", line)
-		}
 	default:
 		campaign.Summary(c.Out, result)
 	}
