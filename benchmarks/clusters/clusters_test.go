@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
@@ -39,16 +41,17 @@ func TestOnlyMustSelectSomething(t *testing.T) {
 	require.EqualError(t, err, "-only bolt selects none of etcd, nats, nsqd, serf")
 }
 
-func TestFailuresAreCountedByTheirWords(t *testing.T) {
+func TestFailuresAreCountedByTheirRecords(t *testing.T) {
 	o, err := parseOutcome([]byte(`{"type":"test","runs":50}
-{"type":"failure","times":2,"runs":50,"message":"the empty store is broken: after the power cut"}
-{"type":"failure","times":3,"runs":50,"message":"node a has ended by itself, exit code 2"}
-{"type":"failure","times":4,"runs":50,"message":"node c has ended by itself, exit code 1"}
+{"type":"failure","times":2,"runs":50,"store":{"verdict":"is broken","empty":true}}
+{"type":"failure","times":3,"runs":50,"ended_node":"a"}
+{"type":"failure","times":4,"runs":50,"ended_node":"c"}
+{"type":"failure","times":1,"runs":50,"kind":"broken invariant","key":"lose writes"}
 {"type":"end","runs":50}
 `))
 	require.NoError(t, err)
 	require.Equal(t, 50, o.runs)
-	require.Equal(t, "empty is broken: 2, node ended: 7", o.String())
+	require.Equal(t, "empty is broken: 2, lose writes: 1, node ended: 7", o.String())
 	_, err = parseOutcome([]byte(`{"type":"test","reason":"two runs with one seed were different"}`))
 	require.ErrorContains(t, err, "two runs")
 }
@@ -75,10 +78,13 @@ func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
 			return fmt.Sprintln("stored", args[1]), fails != "write"
 		}
 	}
-	require.Equal(t, "works", check("after the power cut, it lacks 0 of", store(true, "")))
-	require.Equal(t, "loses data", check("after the power cut, it lacks 1 to 3 of", store(true, "")))
-	require.Equal(t, "works", check("after another start, it lacks 1 of", store(true, "")))
-	require.Equal(t, "loses data", check("after another start, it lacks 1 of", store(false, "")))
-	require.Equal(t, "is broken", check("", store(true, "read")))
-	require.Equal(t, "is broken", check("", store(true, "write")))
+	lost := func(afterPowerCut bool, records ...int) control.StoreFailure {
+		return control.StoreFailure{AfterPowerCut: afterPowerCut, Lost: records}
+	}
+	require.EqualValues(t, "works", check(lost(true, 0), store(true, "")))
+	require.Equal(t, control.StoreLosesData, check(lost(true, 1, 2, 3), store(true, "")))
+	require.EqualValues(t, "works", check(lost(false, 1), store(true, "")))
+	require.Equal(t, control.StoreLosesData, check(lost(false, 1), store(false, "")))
+	require.Equal(t, control.StoreIsBroken, check(lost(false), store(true, "read")))
+	require.Equal(t, control.StoreIsBroken, check(lost(false), store(true, "write")))
 }

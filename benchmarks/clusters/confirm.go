@@ -10,12 +10,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that
 // the power cut has left.
 func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
-	if f.Disks == "" {
+	if f.Disks == "" || f.Store == nil {
 		return false, nil
 	}
 	program := filepath.Join(s.folder, of.name)
@@ -29,7 +31,7 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 	if err != nil {
 		return false, err
 	}
-	how := check(f.Message, func(args ...string) (string, bool) {
+	how := check(*f.Store, func(args ...string) (string, bool) {
 		limited, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		command := exec.CommandContext(limited, program, append([]string{fmt.Sprint("-nosync=", noSync)}, args...)...)
@@ -38,21 +40,20 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 		return string(out), err == nil
 	})
 	fmt.Printf("    with an ordinary build, the store %s\n", how)
-	return strings.Contains(f.Message, "store "+how+":"), nil
+	return how == f.Store.Verdict, nil
 }
 
 var (
-	firstLost = regexp.MustCompile(`it lacks (\d+)`)
-	present   = regexp.MustCompile(`(?m)^has (\d+)$`)
-	stored    = regexp.MustCompile(`(?m)^stored (\d+)$`)
+	present = regexp.MustCompile(`(?m)^has (\d+)$`)
+	stored  = regexp.MustCompile(`(?m)^stored (\d+)$`)
 )
 
-// check does what cluster.Store does after a power cut, and says in its words how the store fails. The message of
-// the failure names a record that it has stored. call runs the program and reports whether its exit code is 0.
-func check(message string, call func(args ...string) (output string, ok bool)) string {
+// check does what cluster.Store does after a power cut, and returns how the store fails. call runs the program and
+// reports whether its exit code is 0.
+func check(found control.StoreFailure, call func(args ...string) (output string, ok bool)) control.StoreVerdict {
 	var must []int
-	if strings.Contains(message, "after the power cut") {
-		must = numbers(firstLost, message)
+	if found.AfterPowerCut {
+		must = found.Lost
 	}
 	for round := range 3 {
 		if round > 0 {
@@ -62,17 +63,17 @@ func check(message string, call func(args ...string) (output string, ok bool)) s
 			}
 			out, ok := call("write", strconv.Itoa(next))
 			if !ok {
-				return "is broken"
+				return control.StoreIsBroken
 			}
 			must = append(must, numbers(stored, out)...)
 		}
 		out, ok := call("read")
 		if !ok {
-			return "is broken"
+			return control.StoreIsBroken
 		}
 		for _, n := range must {
 			if !strings.Contains(out, fmt.Sprintf("has %d\n", n)) {
-				return "loses data"
+				return control.StoreLosesData
 			}
 		}
 		must = numbers(present, out)

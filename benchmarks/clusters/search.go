@@ -12,6 +12,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // outcome is what the search of a test has found.
@@ -22,10 +25,14 @@ type outcome struct {
 
 // failure is the first of the runs that fail in one way.
 type failure struct {
-	Message string `json:"message"`
-	Times   int    `json:"times"`
-	Disks   string `json:"disks"` // the folder, from that of the package
-	Replay  string `json:"replay"`
+	Kind      string                `json:"kind"`
+	Key       string                `json:"key"`
+	Message   string                `json:"message"`
+	Store     *control.StoreFailure `json:"store"`
+	EndedNode string                `json:"ended_node"`
+	Times     int                   `json:"times"`
+	Disks     string                `json:"disks"` // the folder, from that of the package
+	Replay    string                `json:"replay"`
 
 	confirmed bool // by an ordinary build
 }
@@ -107,8 +114,8 @@ func parseOutcome(lines []byte) (o outcome, err error) {
 	return o, nil
 }
 
-// repeat runs one seed of a test of servers several times, and returns how many of the runs are the same. Only
-// windtunnel's own tests see the hash of a run.
+// repeat runs one seed of a test of servers several times. It returns the number of runs, or an error if they are not
+// all the same. Only windtunnel's own tests see the hash of a run.
 func (s settings) repeat(ctx context.Context, test string) (same int, err error) {
 	folder, err := filepath.Abs("servers")
 	if err != nil {
@@ -117,10 +124,9 @@ func (s settings) repeat(ctx context.Context, test string) (same int, err error)
 	out, err := goCommand(ctx, root, "test", "./internal/clusterhost/nodes", "-count=1", "-timeout=0", "-v",
 		"-run=^TestOneSeedRepeatsAnyCluster$", "-repeat.folder="+folder, "-repeat.test="+test,
 		"-repeat.runs="+strconv.Itoa(s.runs), "-repeat.seed=3")
-	found := regexp.MustCompile(`the same: (\d+) of .*`).FindStringSubmatch(out)
-	if found == nil {
-		return 0, cmp.Or(err, fmt.Errorf("the runs of one seed were not counted:\n%s", out))
+	if err != nil || !strings.Contains(out, "--- PASS: TestOneSeedRepeatsAnyCluster") {
+		return 0, errors.Join(fmt.Errorf("%s: the runs of one seed are not all the same:\n%s", test, out), err)
 	}
-	fmt.Printf("%s, %s\n", test, found[0])
-	return strconv.Atoi(found[1])
+	fmt.Printf("%s, all %d runs of one seed are the same\n", test, s.runs)
+	return s.runs, nil
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -45,18 +44,26 @@ func (r row) confirmed() (confirmed, kinds int) {
 	return confirmed, kinds
 }
 
-// verdict finds the words for a failure in its message: "the store loses data: ...", "node a has ended by itself".
-var verdict = regexp.MustCompile(`^the (?:(empty) )?(?:store|servers) ([a-z ]+):|^(node) \S+ has (ended)`)
+// verdict returns the words for a failure in the table.
+func (f failure) verdict() string {
+	switch {
+	case f.Store != nil && f.Store.Empty:
+		return "empty " + string(f.Store.Verdict)
+	case f.Store != nil:
+		return string(f.Store.Verdict)
+	case f.EndedNode != "":
+		return "node ended"
+	case f.Kind == "broken invariant":
+		return f.Key
+	}
+	return "other"
+}
 
 // String returns how many runs fail in each way: "is broken: 3, loses data: 12".
 func (o outcome) String() string {
 	times := map[string]int{}
 	for _, f := range o.failures {
-		how := "other"
-		if found := verdict.FindStringSubmatch(f.Message); found != nil {
-			how = strings.Join(strings.Fields(strings.Join(found[1:], " ")), " ")
-		}
-		times[how] += f.Times
+		times[f.verdict()] += f.Times
 	}
 	var parts []string
 	for _, how := range slices.Sorted(maps.Keys(times)) {

@@ -326,6 +326,8 @@ func (b *seededKernel) run(ctx context.Context, k kernel, n int) (string, error)
 	switch {
 	case err != nil:
 		return "", err
+	case result.Spinning:
+		return "no end", nil
 	case !result.Passed:
 		return symptom(result.Output, result.TimedOut), nil
 	case result.Left > 0:
@@ -354,7 +356,7 @@ func symptom(out []byte, timedOut bool) string {
 	text := string(out)
 	for _, s := range []struct{ text, name string }{
 		{"WARNING: DATA RACE", "race"}, {"goroutines are left", "leak"}, {"deadlock", "deadlock"}, {"panic: ", "panic"},
-		{"fatal error: ", "crash"}, {"without a synchronisation operation", "no end"},
+		{"fatal error: ", "crash"},
 	} {
 		if strings.Contains(text, s.text) {
 			return s.name

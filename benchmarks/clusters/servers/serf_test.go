@@ -35,7 +35,7 @@ func serf(t *testing.T, argsOf func(name string) []string) {
 		nodes = append(nodes, c.Start(name, "github.com/hashicorp/serf/cmd/serf",
 			append([]string{"agent", "-node=" + name, "-rpc-addr=0.0.0.0:7373"}, argsOf(name)...)...))
 	}
-	retry(t, "the servers do not start", func(context.Context) error {
+	retry(t, "do not start", func(context.Context) error {
 		return withAgent("a", func(agent *client.RPCClient) error {
 			if _, err := agent.Join([]string{"b", "c"}, false); err != nil {
 				return err
@@ -47,7 +47,7 @@ func serf(t *testing.T, argsOf func(name string) []string) {
 	time.Sleep(10 * time.Second)
 	c.Calm()
 	cutAllPower(nodes)
-	retry(t, "the servers do not find each other", func(context.Context) error { return allKnowAll() })
+	retry(t, "do not find each other", func(context.Context) error { return allKnowAll() })
 }
 
 func allKnowAll() error {

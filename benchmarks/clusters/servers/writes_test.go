@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -23,12 +24,12 @@ type service struct {
 // keepsWrites writes while machines lose their power and are cut off. At the end, all lose it at once. Each write that
 // was acknowledged must be there then.
 func keepsWrites(t *testing.T, c *cluster.Cluster, nodes []*cluster.Node, s service) {
-	retry(t, "the servers do not start", s.prepare)
+	retry(t, "do not start", s.prepare)
 	c.Disturb(cluster.PowerCuts, cluster.Partitions)
 	var acknowledged []string
 	write := func() {
 		text := fmt.Sprintf("write %02d", len(acknowledged))
-		retry(t, "the servers take no more writes", func(ctx context.Context) error { return s.write(ctx, text) })
+		retry(t, "take no more writes", func(ctx context.Context) error { return s.write(ctx, text) })
 		acknowledged = append(acknowledged, text)
 	}
 	for range 20 {
@@ -39,13 +40,13 @@ func keepsWrites(t *testing.T, c *cluster.Cluster, nodes []*cluster.Node, s serv
 	write()
 	cutAllPower(nodes)
 	var found []string
-	retry(t, "the servers cannot be read", func(ctx context.Context) (err error) {
+	retry(t, "cannot be read", func(ctx context.Context) (err error) {
 		found, err = s.read(ctx)
 		return err
 	})
 	lost := slices.DeleteFunc(acknowledged, func(text string) bool { return slices.Contains(found, text) })
 	if len(lost) > 0 {
-		t.Fatalf("the servers lose acknowledged writes: %q", lost)
+		fail(t, "lose acknowledged writes", fmt.Sprintf("%q", lost))
 	}
 }
 
@@ -64,8 +65,8 @@ const (
 	patience    = 3 * time.Minute // much longer than any fault
 )
 
-// retry calls a function until it succeeds. If it never does, the test fails with a message.
-func retry(t *testing.T, message string, call func(context.Context) error) {
+// retry calls a function until it succeeds. If it never does, the test fails with a verdict.
+func retry(t *testing.T, verdict string, call func(context.Context) error) {
 	t.Helper()
 	var err error
 	for began := time.Now(); time.Since(began) < patience; time.Sleep(500 * time.Millisecond) {
@@ -76,5 +77,13 @@ func retry(t *testing.T, message string, call func(context.Context) error) {
 			return
 		}
 	}
-	t.Fatalf("%s: after %v: %v", message, patience, err)
+	fail(t, verdict, fmt.Sprintf("after %v: %v", patience, err))
+}
+
+// fail ends the test as a broken invariant does, so that the verdict is the key of the failure, and counts in the table.
+func fail(t *testing.T, verdict, details string) {
+	t.Helper()
+	t.Fatal(control.Broken{
+		Name: verdict, Message: "the servers " + verdict + ": " + details, At: time.Since(time.Unix(0, control.Epoch)),
+	})
 }
