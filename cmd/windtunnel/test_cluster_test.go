@@ -16,16 +16,7 @@ import (
 
 // What the comments of package sim/cluster promise, and a race between machines.
 func TestClustersOfOrdinaryPrograms(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
-	root, err := filepath.Abs("../..")
-	require.NoError(t, err)
-	module := t.TempDir()
-	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/cluster")))
-	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
-	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
-	t.Chdir(module)
+	inClusterModule(t)
 	release(t, "example.com/store", "v1.0.0", "cmd/store/main.go")
 
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
@@ -35,7 +26,7 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	require.Contains(t, out, "9 of 15 tests repeat exactly")
 	require.Regexp(t, `FAIL: \S+WrongFlag: .*\n.*\n +node a has ended by itself, exit code 2\n +flag provided`, out)
 	require.Regexp(t, `FAIL: \S+TestWaitsForEver: .*\ndeadlock at store_test.go:\d+`, out)
-	require.Regexp(t, `start a: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)
+	require.Regexp(t, `not searched: \S+TestNoSuchPackage: cluster: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)
 	require.Contains(t, out, "TestMachinesHaveNoRawSockets wanted from outside: refused a raw socket\n")
 	require.Contains(t, out, "TestTwoClustersAtOnce has a cluster already")
 	require.Contains(t, out, "start a: the function uses variables of the test")
@@ -49,6 +40,58 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	code, out = testCommandLine(t, "test", "--replay", files[0])
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "b has ")
+}
+
+// A crash is a failure also where an exit is expected.
+func TestClustersReportCrashesAndOutput(t *testing.T) {
+	inClusterModule(t)
+	code, out := testCommandLine(t, "test", "./crashes", "--seed", "1", "--seeds", "2", "--for", "20m", "--shrink", "0")
+	require.Equal(t, exitcode.Failed, code, out)
+	for test, text := range map[string]string{
+		"PanicInShutdown": "panic: in the shutdown", "FatalErrorInShutdown": "fatal error: sync: unlock of unlocked",
+		"PanicAtFullDisk": "panic: runtime error: invalid memory", "PanicOfAProgramThatMayEnd": "panic: at once",
+	} {
+		require.Regexp(t, `FAIL: \S+Test`+test+`: crash.*\n.*\n  node a has ended by itself, exit code 2\n  `+text, out)
+	}
+	require.NotContains(t, out, "TestExitInShutdown")
+	require.Regexp(t, `\nlast output of its nodes:\n  a after 50\dms: waiting for licence.key\nall output: `, out)
+
+	files, err := filepath.Glob("crashes/testdata/failures/*NeverReady*")
+	require.NoError(t, err)
+	require.Len(t, files, 3)
+	page, file, log := files[0], files[1], files[2]
+	for _, name := range []string{page, log} {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		require.Contains(t, string(text), "waiting for licence.key", name)
+	}
+	code, out = testCommandLine(t, "replay", file)
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "not so within 1s: not yet")
+	_, seen := debugged(t, file)
+	require.Contains(t, seen, "not so within 1s: not yet", "the test has its cluster in the debugger")
+}
+
+func TestClustersWhoseProgramDoesNotBuildCannotRun(t *testing.T) {
+	inClusterModule(t)
+	code, out := testCommandLine(t, "test", ".", "--run", "^Test(NoSuchPackage|Connections)$", "--seeds", "1")
+	require.Equal(t, exitcode.NotStarted, code, out)
+	require.NotContains(t, out, "FAIL")
+}
+
+// inClusterModule changes to a copy of the module with the tests of clusters.
+func inClusterModule(t *testing.T) {
+	t.Helper()
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	module := t.TempDir()
+	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/cluster")))
+	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
+	t.Chdir(module)
 }
 
 // release has the go command find a version of the module in the current folder, with these files.

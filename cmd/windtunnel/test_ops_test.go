@@ -51,4 +51,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 		code, out = testCommandLine(t, "test", "--replay", file)
 		require.Equal(t, exitcode.Failed, code, "%s: %s", file, out)
 	}
+	code, out = testCommandLine(t, "replay", files[0])
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "repeat it: go test -run ")
 }

@@ -56,15 +56,18 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "the run passes without this choice: ")
 
-	requireDebugged(t, files[0])
+	out, seen := debugged(t, files[0])
+	require.Regexp(t, `\nto stop where it is held back: break cache\.go:\d+, then continue\n`, out)
+	require.Contains(t, seen, "loaded 2 times, want 1")
 
 	code, out = testCommandLine(t, "test", "-run", "TestLoadsOnce", "--seeds", "1")
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "--- FAIL: example.com/counter.TestLoadsOnce: wrong result, in the replay of its file")
 }
 
-// requireDebugged replays a failure with a program in the place of the debugger, which runs the test.
-func requireDebugged(t *testing.T, file string) {
+// debugged replays a failure with a program in the place of the debugger, which runs the test. It returns the output of
+// the command and that of the test.
+func debugged(t *testing.T, file string) (out, seen string) {
 	t.Helper()
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
@@ -76,10 +79,9 @@ exec "$binary" "$@" >"$SEEN"` + "\n"
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "dlv"), []byte(debugger), 0o700))
 	code, out := testCommandLine(t, "test", "--replay", file, "--debug", "--", "--headless")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Regexp(t, `\nto stop where it is held back: break cache\.go:\d+, then continue\n`, out)
-	seen, err := os.ReadFile(filepath.Join(folder, "seen"))
+	text, err := os.ReadFile(filepath.Join(folder, "seen"))
 	require.NoError(t, err)
-	require.Contains(t, string(seen), "loaded 2 times, want 1")
+	return out, string(text)
 }
 
 // testCommandLine runs a command line and returns its exit code and output.

@@ -131,7 +131,7 @@ func (s *Engine) reportAll(reports []explore.Report) {
 
 // list prints the failures again, one a line, if there are several.
 func (s *Engine) list() {
-	if len(s.result.Findings) == 0 {
+	if len(s.result.Findings) == 0 && s.programs.Err() == nil {
 		s.printf("no failures%s\n", s.result.Coverage().Caveat())
 	}
 	if len(s.result.Findings) < 2 {

@@ -101,7 +101,7 @@ func withOutput(config search.Config, c *console.Console) search.Config {
 
 // finish writes the reports and returns the error for the exit code. failed is why the search could not run.
 func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed error) error {
-	interrupted := c.Ctx.Err() != nil
+	interrupted, found := c.Ctx.Err() != nil, result.Failed()
 	if failed != nil && !interrupted { // a reader of the reports must learn of it, too
 		result.Problems = append(result.Problems, failed)
 	}
@@ -113,10 +113,10 @@ func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed er
 	switch {
 	case interrupted:
 		return exitcode.With(exitcode.Cancelled, unwritten)
-	case failed != nil:
+	case failed != nil && (!found || t.Debug):
 		return exitcode.With(exitcode.NotStarted, errors.Join(failed, unwritten))
-	case result.Failed():
-		return exitcode.With(exitcode.Failed, unwritten)
+	case found:
+		return exitcode.With(exitcode.Failed, errors.Join(failed, unwritten))
 	case t.Replay == "" && result.Coverage().Percent() < t.MinDone:
 		return exitcode.With(exitcode.Incomplete, errors.Join(unwritten, fmt.Errorf(
 			"%d%% of the tests were searched, fewer than --min-searched %d", result.Coverage().Percent(), t.MinDone)))
