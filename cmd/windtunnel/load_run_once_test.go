@@ -108,3 +108,19 @@ func TestAJobFileRunsForAMomentWithLessLoad(t *testing.T) {
 	require.Zero(t, code, "%s%s", said, problems)
 	require.Equal(t, 4, server.received)
 }
+
+func TestDryRunsHaveOtherRandomValuesUnlessTheJobHasASeed(t *testing.T) {
+	paths := make(chan string, 2)
+	target := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { paths <- r.URL.Path }))
+	defer target.Close()
+	for seed, same := range map[string]bool{"": false, "seed: 7": true} {
+		job := jobFile(t, "name: a\ntarget: "+target.URL+"\n"+seed+
+			"\nworkflows: [{name: a, rate: 1/s, duration: 1s, http: {url: '/${uuid}'}}]")
+		for range 2 {
+			code, said, problems := windtunnel(t, "run", job, "--once")
+			require.Zero(t, code, "%s%s", said, problems)
+		}
+		first, second := <-paths, <-paths
+		require.Equal(t, same, first == second, seed)
+	}
+}

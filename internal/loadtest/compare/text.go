@@ -21,7 +21,7 @@ func (c Comparison) Text() string {
 	for _, l := range c.Lines {
 		if l.Part != part {
 			part = l.Part
-			fmt.Fprintf(table, "\n%s\n", part)
+			fmt.Fprintf(table, "\n%s\n", results.OneLine(part))
 		}
 		fmt.Fprintln(table, strings.Join(append([]string{l.Figure}, l.cells()...), "\t"))
 	}

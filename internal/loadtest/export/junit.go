@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/junit"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
@@ -42,8 +41,7 @@ func JUnit(d *results.Document) ([]byte, error) {
 		}
 		c := junit.Case{Class: class, Name: t.Condition(), Out: t.Seen}
 		if t.Crossed && !t.Accepted {
-			must := strings.TrimPrefix(t.Condition(), t.Name+" ")
-			c.Failure = &junit.Problem{Message: t.Seen + ", must be " + must, Kind: "threshold", Text: t.Meaning}
+			c.Failure = &junit.Problem{Message: t.Seen + ", must be " + t.Bound(), Kind: "threshold", Text: t.Meaning}
 		}
 		s.Cases = append(s.Cases, c)
 	}

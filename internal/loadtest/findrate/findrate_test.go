@@ -42,7 +42,7 @@ workflows:
 	require.NoError(t, err)
 	require.InDelta(t, 100+5.0/60, l.Rate, 1e-9)
 	require.Equal(t, "requests", l.Unit())
-	spec := l.At(10*l.Rate, time.Minute)
+	spec := l.Next(10*l.Rate, time.Minute)
 	arrivals := make([]float64, 3)
 	for i, w := range spec.Workflows {
 		require.NoError(t, w.Plan.Validate())
@@ -53,6 +53,10 @@ workflows:
 	require.InDelta(t, 50, arrivals[2], 1)
 	require.Zero(t, spec.Windows, "a step of three seconds needs shorter ones")
 	require.Equal(t, uint64(100), job.Spec.Workflows[0].Plan.Rate.Count, "the job stays as it was")
+	l.Next(l.Rate, time.Minute)
+	for i, w := range l.Next(l.Rate, time.Second).Workflows {
+		require.InDelta(t, 1.1*arrivals[i], w.Plan.Number(0), 1, "numbers continue after those of the steps before")
+	}
 }
 
 func TestRatesHaveThreeDigits(t *testing.T) {

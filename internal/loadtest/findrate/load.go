@@ -15,13 +15,14 @@ import (
 type Load struct {
 	spec  protocol.JobSpec
 	rates []float64 // of each workflow, a second; for those that share a plan, of the whole plan
+	used  []uint64  // arrivals of each workflow in the steps so far
 	Rate  float64   // of all workflows together, in arrivals a second
 }
 
 // NewLoad returns the load of a job, or an error if it cannot be run at any rate. Where the rate of a workflow changes,
 // its highest one counts.
 func NewLoad(spec protocol.JobSpec) (*Load, error) {
-	l := &Load{spec: spec}
+	l := &Load{spec: spec, used: make([]uint64, len(spec.Workflows))}
 	for i := range spec.Workflows {
 		w := &spec.Workflows[i]
 		if w.Plan.Closed {
@@ -65,14 +66,17 @@ func (l *Load) Timeout() time.Duration {
 	return shortest
 }
 
-// At returns the job with a constant rate, in arrivals a second. Its workflows keep their parts of the load.
-func (l *Load) At(rate float64, length time.Duration) protocol.JobSpec {
+// Next returns the job of the next step, with a constant rate in arrivals a second. Its workflows keep their parts of
+// the load, and continue the counters and data rows of the steps before.
+func (l *Load) Next(rate float64, length time.Duration) protocol.JobSpec {
 	spec := l.spec
 	spec.Windows = stats.Config{} // the default, as Taken.Measure expects
 	spec.Workflows = slices.Clone(spec.Workflows)
 	for i := range spec.Workflows {
 		plan := &spec.Workflows[i].Plan
 		plan.Rate, plan.Duration, plan.Stages = rateOf(l.rates[i]*rate/l.Rate), length, nil
+		plan.First = l.used[i]
+		l.used[i] += plan.Arrivals()
 	}
 	return spec
 }

@@ -23,6 +23,8 @@ func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 		h.Limit = ""
 	case d.State == ratesearch.Generator:
 		h.Limit = results.LimitGenerator
+	case d.State == ratesearch.Unconfirmed:
+		h.Limit = results.LimitUnconfirmed
 	case d.State == ratesearch.AllHold:
 		h.Limit = results.LimitTime
 	default:
@@ -39,6 +41,9 @@ func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 
 // above returns the step with the lowest rate above the highest one that did not hold; nil if there is none.
 func above(h *results.HighestRate) (next *results.RateStep) {
+	if h.Limit == results.LimitUnconfirmed {
+		return &h.Steps[len(h.Steps)-1]
+	}
 	for i := range h.Steps {
 		s := &h.Steps[i]
 		blamed := s.Result == results.StepExceeds

@@ -181,7 +181,7 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 	if c.part == "" {
 		return nil
 	}
-	parts := strings.Split(c.part, ",")
+	parts := splitParts(c.part)
 	if slices.Contains(workflows, c.part) {
 		parts = []string{c.part} // its name has a comma
 	}
@@ -202,8 +202,8 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 		case kind == "workflow" && slices.Contains(workflows, name):
 			c.Of.Workflow = name
 		case kind == "workflow":
-			return fmt.Errorf("{%s}: there is no workflow %s, only %s; a datacenter is {datacenter:NAME}", c.part, name,
-				strings.Join(workflows, ", "))
+			return fmt.Errorf("{%s}: there is no workflow %s, only %s; a datacenter is {datacenter:NAME}%s", c.part,
+				name, strings.Join(workflows, ", "), commaHint(parts))
 		case kind == "datacenter" && (len(datacenters) == 0 || slices.Contains(datacenters, name)):
 			c.Of.Datacenter = name
 		case kind == "datacenter":
@@ -220,6 +220,28 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 		return fmt.Errorf("{%s}: must have at most one tag or one step", c.part)
 	}
 	return nil
+}
+
+// selectorForm matches the text up to the next comma that is not in a quoted value.
+var selectorForm = regexp.MustCompile(`^[^,:]*:\s*(?:"[^"]*"|'[^']*')[^,]*|^[^,]*`)
+
+// splitParts divides the text between the braces of a condition at its commas.
+func splitParts(text string) (parts []string) {
+	for {
+		part := selectorForm.FindString(text)
+		parts = append(parts, part)
+		if len(part) == len(text) {
+			return parts
+		}
+		text = text[len(part)+len(","):]
+	}
+}
+
+func commaHint(parts []string) string {
+	if len(parts) == 1 {
+		return ""
+	}
+	return `, and a value with a comma needs quotes: {TAG:"a,b"}`
 }
 
 // ThresholdsOf returns thresholds for a job of which only the names and tags of the workflows are known: the

@@ -180,6 +180,11 @@ func (r *reader) rows(path string, w *workflow) (err error) {
 	if w.data.options.Separator, err = w.data.separator.character(); err != nil {
 		return r.nodes[path+".separator"].Errorf(path+".separator", "%q: %v", w.data.separator, err)
 	}
+	w.data.options.Warn = func(e *datafile.Error) {
+		if warning := fmt.Sprintf("%s: %v", w.data.path, e); !slices.Contains(r.warnings, warning) {
+			r.warnings = append(r.warnings, warning)
+		}
+	}
 	table, columns, err := w.table(name)
 	if err != nil {
 		return n.Errorf(path+".file", "%s: %v", w.data.path, err)

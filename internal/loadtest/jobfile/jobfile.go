@@ -41,6 +41,7 @@ type Job struct {
 	Spec       protocol.JobSpec
 	Builtin    bool // the workflows' URLs do not have a host yet: WithTarget adds it
 	Thresholds Thresholds
+	Warnings   []string // about what is valid, but probably a mistake
 
 	target string   // prefix of URLs that start with a slash
 	seed   uint32   // of random values; 0: each run has others
@@ -84,6 +85,9 @@ func (j *Job) resolveConditions() error {
 		err := t.Conditions[i].Resolve(names, j.Spec.Datacenters)
 		if err == nil {
 			err = cmp.Or(j.checkStep(t.Conditions[i].Of), t.Conditions[i].FindTagged(j.tags()))
+		}
+		if err == nil {
+			err = j.checkCounted(&t.Conditions[i])
 		}
 		if err != nil {
 			return &jobspec.Error{Field: fmt.Sprintf("thresholds.require[%d]", i), Text: err.Error()}
@@ -162,6 +166,7 @@ func Parse(name string, data []byte) (*Job, error) {
 	if err := r.share(job); err != nil {
 		return nil, err
 	}
+	job.Warnings = r.warnings
 	if !r.has("windows") {
 		job.Spec.Windows = stats.Config{} // the gate applies its defaults
 	}

@@ -23,6 +23,7 @@ type reader struct {
 	environment *environment
 	sharing     []int    // the workflows that share the job's load
 	weights     []uint32 // of these
+	warnings    []string
 }
 
 func (r *reader) has(path string) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // WorkflowTags are the tags of a workflow, and those that its steps add or replace.
@@ -43,6 +44,25 @@ func (c *Condition) FindTagged(workflows []WorkflowTags) error {
 	}
 	if len(c.Tagged) == 0 {
 		return fmt.Errorf("{%s}: no workflow or step has the tag %s: %s", c.part, tag.Name, tag.Value)
+	}
+	return nil
+}
+
+// checkCounted returns an error if a condition needs the figures of a step that is not counted separately.
+func (j *Job) checkCounted(c *Condition) error {
+	for i := range j.Spec.Workflows {
+		w := &j.Spec.Workflows[i]
+		if w.Target.Iteration == nil || c.Of.Workflow != "" && c.Of.Workflow != w.Name {
+			continue
+		}
+		for n := stats.MaxSteps; n < len(w.Target.Iteration.Steps); n++ {
+			step := w.Target.Iteration.Steps[n].Name
+			needsIt := func(t Tagged) bool { return t.Workflow == w.Name && slices.Contains(t.Steps, step) }
+			if step == c.Of.Step || slices.ContainsFunc(c.Tagged, needsIt) {
+				return fmt.Errorf("{%s}: %q is step %d of workflow %q, and only the first %d are counted separately: "+
+					"name the whole workflow, or split it", c.part, step, n+1, w.Name, stats.MaxSteps)
+			}
+		}
 	}
 	return nil
 }

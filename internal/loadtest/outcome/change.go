@@ -32,7 +32,7 @@ func changesOf(all []protocol.WorkflowChange) (out []results.Change) {
 // ChangeLines describes changes: "browse, search: 200/s from 12.3s".
 func ChangeLines(all []protocol.WorkflowChange) (lines []string) {
 	for _, c := range changesOf(all) {
-		lines = append(lines, strings.Join(c.Workflows, ", ")+": "+c.String())
+		lines = append(lines, results.OneLine(strings.Join(c.Workflows, ", ")+": "+c.String()))
 	}
 	return lines
 }

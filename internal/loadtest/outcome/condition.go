@@ -20,6 +20,7 @@ type figures struct {
 	latency *stats.Sketch
 	span    time.Duration // for which load was due
 	onTime  float64       // see series.Recorder.OnTime
+	pooled  bool          // there are none, because a step is not counted separately
 }
 
 // Violated returns the first aborting condition that does not hold, or nil. It is called while the job runs.
@@ -33,8 +34,8 @@ func Violated(t jobfile.Thresholds, course *series.Recorder) *results.Threshold 
 		if !c.Abort {
 			continue
 		}
-		f := figuresOf(c, measured, func(of jobfile.Part) figures {
-			return recent(of, measured, course.Span(of.Workflow, t.WarmUp))
+		f := figuresOf(c, course, measured, func(of jobfile.Part) figures {
+			return recent(of, measured, spanOf(of, course, t.WarmUp))
 		})
 		if f.span >= c.After && f.counts.Planned() > 0 {
 			if judged := f.judge(c); judged.Crossed {
@@ -46,7 +47,9 @@ func Violated(t jobfile.Thresholds, course *series.Recorder) *results.Threshold 
 }
 
 // figuresOf returns the figures that a condition is about, given those of any part: of all with its tag, if it has one.
-func figuresOf(c *jobfile.Condition, measured *series.Measured, of func(jobfile.Part) figures) figures {
+func figuresOf(
+	c *jobfile.Condition, course *series.Recorder, measured *series.Measured, of func(jobfile.Part) figures,
+) figures {
 	if len(c.Tagged) == 0 {
 		return of(c.Of)
 	}
@@ -59,6 +62,8 @@ func figuresOf(c *jobfile.Condition, measured *series.Measured, of func(jobfile.
 	}
 	for _, t := range c.Tagged {
 		switch {
+		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
+			return figures{pooled: true}
 		case !t.AllBut:
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
@@ -77,6 +82,14 @@ func figuresOf(c *jobfile.Condition, measured *series.Measured, of func(jobfile.
 	return sum
 }
 
+// spanOf returns for how long the requests of a part of a job were due, without the warm-up.
+func spanOf(of jobfile.Part, course *series.Recorder, warmUp time.Duration) time.Duration {
+	if of.Step != "" {
+		return course.StepSpan(of.Workflow, of.Step, warmUp)
+	}
+	return course.Span(of.Workflow, warmUp)
+}
+
 // recent returns the figures of a part of a job in the windows so far, without the warm-up.
 func recent(of jobfile.Part, measured *series.Measured, span time.Duration) figures {
 	sum := measured.Of(of.Datacenter, of.Workflow)
@@ -93,7 +106,7 @@ func recent(of jobfile.Part, measured *series.Measured, span time.Duration) figu
 func final(
 	of jobfile.Part, r *protocol.JobResult, warmUp time.Duration, measured *series.Measured, course *series.Recorder,
 ) figures {
-	f := recent(of, measured, course.Span(of.Workflow, warmUp))
+	f := recent(of, measured, spanOf(of, course, warmUp))
 	if of.Step != "" {
 		if of.Datacenter != "" || warmUp > 0 && f.counts.Planned() > 0 { // an older gate has none in its windows
 			return f
@@ -104,7 +117,7 @@ func final(
 				steps = append(steps, r.Workflows[i].Steps)
 			}
 		}
-		return ofStep(of.Step, course.Span(of.Workflow, 0), steps...)
+		return ofStep(of.Step, spanOf(of, course, 0), steps...)
 	}
 	if of.Workflow == "" {
 		f.onTime = course.OnTime()
@@ -179,6 +192,10 @@ func ofStep(name string, span time.Duration, all ...stats.Steps) figures {
 // judge compares the figures with a condition. A figure that was not measured fulfils none.
 func (f *figures) judge(c *jobfile.Condition) results.Threshold {
 	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Seen: "nothing was measured"}
+	if f.pooled {
+		out.Seen = fmt.Sprintf("not known: only the first %d steps are counted separately", stats.MaxSteps)
+		return out
+	}
 	seen := f.value(c)
 	if math.IsNaN(seen) {
 		return out

@@ -43,13 +43,13 @@ func Failures(d *results.Document, failures []results.Failure) string {
 	var b strings.Builder
 	for i := range failures {
 		f := &failures[i]
-		fmt.Fprintf(&b, "\n%s, after %s, at %s\n%s", f.Title(),
+		fmt.Fprintf(&b, "\n%s, after %s, at %s\n%s", results.OneLine(f.Title()),
 			Duration(time.Duration(f.TookMS*float64(time.Millisecond))), f.At.Format("15:04:05.000"), f.Text())
 		switch {
 		case f.Answer == nil:
 			fmt.Fprintf(&b, "  no answer%s\n", because(f.Error))
 		case f.Error != "":
-			fmt.Fprintf(&b, "  %s\n", f.Error)
+			fmt.Fprintf(&b, "  %s\n", results.OneLine(f.Error))
 		}
 	}
 	switch {

@@ -19,7 +19,7 @@ func (e *Ending) highestCode() int {
 		return exitcode.Cancelled
 	case h.Limit == results.LimitStopped:
 		return exitcode.Incomplete
-	case h.Limit == results.LimitGenerator:
+	case h.Limit == results.LimitGenerator, h.Limit == results.LimitUnconfirmed:
 		return exitcode.Unreliable
 	case h.Rate == 0:
 		return exitcode.Failed
@@ -31,6 +31,9 @@ func (e *Ending) highestCode() int {
 func HighestAnswer(h *results.HighestRate) string {
 	rate := h.Text(h.Rate)
 	switch {
+	case h.Limit == results.LimitUnconfirmed && h.High != nil:
+		return fmt.Sprintf("no verdict: %s holds in short steps, but not in a long one; search with a longer --for",
+			h.Text(*h.High))
 	case h.Rate == 0 && h.Limit == results.LimitGenerator:
 		return "no rate could be measured: the load generator was late in each step"
 	case h.Rate == 0 && h.High == nil:
@@ -55,9 +58,10 @@ func HighestAnswer(h *results.HighestRate) string {
 // highest shows the answer first, then the response times by rate.
 func (e *Ending) highest(b *strings.Builder) {
 	h := e.Highest
-	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", e.Result.Name, HighestAnswer(h), "criteria", h.Criteria)
+	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(e.Result.Name), HighestAnswer(h), "criteria",
+		results.OneLine(h.Criteria))
 	if h.Reason != "" {
-		reason := strings.ReplaceAll(h.Reason, "; ", "\n"+strings.Repeat(" ", 14)) // a line each
+		reason := strings.ReplaceAll(results.OneLine(h.Reason), "; ", "\n"+strings.Repeat(" ", 14)) // a line each
 		label := "beyond it"
 		if h.Rate == 0 {
 			label = "reason"

@@ -33,7 +33,7 @@ func (e *Ending) Document() *results.Document {
 		Latency: quantilesOf(&requests.Measures.Latency), Service: quantilesOf(&requests.Measures.Service),
 		SendLag: quantilesOf(&requests.Measures.SendLag), Phases: phasesOf(requests.Measures.Phases),
 		Coverage:   r.Books.Share.Fraction(),
-		Unwindowed: r.Unwindowed.Sent(), Late: r.LateEntries,
+		Unwindowed: e.unwindowed(), Late: r.LateEntries,
 		Lost: []results.Lost{}, Workflows: []results.Workflow{},
 		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest,
 	}
@@ -85,6 +85,23 @@ func (e *Ending) Document() *results.Document {
 		}
 	}
 	return d
+}
+
+// unwindowed returns how many requests are in the totals, but not in the series. The gate's number is of arrivals, and
+// an iteration that ends too late may have all of its requests in the series.
+func (e *Ending) unwindowed() uint64 {
+	r := e.Result
+	if !r.HasIterations() {
+		return r.Unwindowed.Sent()
+	}
+	if e.Course == nil || !r.State.Terminal() {
+		return r.Unwindowed.Measured()
+	}
+	missing := r.InRequests().Counts.Sent()
+	for _, total := range e.Course.Totals() {
+		missing -= min(missing, total.Tally.InRequests().Counts.Sent())
+	}
+	return missing
 }
 
 // iterations returns the iterations of a workflow, or of all; nil if each arrival is one request.

@@ -23,7 +23,7 @@ func State(s protocol.JobStatus) string {
 
 // Workflow returns a workflow's state in one line.
 func Workflow(w protocol.WorkflowStatus) string {
-	return fmt.Sprintf("workflow %s %s%s", w.Name, w.State, stateBecause(w.State, w.Message))
+	return fmt.Sprintf("workflow %s %s%s", results.OneLine(w.Name), w.State, stateBecause(w.State, w.Message))
 }
 
 // stateBecause returns the reason for a state, without the state itself if the message begins with it.
@@ -44,7 +44,7 @@ func Status(s protocol.JobStatus) string {
 		fmt.Fprintf(&b, "  %s\n", Workflow(w))
 	}
 	for _, text := range append(ChangeLines(s.Changes), s.Degraded...) {
-		fmt.Fprintf(&b, "  %s\n", text)
+		fmt.Fprintf(&b, "  %s\n", results.OneLine(text))
 	}
 	return b.String()
 }

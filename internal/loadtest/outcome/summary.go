@@ -47,9 +47,10 @@ func (e *Ending) Summary(verbose bool) string {
 	if !r.State.Terminal() || r.Books.Incomplete(r.State == protocol.JobPartial) {
 		incomplete = ", with an incomplete result"
 	}
-	fmt.Fprintf(&b, "%s %s after %.1fs%s (job %s)\n", r.Name, r.State, r.Elapsed.Seconds(), incomplete, r.Job)
+	fmt.Fprintf(&b, "%s %s after %.1fs%s (job %s)\n", results.OneLine(r.Name), r.State, r.Elapsed.Seconds(),
+		incomplete, r.Job)
 	if r.Message != "" {
-		fmt.Fprintf(&b, "  %s\n", r.Message)
+		fmt.Fprintf(&b, "  %s\n", results.OneLine(r.Message))
 	}
 	b.WriteString("\n")
 	e.requests(&b)
@@ -83,8 +84,9 @@ func (e *Ending) requests(b *strings.Builder) {
 	}
 	e.changes(b)
 	for _, plan := range e.Plan {
-		if plan.Closed && !strings.Contains(plan.Load, " iterations each") { // then the target decides only how soon
-			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", plan.Workflow, plan.Load)
+		if plan.Closed && plan.Planned == 0 { // with a number of iterations, the target decides only how soon
+			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", results.OneLine(plan.Workflow),
+				plan.Load)
 		}
 	}
 	causes := requests.Causes.Explain(*n)
@@ -199,7 +201,7 @@ func causeLines(b *strings.Builder, causes stats.Causes, outcome stats.Outcome) 
 			fmt.Fprintf(b, "    and %d more causes\n", len(causes)-i)
 			break
 		}
-		fmt.Fprintf(b, "    %d x %s%s\n", cause.Count, cause, example(cause))
+		fmt.Fprintf(b, "    %d x %s\n", cause.Count, results.OneLine(cause.String()+example(cause)))
 	}
 }
 
@@ -226,7 +228,7 @@ func causesText(causes stats.Causes, outcomes ...stats.Outcome) string {
 	if len(parts) > maxCauses {
 		parts = append(parts[:maxCauses], "...")
 	}
-	return strings.Join(parts, ", ")
+	return results.OneLine(strings.Join(parts, ", "))
 }
 
 // responseTimes shows quantiles, if anything was measured.
@@ -286,7 +288,8 @@ func (e *Ending) workflows(b *strings.Builder, verbose bool) {
 	for _, end := range ends {
 		w := e.resultOf(end.name)
 		if w == nil {
-			fmt.Fprintf(table, "  %s\t%s\t\t\t\t\t\t\t%s\n", end.name, end.state, end.message)
+			fmt.Fprintf(table, "  %s\t%s\t\t\t\t\t\t\t%s\n", results.OneLine(end.name), end.state,
+				results.OneLine(end.message))
 			continue
 		}
 		requests := w.InRequests()
@@ -324,8 +327,8 @@ func tableRow(
 	if message != "" {
 		notes = strings.TrimPrefix(notes+"; "+message, "; ")
 	}
-	fmt.Fprintf(table, "  %s\t%s\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", name, state, n.Sent(), n.OK, n.Failed, n.Unknown,
-		p50, p99, notes)
+	fmt.Fprintf(table, "  %s\t%s\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", results.OneLine(name), state, n.Sent(), n.OK,
+		n.Failed, n.Unknown, p50, p99, results.OneLine(notes))
 }
 
 // showDatacenters reports whether something went wrong in one of several datacenters.
@@ -363,7 +366,7 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 		if t.Margin != "" {
 			margin = "(" + t.Margin + ")"
 		}
-		fmt.Fprintf(table, "    %s %s\t%s\t%s\n", mark, t.Condition(), t.Seen, margin)
+		fmt.Fprintf(table, "    %s %s\t%s\t%s\n", mark, results.OneLine(t.Condition()), t.Seen, margin)
 	}
 	_ = table.Flush() // writing to memory cannot fail
 	if text.Len() > 0 {
@@ -377,7 +380,7 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 // problems shows what makes the result worse: lost workers, crossed thresholds.
 func (e *Ending) problems(b *strings.Builder) {
 	var lines []string
-	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	add := func(format string, args ...any) { lines = append(lines, results.OneLine(fmt.Sprintf(format, args...))) }
 	if e.Result.Extended > 0 {
 		add("the deadline was extended by %v", e.Result.Extended)
 	}
@@ -407,10 +410,10 @@ func (e *Ending) internals(b *strings.Builder) {
 	r := e.Result
 	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", r.Revision,
 		100*r.Books.Share.Fraction())
-	fmt.Fprintf(b, "  not in the live view: %d results; late entries: %d\n", r.Unwindowed.Sent(), r.LateEntries)
+	fmt.Fprintf(b, "  not in the live view: %d requests; late entries: %d\n", e.unwindowed(), r.LateEntries)
 	for _, l := range r.Lost {
-		fmt.Fprintf(b, "  %s: shard %d, attempt %d, counted through entry %d\n", l.Worker, l.Stream.Shard,
-			l.Stream.Attempt, l.Last)
+		fmt.Fprintf(b, "  %s: shard %d, attempt %d, counted through entry %d\n", results.OneLine(l.Worker),
+			l.Stream.Shard, l.Stream.Attempt, l.Last)
 	}
 }
 
@@ -419,7 +422,7 @@ func because(why string) string {
 	if why == "" {
 		return ""
 	}
-	return ": " + why
+	return ": " + results.OneLine(why)
 }
 
 func successor(next string) string {

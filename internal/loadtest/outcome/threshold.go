@@ -31,7 +31,7 @@ func Judge(r *protocol.JobResult, t jobfile.Thresholds, course *series.Recorder)
 	}
 	measured := course.Measured()
 	for i := range t.Conditions {
-		f := figuresOf(&t.Conditions[i], measured, func(of jobfile.Part) figures {
+		f := figuresOf(&t.Conditions[i], course, measured, func(of jobfile.Part) figures {
 			return final(of, r, t.WarmUp, measured, course)
 		})
 		all = append(all, f.judge(&t.Conditions[i]))

@@ -75,7 +75,7 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 	length, warmUp, at := d.Length.Seconds(), d.WarmUp.Seconds(), 0.0
 	free, sums := make([]float64, q.servers), make([]float64, int(d.Length/part)+1)
 	counts := make([]float64, len(sums))
-	s, last, late, whole := Step{Rate: d.Rate}, length, 0.0, 0.0
+	s, last, late, whole := Step{Rate: d.Rate, Confirms: d.Confirms}, length, 0.0, 0.0
 	for i := 0; at < length; i++ {
 		service := q.service.Seconds()
 		if q.random {

@@ -2,6 +2,7 @@ package ratesearch
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -28,6 +29,8 @@ type Step struct {
 	// Late is set if criteria were exceeded since the load generator was late. Such a step says nothing about the
 	// target.
 	Late bool
+	// Confirms is as in the Decision for the step.
+	Confirms bool
 }
 
 // Holds reports whether the step met all criteria.
@@ -46,9 +49,10 @@ type State uint8
 const (
 	Searching State = iota
 	Found
-	NoneHolds // not even the lowest rate
-	AllHold   // also the highest rate, or the last for which there was time
-	Generator // the load generator cannot send more, and the target holds what it can
+	NoneHolds   // not even the lowest rate
+	AllHold     // also the highest rate, or the last for which there was time
+	Generator   // the load generator cannot send more, and the target holds what it can
+	Unconfirmed // what held in short steps has failed in a longer one, and the time is over
 )
 
 // Decision is what comes next, and what is known so far.
@@ -56,6 +60,7 @@ type Decision struct {
 	State          State
 	Rate           float64       // of the next step
 	Length, WarmUp time.Duration // of the next step; Length includes the warm-up, which is not measured
+	Confirms       bool          // the next step tests the result of the others
 	Estimate
 }
 
@@ -69,6 +74,19 @@ const (
 
 // Plan decides what comes after the steps so far.
 func Plan(c Config, steps []Step) Decision {
+	short := slices.IndexFunc(steps, func(s Step) bool { return s.Confirms })
+	if short < 0 {
+		short = len(steps)
+	}
+	d := narrow(c, steps[:short])
+	if d.Low == 0 || d.State != Found && d.State != AllHold {
+		return d
+	}
+	return confirm(c, d, steps[short:], c.For-spent(steps))
+}
+
+// narrow decides on the short steps, which estimate the highest rate. It leaves time for one that confirms it.
+func narrow(c Config, steps []Step) Decision {
 	b := bracketOf(steps)
 	held, failed, late := b.held, b.failed, b.late
 	d := Decision{Rate: c.Start, Estimate: Estimate{Rate: held, Low: held, High: math.Inf(1)}}
@@ -105,7 +123,7 @@ func Plan(c Config, steps []Step) Decision {
 	}
 	d.Rate = min(max(d.Rate, c.Lowest), c.Highest)
 	d.Length, d.WarmUp = c.lengths(near, d.Rate)
-	if d.State == Searching && (len(steps) >= maxSteps || spent(steps)+d.Length > c.For) {
+	if d.State == Searching && (len(steps) >= maxSteps || spent(steps)+d.Length > c.For-c.confirmLength()) {
 		d.State = b.outOfTime()
 	}
 	return d
@@ -116,7 +134,7 @@ func (c Config) lengths(near bool, rate float64) (length, warmUp time.Duration) 
 	length, warmUp = c.For/45, c.For/220
 	requests := 4.0 // fewer would say nothing
 	if near {
-		length, warmUp = c.For/11, c.For/110
+		length, warmUp = c.For/14, c.For/110
 		requests = 1 / max(c.Allowed, 0.001)
 	}
 	length = min(max(length, warmUp+time.Duration(requests/rate*float64(time.Second))), c.For/5)

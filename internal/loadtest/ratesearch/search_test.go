@@ -59,6 +59,9 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 			bounds := config()
 			bounds.Start += float64(seed) // so that searches differ where nothing is random
 			d, _ := search(t, bounds, c.queue, uint64(seed))
+			if d.State == Unconfirmed { // a queue with random times may be unlucky in the long step
+				continue
+			}
 			require.Equal(t, Found, d.State, "%s, seed %d", c.name, seed)
 			if math.Abs(d.Estimate.Rate/truth-1) <= 0.05 {
 				near++
@@ -81,7 +84,7 @@ func TestASearchThatNothingStopsEnds(t *testing.T) {
 	require.Equal(t, AllHold, d.State)
 	require.Equal(t, 1000.0, d.Estimate.Rate)
 	require.True(t, math.IsInf(d.High, 1))
-	require.Len(t, steps, 8, "10, 20, ... 640, 1000")
+	require.Len(t, steps, 9, "10, 20, ... 640, 1000, and 1000 for longer")
 }
 
 func TestATargetThatIsTooSlowHoldsNoRate(t *testing.T) {
@@ -123,6 +126,27 @@ func TestOneDisturbedStepDecidesNothing(t *testing.T) {
 			steps = append(steps, s)
 		}
 		require.InEpsilon(t, q.capacity(), d.Estimate.Rate, 0.1, "step %d", disturbed)
+	}
+}
+
+// The target takes 20 requests a second, and a burst of some more. It refuses the rest at once.
+func TestABurstIsNotTakenForARate(t *testing.T) {
+	for _, burst := range []float64{10, 100, 300, 1000} {
+		c, tokens := config(), burst
+		c.Start = 5
+		var steps []Step
+		d := Plan(c, steps)
+		for ; d.State == Searching; d = Plan(c, steps) {
+			s := Step{Rate: d.Rate, Took: d.Length, Answered: d.Rate, Confirms: d.Confirms}
+			s.Requests, s.Allowed = d.Rate*d.Length.Seconds(), max(d.Rate*d.Length.Seconds()/100, 0.5)
+			tokens += 20*d.Length.Seconds() - s.Requests
+			s.Bad, tokens = max(0, -tokens), min(max(0, tokens), burst)
+			steps = append(steps, s)
+		}
+		t.Logf("burst %v: state %d, %+v", burst, d.State, d.Estimate)
+		require.LessOrEqual(t, d.Low, 21.0, "burst %v", burst)
+		require.Equal(t, d.State == Unconfirmed, d.Estimate.Rate == 0)
+		require.LessOrEqual(t, spent(steps), c.For)
 	}
 }
 

@@ -241,9 +241,12 @@ type Threshold struct {
 }
 
 // Condition returns what must hold: "p95 < 400ms".
-func (t *Threshold) Condition() string {
+func (t *Threshold) Condition() string { return t.Name + " " + t.Bound() }
+
+// Bound returns the limit with its operator. The format has none in the limits that every job has: they are maxima.
+func (t *Threshold) Bound() string {
 	if strings.HasPrefix(t.Limit, "<") || strings.HasPrefix(t.Limit, ">") {
-		return t.Name + " " + t.Limit
+		return t.Limit
 	}
-	return t.Name + " <= " + t.Limit
+	return "<= " + t.Limit
 }

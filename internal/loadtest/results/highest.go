@@ -14,7 +14,7 @@ type HighestRate struct {
 	Unit string   `json:"unit" jsonschema:"what is counted: requests or iterations"`
 
 	Criteria string     `json:"criteria" jsonschema:"what must hold"`
-	Limit    string     `json:"limit" jsonschema:"target, generator, time or stopped; empty while the search runs"`
+	Limit    string     `json:"limit" jsonschema:"target, generator, time, stopped or unconfirmed; empty until the end"`
 	Reason   string     `json:"reason,omitempty" jsonschema:"what happens at higher rates"`
 	Steps    []RateStep `json:"steps" jsonschema:"in the order in which they ran"`
 }
@@ -25,6 +25,8 @@ const (
 	LimitGenerator = "generator"
 	LimitTime      = "time"
 	LimitStopped   = "stopped" // by an interrupt, or the gate is gone
+	// LimitUnconfirmed is no verdict: the rate that short steps have found did not hold in a longer one.
+	LimitUnconfirmed = "unconfirmed"
 )
 
 // RateStep is what was measured at one rate of a search, after its warm-up.

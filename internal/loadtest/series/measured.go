@@ -45,7 +45,7 @@ func (m *Measured) Of(datacenter, workflow string) *Sum {
 			if (datacenter == "" || at.datacenter == datacenter) && (workflow == "" || at.workflow == workflow) {
 				requests := tally.InRequests()
 				sum.Merge(&requests)
-				sum.Steps.Merge(tally.Steps)
+				sum.Steps = addSteps(sum.Steps, tally.Steps)
 			}
 		}
 		m.parts[part] = sum

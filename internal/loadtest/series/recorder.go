@@ -35,11 +35,12 @@ type Recorder struct {
 	started map[string]int64    // by workflow: its first window
 	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
 	iterate map[string]bool     // workflows whose arrivals are iterations
+	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how long after the begin of that window its load started
 	causes  map[string]uint64   // of failures, by name: as many as the table has
 
 	completed bool   // the job has sent all of its load
-	stopped   delays // see stoppedAfter
+	stopped   delays // see stoppedAfter; nil until the job has ended
 
 	recent       []stats.Window // the newest revision of each, ascending; not in the table yet
 	parts        int            // of the recent windows
@@ -64,7 +65,7 @@ func New(config Config) *Recorder {
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
 		started: map[string]int64{}, sending: map[string]int64{}, iterate: map[string]bool{},
-		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
+		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{}, steps: map[place]activity{},
 	}
 }
 
@@ -133,6 +134,7 @@ func (r *Recorder) take(w stats.Window) {
 		if first, known := r.started[name]; !known || w.K < first {
 			r.started[name] = w.K
 		}
+		r.noteSteps(w.K, &w.Parts[i])
 		if w.Parts[i].Tally.Counts.Started > 0 {
 			r.sending[name] = max(r.sending[name], w.K)
 		}
@@ -235,7 +237,7 @@ func (r *Recorder) Series() *Series {
 	window := r.config.Window
 	s.Start = time.Unix(0, r.table.first*int64(window)).UTC()
 	s.StepMS = milliseconds(time.Duration(r.table.width) * window)
-	s.LengthMS = milliseconds(time.Duration(r.length()) * window)
+	s.LengthMS = milliseconds(r.seriesEnd())
 	s.LoadMS = milliseconds(r.loadStart())
 	for _, t := range []*table{r.table, newer} {
 		for at := range t.lines {

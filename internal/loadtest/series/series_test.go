@@ -111,7 +111,7 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 	for i := range 3 {
 		planned += *s.Points[i].Planned
 		require.InDelta(t, *s.Points[i].Sent, *s.Points[i].Planned, 1)
-		require.InDelta(t, []float64{80, 80, 48}[i], s.Rate(i, *s.Points[i].Sent), 1, "the load ends in the last one")
+		require.InDelta(t, 80, s.Rate(i, *s.Points[i].Sent), 1, "the last point ends with the load")
 	}
 	require.EqualValues(t, 160, planned)
 }
@@ -334,6 +334,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		})
 		require.Equal(t, c.want, r.Span("", 0), c.name)
 		require.Equal(t, c.planned, *r.Series().Points[1].Planned, c.name)
+		require.InDelta(t, 40, r.Series().Rate(1, *r.Series().Points[1].Sent), 1e-9, c.name)
 	}
 }
 

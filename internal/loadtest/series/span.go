@@ -94,6 +94,19 @@ func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool
 // newest returns when the newest window ends, since the begin of the first.
 func (r *Recorder) newest() time.Duration { return time.Duration(r.length()) * r.config.Window }
 
+// seriesEnd returns when the series ends, since the begin of the first window. Load ends at any moment of its last
+// window: with the rest of that window, the last point would show a lower rate than there was.
+func (r *Recorder) seriesEnd() time.Duration {
+	_, end := r.due("", false)
+	switch rest := r.newest() - end; {
+	case r.stopped == nil || rest < 0 || rest >= r.config.Window:
+		return r.newest()
+	case rest == 0 && !r.completed && len(r.stopped) == 0: // the moment is not known, as with users
+		return end - r.config.Window/2
+	}
+	return end
+}
+
 // stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell
 // that: the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
 func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {

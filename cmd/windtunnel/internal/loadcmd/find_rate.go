@@ -181,12 +181,15 @@ func (s *search) highest() *results.HighestRate {
 // run runs a step. An interrupt during the step ends the search without it.
 func (s *search) run(next ratesearch.Decision) error {
 	rate := findrate.Rounded(next.Rate)
+	if next.Confirms {
+		s.console.sayf("confirming %s for %v\n", results.PerSecond(rate), next.Length)
+	}
 	console := *s.console // a line for the whole step says enough
 	console.Out, console.step = io.Discard, " at "+results.PerSecond(rate)
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
 	began, used := time.Now(), processorTime()
-	end, err := s.command.runAt(&console, s.place, s.load.At(rate, next.Length), thresholds, &stepView{
+	end, err := s.command.runAt(&console, s.place, s.load.Next(rate, next.Length), thresholds, &stepView{
 		windows: windows.Add, highest: s.highest,
 	})
 	if err != nil {
@@ -210,6 +213,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()
+	step.Confirms = next.Confirms
 	s.console.sayf("%s\n", strings.TrimRight(outcome.RateStepLine(&row)+"  "+row.Reason, " "))
 	step.Took += s.coolDown(taken.CoolDown(step))
 	s.mu.Lock()

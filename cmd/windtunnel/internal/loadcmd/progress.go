@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
@@ -129,7 +130,7 @@ func (p *progress) update(s protocol.JobStatus, now time.Time) {
 		p.since = now
 	}
 	for _, text := range s.Degraded[min(p.lost, len(s.Degraded)):] {
-		p.console.sayf("%s\n", text)
+		p.console.sayf("%s\n", results.OneLine(text))
 	}
 	for _, line := range outcome.ChangeLines(s.Changes[min(len(p.status.Changes), len(s.Changes)):]) {
 		p.console.sayf("%s\n", line)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
@@ -180,11 +181,17 @@ func (r *RunCommand) Run(c *commandIO) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
+	for _, warning := range job.Warnings {
+		fmt.Fprintln(c.Err, "warning:", console.OneLine(warning))
+	}
 	if r.Once {
 		return r.once(c, job)
 	}
 	c.StopWithReader()
 	c.reserveStandardOutput(append(r.outputs(), r.report(), r.samples())...)
+	if r.Detach { // standard output is for the id of the job alone
+		c.Out, c.Terminal = c.Err, os.Stderr
+	}
 	defer r.openScreen(c, job.Spec.Name)()
 	closeWeb, err := r.openWeb(c, job.Spec.Name)
 	if err != nil {
@@ -290,8 +297,10 @@ func (r *RunCommand) runAt(
 		return end, err
 	}
 	if r.Detach {
-		c.Printf("%s\n", submitted.Job) // alone, for scripts
 		fmt.Fprintf(c.Err, "the job is submitted: windtunnel follow %s --gate %s\n", submitted.Job, gate)
+		if _, err := fmt.Fprintln(c.Data, submitted.Job); err != nil {
+			return end, exitcode.With(exitcode.NotWritten, err)
+		}
 		return end, nil
 	}
 	var control web.Control

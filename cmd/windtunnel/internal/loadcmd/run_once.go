@@ -2,6 +2,7 @@ package loadcmd
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // checkOnce refuses flags that a try has no use for.
@@ -69,7 +71,7 @@ func (r *RunCommand) once(c *commandIO, job *jobfile.Job) error {
 		}()
 		spec = job.WithTarget(target.address)
 	}
-	t := &try{console: c, values: map[string]load.Value{}, ended: map[string]bool{}}
+	t := &try{console: c, job: rand.Text(), values: map[string]load.Value{}, ended: map[string]bool{}}
 	node, err := cluster.Start("try", "worker", cluster.Host{Log: c.Logger(r.Logs)},
 		func(env core.Env) (cluster.Role, error) {
 			return oneFunction(func() error { return t.run(c.Ctx, env, spec.Workflows) }), nil
@@ -102,6 +104,7 @@ func (r oneFunction) Run() error { return r() }
 // requests.
 type try struct {
 	console  *commandIO
+	job      string                // stands for the id of a job, which seeds its random values
 	values   map[string]load.Value // by "workflow.name"
 	ended    map[string]bool       // workflows of which all requests were ok
 	requests int
@@ -127,7 +130,8 @@ func (t *try) run(ctx context.Context, env core.Env, workflows []protocol.Workfl
 		next := slices.IndexFunc(left, func(w protocol.WorkflowSpec) bool { return !waits(w) })
 		if next < 0 {
 			for _, w := range left {
-				t.console.Printf("\n%s\n  not tried: it starts after %s\n", w.Name, strings.Join(w.After, ", "))
+				t.console.Printf("\n%s\n  not tried: it starts after %s\n", results.OneLine(w.Name),
+					results.OneLine(strings.Join(w.After, ", ")))
 			}
 			return nil
 		}
@@ -159,7 +163,7 @@ func (t *try) send(ctx context.Context, env core.Env, engine load.Engine, w prot
 	plan.Iterations = 1
 	t.workflow, t.mask, t.wrong, t.shown, t.provided = w.Name, target.Mask, false, false, nil
 	err := engine.Run(ctx, env, load.Assignment{
-		Stream: stats.Stream{Job: "try", Workflow: w.Name}, Plan: plan, Target: target, Start: env.Now(),
+		Stream: stats.Stream{Job: t.job, Workflow: w.Name}, Plan: plan, Target: target, Start: env.Now(),
 		Provided: func(v load.Value) {
 			t.provided = append(t.provided, v)
 			t.values[w.Name+"."+v.Name] = v
@@ -200,10 +204,10 @@ func (t *try) Done(s load.Sample) {
 func (t *try) Step(name string, s load.Sample) {
 	t.shown = true
 	t.requests++
-	t.console.Printf("\n%s\n", strings.TrimSpace(t.workflow+" "+name))
+	t.console.Printf("\n%s\n", results.OneLine(strings.TrimSpace(t.workflow+" "+name)))
 	t.exchange(s.Exchange)
 	for _, v := range t.provided {
-		t.console.Printf("  ${%s} is %s\n", v.Name, t.mask(v.Value))
+		t.console.Printf("  ${%s} is %s\n", v.Name, results.OneLine(t.mask(v.Value)))
 	}
 	t.provided = nil
 	took := outcome.Duration(s.End.Sub(s.Sent)) + outcome.Phases(s.Phases)
@@ -216,7 +220,7 @@ func (t *try) Step(name string, s load.Sample) {
 	cause := stats.Cause{Status: uint16(s.Status), Name: s.Cause} //nolint:gosec // three digits
 	t.console.Printf("  FAILED after %s: %s\n", took, cause)
 	if s.Err != nil && s.Err.Error() != s.Cause {
-		t.console.Printf("  %v\n", s.Err)
+		t.console.Printf("  %s\n", results.OneLine(s.Err.Error()))
 	}
 }
 

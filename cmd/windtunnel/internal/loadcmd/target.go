@@ -33,9 +33,6 @@ type TargetCommand struct {
 	Child bool `hidden:""`
 }
 
-// listening is the line with which a target reports its address.
-const listening = "target listens on "
-
 func (t *TargetCommand) report() output { return output{"--report", t.Report} }
 
 // Run executes the command.
@@ -45,9 +42,9 @@ func (t *TargetCommand) Run(c *commandIO) error {
 	}
 	c.WarnIfOpen(t.Listen)
 	c.StopWithReader()
-	ctx, messages := c.Ctx, c.Out
-	if t.Child {
-		ctx = untilClosed(ctx, os.Stdin)
+	ctx, messages, prefix := c.Ctx, c.Out, "target listens on "
+	if t.Child { // run reads the bare address
+		ctx, prefix = untilClosed(ctx, os.Stdin), ""
 	} else {
 		c.reserveStandardOutput(t.report())
 		messages = c.Out
@@ -55,7 +52,7 @@ func (t *TargetCommand) Run(c *commandIO) error {
 	config := target.Config{
 		Addr: t.Listen, Latency: t.Latency, Parallel: t.Parallel, Fail: t.Fail, JSON: t.JSON, Shop: t.Shop,
 		Report: t.Report,
-		Ready:  func(address string) { fmt.Fprintf(messages, "%s%s\n", listening, address) },
+		Ready:  func(address string) { fmt.Fprintf(messages, "%s%s\n", prefix, address) },
 	}
 	if t.Report == standardOutput {
 		config.Report = "" // standard output gets only the final report
@@ -127,13 +124,12 @@ func startTarget(c *commandIO, report output) (*targetProcess, error) {
 		return nil, fmt.Errorf("target: %w", err)
 	}
 	t := &targetProcess{command: command, stdin: stdin, stdout: bufio.NewReader(stdout), console: c}
-	line, _ := t.stdout.ReadString('\n')
-	address, ok := strings.CutPrefix(strings.TrimSpace(line), listening)
-	if !ok {
+	line, err := t.stdout.ReadString('\n')
+	if err != nil {
 		_ = t.stop() // it has printed the error
 		return nil, errors.New("the built-in target did not start")
 	}
-	t.address = address
+	t.address = strings.TrimSpace(line)
 	return t, nil
 }
 

@@ -1,0 +1,36 @@
+package ratesearch
+
+import "time"
+
+// afterFailure is the share of a rate at which a confirmation is repeated.
+const afterFailure = 0.95
+
+// confirmLength returns how long a step takes that confirms a result. It is longer than any other.
+func (c Config) confirmLength() time.Duration { return c.For / 4 }
+
+// confirm decides what follows from a result of the short steps, and from the long ones that have tested it. A target
+// with a buffer or a token bucket takes more for some seconds than it can sustain, so no rate is reported unless the
+// lower end of its interval has held in a long step.
+func confirm(c Config, found Decision, tests []Step, left time.Duration) Decision {
+	next := found
+	next.State, next.Rate, next.Confirms = Searching, max(found.Low, c.Lowest), true
+	_, next.WarmUp = c.lengths(true, next.Rate)
+	next.Length = c.confirmLength()
+	if len(tests) == 0 {
+		return next
+	}
+	for _, s := range tests {
+		switch {
+		case s.Holds():
+			found.Estimate = next.Estimate
+			return found
+		case !s.Late:
+			found.State, next.Rate = Found, max(afterFailure*s.Rate, c.Lowest)
+			next.Estimate = Estimate{Rate: next.Rate, Low: next.Rate, High: s.Rate}
+		}
+	}
+	if left < next.Length {
+		return Decision{State: Unconfirmed, Estimate: Estimate{High: tests[len(tests)-1].Rate}}
+	}
+	return next
+}

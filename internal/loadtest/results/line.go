@@ -1,0 +1,22 @@
+package results
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+// ciCommand matches a line that GitHub Actions would execute, such as "::error::text".
+var ciCommand = regexp.MustCompile(`^(\s*):(:.*::)`)
+
+// OneLine returns a name or a message that others have chosen, so that it can be printed within a line or at its
+// beginning: it cannot start another line, or be taken for a command to a CI system.
+func OneLine(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) {
+			return '\ufffd'
+		}
+		return r
+	}, text)
+	return ciCommand.ReplaceAllString(text, "${1}\ufffd$2")
+}

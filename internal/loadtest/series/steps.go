@@ -1,0 +1,74 @@
+package series
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// activity is the first and the last window in which a step of a workflow has sent.
+type activity struct {
+	first, last int64
+	exact       bool // its workers report when it sends; otherwise the windows are those in which it has ended
+}
+
+// noteSteps records in which window the steps of a part were active.
+func (r *Recorder) noteSteps(k int64, p *stats.Part) {
+	for i := range p.Tally.Steps {
+		at, sends := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started > 0
+		switch a, known := r.steps[at]; {
+		case !known:
+			r.steps[at] = activity{k, k, sends}
+		case sends || !a.exact:
+			r.steps[at] = activity{min(a.first, k), max(a.last, k), sends}
+		}
+	}
+}
+
+// StepSpan is like Span for the requests of one step. A step sends for as long as iterations begin, or longer if they
+// are slowed down on their way to it. The time of the steps before and after it does not count.
+func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	begin, end := time.Duration(math.MaxInt64), time.Duration(0)
+	for at, a := range r.steps {
+		if at.step != step || workflow != "" && at.workflow != workflow {
+			continue
+		}
+		from, to := r.due(at.workflow, false)
+		length := max(to-from, r.since(a.last)-r.since(a.first))
+		from += r.since(a.first) - r.since(r.started[at.workflow])
+		begin, end = min(begin, from), max(end, from+length)
+	}
+	if end == 0 { // no window has the step
+		begin, end = r.due(workflow, true)
+	}
+	if !r.completed && r.table != nil {
+		end = min(end, r.newest())
+	}
+	return max(0, end-max(begin, without))
+}
+
+// IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has that, but not the step.
+func (r *Recorder) IsPooled(workflow, step string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, hasOthers := r.steps[place{workflow: workflow, step: stats.OtherSteps}]
+	_, hasStep := r.steps[place{workflow: workflow, step: step}]
+	return hasOthers && !hasStep
+}
+
+// addSteps adds steps name by name. Unlike Steps.Merge it keeps every name, since they may be of several workflows.
+func addSteps(sum, more stats.Steps) stats.Steps {
+	for i := range more {
+		at := slices.IndexFunc(sum, func(s stats.Step) bool { return s.Name == more[i].Name })
+		if at < 0 {
+			at, sum = len(sum), append(sum, stats.Step{Name: more[i].Name})
+		}
+		one := sum[at : at+1]
+		one.Merge(more[i : i+1])
+	}
+	return sum
+}
