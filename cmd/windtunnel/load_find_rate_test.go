@@ -26,7 +26,7 @@ func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 		{[]string{"p99 < 1s and requests > 5"}, "requests > 5 depends on the rate and the length of a step"},
 		{[]string{"p99 < 1s or abort"}, "leave out abort"},
 		{[]string{"p99{login} < 1s"}, "there is no workflow login"},
-		{[]string{"p99 < 1s", "--users", "5"}, "has users, who wait for their answers"},
+		{[]string{"p99 < 1s", "--users", "5"}, "has users, who wait for their responses"},
 		{[]string{"p99 < 1s", "--for", "5s"}, "takes 20s or longer"},
 		{[]string{"p99 < 1s", "--threshold", "p50 < 1s"}, "joined by and"},
 		{[]string{"p99 < 1s", "--key", "a"}, "each step is a job of its own"},

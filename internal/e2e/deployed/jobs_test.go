@@ -50,7 +50,7 @@ func TestWhatClientsDoWithJobs(t *testing.T) {
 	// A gate that does not answer cannot confirm a cancellation, but the user does not have to wait for it.
 	job = f.run(steady(time.Hour, "dc-a")).loaded()
 	f.nodes["gate"].Pause()
-	f.await(job.interrupt().Node, "(?s)interrupt again to stop waiting.*no answer from the gate")
+	f.await(job.interrupt().Node, "(?s)interrupt again to stop waiting.*no (answer|response) from the gate")
 	job.interrupt().ends(exitcode.Cancelled, "may still be running")
 }
 

@@ -27,7 +27,7 @@ func highest(b *strings.Builder, h *results.HighestRate) {
 		})
 	}
 	if len(table) > 0 {
-		Table(b, []string{"", "rate", "answered", "p50", "p99", "errors", ""}, table)
+		Table(b, []string{"", "rate", "responses", "p50", "p99", "errors", ""}, table)
 	}
 	b.WriteString("The step that held nearest to it:\n\n")
 }

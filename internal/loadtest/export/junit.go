@@ -20,7 +20,7 @@ func JUnit(d *results.Document) ([]byte, error) {
 		}
 	}
 	run := junit.Case{Class: class, Name: "run", Out: fmt.Sprintf(
-		"%d of %d requests sent, %d ok, %d failed, %d no answer", d.Requests, d.Planned, d.OK, d.Failed, d.Unknown)}
+		"%d of %d requests sent, %d ok, %d failed, %d no response", d.Requests, d.Planned, d.OK, d.Failed, d.Unknown)}
 	crossed := false
 	for _, t := range d.Thresholds {
 		crossed = crossed || t.Crossed

@@ -23,7 +23,7 @@ func Markdown(d *results.Document) ([]byte, error) {
 	}
 	highest(&b, d.HighestRate)
 	thresholds(&b, d.Thresholds)
-	Table(&b, []string{"", "planned", "sent", "ok", "failed", "no answer", "p50", "p95", "p99", "max"}, rows(d))
+	Table(&b, []string{"", "planned", "sent", "ok", "failed", "no response", "p50", "p95", "p99", "max"}, rows(d))
 	notes(&b, d)
 	phases(&b, d.PhasesInOrder())
 	causes(&b, d.Causes)
@@ -105,7 +105,7 @@ func notes(b *strings.Builder, d *results.Document) {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if d.Throughput > 0 {
-		add("%.4g requests a second were sent, %.4g were answered.", d.Rate, d.Throughput)
+		add("%.4g requests a second were sent, %.4g got a response.", d.Rate, d.Throughput)
 	}
 	if d.Interrupted > 0 {
 		add("%d were in flight when the load was stopped; they are no errors.", d.Interrupted)

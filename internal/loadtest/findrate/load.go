@@ -26,7 +26,7 @@ func NewLoad(spec protocol.JobSpec) (*Load, error) {
 	for i := range spec.Workflows {
 		w := &spec.Workflows[i]
 		if w.Plan.Closed {
-			return nil, fmt.Errorf("workflow %s has users, who wait for their answers: a slow target gets fewer "+
+			return nil, fmt.Errorf("workflow %s has users, who wait for their responses: a slow target gets fewer "+
 				"requests, so no rate is too high. Give it a rate", w.Name)
 		}
 		if len(w.After) > 0 {

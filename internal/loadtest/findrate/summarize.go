@@ -33,7 +33,7 @@ func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 	if next := above(h); next != nil {
 		h.Reason = fmt.Sprintf("at %s: %s", results.PerSecond(next.Rate), next.Reason)
 		if next.Result == results.StepExceeds && next.Requests > 50 && next.Answered < 0.95*next.Rate {
-			h.Reason += fmt.Sprintf("; the target answered %s", results.PerSecond(next.Answered))
+			h.Reason += fmt.Sprintf("; the target responded to %s", results.PerSecond(next.Answered))
 		}
 		h.Reason += processors(next)
 	}
@@ -63,7 +63,7 @@ func processors(s *results.RateStep) string {
 	case s.Result != results.StepLate || s.Processors == 0:
 		return ""
 	case s.Processors > 0.7:
-		return fmt.Sprintf("; it used %.0f %% of this machine's processors", 100*s.Processors)
+		return fmt.Sprintf("; it used %.0f %% of this machine's CPU time", 100*s.Processors)
 	}
-	return fmt.Sprintf("; it got only %.0f %% of this machine's processors", 100*s.Processors)
+	return fmt.Sprintf("; it got only %.0f %% of this machine's CPU time", 100*s.Processors)
 }

@@ -54,7 +54,7 @@ type stepList []yamlfile.Node
 var stepKeys = func() []key[workflow] {
 	keys := []key[workflow]{{
 		name: "pause", to: func(w *workflow) any { return pause{&w.pause, &w.spread} }, example: "1s..3s",
-		without: "none", bounds: "at most 10m", text: "time after the answer, before the next step",
+		without: "none", bounds: "at most 10m", text: "time after the response, before the next step",
 	}, {
 		name: "once", to: func(w *workflow) any { return &w.once }, example: "true", def: "false",
 		text: "each of the users takes the step only once",

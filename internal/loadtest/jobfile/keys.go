@@ -120,10 +120,10 @@ var verdictKeys = []key[Job]{
 		text: "conditions that must hold; also as a list without require",
 	}, {
 		name: "thresholds.failed", to: func(j *Job) any { return &j.Thresholds.Failed }, example: "1%", def: "100%",
-		bounds: shares, text: "requests that failed or had no answer",
+		bounds: shares, text: "requests that failed or had no response",
 	}, {
 		name: "thresholds.not_started", to: func(j *Job) any { return &j.Thresholds.NotStarted }, example: "0.1%",
-		def: "1%", bounds: shares, text: "never sent: too many were still waiting for an answer",
+		def: "1%", bounds: shares, text: "never sent: too many were still waiting for a response",
 	}, {
 		name: "thresholds.worker_lost", to: func(j *Job) any { return &j.Thresholds.WorkerLost }, example: "0%",
 		def: "1%", bounds: shares, text: "never sent: their worker was lost, or never started them",
@@ -167,11 +167,11 @@ var loadKeys = []key[workflow]{
 	}, {
 		name: "users", to: func(w *workflow) any { return (*users)(&w.Plan) }, example: "20",
 		without: "requests are sent at a rate", bounds: upTo(load.MaxUsers, ""),
-		text: "instead of rate: each waits for its answer",
+		text: "instead of rate: each waits for its response",
 	}, {
 		name: "pause", to: func(w *workflow) any { return pause{&w.Plan.Pause, &w.Plan.Spread} }, example: "1s..3s",
 		without: "none", bounds: "0s to " + jobspec.FormatDuration(load.MaxUserPause),
-		text: "of each of the users, after an answer; at random, or always 1s",
+		text: "of each of the users, after a response; at random, or always 1s",
 	}, {
 		name: "iterations", to: func(w *workflow) any { return &w.Plan.Iterations }, example: "100",
 		without: "as many as the duration allows", text: "of each of the users, which then ends",
@@ -235,11 +235,11 @@ var requestKeys = []key[workflow]{
 		example: "secret", without: "none", text: "token for bearer authentication",
 	}, {
 		name: "http.compressed", to: func(w *workflow) any { return (*compressed)(&w.Target) }, example: "true",
-		def: "", without: "`false`", text: "accept compressed answers, as browsers do",
+		def: "", without: "`false`", text: "accept compressed responses, as browsers do",
 	}, {
 		name: "http.timeout", to: func(w *workflow) any { return &w.Target.Timeout }, example: "2s",
 		def: "10s", bounds: "1ms to " + jobspec.FormatDuration(load.MaxTimeout),
-		text: "from the send to the last byte of the answer",
+		text: "from the send to the last byte of the response",
 	}, {
 		name: "http.redirects", to: func(w *workflow) any { return &w.Target.Redirects }, example: "5", def: "0",
 		bounds: fmt.Sprintf("0 to %d", load.MaxRedirects), text: "how many to follow; 10 with redirect_hosts",
@@ -250,7 +250,7 @@ var requestKeys = []key[workflow]{
 	}, {
 		name: "http.retries", to: func(w *workflow) any { return &w.Target.Retries }, example: "3", def: "0",
 		bounds: fmt.Sprintf("0 to %d", load.MaxRetries),
-		text:   "how often to try again after no answer, 429, 502, 503 or 504",
+		text:   "how often to try again after no response, 429, 502, 503 or 504",
 	}, {
 		name: "http.resolve", to: func(w *workflow) any { return (*hosts)(&w.Target.Resolve) },
 		example: "['shop.example:443:10.0.0.7']", without: "as names resolve", bounds: upTo(load.MaxHosts, ""),

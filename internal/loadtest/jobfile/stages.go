@@ -235,7 +235,7 @@ func (r *reader) checkPlan(at string, n yamlfile.Node, w *workflow) error {
 	if path := join(at, "users"); r.has(path) {
 		for _, name := range []string{"rate", "stages", "arrivals"} {
 			if other := join(at, name); r.has(other) {
-				return r.nodes[other].Errorf(other, "leave it out: users wait for their answers")
+				return r.nodes[other].Errorf(other, "leave it out: users wait for their responses")
 			}
 		}
 		path := join(at, "duration")

@@ -16,7 +16,7 @@ func TestFoldBreaksLinesBetweenCellsOrWords(t *testing.T) {
 			"      36 x status 503\n",
 		"  closed model  5 users for 2s, each pauses 100ms; a slow target": "  closed model  5 users for 2s, each " +
 			"pauses 100ms;\n      a slow target",
-		"no answer from " + url + " yet\n": "no answer from\n    " + url + "\n    yet\n",
+		"no response from " + url + " yet\n": "no response from\n    " + url + "\n    yet\n",
 	} {
 		require.Equal(t, want, Fold(text, 50))
 		require.Equal(t, text, Fold(text, 0))

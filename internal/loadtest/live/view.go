@@ -71,7 +71,7 @@ func (v *View) headline(width int) string {
 		state = "waiting for the gate"
 	}
 	if v.Silence >= silent {
-		state, colour = fmt.Sprintf("no answer from the gate for %v", v.Silence.Round(time.Second)), yellow
+		state, colour = fmt.Sprintf("no response from the gate for %v", v.Silence.Round(time.Second)), yellow
 	}
 	end := fmt.Sprintf("%s  %v", state, v.Elapsed.Round(time.Second))
 	if columns(end)+4 > width {
@@ -95,7 +95,7 @@ func (v *View) progress(width int) string {
 		return text(fmt.Sprintf("%d requests sent before the pause", t.Sent()), width)
 	}
 	if planned == 0 { // not known in a closed model
-		return text(outcome.Sent(v.Status)+" requests sent; how many there will be depends on the answers", width)
+		return text(outcome.Sent(v.Status)+" requests sent; how many there will be depends on the responses", width)
 	}
 	done := t.Sent() + t.NotSentTotal()
 	share := float64(done) / float64(max(1, planned))
@@ -148,7 +148,7 @@ func (v *View) rates(points []series.Point, width int) []string {
 	}
 	return append([]string{
 		padded("sent", labelSize) + paint(cyan, bars(sent, highest, size)) + "  " + rate,
-		padded("answers", labelSize) + paint(cyan, bars(answered, highest, size)) +
+		padded("replies", labelSize) + paint(cyan, bars(answered, highest, size)) +
 			fmt.Sprintf("  %.0f/s", answered[last]),
 		padded("errors", labelSize) + paint(red, bars(errors, highest, size)) + "  " + paint(colour, problems),
 	}, causes...)

@@ -79,7 +79,7 @@ func TestViewOfAJobWithoutMeasurements(t *testing.T) {
 	v := &View{Name: "j", Status: protocol.JobStatus{State: protocol.JobQueued, Place: 3}}
 	require.Contains(t, v.Lines(80, 24, false)[1], "j  queued, place 3 in the queue")
 	v.Silence = 12 * time.Second
-	require.Contains(t, v.Lines(80, 24, false)[1], "no answer from the gate for 12s")
+	require.Contains(t, v.Lines(80, 24, false)[1], "no response from the gate for 12s")
 }
 
 // A name may be anything that a JSON file can hold.

@@ -56,7 +56,7 @@ var (
 		"number.", nil}
 
 	jobRequests = Metric{"windtunnel_job_requests_total", "Requests of a job, by how they ended: ok, failed, " +
-		"unknown (no answer), interrupted (in flight when the load was stopped), not_sent.",
+		"unknown (no response), interrupted (in flight when the load was stopped), not_sent.",
 		[]string{"job", "name", "outcome"}}
 	jobPlanned = Metric{"windtunnel_job_planned_requests", "Requests in the whole plan of a job, if that " +
 		"is known; of steps, if all succeed.",
@@ -94,7 +94,7 @@ var (
 	managerFree  = Metric{"windtunnel_manager_free_cores", "Cores that no load uses.", nil}
 
 	workerRequests = Metric{"windtunnel_worker_requests_total", "Requests of a worker since it started, by how " +
-		"they ended: ok, failed, unknown (no answer), interrupted, not_sent.", []string{"outcome"}}
+		"they ended: ok, failed, unknown (no response), interrupted, not_sent.", []string{"outcome"}}
 )
 
 func (m Metric) desc() *prometheus.Desc { return m.with(nil).Desc }

@@ -33,7 +33,7 @@ type Metric struct {
 
 var (
 	requests = Metric{"windtunnel.job.requests", "{request}", []string{"outcome"},
-		"Requests by how they ended: ok, failed, unknown (no answer), interrupted (in flight when the load was " +
+		"Requests by how they ended: ok, failed, unknown (no response), interrupted (in flight when the load was " +
 			"stopped), not_sent."}
 	iterations = Metric{"windtunnel.job.iterations", "{iteration}", []string{"outcome"},
 		"The same for iterations, if these send several requests."}

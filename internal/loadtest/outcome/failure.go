@@ -47,16 +47,16 @@ func Failures(d *results.Document, failures []results.Failure) string {
 			Duration(time.Duration(f.TookMS*float64(time.Millisecond))), f.At.Format("15:04:05.000"), f.Text())
 		switch {
 		case f.Answer == nil:
-			fmt.Fprintf(&b, "  no answer%s\n", because(f.Error))
+			fmt.Fprintf(&b, "  no response%s\n", because(f.Error))
 		case f.Error != "":
 			fmt.Fprintf(&b, "  %s\n", results.OneLine(f.Error))
 		}
 	}
 	switch {
 	case b.Len() > 0:
-		return "\nfailed requests with their answers\n" + b.String()
+		return "\nfailed requests with their responses\n" + b.String()
 	case d.Failed+d.Unknown > 0:
-		return "\nno failed request was recorded with its answer\n"
+		return "\nno failed request was recorded with its response\n"
 	}
 	return "\nno request failed\n"
 }

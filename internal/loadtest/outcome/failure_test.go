@@ -33,7 +33,7 @@ func TestFailedRequestsAreShownAsOneReadsHTTP(t *testing.T) {
 	}}
 	document := end.Document()
 	require.Equal(t, `
-failed requests with their answers
+failed requests with their responses
 
 buy login: status 401, after 12ms, at 09:30:01.005
   > POST http://a/login
@@ -49,6 +49,6 @@ buy login: status 401, after 12ms, at 09:30:01.005
 
 buy: connection refused, after 1.00s, at 09:30:02.005
   > GET http://a/
-  no answer: dial tcp: refused
+  no response: dial tcp: refused
 `, outcome.Failures(document, document.Failures))
 }

@@ -92,7 +92,7 @@ func (e *Ending) highest(b *strings.Builder) {
 
 // RateStepHeader returns the header for lines of RateStepLine.
 func RateStepHeader() string {
-	return fmt.Sprintf("%-2s%9s%10s%9s%9s%8s", "", "rate", "answered", "p50", "p99", "errors")
+	return fmt.Sprintf("%-2s%9s%10s%9s%9s%8s", "", "rate", "responses", "p50", "p99", "errors")
 }
 
 // RateStepLine returns a step of a search as a line, whose first character says whether its rate holds.

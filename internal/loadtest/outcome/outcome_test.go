@@ -307,11 +307,11 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 	})
 	e := Ending{Result: r, Status: skipping()}
 	require.Contains(t, e.Summary(false), `
-  workflow   state      sent  ok  failed  no answer  p50   p99
-  wf         COMPLETED  96    90  6       0          48ms  96ms  4 x connection refused, 2 x status 503
-    in dc-a  COMPLETED  96    90  6       0                      4 x connection refused, 2 x status 503
-    in dc-b  STOPPED    1     1   0       0                      stopped
-  browse     SKIPPED                                             login did not complete
+  workflow   state      sent  ok  failed  no response  p50   p99
+  wf         COMPLETED  96    90  6       0            48ms  96ms  4 x connection refused, 2 x status 503
+    in dc-a  COMPLETED  96    90  6       0                        4 x connection refused, 2 x status 503
+    in dc-b  STOPPED    1     1   0       0                        stopped
+  browse     SKIPPED                                               login did not complete
 
   the deadline was extended by 45s
 `)

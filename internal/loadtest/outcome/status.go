@@ -67,7 +67,7 @@ func Problems(s protocol.JobStatus) string {
 	counts, causes, _ := s.InRequests()
 	text := fmt.Sprintf("%d failed", counts.Failed)
 	if counts.Unknown > 0 {
-		text += fmt.Sprintf(", %d without answer", counts.Unknown)
+		text += fmt.Sprintf(", %d without a response", counts.Unknown)
 	}
 	if n := counts.NotSentTotal(); n > 0 {
 		text += fmt.Sprintf(", %d not sent", n)

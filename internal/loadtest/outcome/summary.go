@@ -80,7 +80,7 @@ func (e *Ending) requests(b *strings.Builder) {
 	}
 	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rate)
 	if throughput > 0 {
-		fmt.Fprintf(b, "  %-16s %s answered\n", "throughput", results.RateText(throughput))
+		fmt.Fprintf(b, "  %-16s %s with a response\n", "throughput", results.RateText(throughput))
 	}
 	e.changes(b)
 	for _, plan := range e.Plan {
@@ -95,7 +95,7 @@ func (e *Ending) requests(b *strings.Builder) {
 		outcome stats.Outcome
 		n       uint64
 	}{
-		{"ok", stats.OK, n.OK}, {"failed", stats.Failed, n.Failed}, {"no answer", stats.Unknown, n.Unknown},
+		{"ok", stats.OK, n.OK}, {"failed", stats.Failed, n.Failed}, {"no response", stats.Unknown, n.Unknown},
 	} {
 		if row.n > 0 || row.outcome != stats.Unknown {
 			fmt.Fprintf(b, "  %-16s %d%s\n", row.name, row.n, shareOf(row.n, n.Measured()))
@@ -173,7 +173,7 @@ func (e *Ending) reasonText(r stats.Reason) string {
 	case stats.NotStarted:
 		return "too many requests were in flight already"
 	case stats.CutOff:
-		return "the worker stopped, because its manager did not answer"
+		return "the worker stopped, because its manager did not respond"
 	case stats.Cancelled:
 		if len(e.Status.Changes) > 0 {
 			return "the job ended first, or a change of the load reached their worker too late"
@@ -284,7 +284,7 @@ func (e *Ending) workflows(b *strings.Builder, verbose bool) {
 	}
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "  workflow\tstate\tsent\tok\tfailed\tno answer\tp50\tp99\t")
+	fmt.Fprintln(table, "  workflow\tstate\tsent\tok\tfailed\tno response\tp50\tp99\t")
 	for _, end := range ends {
 		w := e.resultOf(end.name)
 		if w == nil {

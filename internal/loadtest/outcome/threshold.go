@@ -66,7 +66,7 @@ func shares(r *protocol.JobResult, t jobfile.Thresholds) []results.Threshold {
 	return []results.Threshold{
 		share(r, "unwindowed", t.Unwindowed, r.Unwindowed.Measured(), late),
 		share(r, "not_started", t.NotStarted, notSent[stats.NotStarted],
-			"too many requests were waiting for an answer: others were not sent"),
+			"too many requests were waiting for a response: others were not sent"),
 		shareOfPlanned("failed", t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
 			"too many requests failed"),
 		{

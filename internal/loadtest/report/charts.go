@@ -100,7 +100,7 @@ func total(points []series.Point, count func(*series.Point) uint64) (sum uint64)
 func rateChart(d *results.Document) chart {
 	s := d.Series
 	c := chart{Title: "Requests per second", Lines: []line{{
-		Name: "answered", Class: "c2", values: rates(s, s.Points, answered), Rest: "avg " + number(d.Throughput),
+		Name: "responses", Class: "c2", values: rates(s, s.Points, answered), Rest: "avg " + number(d.Throughput),
 	}}}
 	if d.Throughput == 0 {
 		c.Lines[0].Rest = "avg " + mean(d, total(s.Points, answered))
@@ -211,7 +211,7 @@ func errorChart(s *series.Series) chart {
 	})
 	if len(causes) == 0 && total(s.Points, errored) > 0 {
 		c.Lines = append(c.Lines, line{
-			Name: "failed or without answer", Class: "e1", values: rates(s, s.Points, errored),
+			Name: "failed or without a response", Class: "e1", values: rates(s, s.Points, errored),
 			Rest: "total " + grouped(total(s.Points, errored)),
 		})
 	}

@@ -203,7 +203,7 @@ func tilesOf(d *results.Document) []tile {
 		out = append(out, tile{"Rate", rate + "/s", "sent", ""})
 	}
 	if d.Throughput > 0 {
-		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "answered", ""})
+		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "responses", ""})
 	}
 	return append(out,
 		tile{"Errors", share(bad, d.Requests-min(d.Requests, d.Interrupted)), grouped(bad) + " requests", class},
@@ -266,14 +266,14 @@ func endingsOf(d *results.Document) (out []ending) {
 		}
 	}
 	for _, e := range []ending{
-		{"ok", "good", d.OK, nil}, {"failed", "bad", d.Failed, nil}, {"no answer", "warn", d.Unknown, nil},
+		{"ok", "good", d.OK, nil}, {"failed", "bad", d.Failed, nil}, {"no response", "warn", d.Unknown, nil},
 		{"interrupted", "none", d.Interrupted, nil}, notSent,
 	} {
 		if e.Count == 0 {
 			continue
 		}
 		for _, c := range d.Causes {
-			name := map[string]string{"unknown": "no answer", "not_sent": "not sent"}[c.Outcome]
+			name := map[string]string{"unknown": "no response", "not_sent": "not sent"}[c.Outcome]
 			if name == e.Name || c.Outcome == e.Name {
 				e.Causes = append(e.Causes, c)
 			}

@@ -169,7 +169,7 @@ func finish(d *results.Document, s *series.Series) {
 		{Outcome: "failed", Status: 503, Cause: "status 503", Count: d.Failed},
 		{
 			Outcome: "unknown", Cause: "timeout after 1s", Count: d.Unknown,
-			Example: "no answer from shop.example:443 within 1s",
+			Example: "no response from shop.example:443 within 1s",
 		},
 	}
 	d.Thresholds = []results.Threshold{

@@ -34,9 +34,9 @@ type Document struct {
 
 	Planned  uint64 `json:"planned" jsonschema:"requests: ok + failed + unknown + interrupted + not sent"`
 	Requests uint64 `json:"requests" jsonschema:"sent: ok + failed + unknown + interrupted"`
-	OK       uint64 `json:"ok" jsonschema:"answered with a status under 400"`
-	Failed   uint64 `json:"failed" jsonschema:"answered otherwise, or no connection could be made"`
-	Unknown  uint64 `json:"unknown" jsonschema:"sent, without an answer"`
+	OK       uint64 `json:"ok" jsonschema:"with a status under 400"`
+	Failed   uint64 `json:"failed" jsonschema:"with another response, or no connection could be made"`
+	Unknown  uint64 `json:"unknown" jsonschema:"sent, without a response"`
 	// Interrupted requests are no errors.
 	Interrupted uint64            `json:"interrupted,omitempty" jsonschema:"in flight when the load was stopped"`
 	NotSent     map[string]uint64 `json:"not_sent" jsonschema:"by reason"`
@@ -45,7 +45,7 @@ type Document struct {
 	Causes      []Cause           `json:"causes" jsonschema:"how requests ended, the most frequent first"`
 	Traffic
 	Iterations *Iterations `json:"iterations,omitempty" jsonschema:"of workflows in which users send several requests"`
-	Throughput float64     `json:"throughput,omitempty" jsonschema:"answers per second, while load was due"`
+	Throughput float64     `json:"throughput,omitempty" jsonschema:"responses per second, while load was due"`
 	Rate       float64     `json:"rate,omitempty" jsonschema:"requests sent per second, while load was due"`
 	ElapsedMS  float64     `json:"elapsed_ms" jsonschema:"since the job was accepted"`
 	Extended   float64     `json:"extended_ms" jsonschema:"by how much the deadline was extended"`
@@ -64,7 +64,7 @@ type Document struct {
 	Lost           []Lost      `json:"lost" jsonschema:"workers that were lost"`
 	Workflows      []Workflow  `json:"workflows"`
 	Thresholds     []Threshold `json:"thresholds"`
-	Failures       []Failure   `json:"failures,omitempty" jsonschema:"the first of each cause, with answers"`
+	Failures       []Failure   `json:"failures,omitempty" jsonschema:"the first of each cause, with responses"`
 	Duplicates     uint64      `json:"duplicate_results" jsonschema:"reported twice, and counted once"`
 	Conflicts      uint64      `json:"conflicting_results" jsonschema:"results that contradicted an earlier one"`
 
@@ -77,7 +77,7 @@ type Document struct {
 type Plan struct {
 	Workflow   string `json:"workflow"`
 	Load       string `json:"load" jsonschema:"such as 100/s for 30s"`
-	Closed     bool   `json:"closed,omitempty" jsonschema:"users wait for their answers, so a slow target gets fewer"`
+	Closed     bool   `json:"closed,omitempty" jsonschema:"users wait for their responses, so a slow target gets fewer"`
 	Method     string `json:"method,omitempty"`
 	URL        string `json:"url,omitempty" jsonschema:"without credentials and query"`
 	Planned    uint64 `json:"planned" jsonschema:"number of requests, or of iterations"`
@@ -93,7 +93,7 @@ type Iterations struct {
 	Planned     uint64            `json:"planned"`
 	OK          uint64            `json:"ok"`
 	Failed      uint64            `json:"failed" jsonschema:"ended by a step that failed"`
-	Unknown     uint64            `json:"unknown" jsonschema:"ended by a request without an answer"`
+	Unknown     uint64            `json:"unknown" jsonschema:"ended by a request without a response"`
 	Interrupted uint64            `json:"interrupted,omitempty" jsonschema:"under way when the load was stopped"`
 	NotSent     map[string]uint64 `json:"not_sent" jsonschema:"without a request, by reason"`
 	Duration    Quantiles         `json:"duration" jsonschema:"with pauses, from the planned start"`
@@ -104,7 +104,7 @@ type Iterations struct {
 // Cause is one way in which requests ended.
 type Cause struct {
 	Outcome string `json:"outcome" jsonschema:"ok, failed, unknown, interrupted or not_sent"`
-	Status  uint16 `json:"status,omitempty" jsonschema:"of the answers"`
+	Status  uint16 `json:"status,omitempty" jsonschema:"of the responses"`
 	Cause   string `json:"cause" jsonschema:"such as: connection refused"`
 	Count   uint64 `json:"count"`
 	Example string `json:"example,omitempty" jsonschema:"the text of one of the errors"`

@@ -40,7 +40,7 @@ type RateStep struct {
 	P99      *float64 `json:"p99_ms"`
 	DelayP99 *float64 `json:"send_lag_p99_ms" jsonschema:"generator delay"`
 	// Processors is 0 if it is not known, as on a cluster.
-	Processors float64 `json:"processors,omitempty" jsonschema:"share of this machine's that windtunnel used, 0 to 1"`
+	Processors float64 `json:"processors,omitempty" jsonschema:"share of this machine's CPU time that was used, 0 to 1"`
 
 	Result string `json:"result" jsonschema:"holds, exceeds, or late: the load generator was"`
 	Reason string `json:"reason,omitempty" jsonschema:"why it does not hold"`

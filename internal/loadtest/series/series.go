@@ -36,7 +36,7 @@ type Point struct {
 	Answered    uint64  `json:"answered,omitempty" jsonschema:"ended in this step: ok + failed"`
 	OK          uint64  `json:"ok" jsonschema:"ended in this step, as all below"`
 	Failed      uint64  `json:"failed"`
-	Unknown     uint64  `json:"unknown" jsonschema:"without an answer"`
+	Unknown     uint64  `json:"unknown" jsonschema:"without a response"`
 	Interrupted uint64  `json:"interrupted,omitempty" jsonschema:"in flight when the load was stopped"`
 	NotSent     uint64  `json:"not_sent"`
 	Iterations  uint64  `json:"iterations,omitempty" jsonschema:"ended in this step; see iterations"`

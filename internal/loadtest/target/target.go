@@ -44,7 +44,7 @@ func (c Config) validate() error {
 	case c.JSON != "" && !json.Valid([]byte(c.JSON)):
 		return fmt.Errorf("target: json: %q: must be JSON", c.JSON)
 	case c.JSON != "" && c.Shop:
-		return fmt.Errorf("target: json: the shop has answers of its own: leave out one of the two")
+		return fmt.Errorf("target: json: the shop has responses of its own: leave out one of the two")
 	case c.Every != 0 && (c.Every < 10*time.Millisecond || c.Every > time.Minute):
 		return fmt.Errorf("target: every: %v: must be 0 (1s), or 10ms to 1m", c.Every)
 	case c.Drain < 0 || c.Drain > time.Minute:

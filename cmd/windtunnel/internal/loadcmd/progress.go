@@ -163,7 +163,7 @@ func (p *progress) tick(now time.Time, silence time.Duration) {
 		if silent {
 			p.console.sayf("%s\n", p.whySilent(silence))
 		} else {
-			p.console.sayf("the gate answers again\n")
+			p.console.sayf("the gate responds again\n")
 		}
 	}
 	if p.at.IsZero() || silence >= staleAfter {
@@ -190,7 +190,7 @@ func (p *progress) whySilent(silence time.Duration) string {
 			return fmt.Sprintf("the gate cannot continue at the moment: %s; still trying", role.Reason(err))
 		}
 	}
-	return fmt.Sprintf("no answer from the gate for %v; still trying", silence.Round(time.Second))
+	return fmt.Sprintf("no response from the gate for %v; still trying", silence.Round(time.Second))
 }
 
 // draw shows the job on the screen, if there is one.
@@ -216,7 +216,7 @@ func (p *progress) line(elapsed time.Duration) {
 	counts, _, _ := p.status.InRequests()
 	sent, rate, answered, p50, p99 := max(p.sent, counts.Started, counts.Sent()), "", "", "", ""
 	if p.elapsed == 0 {
-		p.console.sayf(lineFormat, "time", "sent", "rate", "answered", "p50", "p99", "errors")
+		p.console.sayf(lineFormat, "time", "sent", "rate", "responses", "p50", "p99", "errors")
 	} else if elapsed > p.elapsed {
 		seconds := (elapsed - p.elapsed).Seconds()
 		rate = fmt.Sprintf("%.0f/s", float64(sent-p.sent)/seconds)

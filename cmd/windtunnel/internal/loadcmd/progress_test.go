@@ -34,7 +34,7 @@ func TestTextOfUsersDoesNotControlTheTerminal(t *testing.T) {
 	newProgress(c, "j1", nil).update(protocol.JobStatus{
 		Job: "j1", State: protocol.JobRunning, Message: "\x1b[2J\x1b]0;title\a\u009b1A é\tdone",
 	}, time.Now())
-	require.Equal(t, "job j1 RUNNING: \ufffd[2J\ufffd]0;title\ufffd\ufffd1A é\tdone\n", out.String())
+	require.Equal(t, "job j1 RUNNING: \ufffd[2J\ufffd]0;title\ufffd\ufffd1A é\ufffddone\n", out.String())
 	c.Problem(errors.New("two\nlines\x1b[2J"))
 	require.Equal(t, "windtunnel: two\nlines\ufffd[2J\n", problems.String())
 }

@@ -29,7 +29,7 @@ import (
 type RunCommand struct {
 	Job     string        `arg:"" optional:"" help:"Job file (YAML or JSON); - for standard input. Or a URL."`
 	Gate    string        `help:"Address of a gate; without it, a cluster runs here." placeholder:"HOST:PORT"`
-	Once    bool          `env:"-" help:"A try: send each workflow once, and print requests and answers."`
+	Once    bool          `env:"-" help:"Dry run: send each workflow once, and print requests and responses."`
 	Detach  bool          `help:"Submit the job to the gate, print its id and leave it running."`
 	Report  string        `help:"Write what a built-in target received to this file, or -." placeholder:"FILE"`
 	Key     string        `help:"Idempotency key: the same key and job twice is one job." placeholder:"TEXT"`
@@ -62,8 +62,8 @@ type requestFlags struct {
 	For        string   `env:"-" placeholder:"10s" help:"For how long; 10s if left out."`
 	Stages     string   `env:"-" placeholder:"0..100/s:30s,100/s:1m" help:"Ramps and steps, instead of a rate."`
 	Arrivals   string   `env:"-" placeholder:"even" help:"Or poisson: at random, like independent users."`
-	Users      string   `env:"-" placeholder:"20" help:"Instead of --rate: users who each wait for their answer."`
-	Pause      string   `env:"-" placeholder:"1s" help:"Of each of the users, after an answer."`
+	Users      string   `env:"-" placeholder:"20" help:"Instead of --rate: users who each wait for their response."`
+	Pause      string   `env:"-" placeholder:"1s" help:"Of each of the users, after a response."`
 	Iterations string   `env:"-" placeholder:"100" help:"Requests of each of the users, who then ends."`
 	Method     string   `env:"-" short:"X" placeholder:"GET" help:"Its method; POST with a body."`
 	Header     []string `env:"-" short:"H" sep:"none" placeholder:"NAME: VALUE" help:"A header; may be repeated."`
@@ -368,7 +368,7 @@ func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.C
 	case errors.Is(err, rpc.Invalid), errors.Is(err, rpc.Conflict):
 		return submitted, exitcode.With(exitcode.Usage, remote.GateFailure(gate, err))
 	case c.Ctx.Err() != nil:
-		return submitted, exitcode.With(exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s answered; "+
+		return submitted, exitcode.With(exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s responded; "+
 			"if it has accepted the job, it cancels it in %v", gate, unattended))
 	}
 	return submitted, exitcode.With(exitcode.NotStarted, remote.GateFailure(gate, err))

@@ -9,12 +9,12 @@ import (
 // httpFlags are the keys of a job file that one request often needs, under the names that curl has for them.
 type httpFlags struct {
 	Expect     string `env:"-" placeholder:"200" help:"Statuses that are OK, like 200 or 2xx,404."`
-	Timeout    string `env:"-" placeholder:"10s" help:"How long to wait for its answer."`
+	Timeout    string `env:"-" placeholder:"10s" help:"How long to wait for its response."`
 	Resolve    string `env:"-" placeholder:"HOST:PORT:ADDRESS" help:"Connect to this address for a host."`
 	Proxy      string `env:"-" short:"x" placeholder:"URL" help:"An HTTP proxy for the requests."`
 	Location   bool   `env:"-" short:"L" help:"Follow redirects, but never to another host."`
 	User       string `env:"-" short:"u" placeholder:"USER:PASSWORD" help:"Basic authentication."`
-	Compressed bool   `env:"-" help:"Accept compressed answers."`
+	Compressed bool   `env:"-" help:"Accept compressed responses."`
 	HTTP       string `env:"-" name:"http" placeholder:"VERSION" help:"1.1 or 2; the target chooses if left out."`
 	Insecure   bool   `env:"-" short:"k" help:"Accept any certificate."`
 	Cacert     string `env:"-" placeholder:"FILE" help:"Certificates to trust."`

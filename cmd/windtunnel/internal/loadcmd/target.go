@@ -21,10 +21,10 @@ import (
 // TargetCommand runs an HTTP server to test against.
 type TargetCommand struct {
 	Listen   string        `help:"Address to listen on, host:port; port 0 for any." default:"127.0.0.1:8080"`
-	Latency  time.Duration `help:"Time from a request to its answer." default:"0s"`
+	Latency  time.Duration `help:"Time from a request to its response." default:"0s"`
 	Parallel int           `help:"Requests that it works on at a time; others wait. 0 for all." default:"0"`
-	Fail     float64       `help:"Share of requests answered with 500, 0 to 1." default:"0"`
-	JSON     string        `help:"Answer with this JSON, such as a login's token, instead of OK." placeholder:"TEXT"`
+	Fail     float64       `help:"Share of requests that get status 500, 0 to 1." default:"0"`
+	JSON     string        `help:"Respond with this JSON, such as a login's token, instead of OK." placeholder:"TEXT"`
 	Shop     bool          `help:"Be a small shop to practise on: login, cart, slow and failing routes."`
 	Report   string        `help:"Write what was received to this file; - for standard output." placeholder:"FILE"`
 

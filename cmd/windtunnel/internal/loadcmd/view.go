@@ -43,7 +43,7 @@ type watchConfig struct {
 // viewFlags are the flags of the commands that show a job until its end.
 type viewFlags struct {
 	Out    string        `help:"Write the result as JSON to this file; - for standard output." placeholder:"FILE"`
-	HTML   string        `help:"Write the result as a page with charts; - for standard output." placeholder:"FILE"`
+	HTML   string        `help:"Write the result as an HTML report; - for standard output." placeholder:"FILE"`
 	Web    string        `help:"Show the job at this address in a browser, too: PORT or HOST:PORT." placeholder:"ADDR"`
 	Lines  bool          `help:"Show progress as lines, as without a terminal."`
 	Settle time.Duration `help:"How long to wait for what is missing in an incomplete result." default:"3s"`
@@ -56,7 +56,7 @@ type viewFlags struct {
 
 	OTLP string `name:"otlp" help:"Send metrics to this OpenTelemetry collector." placeholder:"URL"`
 
-	ShowFailures bool `help:"Show the first failed requests of each cause, with their answers."`
+	ShowFailures bool `help:"Show the first failed requests of each cause, with their responses."`
 	Verbose      bool `short:"v" help:"Show failed requests, all phases, and what is behind the result."`
 	Logs         bool `env:"-" help:"Show the logs of the nodes that this command runs."`
 }
@@ -280,7 +280,7 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 	case v.Verbose:
 		c.Printf("%s", outcome.Failures(document, document.FirstFailures()))
 	case len(document.Failures) > 0:
-		c.Printf("\n  --show-failures prints failed requests with their answers\n")
+		c.Printf("\n  --show-failures prints failed requests with their responses\n")
 	}
 	code := end.ExitCode()
 	for _, err := range end.unwritten {
