@@ -32,10 +32,10 @@ lint: ## the pinned linter
 pictures: ## the report, the live pages and the terminal view in out/pictures, by Chromium: two widths, light and dark
 	go test -count=1 ./internal/loadtest/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
 
-bench: ## the figures of benchmarks/README.md
+bench: ## the figures of docs/reference/performance.md
 	cd benchmarks && go run .
 
-clusters: ## how fast clusters of ordinary programs run, in SPEED (20) runs each; for benchmarks/README.md
+clusters: ## how fast clusters of ordinary programs run, in SPEED (20) runs each; for docs/reference/performance.md
 	go test -count=1 -timeout=0 -v -run '^TestFigures' $(NODES) -runs $(SPEED)
 
 one-hash: ## one seed of three raft servers with power cuts gives one hash: RUNS runs (1000), half of them in BESIDE (/dev/shm)
@@ -59,7 +59,7 @@ score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh
 
-mutants-shrink: ## how small the failures of the scenarios' mutants become; for benchmarks/README.md
+mutants-shrink: ## how small the failures of the scenarios' mutants become; for docs/reference/performance.md
 	go run ./sim/mutate/mutants -bases 1 -shrink 10s \
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
 

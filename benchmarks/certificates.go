@@ -37,7 +37,7 @@ func (c *cluster) settings(role string) (*transport.TLS, error) {
 	return member.TLS(), nil
 }
 
-// byProcessor returns a function that measures the processor time of run instead of its duration.
+// byProcessor returns a function that measures the CPU time of run instead of its duration.
 func byProcessor(run func(int) (time.Duration, error)) func(int) (time.Duration, error) {
 	return func(n int) (time.Duration, error) {
 		began := processorTime()
@@ -46,7 +46,7 @@ func byProcessor(run func(int) (time.Duration, error)) func(int) (time.Duration,
 	}
 }
 
-// measureCertificates compares the processor time of both sides of encrypted connections with that of plain ones.
+// measureCertificates compares the CPU time of both sides of encrypted connections with that of plain ones.
 func measureCertificates(s settings) ([]figure, error) {
 	secured, err := newCluster()
 	if err != nil {
@@ -81,8 +81,8 @@ func measureCertificates(s settings) ([]figure, error) {
 		}
 		ratio := results[1].over(results[0])
 		figures = append(figures, figure{
-			what:  "processor time of " + measured.what + " with certificates, over one without",
-			value: number(ratio) + "×", got: ratio,
+			what:  "CPU time of " + measured.what + " with certificates, over one without",
+			value: number(ratio) + "×",
 		})
 	}
 	return figures, nil

@@ -91,7 +91,7 @@ func measureCluster(s settings) ([]figure, error) {
 		{
 			what: fmt.Sprintf("virtual : real time, a job of %v at %d requests a second",
 				clusterFor, quiet.job.rate),
-			value: number(ratio), goal: atLeast(300, ""), got: ratio,
+			value: number(ratio),
 		},
 		{what: "a step", value: number(run/float64(quiet.steps)/1000) + " µs"},
 		{what: "an event of the trace", value: number(run/float64(quiet.events)/1000) + " µs"},

@@ -26,10 +26,10 @@ func measureCollector(s settings) ([]figure, error) {
 	}
 	bare, sketched, merged, library := results[0], results[1], results[2], results[3]
 	figures := []figure{
-		rate("entries a second a core, without sketches", bare, atLeast(2e6, "")),
-		rate("entries a second a core, with three sketches of 50 buckets", sketched, goal{}),
-		versus(sketched, library, "merging such sketches alone by sketches-go", atMost(1.2, "×")),
-		versus(sketched, merged, "merging them alone by our own code", atMost(1.2, "×")),
+		rate("entries a second a core, without sketches", bare),
+		rate("entries a second a core, with three sketches of 50 buckets", sketched),
+		versus(sketched, library, "merging such sketches alone by sketches-go"),
+		versus(sketched, merged, "merging them alone by our own code"),
 	}
 	results, err = takeTurns(s,
 		contestant{name: "few open", run: func(n int) (time.Duration, error) { return takeOne(n, 10) }},
@@ -39,8 +39,7 @@ func measureCollector(s settings) ([]figure, error) {
 		return nil, err
 	}
 	return append(figures,
-		versus(results[1], results[0], "taking it beside 10 open windows: a closed one beside 4,000",
-			atMost(1.2, "×")),
+		versus(results[1], results[0], "taking it beside 10 open windows: a closed one beside 4,000"),
 	), nil
 }
 

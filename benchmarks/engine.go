@@ -25,7 +25,7 @@ type engineRun struct {
 type engineResult struct {
 	Planned, Sent    uint64
 	Delay50, Delay99 time.Duration // of the generator
-	CPU              time.Duration // processor time for each request
+	CPU              time.Duration // CPU time for each request
 	// With users only: bytes in use before the end, beyond those before the start, and by how many bytes the live heap
 	// grew between a quarter of the time and the end.
 	Memory             uint64

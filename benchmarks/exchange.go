@@ -61,7 +61,7 @@ func (x *exchange) call(body []byte) error {
 	}
 	x.free <- id
 	if len(answer) != len(body) {
-		return errors.New("the answer has another length")
+		return errors.New("the response has another length")
 	}
 	return nil
 }

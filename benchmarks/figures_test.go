@@ -12,24 +12,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestVerdictSaysByHowMuchAGoalIsMissed(t *testing.T) {
-	for _, c := range []struct {
-		goal goal
-		got  float64
-		want string
-	}{
-		{goal{}, 7, ""},
-		{atMost(3, "×"), 3, "met"},
-		{atMost(3, "×"), 4.5, "missed by 50 %"},
-		{atLeast(300, ""), 300, "met"},
-		{atLeast(300, ""), 225, "missed by 25 %"},
-	} {
-		if got := (figure{goal: c.goal, got: c.got}).verdict(); got != c.want {
-			t.Errorf("%v with %v: %q, must be %q", c.goal, c.got, got, c.want)
-		}
-	}
-}
-
 func TestNumbersHaveThreeDigitsThatCount(t *testing.T) {
 	for x, want := range map[float64]string{
 		2: "2", 3.14159: "3.14", 0.5: "0.5", 31.4159: "31.4", 314.159: "314", 3141592.6: "3,141,593",

@@ -41,7 +41,7 @@ func measureGate(s settings) ([]figure, error) {
 		if sketched > 0 {
 			what = fmt.Sprintf("the same with three sketches of %d buckets", sketched)
 		}
-		figures = append(figures, rate(what, results[0], goal{}))
+		figures = append(figures, rate(what, results[0]))
 	}
 	return figures, nil
 }

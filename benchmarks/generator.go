@@ -83,7 +83,7 @@ func sent(output string, pattern string) float64 {
 	return n
 }
 
-// perRequest runs a command in which pattern finds the number of requests, and returns its processor time in
+// perRequest runs a command in which pattern finds the number of requests, and returns its CPU time in
 // nanoseconds for each.
 func perRequest(c *exec.Cmd, pattern string) (float64, error) {
 	u, err := measureCommand(c)
@@ -116,7 +116,7 @@ workflows:
       - {name: page, http: {url: /, bearer: "${token}"}, checks: {status: 200, body: hello}}
 `
 
-// costs are processor times of a request, with one for each turn.
+// costs are CPU times of a request, with one for each turn.
 type costs struct {
 	rated, vegeta result // at a rate
 	fastest, wrk  result // as fast as possible, as the rest
@@ -167,20 +167,19 @@ func (c *costs) figures() (all []figure) {
 	for _, row := range []struct {
 		what, over  string
 		ours, other result
-		goal        float64
 	}{
-		{fmt.Sprintf("processor time of a request at %s/s, the whole command", number(commandRate)),
-			"over `vegeta attack` and `vegeta report`", c.rated, c.vegeta, 0.7},
-		{fmt.Sprintf("processor time of a request, %d users without a pause", connections),
-			fmt.Sprintf("over `wrk -c %d`", connections), c.fastest, c.wrk, 1.3},
-		{"the same in two steps, with checks and a provided value", "over a plain request", c.steps, c.fastest, 1.5},
+		{fmt.Sprintf("CPU time of a request at %s/s, the whole command", number(commandRate)),
+			"over `vegeta attack` and `vegeta report`", c.rated, c.vegeta},
+		{fmt.Sprintf("CPU time of a request, %d users without a pause", connections),
+			fmt.Sprintf("over `wrk -c %d`", connections), c.fastest, c.wrk},
+		{"the same in two steps, with checks and a provided value", "over a plain request", c.steps, c.fastest},
 		{"the same with HTTP/2, on one connection",
-			fmt.Sprintf("over `h2load -c 1 -m %d`", connections), c.http2, c.h2load, 1.5},
+			fmt.Sprintf("over `h2load -c 1 -m %d`", connections), c.http2, c.h2load},
 	} {
 		all = append(all, figure{what: row.what, value: microseconds(row.ours)})
 		if len(row.other) > 0 {
 			ratio := row.ours.over(row.other)
-			all = append(all, figure{what: row.over, value: number(ratio) + "×", goal: atMost(row.goal, "×"), got: ratio})
+			all = append(all, figure{what: row.over, value: number(ratio) + "×"})
 		}
 	}
 	return all
@@ -222,7 +221,7 @@ func measureGenerator(s settings) ([]figure, error) {
 	}
 	return append(append(compared.figures(), own...), figure{
 		what:  fmt.Sprintf("memory while the target stalls for %v at %s/s", stall, number(stalledRate)),
-		value: number(stalled.memory) + " MB", goal: atMost(100, " MB"), got: stalled.memory,
+		value: number(stalled.memory) + " MB",
 	}), nil
 }
 
@@ -241,18 +240,18 @@ func (g generators) engineFigures(slice time.Duration) ([]figure, error) {
 		}
 	}
 	paced, noop, users, flat := results[0], results[1], results[2], results[3]
-	milliseconds := func(what string, d time.Duration, bound float64) figure {
+	milliseconds := func(what string, d time.Duration) figure {
 		ms := float64(d) / 1e6
-		return figure{what: what, value: number(ms) + " ms", goal: atMost(bound, " ms"), got: ms}
+		return figure{what: what, value: number(ms) + " ms"}
 	}
 	share, memory := 100*float64(noop.Sent)/float64(noop.Planned), float64(users.Memory)/1000/memoryUsers
 	return []figure{
-		milliseconds(fmt.Sprintf("delay of the generator at %s/s, median", number(commandRate)), paced.Delay50, 0.1),
-		milliseconds("the same, p99", paced.Delay99, 1),
-		milliseconds(fmt.Sprintf("delay at %s/s without a network, p99", number(engineRate)), noop.Delay99, 3),
-		{what: "of these requests, sent", value: number(share) + " %", goal: atLeast(100, " %"), got: share},
-		{what: fmt.Sprintf("memory of a user, %s waiting for answers", number(memoryUsers)),
-			value: number(memory) + " kB", goal: atMost(20, " kB"), got: memory},
+		milliseconds(fmt.Sprintf("delay of the generator at %s/s, median", number(commandRate)), paced.Delay50),
+		milliseconds("the same, p99", paced.Delay99),
+		milliseconds(fmt.Sprintf("delay at %s/s without a network, p99", number(engineRate)), noop.Delay99),
+		{what: "of these requests, sent", value: number(share) + " %"},
+		{what: fmt.Sprintf("memory of a user, %s waiting for responses", number(memoryUsers)),
+			value: number(memory) + " kB"},
 		{
 			what: fmt.Sprintf("growth of the live heap from %s to %s requests",
 				number(float64(flat.AfterQuarter)), number(float64(flat.Last))),

@@ -52,7 +52,7 @@ func measureGrowth(s settings) ([]figure, error) {
 		figures = append(figures, figure{
 			what: fmt.Sprintf("growth from %v to %v workers, as n to the %s; n log n is to the %s", from, to,
 				number(exponent(got, from, to)), number(exponent(allowed, from, to))),
-			value: number(got) + "×", goal: atMost(math.Round(10*allowed)/10, "×"), got: got,
+			value: number(got) + "×",
 		})
 	}
 	return figures, nil
@@ -90,7 +90,7 @@ func (g *grown) play(n int) (took time.Duration, err error) {
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		panic(fmt.Sprintf("processor time: %v", err))
+		panic(fmt.Sprintf("CPU time: %v", err))
 	}
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

@@ -43,8 +43,8 @@ func measureHistory(s settings) ([]figure, error) {
 		}
 	}
 	figures := []figure{{
-		what:  fmt.Sprintf("%s operations, %v without an answer, effects seen", number(historyLong), unanswered(h)),
-		value: number(took.Seconds()) + " s", goal: atMost(10, " s"), got: took.Seconds(),
+		what:  fmt.Sprintf("%s operations, %v without a response, effects seen", number(historyLong), unanswered(h)),
+		value: number(took.Seconds()) + " s",
 	}, {
 		what:  fmt.Sprintf("without them: the longest that porcupine decides in %v", within),
 		value: number(float64(decided)) + " operations",
@@ -67,7 +67,7 @@ func unanswered(h *check.History) int {
 	return n
 }
 
-// unaided converts a history for porcupine without the observed effects: an operation without an answer may take
+// unaided converts a history for porcupine without the observed effects: an operation without a response may take
 // effect until the end.
 func unaided(h *check.History) []porcupine.Operation {
 	var all []porcupine.Operation

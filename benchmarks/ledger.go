@@ -92,7 +92,7 @@ func compareLedgers(s settings, gates []*keptBy) (figures []figure, err error) {
 			return nil, fmt.Errorf("%s: %w", measured.what, err)
 		}
 		for i, g := range gates {
-			f := rate(measured.what+", "+g.name, results[i], goal{})
+			f := rate(measured.what+", "+g.name, results[i])
 			if i > 0 {
 				f.value += fmt.Sprintf(" (%s×)", number(1/results[i].over(results[0])))
 			}

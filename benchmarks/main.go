@@ -1,4 +1,4 @@
-// Command benchmarks compares windtunnel with its alternatives and prints the figures of benchmarks/README.md.
+// Command benchmarks compares windtunnel with its alternatives and prints the figures of the performance page.
 //
 //	go run .                          everything, about three minutes
 //	go run . -only transport          the sections whose title contains that

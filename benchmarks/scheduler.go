@@ -29,9 +29,9 @@ func measureScheduler(s settings) ([]figure, error) {
 		at := fmt.Sprintf(", %d tasks", tasks)
 		figures = append(figures,
 			figure{what: "a task's sleep" + at, value: ours.nanoseconds()},
-			versus(ours, container, "container/heap"+at, atMost(3, "×")),
-			versus(ours, plain, "heap written by hand"+at, atMost(3, "×")),
-			faster(ours, synctest, "testing/synctest"+at, atLeast(3, "×")),
+			versus(ours, container, "container/heap"+at),
+			versus(ours, plain, "heap written by hand"+at),
+			faster(ours, synctest, "testing/synctest"+at),
 		)
 	}
 	results, err = takeTurns(s, world(5000), world(100), bubble(s.test, 5000))
@@ -39,39 +39,37 @@ func measureScheduler(s settings) ([]figure, error) {
 		return nil, err
 	}
 	figures = append(figures,
-		versus(results[0], results[1], "its own cost with 100 tasks, 5,000 tasks", atMost(4, "×")),
-		faster(results[0], results[2], "testing/synctest, 5,000 tasks", goal{}),
+		versus(results[0], results[1], "its own cost with 100 tasks, 5,000 tasks"),
+		faster(results[0], results[2], "testing/synctest, 5,000 tasks"),
 	)
 	results, err = takeTurns(s, contestant{name: "empty world", run: emptyWorlds})
 	if err != nil {
 		return nil, err
 	}
-	return append(figures, rate("runs of an empty World a second", results[0], atLeast(20_000, ""))), nil
+	return append(figures, rate("runs of an empty World a second", results[0])), nil
 }
 
 // versus returns the ratio of our cost to the rival's.
-func versus(ours, rival result, name string, g goal) figure {
+func versus(ours, rival result, name string) figure {
 	ratio := ours.over(rival)
 	return figure{
 		what:  "cost over " + name,
 		value: fmt.Sprintf("%s× (%s over %s)", number(ratio), ours.nanoseconds(), rival.nanoseconds()),
-		goal:  g, got: ratio,
 	}
 }
 
 // faster returns the ratio of the rival's cost to ours.
-func faster(ours, rival result, name string, g goal) figure {
+func faster(ours, rival result, name string) figure {
 	ratio := rival.over(ours)
 	return figure{
 		what:  "faster than " + name,
 		value: fmt.Sprintf("%s× (%s, not %s)", number(ratio), ours.nanoseconds(), rival.nanoseconds()),
-		goal:  g, got: ratio,
 	}
 }
 
 // rate returns the number of operations a second.
-func rate(what string, r result, g goal) figure {
-	return figure{what: what, value: number(r.perSecond()), goal: g, got: r.perSecond()}
+func rate(what string, r result) figure {
+	return figure{what: what, value: number(r.perSecond())}
 }
 
 // naps is a cheap pseudo-random sequence of durations, the same for all contestants.

@@ -58,11 +58,11 @@ func compareCalls(s settings, ours *pair, theirs *grpcPair) ([]figure, error) {
 	inline, task, bare := results[0], results[1], results[2]
 	stream, raw, unary := results[3], results[4], results[5]
 	figures := []figure{
-		rate("calls a second, answered in the receiving task", inline, goal{}),
-		rate("calls a second, answered in a task of each call's own", task, goal{}),
-		faster(inline, stream, "grpc-go's stream (calls answered in the receiving task)", atLeast(2, "×")),
-		faster(bare, raw, "the same with bytes as they are, no messages, on both sides", goal{}),
-		faster(task, unary, "grpc-go's unary calls (a task, a goroutine each)", goal{}),
+		rate("calls a second, handled in the receiving task", inline),
+		rate("calls a second, handled in a task of each call's own", task),
+		faster(inline, stream, "grpc-go's stream (calls handled in the receiving task)"),
+		faster(bare, raw, "the same with bytes as they are, no messages, on both sides"),
+		faster(task, unary, "grpc-go's unary calls (a task, a goroutine each)"),
 	}
 	for _, measured := range []struct {
 		what string
@@ -88,8 +88,8 @@ func compareOneWay(s settings, ours *pair, theirs *grpcPair) ([]figure, error) {
 		return nil, err
 	}
 	return []figure{
-		rate("one-way messages a second, one sender", results[0], goal{}),
-		faster(results[0], results[1], "grpc-go's stream, one way", goal{}),
+		rate("one-way messages a second, one sender", results[0]),
+		faster(results[0], results[1], "grpc-go's stream, one way"),
 	}, nil
 }
 
@@ -174,7 +174,7 @@ func (p *pair) calls(method string) func(n int) (time.Duration, error) {
 		return together(n, func(body []byte) error {
 			answer, err := rpc.Call[blob](context.Background(), p.a, to, core.Normal, method, &blob{body})
 			if err == nil && len(answer.Bytes) != len(body) {
-				err = errors.New("the answer has another length")
+				err = errors.New("the response has another length")
 			}
 			return err
 		})
@@ -186,7 +186,7 @@ func (p *pair) byteCalls(n int) (time.Duration, error) {
 	return together(n, func(body []byte) error {
 		answer, err := p.a.Call(context.Background(), p.to, core.Normal, "bytes", body)
 		if err == nil && len(answer) != len(body) {
-			err = errors.New("the answer has another length")
+			err = errors.New("the response has another length")
 		}
 		return err
 	})

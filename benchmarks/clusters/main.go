@@ -1,5 +1,5 @@
 // Command clusters runs stores and servers that others have written under `windtunnel test`, and prints the tables of
-// benchmarks/README.md. Run it in its folder:
+// docs/start/bugs-found.md. Run it in its folder:
 //
 //	go run . stores              ten embedded stores, by cluster.Store
 //	go run . -only bbolt stores  those whose name contains one of these texts
