@@ -30,7 +30,7 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 			`  cmd/tickets/main.go:\d+  assert.Always\(.*\nwhat goes wrong on its machines:\n  shop .* the power fails`,
 		`TestAntithesis: broken invariant, .*\nno ticket is unknown\n.*\n.*\n  {"file":"tickets","left":\d+,`,
 		`TestWithoutCluster: .*\nthe last ticket is sold twice\n  Unreachable is reached\n  tickets_test.go:\d+ .*\n` +
-			`it fails when a goroutine is held back:`,
+			`it fails when a goroutine is delayed:`,
 		`\n3 failures:\n`,
 	} {
 		require.Regexp(t, text, out)
@@ -106,5 +106,5 @@ func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 	t.Log(out)
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Regexp(t, `when it was decided .*\n  \+2\.\d+s  before \d+ of 20, after 20  `+
-		`step \d+, a/race.func1\S*: is held back`, out)
+		`step \d+, a/race.func1\S*: is delayed`, out)
 }

@@ -30,7 +30,7 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	code, out := testCommandLine(t, "test", "./...", "--seed", "1", "--seeds", "200", "--for", "2m")
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "3 of 3 tests repeat exactly")
-	require.Contains(t, out, "searched 3 of 3 tests; 0 hardly")
+	require.Contains(t, out, "searched 3 of 3 tests; 0 under-explored")
 	runs, err := strconv.Atoi(regexp.MustCompile(`\n(\d+) runs of 3 tests`).FindStringSubmatch(out)[1])
 	require.NoError(t, err)
 	require.LessOrEqual(t, runs, 2*200+1, "one test has a single schedule")
@@ -57,7 +57,7 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Contains(t, out, "the run passes without this choice: ")
 
 	out, seen := debugged(t, files[0])
-	require.Regexp(t, `\nto stop where it is held back: break cache\.go:\d+, then continue\n`, out)
+	require.Regexp(t, `\nto stop where it is delayed: break cache\.go:\d+, then continue\n`, out)
 	require.Contains(t, seen, "loaded 2 times, want 1")
 
 	code, out = testCommandLine(t, "test", "-run", "TestLoadsOnce", "--seeds", "1")

@@ -251,12 +251,12 @@ func (t Test) describe(d overlay.Taken) string {
 	}
 	operation, at := t.place(d)
 	if at.File == "" {
-		return "is held back " + until
+		return "is delayed " + until
 	}
 	if operation != "" {
 		operation = " by " + operation
 	}
-	return fmt.Sprintf("is held back%s at %s:%d %s", operation, t.Package.relative(at.File), at.Line, until)
+	return fmt.Sprintf("is delayed%s at %s:%d %s", operation, t.Package.relative(at.File), at.Line, until)
 }
 
 // place returns the line outside of the standard library at which a goroutine is held back, and the function of the

@@ -74,7 +74,7 @@ const (
 	maxPlaces = 20 // at which goroutines are held back
 )
 
-var errNoPlace = errors.New("a goroutine is held back where no sleep can be inserted")
+var errNoPlace = errors.New("a goroutine is delayed where no sleep can be inserted")
 
 // Confirm inserts the delays of a failing run into a copy of the source, and runs the test without the seeded
 // scheduler. If they are not enough, it imposes the whole order of the run by more sleeps, and removes those that are
@@ -136,7 +136,7 @@ func (t Test) cannotConfirm(a Account, cause *explore.Failure) error {
 	case t.Package.cached:
 		return errors.New("the go command changes no package in the module cache")
 	case len(a.delays) > maxPlaces:
-		return fmt.Errorf("goroutines are held back at %d places, more than %d", len(a.delays), maxPlaces)
+		return fmt.Errorf("goroutines are delayed at %d places, more than %d", len(a.delays), maxPlaces)
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func TestNoSleepForWhatHappensWhenAFunctionReturns(t *testing.T) {
 
 func TestFailuresThatAreNotReducedAreNotTriedNatively(t *testing.T) {
 	err := Test{}.cannotConfirm(Account{delays: make([]overlay.Taken, maxPlaces+1)}, &explore.Failure{})
-	require.EqualError(t, err, "goroutines are held back at 21 places, more than 20")
+	require.EqualError(t, err, "goroutines are delayed at 21 places, more than 20")
 }
 
 // A reader was held back at one line. In the failing run it had begun before the writer, and it removed what the writer

@@ -40,7 +40,7 @@ func (c Coverage) Percent() int {
 
 // String describes the coverage in a line, which is the same for every search: CI can look for it.
 func (c Coverage) String() string {
-	return fmt.Sprintf("searched %d of %d tests; %d hardly, in fewer than %d runs; %d not at all",
+	return fmt.Sprintf("searched %d of %d tests; %d under-explored, in fewer than %d runs; %d not at all",
 		c.Searched, c.All(), c.Hardly, enoughRuns, c.Not)
 }
 
@@ -49,5 +49,5 @@ func (c Coverage) Caveat() string {
 	if c.Searched == c.All() {
 		return ""
 	}
-	return fmt.Sprintf(", but %d of %d tests were hardly searched, or not at all", c.Hardly+c.Not, c.All())
+	return fmt.Sprintf(", but %d of %d tests are under-explored or not searched", c.Hardly+c.Not, c.All())
 }

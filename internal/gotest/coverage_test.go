@@ -20,8 +20,8 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 	c := r.Coverage()
 	require.Equal(t, Coverage{Searched: 4, Hardly: 1, Not: 3}, c)
 	require.Equal(t, 50, c.Percent())
-	require.Equal(t, "searched 4 of 8 tests; 1 hardly, in fewer than 20 runs; 3 not at all", c.String())
-	require.Equal(t, ", but 4 of 8 tests were hardly searched, or not at all", c.Caveat())
+	require.Equal(t, "searched 4 of 8 tests; 1 under-explored, in fewer than 20 runs; 3 not at all", c.String())
+	require.Equal(t, ", but 4 of 8 tests are under-explored or not searched", c.Caveat())
 	require.Empty(t, Coverage{Searched: 3}.Caveat())
 	require.Equal(t, 100, Coverage{}.Percent(), "nothing was to be searched")
 }

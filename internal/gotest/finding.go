@@ -188,18 +188,18 @@ func (f Finding) Text() string {
 func (f Finding) delays(b *strings.Builder) {
 	if len(f.Held) == 0 {
 		if f.File != "" {
-			b.WriteString("no goroutine has to be held back for it\n")
+			b.WriteString("no goroutine has to be delayed for it\n")
 		}
 		return
 	}
 	switch {
 	case len(f.Held) > maxHeld:
-		fmt.Fprintf(b, "goroutines were held back at %d places; few of them matter\n", len(f.Held))
+		fmt.Fprintf(b, "goroutines were delayed at %d places; few of them matter\n", len(f.Held))
 		return
 	case len(f.Held) == 1:
-		b.WriteString("it fails when a goroutine is held back:\n")
+		b.WriteString("it fails when a goroutine is delayed:\n")
 	default:
-		fmt.Fprintf(b, "it fails when goroutines are held back at %d places:\n", len(f.Held))
+		fmt.Fprintf(b, "it fails when goroutines are delayed at %d places:\n", len(f.Held))
 	}
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	for _, h := range f.Held {
@@ -234,7 +234,7 @@ func (f Finding) order(b *strings.Builder) {
 		}
 		mark := ""
 		if s.Held {
-			mark = "\t(held back)"
+			mark = "\t(delayed)"
 		}
 		fmt.Fprintf(table, "  %s\t%s\t%s%s\n", s.Goroutine, s.Place, s.Text, mark)
 	}

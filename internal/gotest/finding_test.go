@@ -59,14 +59,14 @@ func TestReportShowsTheLinesOfTheProgram(t *testing.T) {
 queue_test.go:9
   got 1
   want 2
-it fails when goroutines are held back at 3 places:
+it fails when goroutines are delayed at 3 places:
   worker    after queue.go:3   m.Unlock()  until no other can run
   worker#2  before queue.go:5  c <- 1      while timers fire, for at most 5ms
   worker    after queue.go:4   go work()   until no other can run
 what happens then:
-  worker    queue.go:3  m.Unlock()  (held back)
-  worker#2  queue.go:5  c <- 1      (held back)
-  worker    queue.go:4  go work()   (held back)
+  worker    queue.go:3  m.Unlock()  (delayed)
+  worker#2  queue.go:5  c <- 1      (delayed)
+  worker    queue.go:4  go work()   (delayed)
 plain go test, with a sleep of 20ms at queue.go:3: 12 of 20 runs fail in the same way
 replay: windtunnel test --replay x.json
 `, finding.Text())
@@ -107,7 +107,7 @@ func TestFailuresWithManyDelaysShowTheirLastSteps(t *testing.T) {
 	for range 100 {
 		finding.Steps = append(finding.Steps, Step{Goroutine: "worker", Held: true})
 	}
-	require.Equal(t, maxSteps/2, strings.Count(finding.Text(), "(held back)"))
+	require.Equal(t, maxSteps/2, strings.Count(finding.Text(), "(delayed)"))
 }
 
 func TestReportsHaveEveryTestAndFailure(t *testing.T) {

@@ -143,7 +143,7 @@ func (r RerunRequest) Send(ctx context.Context, args, settings []string) ([]Reru
 		err = fmt.Errorf("%d runs for %d seeds", len(answers), len(r.Seeds))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("run in another process: no answer for %s (%w)\n%s", r.Scenario, err, output)
+		return nil, fmt.Errorf("run in another process: no result for %s (%w)\n%s", r.Scenario, err, output)
 	}
 	return answers, nil
 }

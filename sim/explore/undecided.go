@@ -22,7 +22,7 @@ func (u Unjudged) String() string {
 
 // UnjudgedAdvice says what to do about a history that was not judged in time.
 const UnjudgedAdvice = "give Linearizable more time, or let it decide sooner: fewer operations, a model with " +
-	"Partition, fewer calls without an answer, Operation.TookEffect"
+	"Partition, fewer calls without a response, Operation.TookEffect"
 
 // addUnjudged counts the checks of a run that could not decide.
 func (t *tally) addUnjudged(ran Ran) {

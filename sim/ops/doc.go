@@ -5,7 +5,7 @@
 //			(*Pool).Acquire, (*Pool).TryAcquire, (*Resource).Release, ops.Last((*Pool).Close))
 //	}
 //
-// Check makes up small concurrent programs that call these operations, and runs each of them many times. No model is
+// Check generates small concurrent programs that call these operations, and runs each of them many times. No model is
 // needed: the type itself is the specification. Check makes the same calls one after the other, in every order that
 // keeps the order of each goroutine, and a concurrent run is a finding if no such order explains it. A finding is
 //

@@ -23,13 +23,13 @@ type progress struct {
 func (p progress) String() string {
 	switch {
 	case p.Runs == 0:
-		return "no program was played: each waits for a lock, or for goroutines from before the test; " +
-			"`windtunnel test` can play them"
+		return "no program was run: each waits for a lock, or for goroutines from before the test; " +
+			"`windtunnel test` can run them"
 	case p.RealTime:
-		return fmt.Sprintf("played %d programs in %d runs for panics and data races only, because the type uses "+
+		return fmt.Sprintf("ran %d programs in %d runs for panics and data races only, because the type uses "+
 			"goroutines or timers from before the test; `windtunnel test` looks for all bugs", p.Programs, p.Runs)
 	}
-	return fmt.Sprintf("played %d programs in %d runs, as this machine scheduled them", p.Programs, p.Runs)
+	return fmt.Sprintf("ran %d programs in %d runs, as this machine scheduled them", p.Programs, p.Runs)
 }
 
 const (

@@ -122,7 +122,7 @@ func readPlayed(output []byte, ended error) (played, error) {
 		if ended != nil {
 			why = ended.Error()
 		}
-		return p, fmt.Errorf("the test ended before Check played a program (%s):\n%s", why, clip(string(rest), 4000))
+		return p, fmt.Errorf("the test ended before Check ran a program (%s):\n%s", why, clip(string(rest), 4000))
 	case strings.Contains(message, "WARNING: DATA RACE"):
 		p.found = &program.Finding{Kind: program.Race, Test: last.Test, Program: last.Program, Text: text}
 	case concurrent:

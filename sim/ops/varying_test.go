@@ -59,7 +59,7 @@ func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 
 func TestACheckThatPlaysNothingFails(t *testing.T) {
 	c := newChecker(t, newSessions, nil)
-	require.Contains(t, c.failure(nil, progress{Programs: 7}, nil), "ops.Check: no program was played: each waits")
+	require.Contains(t, c.failure(nil, progress{Programs: 7}, nil), "ops.Check: no program was run: each waits")
 	require.Empty(t, c.failure(nil, progress{Programs: 7, Runs: 1}, nil))
 	c.seeded = true
 	require.Empty(t, c.failure(nil, progress{}, nil))

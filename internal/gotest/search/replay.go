@@ -67,7 +67,7 @@ func (s *Engine) Recorded(file explore.File) (gotest.Test, error) {
 func (s *Engine) debug(test gotest.Test, choices explore.Choices, finding gotest.Finding, flags []string) error {
 	if len(finding.Held) > 0 && finding.Held[0].Line > 0 {
 		at := finding.Held[0].Place
-		s.printf("\nto stop where it is held back: break %s:%d, then continue\n", at.File, at.Line)
+		s.printf("\nto stop where it is delayed: break %s:%d, then continue\n", at.File, at.Line)
 	}
 	ignored := make(chan os.Signal, 1)
 	signal.Reset(os.Interrupt) // Ctrl-C stops the test, and the debugger continues

@@ -112,7 +112,7 @@ func (s *Engine) reportAll(reports []explore.Report) {
 	var last []gotest.Finding
 	for i, f := range found {
 		if len(found) > 1 && s.ctx.Err() == nil {
-			fmt.Fprintf(s.Err, "reducing failure %d of %d\n", i+1, len(found))
+			fmt.Fprintf(s.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
 		finding := s.report(f, time.Until(until)/time.Duration(len(found)-i))
 		if finding.Kind == gotest.Timing {
@@ -160,14 +160,14 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		explainer := gotest.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
 		e, err = explainer.Explain(s.ctx, test, found.Found, s.failing.others(found.scenario, found.Found), limit)
 		if err != nil && s.ctx.Err() == nil {
-			f.Remark, f.Replay = fmt.Sprintf("not reduced: %v", err), s.seedCommand(test, found.Seed)
+			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), s.seedCommand(test, found.Seed)
 			return f
 		}
 		reduced = err == nil
 	}
 	if !reduced {
 		e = s.unreduced(test, found.Found)
-		f.Remark = "not reduced to the delays that matter: " + s.whyNotReduced()
+		f.Remark = "not shrunk to the delays that matter: " + s.whyNotReduced()
 	} else { // only a reduced failure shows that it depends on timing
 		f.Kind = gotest.KindOf(e.Cause, e.File.Choices)
 	}

@@ -46,7 +46,7 @@ func (*TestCommand) Help() string {
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
 		"Tests need Linux, and no -cover, -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
-		"Without a seed, a search continues where the last ended: what has changed, or was hardly searched, comes " +
+		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run, 4 fewer tests were searched than " +
 		"--min-searched asks for, 130 interrupted.\n"

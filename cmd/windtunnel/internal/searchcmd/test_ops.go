@@ -13,7 +13,7 @@ type OpsCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (*OpsCommand) Help() string {
-	return "The test makes up concurrent programs of the type's methods (docs/testing/types.md). It is printed: " +
+	return "The test generates concurrent programs of the type's methods (docs/testing/types.md). It is printed: " +
 		"write it to a file of the package, such as pool_ops_test.go, or to an empty folder if the type belongs to " +
 		"another module. Look at the constructor's arguments.\n"
 }
