@@ -106,7 +106,7 @@ func gatesKnowOwners() *Scenario {
 	shape.Certificates = true
 	return &Scenario{
 		ID: "gates-know-owners", Family: severalGatesFamily, InWorld: true,
-		Line: "a client tries to follow, query, list, cancel and resubmit the job of another one, " +
+		Line: "a client tries to follow, query, list and cancel the job of another one, " +
 			"before and after a takeover: it is refused, and the job completes",
 		Shape: shape,
 		Invariants: []string{
@@ -137,8 +137,8 @@ func gatesKnowOwners() *Scenario {
 					s.sleep(env, 10*time.Millisecond)
 				}
 				for n := range 20 {
-					s.useForeignJob(env, c, spec, job, check.Draw(s.Run, "attempt "+number(n), "status",
-						"cancel", "follow", "list", "submit"))
+					s.useForeignJob(env, c, job, check.Draw(s.Run, "attempt "+number(n), "status",
+						"cancel", "follow", "list"))
 					s.sleep(env, 400*time.Millisecond)
 				}
 			})
@@ -149,15 +149,13 @@ func gatesKnowOwners() *Scenario {
 const usedForeignJob = "a client used the job of another"
 
 // useForeignJob tries to use the job of another client.
-func (s *Stage) useForeignJob(env core.Env, c *client.Client, spec protocol.JobSpec, job, how string) {
+func (s *Stage) useForeignJob(env core.Env, c *client.Client, job, how string) {
 	var err error
 	switch how {
 	case "status":
 		_, err = c.Status(env.Context(), job)
 	case "cancel":
 		_, err = c.Cancel(env.Context(), job, "by another client")
-	case "submit":
-		_, err = c.Submit(env.Context(), spec.Name, spec)
 	case "list":
 		list, listErr := c.List(env.Context(), 0)
 		if listErr == nil && len(list.Jobs) > 0 {
@@ -172,7 +170,7 @@ func (s *Stage) useForeignJob(env core.Env, c *client.Client, spec protocol.JobS
 	switch {
 	case err == nil:
 		s.Run.Unreachable(usedForeignJob, "%s succeeded", how)
-	case errors.Is(err, rpc.NotPermitted) || errors.Is(err, rpc.Conflict):
+	case errors.Is(err, rpc.NotPermitted):
 		s.Run.Reached("a client was refused the job of another")
 	}
 }

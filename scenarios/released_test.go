@@ -178,16 +178,18 @@ func TestFailuresOfReleasedVersionsReplay(t *testing.T) {
 				recordFailure(t, scenario)
 				return
 			}
-			path, err := filepath.Glob(filepath.Join("..", "testdata", "released", "*", "failures", name+".json"))
+			paths, err := filepath.Glob(filepath.Join("..", "testdata", "released", "*", "failures", name+".json"))
 			require.NoError(t, err)
-			require.Len(t, path, 1)
-			file, err := explore.ReadFile(path[0])
-			require.NoError(t, err)
-			answer, err := explore.Replay(file, scenario.Body)
-			require.NoError(t, err)
-			require.LessOrEqual(t, answer.Verdict, explore.SameFailure, answer.Explain(file))
-			require.Empty(t, answer.NeverAsked)
-			require.Empty(t, answer.OutOfRange)
+			require.NotEmpty(t, paths)
+			for _, path := range paths {
+				file, err := explore.ReadFile(path)
+				require.NoError(t, err)
+				answer, err := explore.Replay(file, scenario.Body)
+				require.NoError(t, err)
+				require.LessOrEqual(t, answer.Verdict, explore.SameFailure, answer.Explain(file))
+				require.Empty(t, answer.NeverAsked)
+				require.Empty(t, answer.OutOfRange)
+			}
 		})
 	}
 }

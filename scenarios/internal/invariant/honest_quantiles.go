@@ -103,7 +103,8 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	}
 	allowed := [stats.Reasons]bool{stats.NotStarted: true}
 	switch f.State {
-	case protocol.EndCompleted:
+	case protocol.EndCompleted: // what a change adds before its worker learns of it is left out
+		allowed[stats.Cancelled] = c.audit.mayChange(f.Stream.Job)
 	case protocol.EndCutOff, protocol.EndLeft:
 		if !f.Rest {
 			return fmt.Errorf("%v is over as %v, and left nothing", f.Stream, f.State)

@@ -102,7 +102,7 @@ func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error 
 	}
 	switch {
 	case f.Periodic && p.level == backpressure.Reject:
-		return fmt.Errorf("job %s: push %d of %d windows started under REJECT", f.Job, f.Number, f.Windows)
+		return fmt.Errorf("job %s: push %d started under REJECT", f.Job, f.Number)
 	case f.Windows < p.held:
 		return fmt.Errorf("job %s: push %d brings %d windows, %d were held",
 			f.Job, f.Number, f.Windows, p.held)

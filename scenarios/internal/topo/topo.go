@@ -16,6 +16,9 @@ const (
 	Ledger = "l1" // that several gates share
 )
 
+// Rogue is the datacenter of a node that only acts as a manager and its worker.
+const Rogue = "dc-x"
+
 // GateNumber names one of several gates.
 func GateNumber(i int) string { return "g" + strconv.Itoa(i+1) }
 
