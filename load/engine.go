@@ -93,7 +93,7 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 		}
 		limited, cancel := context.WithTimeout(flying, a.Target.Timeout)
 		defer cancel()
-		user.HTTP = &http.Client{Transport: bound{limited, connections, user.requests}, Jar: own.jar}
+		user.HTTP = newClient(bound{limited, connections, user.requests}, own.jar)
 		sample := load.Sample{Planned: arrival.Planned, Sent: env.Now()}
 		err := e.call(limited, &user)
 		own.state = user.State

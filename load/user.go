@@ -20,7 +20,8 @@ type Function func(ctx context.Context, user *User) error
 type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
-	// HTTP is a client with a cookie jar of its own. All users share the connections.
+	// HTTP is a client with a cookie jar of its own. All users share the connections. After a redirect to another
+	// scheme, host or port, it does not send headers like Authorization.
 	HTTP *http.Client
 	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the first one.
 	State any
@@ -67,6 +68,6 @@ func Try(ctx context.Context, target string, function Function) error {
 	defer connections.CloseIdleConnections()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	user := &User{base: target, HTTP: &http.Client{Transport: bound{ctx, connections, nil}, Jar: jar}}
+	user := &User{base: target, HTTP: newClient(bound{ctx, connections, nil}, jar)}
 	return engine{function: function}.call(ctx, user)
 }
