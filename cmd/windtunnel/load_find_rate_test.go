@@ -49,6 +49,7 @@ func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 			"--find-rate", "p99 < 200ms and error_rate < 1%")
 		t.Logf("after %v\n%s%s", time.Since(began).Round(time.Second), said, problems)
 		require.Zero(t, code)
+		require.Contains(t, said, "is the highest rate that holds")
 		found := readResults(t, out).HighestRate
 		require.Equal(t, results.LimitTarget, found.Limit)
 		require.InEpsilon(t, 200, found.Rate, 0.1, "on a quiet machine it is within 5 %%")

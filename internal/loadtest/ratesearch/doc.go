@@ -7,7 +7,7 @@
 //	up       the rate doubles until a step exceeds a criterion clearly
 //	down     if the first one does already: less, until a step holds
 //	near     where it is decided, longer steps, each at the rate that says most
-//	confirm  one step of a quarter of the time, at the lower end of the interval; if it fails, lower while time is left
+//	confirm  one step of a quarter of the time, at the lower end of the interval; after a failure, 5 % lower
 //
 // A pause of a machine can spoil any single step. So no step decides alone: Estimate weighs all of them.
 package ratesearch

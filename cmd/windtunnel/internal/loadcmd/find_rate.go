@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"runtime"
 	"slices"
@@ -184,12 +183,12 @@ func (s *search) run(next ratesearch.Decision) error {
 	if next.Confirms {
 		s.console.sayf("confirming %s for %v\n", results.PerSecond(rate), next.Length)
 	}
-	console := *s.console // a line for the whole step says enough
-	console.Out, console.step = io.Discard, " at "+results.PerSecond(rate)
+	console := s.console.muted() // a line for the whole step says enough
+	console.step = " at "+results.PerSecond(rate)
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
 	began, used := time.Now(), processorTime()
-	end, err := s.command.runAt(&console, s.place, s.load.Next(rate, next.Length), thresholds, &stepView{
+	end, err := s.command.runAt(console, s.place, s.load.Next(rate, next.Length), thresholds, &stepView{
 		windows: windows.Add, highest: s.highest,
 	})
 	if err != nil {

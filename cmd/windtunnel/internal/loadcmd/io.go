@@ -2,6 +2,7 @@ package loadcmd
 
 import (
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
@@ -24,6 +25,14 @@ type commandIO struct {
 
 // NewIO returns what the Run methods of this package take.
 func NewIO(c *console.Console) *commandIO { return &commandIO{Process: &remote.Process{Console: c}} }
+
+// muted returns a copy that prints nothing but problems. c itself still prints.
+func (c *commandIO) muted() *commandIO {
+	copied, process, terminal := *c, *c.Process, *c.Console
+	terminal.Out = io.Discard
+	process.Console, copied.Process = &terminal, &process
+	return &copied
+}
 
 // sayf prints sentences and tables about a job, so that they fit a terminal.
 func (c *commandIO) sayf(format string, args ...any) {

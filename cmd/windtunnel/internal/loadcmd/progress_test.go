@@ -63,3 +63,11 @@ func TestAJobOnOneMachineWaitsForNoDatacenter(t *testing.T) {
 	}, time.Now())
 	require.Equal(t, "job j1 RUNNING: this machine has no workers\n", out.String())
 }
+
+func TestAStepOfASearchDoesNotMuteTheSearch(t *testing.T) {
+	var out bytes.Buffer
+	c := NewIO(&console.Console{Out: &out})
+	c.muted().sayf("step\n")
+	c.sayf("search\n")
+	require.Equal(t, "search\n", out.String())
+}
