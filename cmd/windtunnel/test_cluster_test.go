@@ -85,13 +85,7 @@ func inClusterModule(t *testing.T) {
 	if !*goTests {
 		t.Skip("compiles the standard library; .ci/run gotests plays it")
 	}
-	root, err := filepath.Abs("../..")
-	require.NoError(t, err)
-	module := t.TempDir()
-	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/cluster")))
-	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
-	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
-	t.Chdir(module)
+	enterModule(t, "testdata/cluster")
 }
 
 // release has the go command find a version of the module in the current folder, with these files.
