@@ -28,6 +28,9 @@ func importRules() []importRule {
 	testsOnly := []string{
 		"github.com/stretchr/testify/...", "go.uber.org/goleak", "github.com/cockroachdb/datadriven",
 	}
+	worldless := []string{
+		"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
+	}
 	roles := []string{"core/worker/...", "core/manager/...", "core/gate/...", "core/client/..."}
 	return append(toolRules(), []importRule{
 		{
@@ -63,8 +66,7 @@ func importRules() []importRule {
 			of: []string{"internal/peers"}, only: []string{"core"},
 			why: "transport and sim decide alike which connection counts, by the same pure code",
 		}, {
-			of:    []string{"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story"},
-			only:  []string{"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story"},
+			of: worldless, only: worldless,
 			tests: []string{"sim", "core", "sim/check", "sim/check/model"},
 			why:   "they serve other worlds too: they know choices, traces and causes, not nodes",
 		}, {

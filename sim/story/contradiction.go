@@ -42,7 +42,8 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration) {
 				}
 				continue
 			}
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				b.WriteString("and more, on the page\n")
 				return first
 			}

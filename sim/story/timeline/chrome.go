@@ -52,7 +52,8 @@ func writeChrome(w io.Writer, s *scene) error {
 		if e.ID != 0 {
 			c.Args["id"], c.Args["cause"] = e.ID, e.Cause
 		}
-		if _, c.FlowOut = sent[i]; c.FlowOut {
+		_, c.FlowOut = sent[i]
+		if c.FlowOut {
 			c.Flow = i + 1
 		} else if from, ok := arrived[i]; ok {
 			c.Flow, c.FlowIn = from+1, true

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,7 +27,7 @@ func (h *historyData) assignLanes(all []trace.Operation, drawn []int) {
 			if lane < 0 || len(last) <= maxOwnLanes {
 				lane = len(free)
 				free = append(free, 0)
-				h.Lanes = append(h.Lanes, fmt.Sprintf("client %d", client))
+				h.Lanes = append(h.Lanes, h.clientName(client))
 			} else {
 				h.Lanes[lane] = "several"
 			}
@@ -57,6 +58,11 @@ func (h *historyData) sortLanes() {
 		h.Lane[n] = moved[h.Lane[n]]
 	}
 	for lane, c := range client {
-		h.Lanes[moved[lane]] = fmt.Sprintf("client %d", c)
+		h.Lanes[moved[lane]] = h.clientName(c)
 	}
+}
+
+// clientName returns the task that is a client, or else its number.
+func (h *historyData) clientName(client int) string {
+	return cmp.Or(h.Callers[client], fmt.Sprintf("client %d", client))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
+	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -67,6 +68,7 @@ type head struct {
 	AtStep    uint64      `json:"step"`
 	At        int64       `json:"at"`     // ns
 	Failed    int         `json:"failed"` // event of the failure, or -1
+	Anchor    int         `json:"anchor"` // event at which the failure shows; -1: there is no view of the race
 	Stack     string      `json:"stack,omitempty"`
 	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
 	Origin    string      `json:"origin"`            // seed, strategy, choices
@@ -115,10 +117,14 @@ func newData(runStory story.Story, file explore.File) data {
 	if runStory.Shrunk > 0 {
 		kept = runStory.Choices
 	}
-	d.Histories = histories(runStory.Outcome.Judged, newAnchors(rows, omitted))
+	d.Histories = histories(runStory.Outcome, newAnchors(rows, omitted))
 	marks := s.marks(kept)
 	for _, event := range contradicting(d.Histories) {
 		marks[event] |= notable
+	}
+	d.Head.Anchor = none
+	if runStory.Shrunk > 0 { // otherwise it is not known which choices matter
+		d.Head.Anchor = markRace(race.Find(runStory.Outcome, kept, runStory.Closest), rows, marks)
 	}
 	d.columns(s, marks)
 	return d

@@ -4,7 +4,10 @@
 //	Export     "chrome" for Perfetto and chrome://tracing, "shiviz" for ShiViz, "jsonl" for scripts,
 //	           "porcupine" for the page of that checker
 //
-// The page has a lane for each node and for each of its tasks. Time runs downwards, with one row per event.
+// The page of a shrunk failure opens on the race: the choices that matter, the step in which the failure shows, and the
+// events next to them, with a lane for each task that takes part. One click shows the key events, or all events.
+//
+// These views have a lane for each node and for each of its tasks. Time runs downwards, one row per event.
 // Messages are arrows from send to delivery; lost ones end in a cross. Crashes, pauses and faults are shaded
 // for their duration, and a lane whose clock is off shows by how much. Non-default choices are diamonds where
 // they took effect, with their description from the trace; those that matter, or that the failure file names,
@@ -12,10 +15,10 @@
 // an event shows what caused it, back to the start of the run.
 //
 // If histories were judged (check.Run.Linearizable), the selected one is drawn beside the nodes, on the same
-// rows. It has a lane per client, a bar per operation from its call to its answer, and a line through the
+// rows. It has a lane per client, a bar per operation from its call to its response, and a line through the
 // moments at which the operations may have happened, in the order that package linear found. If no order
-// explains every answer, the first unexplained answer is highlighted, with the operations that contradict it,
-// as text and in the drawing. An operation that was never answered has an open end, with a dot where the
+// explains every response, the first unexplained one is highlighted, with the operations that contradict it,
+// as text and in the drawing. An operation that got no response has an open end, with a dot where the
 // simulator observed its effect.
 //
 // A row is an event and not a unit of time: most of a run happens at a few instants, and the gaps between them

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/linear"
+	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -17,10 +18,14 @@ const (
 )
 
 // histories returns the data of the judged histories, those without an order first.
-func histories(all []explore.Judged, at anchors) []historyData {
+func histories(o explore.Outcome, at anchors) []historyData {
 	var parts []part
-	for _, judged := range all {
-		parts = append(parts, partsOf(judged)...)
+	for _, judged := range o.Judged {
+		callers := race.Callers(o.Trace, judged.Operations)
+		for _, p := range partsOf(judged) {
+			p.callers = callers
+			parts = append(parts, p)
+		}
 	}
 	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.rank(), b.rank()) })
 	laidOut, left := []historyData{}, maxOperations
@@ -41,8 +46,9 @@ type part struct {
 	explore.Judged
 	linear.Part
 	name       string
-	operations []int // those that are drawn, as indices of Judged.Operations
-	denied     []int // operations that took effect although their clients got the answer that they did not happen
+	callers    map[int]string // the names of clients that have one
+	operations []int          // those that are drawn, as indices of Judged.Operations
+	denied     []int          // operations that took effect although their clients got the answer that they did not happen
 	omitted    int
 }
 
@@ -113,13 +119,14 @@ func (p *part) verdict() (verdict, why string) {
 	n := len(p.Part.Operations)
 	switch {
 	case p.Broken != nil:
-		verdict, why = "no order", p.Broken.Describe(p.Judged)
+		caller := p.callers[p.Judged.Operations[p.Broken.Operation].Client]
+		verdict, why = "no order", race.Describe(p.Judged, p.Broken, caller)
 	case len(p.denied) > 0:
 		verdict, why = "no order", "what its client was told had not happened took effect"
 	case n == 0:
 		verdict, why = "", "it has no place in any order"
 	case p.Whole:
-		verdict, why = "in order", fmt.Sprintf("an order of %d operations explains every answer", n)
+		verdict, why = "in order", fmt.Sprintf("an order of %d operations explains every response", n)
 	case p.Judgement == explore.Linearizable:
 		verdict = "in order"
 		why = fmt.Sprintf("there is an order; here are %d of %d operations, as far as it was found again",

@@ -78,7 +78,7 @@ func TestLegalHistoryIsDrawnInTheOrderFound(t *testing.T) {
 	require.Len(t, d.Histories, 1)
 	h := d.Histories[0]
 	assert.Equal(t, "in order", h.Verdict)
-	assert.Equal(t, "an order of 4 operations explains every answer", h.Reason)
+	assert.Equal(t, "an order of 4 operations explains every response", h.Reason)
 	assert.Equal(t, []string{"client 3", "client 5", "client 7"}, h.Lanes)
 	assert.Equal(t, []int{2, 0, 1, 1, 0}, h.Lane)
 	assert.Equal(t, []string{"write 1", "read", "write 2", "read"}, h.ordered(), "not as they were called")

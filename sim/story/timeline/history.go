@@ -11,11 +11,12 @@ import (
 // historyData is a history, or a part of one that is judged separately, in columns: element n of each column
 // belongs to operation n, in the order called.
 type historyData struct {
-	Name    string   `json:"name"`
-	Verdict string   `json:"verdict"`
-	Reason  string   `json:"told"` // the reason for the verdict, or what is omitted
-	Lanes   []string `json:"lanes"`
-	Texts   []string `json:"texts"`
+	Name    string         `json:"name"`
+	Verdict string         `json:"verdict"`
+	Reason  string         `json:"told"` // the reason for the verdict, or what is omitted
+	Lanes   []string       `json:"lanes"`
+	Callers map[int]string `json:"callers,omitempty"` // the names of clients that have one
+	Texts   []string       `json:"texts"`
 	// Marks are the moments in the lives of the operations, in order: the event of each, as the difference to
 	// that of the previous one.
 	Marks []int `json:"marks"`
@@ -56,6 +57,7 @@ const (
 func (p *part) layOut(at anchors) historyData {
 	h := historyData{Name: p.name, Lanes: []string{}, Texts: []string{}, Broken: none, With: []int{}}
 	h.Verdict, h.Reason = p.verdict()
+	h.Callers = p.callers
 	place := map[int]int{} // index in the part, by index in the history
 	texts := map[string]int{}
 	text := func(s string) int {

@@ -2,10 +2,9 @@ package timeline
 
 import (
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -13,9 +12,11 @@ import (
 type mark uint8
 
 const (
-	notable        mark = 1 << iota // not folded
-	inCausalPast                    // it is in the failure's causal past
-	relevantChoice                  // a choice that the failure file contains, or that matters
+	notable         mark = 1 << iota // not folded
+	inCausalPast                     // it is in the failure's causal past
+	relevantChoice                   // a choice that the failure file contains, or that matters
+	partOfRace                       // shown when the page opens
+	firstDifference                  // from the closest run that passes
 )
 
 // Limits for events that are notable for other reasons than their kind.
@@ -42,7 +43,7 @@ func (s *scene) marks(kept explore.Choices) []mark {
 				marks[i] |= notable
 			}
 		case trace.Note, trace.Log, trace.World:
-			if counts[withoutNumbers(e.Text)] <= rareTimes {
+			if counts[race.Form(e.Text)] <= rareTimes {
 				marks[i] |= notable
 			}
 		case kindChoice:
@@ -83,7 +84,8 @@ func (s *scene) markCausalPast(marks []mark) {
 			continue
 		}
 		child = i
-		if followed++; followed > nearCause {
+		followed++
+		if followed > nearCause {
 			continue
 		}
 		marks[i] |= notable
@@ -123,20 +125,44 @@ func (s *scene) textCounts() map[string]int {
 	times := map[string]int{}
 	for _, e := range s.events {
 		if e.Kind == trace.Note || e.Kind == trace.Log || e.Kind == trace.World {
-			times[withoutNumbers(e.Text)]++
+			times[race.Form(e.Text)]++
 		}
 	}
 	return times
 }
 
-// withoutNumbers returns a text without the words that contain digits.
-func withoutNumbers(text string) string {
-	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '/' || r == '=' })
-	kept := words[:0]
-	for _, word := range words {
-		if !strings.ContainsFunc(word, unicode.IsDigit) {
-			kept = append(kept, word)
+// minRace is the least number of rows for which the page opens on the race: fewer show too little.
+const minRace = 2
+
+// markRace marks the rows of a race, and returns the row of its anchor, or none if the page has no view of the race.
+// rows has the omitted rows, too; marks does not.
+func markRace(r race.Race, rows []row, marks []mark) (anchor int) {
+	omitted, event := len(rows)-len(marks), 0
+	anchor = none
+	var chosen []int
+	for i, e := range rows {
+		inRace := false
+		if e.Kind == kindChoice {
+			inRace = slices.ContainsFunc(r.Choices, func(c trace.Choice) bool { return slices.Contains(e.choices, c) })
+		} else {
+			_, inRace = slices.BinarySearch(r.Events, event)
+			if inRace && event == r.Anchor {
+				anchor = i - omitted
+			}
+			if event == r.Differs && i >= omitted {
+				marks[i-omitted] |= firstDifference
+			}
+			event++
+		}
+		if inRace && i >= omitted {
+			chosen = append(chosen, i-omitted)
 		}
 	}
-	return strings.Join(kept, " ")
+	if anchor < 0 || len(chosen) < minRace {
+		return none
+	}
+	for _, i := range chosen {
+		marks[i] |= partOfRace | notable
+	}
+	return anchor
 }

@@ -18,8 +18,8 @@ var assets embed.FS
 
 // scripts are the scripts of the page, in the order of their dependencies.
 var scripts = [...]string{
-	"model.js", "history.js", "search.js", "rows.js", "lanes.js", "draw.js", "rowdraw.js", "historydraw.js",
-	"overview.js", "panel.js", "operation.js", "head.js", "main.js",
+	"model.js", "history.js", "search.js", "rows.js", "lanes.js", "race.js", "draw.js", "rowdraw.js",
+	"historydraw.js", "overview.js", "panel.js", "operation.js", "head.js", "main.js",
 }
 
 // WritePage writes a failed run, with its whole trace, as a single page. file is the failure file. The error

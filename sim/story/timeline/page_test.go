@@ -232,3 +232,20 @@ func TestScriptsFindWhatThePageHas(t *testing.T) {
 	}
 	assert.NotZero(t, question)
 }
+
+func TestOnlyAShrunkFailureOpensOnTheRace(t *testing.T) {
+	described, file := staleLevel()
+	require.Equal(t, none, newData(described, file).Head.Anchor)
+
+	described.Shrunk, described.Choices = 4, file.Choices
+	d := newData(described, file)
+	require.Equal(t, d.Head.Failed, d.Head.Anchor)
+	var shown []string
+	for i, m := range d.Mark {
+		if mark(m)&partOfRace != 0 {
+			shown = append(shown, d.Texts[d.Text[i]])
+		}
+	}
+	assert.Subset(t, shown, []string{"is late by 100ms", "push 1 with 2 windows"})
+	assert.NotContains(t, shown, "w1 → m1 heartbeat")
+}

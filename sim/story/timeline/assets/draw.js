@@ -1,6 +1,6 @@
 // The picture. Only the rows in view are drawn, whatever the length of the run.
 
-const ROW = 20;
+let ROW = 20; // the height of a row; the view of the race has few, and higher ones
 
 function readColours() {
   const style = getComputedStyle(document.documentElement), colours = {};
@@ -26,6 +26,7 @@ function draw(app) {
   if (last < first) return;
   drawBands(s);
   drawSpans(s);
+  if (view.race) drawDelays(s);
   drawLaneLines(s);
   drawClocks(s);
   drawMessages(s);
@@ -48,9 +49,15 @@ function drawBands(s) {
     const e = rows.event[row];
     if (e >= 0 && app.found.has(e)) band(row, colours.match);
   }
-  if (m.head.failed >= 0) band(rows.rowOf[m.head.failed], colours["bad-ground"]);
   if (app.hover >= 0) band(app.hover, colours.raised);
   if (app.focus >= 0) band(rows.rowOf[app.focus], colours.focus);
+  band(failedRow(s), colours["bad-ground"]);
+}
+
+// failedRow returns the row at which the run has failed. In the view of the race, that may be a wrong response.
+function failedRow({ m, rows, view }) {
+  const event = view.race ? m.head.anchor : m.head.failed;
+  return event >= 0 ? rows.rowOf[event] : rows.event.length + 1;
 }
 
 // drawSpans shades spans: the whole column of a node that is down, paused or stopping, each with its own
@@ -64,6 +71,7 @@ function drawSpans(s) {
     const y0 = Math.max(-ROW, s.y(from)), y1 = Math.min(s.height + ROW, s.y(to));
     for (const n of span.nodes) {
       const node = place.nodes[n], isFault = span.kind === "fault";
+      if (node.hidden) continue;
       const nth = isFault ? (strips.get(n) || 0) : 0;
       if (isFault) strips.set(n, nth + 1);
       const x = node.left - s.left + (isFault ? 2 + nth % 3 * 13 : 0), w = isFault ? 12 : node.size - 4;
@@ -148,6 +156,10 @@ function drawLaneLines(s) {
     c.stroke();
   };
   for (const node of place.nodes) {
+    if (s.view.race) {
+      for (const lane of node.tasks) line(s.x(lane), 1.5, colours.rail);
+      continue;
+    }
     line(node.left - s.left - 1, 1, colours.line);
     if (node.isWide) for (const lane of node.tasks) line(s.x(lane), 1, colours.line);
     line(node.centre - s.left, 1.5, colours.rail);
@@ -159,6 +171,7 @@ function drawClocks(s) {
   const { c, m, rows, place, colours } = s;
   for (const [k, clock] of m.clocks.entries()) {
     const [at, n] = clock;
+    if (place.nodes[n].hidden) continue;
     const next = m.clocks.slice(k + 1).find(later => later[1] === n);
     const from = rows.rowOf[at], to = next ? rows.rowOf[next[0]] : rows.event.length;
     const shown = clockOf(m, n, Math.max(at, eventAt(s, s.first)));
@@ -182,7 +195,7 @@ function clockText(clock) {
   const words = [];
   if (Math.abs(clock.offset) >= 1e3) words.push("wall clock " + signed(clock.offset));
   if (clock.wallPPM) words.push(`wall clock fast by ${clock.wallPPM} ppm`);
-  if (clock.steadyPPM) words.push(`steady clock fast by ${clock.steadyPPM} ppm`);
+  if (clock.steadyPPM) words.push(`monotonic clock fast by ${clock.steadyPPM} ppm`);
   return words.join(", ");
 }
 
@@ -204,7 +217,7 @@ function drawMessages(s) {
       const from = rows.rowOf[send], to = end < 0 ? from + 1 : rows.rowOf[end];
       if (to < s.first || from > s.last || from === to && end >= 0) continue;
       const near = isShown(rows, send), far = end >= 0 && isShown(rows, end);
-      if (!near && !far) continue;
+      if (s.view.race ? !near || !far : !near && !far) continue;
       drawMessage(s, send, end, lost, from, to, near);
     }
   }
@@ -244,7 +257,12 @@ function drawPast(s) {
   c.strokeStyle = colours.accent;
   c.lineWidth = 2.5;
   for (const i of app.past) {
-    const cause = m.cause[i];
+    let cause = m.cause[i];
+    if (s.view.race) { // hidden events have no lane
+      if (!isShown(rows, i)) continue;
+      while (cause >= 0 && !isShown(rows, cause) && nodeOf(m, cause) === nodeOf(m, i)) cause = m.cause[cause];
+      if (cause >= 0 && (!isShown(rows, cause) || m.kind[i] === m.is.deliver)) continue;
+    }
     if (cause < 0 || m.kind[i] === m.is.drop) continue; // a lost message has its own line
     const to = rows.rowOf[i], from = rows.rowOf[cause];
     if (to < s.first) break; // sorted with the latest first

@@ -5,6 +5,7 @@ function tellHead(m) {
   const by = h.who ? `, by ${h.who}` : "";
   byID("headline").textContent = `${h.invariant ? `invariant “${h.key}” broken` : `failed: ${h.key}`} at step ${h.step}, ${seconds(h.at)}${by}`;
   byID("message").textContent = h.message;
+  if (h.matters) tellMatters(m, byID("matters"));
   byID("origin").textContent = `${h.scenario}: ${h.origin}`;
   const list = byID("facts"), add = (name, value) => list.append(make("dt", name), typeof value === "string" ? make("dd", value) : value);
   if (h.replay) add("replay", replayLine(h.replay));
@@ -18,6 +19,15 @@ function tellHead(m) {
     stack.append(make("pre", h.stack));
     add("stack", stack);
   }
+}
+
+// tellMatters names the choices that matter, the latest first: it is the closest to the failure.
+function tellMatters(m, line) {
+  const said = i => m.lanes[m.lane[i]].name === "world" ? textOf(m, i).replace(/^drawn: /, "") : `${m.lanes[m.lane[i]].name} ${textOf(m, i)}`;
+  const all = namedChoices(m)[0].reverse(), timed = all.filter(i => m.step[i] > 0), settings = all.length - timed.length;
+  const texts = settings > 2 ? [...timed.map(said), `${settings} settings`] : all.map(said);
+  line.textContent = line.title = `${m.head.matters} ${texts.join("; ")}`;
+  line.hidden = false;
 }
 
 function replayLine(text) {
@@ -38,8 +48,8 @@ function replayLine(text) {
 const KEYS = [
   ["↑ ↓", "previous, next event"], ["← →", "its cause, its first effect"], ["PgUp PgDn", "one page up, down"],
   ["Home End", "first, last event"], ["e", "the failure"], ["Enter", "show or hide the routine events here"],
-  ["h", "the operation with the wrong answer, or the first one"], ["o O", "next, previous operation in the order found"],
-  ["f", "show or hide all routine events"], ["/", "search; n and N go to the next and previous match"],
+  ["h", "the operation with the wrong response, or the first one"], ["o O", "next, previous operation in the order found"],
+  ["r", "only the race"], ["f", "key events or all events"], ["/", "search; n and N go to the next and previous match"],
   ["Esc", "leave search or help; clear the selection"], ["?", "this help"],
 ];
 
@@ -72,10 +82,10 @@ function fillHelp(app) {
   const shading = make("p", "Hatched areas: diagonal lines are a fault, crossed lines a node that is down, horizontal lines a paused node. " +
     "A dotted line beside a lane: the node's clock is wrong. The line at the left is green until the failure. " +
     "Blue lines lead to the causes of the selected event. Click a node's name to show its tasks as lanes.");
-  const history = make("p", "If the run checked a history, it is at the right. Each bar is an operation, from its call to its answer. The line and the " +
-    "numbers show an order in which the operations can have taken effect. If no order explains all answers, ✗ marks the first " +
-    "answer that is wrong, and frames mark the operations that contradict it. Dashed bars are not in the order, or did not happen. " +
-    "A dotted line beside a lane: an operation was never answered; it may have taken effect at any later time, or never.");
+  const history = make("p", "If the run checked a history, it is at the right. Each bar is an operation, from its call to its response. The line and the " +
+    "numbers show an order in which the operations can have taken effect. If no order explains all responses, ✗ marks the first " +
+    "response that is wrong, and frames mark the operations that contradict it. Dashed bars are not in the order, or did not happen. " +
+    "A dotted line beside a lane: an operation got no response; it may have taken effect at any later time, or never.");
   const close = make("button", "close");
   close.onclick = () => help.close();
   close.className = "close";

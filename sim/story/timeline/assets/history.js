@@ -74,6 +74,8 @@ function firstAfter(n, holds) {
   return low;
 }
 
+function callerOf(h, k) { return h.callers?.[h.client[k]] ?? `client ${h.client[k]}`; }
+
 function askedOf(h, k) { return h.texts[h.asked[k]]; }
 
 function answerOf(h, k) { return h.texts[h.answer[k]]; }
@@ -81,5 +83,5 @@ function answerOf(h, k) { return h.texts[h.answer[k]]; }
 function saidOfOperation(app, k) {
   const { history: h } = app;
   const place = k === h.broken || !h.order[k] ? "not in the order" : `number ${h.order[k]} in the order`;
-  return `client ${h.client[k]}, ${askedOf(h, k)}: ${answerOf(h, k)}, ${place}`;
+  return `${callerOf(h, k)}, ${askedOf(h, k)}: ${answerOf(h, k)}, ${place}`;
 }

@@ -58,7 +58,7 @@ function drawOperation(s, k, x, y, below) {
   c.textAlign = "left";
   c.textBaseline = "middle";
   const room = s.place.block.size - INDENT - BAR / 2 - 7;
-  halo(s, fit(c, labelOfOperation(h, k), room), x + BAR / 2 + 5, at, isBroken ? colours.bad : happened ? colours.text : colours.faint);
+  halo(s, fit(c, labelOfOperation(h, k), room), x + BAR / 2 + 5, isBroken ? to : at, isBroken ? colours.bad : happened ? colours.text : colours.faint);
   return Math.min(from, at - 5);
 }
 
@@ -74,17 +74,17 @@ function join(c, x0, y0, x1, y1) {
   c.stroke();
 }
 
-// drawTies connects the ends of the operation in focus with the rows of their events.
+// drawTies connects the ends of the operation in focus with the rows of their events, by lines below these rows.
 function drawTies(s) {
-  const { c, colours, app, place } = s, h = app.history, k = app.op;
-  if (k < 0 || !place.block) return;
+  const { c, colours, app, place, m } = s, h = app.history, k = app.op;
+  if (k < 0 || !place.block || s.view.race) return; // the view of the race has few rows, and needs none
   const x = place.block.left + h.lane[k] * place.block.size + INDENT - BAR / 2 - s.left;
   c.strokeStyle = colours.accent;
   c.lineWidth = 1.2;
   c.setLineDash([4, 3]);
-  for (const rows of heightsOf(app, k).slice(0, h.end[k] >= 0 ? 2 : 1)) {
-    const y = rows * ROW - app.scroller.scrollTop;
-    join(c, place.gutter, y, x, y);
+  for (const event of new Set([h.call[k], h.end[k]].filter(mark => mark >= 0).map(mark => h.events[mark]))) {
+    const y = s.y(s.rows.rowOf[event]) + ROW / 2;
+    join(c, Math.max(place.gutter, s.x(m.lane[event])), y, x, y);
   }
   c.setLineDash([]);
 }

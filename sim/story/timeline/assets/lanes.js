@@ -42,7 +42,8 @@ function nameLanes(app) {
   axis.style.left = (app.place.gutter - 20) / 2 + "px";
   holds.title = app.model.head.key;
   strip.append(axis, holds);
-  app.place.nodes.forEach((node, n) => {
+  if (app.view.race) nameRaceLanes(app, strip);
+  else app.place.nodes.forEach((node, n) => {
     const button = make("button", node.name + (node.tasks.length && !app.view.narrow ? (node.isWide ? " ▾" : " ▸") : ""));
     button.style.left = node.centre + "px";
     button.style.maxWidth = Math.max(34, node.size - 2) + "px";
@@ -71,7 +72,7 @@ function nameLanes(app) {
   const { block } = app.place;
   if (!block) return;
   app.history.lanes.forEach((name, lane) => {
-    const label = make("span", name);
+    const label = make("span", app.view.race ? "history: " + name : name);
     label.className = "client";
     label.style.left = block.left + lane * block.size + 8 + "px";
     strip.append(label);
@@ -84,7 +85,7 @@ function tellStates(app, i) {
     const words = spansAt(app.model, n, i).filter(s => s.kind !== "fault").map(s => s.kind);
     const clock = clockOf(app.model, n, i);
     if (clock && Math.abs(clock.offset) >= 1e3) words.push("wall " + signed(clock.offset));
-    if (clock && clock.steadyPPM) words.push(`steady ${clock.steadyPPM > 0 ? "+" : "−"}${Math.abs(clock.steadyPPM) / 1e4} %`);
+    if (clock && clock.steadyPPM) words.push(`monotonic ${clock.steadyPPM > 0 ? "+" : "−"}${Math.abs(clock.steadyPPM) / 1e4} %`);
     const state = document.getElementById("state" + n), text = words.join(", ");
     if (state && state.textContent !== text) state.textContent = text;
   });

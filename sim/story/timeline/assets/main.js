@@ -5,7 +5,7 @@ const app = {
   scroller: document.getElementById("scroller"), canvas: document.getElementById("picture"),
   overview: document.getElementById("overview"), focus: -1, hover: -1, op: -1, past: new Set(), found: new Set(), foundList: [],
   pinned: false, stamp: 0, asked: false, width: 0, height: 0, ratio: 1,
-  view: { folded: true, hidden: [], opened: new Set(), pinned: new Set(), wide: new Set(), narrow: false, everyChoice: false },
+  view: { race: false, folded: true, hidden: [], opened: new Set(), pinned: new Set(), wide: new Set(), narrow: false, everyChoice: false },
 };
 app.context = app.canvas.getContext("2d");
 app.history = null; // the one that is drawn
@@ -33,7 +33,7 @@ app.arrange = (keep = app.focus) => {
   const before = keep >= 0 && app.rows ? app.rows.rowOf[keep] * ROW - app.scroller.scrollTop : null;
   app.rows = makeRows(app.model, app.view);
   app.strip = null;
-  app.marks = app.history ? placeMarks(app.history, app.rows) : null;
+  app.marks = app.history ? (app.view.race ? placeRaceMarks : placeMarks)(app.history, app.rows, app.model) : null;
   app.resize();
   if (before !== null) app.scroller.scrollTop = app.rows.rowOf[keep] * ROW - before;
   app.redraw();
@@ -43,7 +43,9 @@ app.resize = () => {
   app.view.narrow = innerWidth <= 800;
   app.ratio = devicePixelRatio || 1;
   app.width = app.scroller.clientWidth;
-  app.place = placeLanes(app.model, app.view, app.view.narrow ? 86 : 100, app.width, app.history);
+  const gutter = app.view.narrow ? 86 : 100;
+  app.place = app.view.race ? placeRaceLanes(app.model, app.rows, gutter, app.width, app.history)
+    : placeLanes(app.model, app.view, gutter, app.width, app.history);
   nameLanes(app);
   app.height = app.scroller.clientHeight;
   const spacer = document.getElementById("spacer");
@@ -90,7 +92,14 @@ app.setFocus = i => {
 
 // showOperation focuses an operation: its call, or its answer if that is what no order explains.
 app.showOperation = k => {
+  if (app.view.race && !app.history?.against.has(k)) app.setView("key");
   const h = app.history, mark = k === h.broken && h.end[k] >= 0 ? h.end[k] : h.call[k];
+  if (app.view.race) {
+    app.pinned = true;
+    app.setOperation(k);
+    app.scroller.scrollTop = app.marks[mark] * ROW - app.height / 2;
+    return;
+  }
   for (const end of [h.call[k], h.end[k]]) if (end >= 0) app.view.pinned.add(h.events[end]);
   app.arrange(-1);
   app.show(h.events[mark]);
@@ -98,16 +107,18 @@ app.showOperation = k => {
   app.showLane();
 };
 
-// showLane scrolls to the lane of the operation in focus.
+// showLane scrolls to the lane of the operation in focus, unless that hides the lane of its event.
 app.showLane = () => {
   if (app.op < 0) return;
   const { left, size } = app.place.block, x = left + app.history.lane[app.op] * size, from = app.scroller.scrollLeft;
-  if (from + app.place.gutter > x || x + size > from + app.width) app.scroller.scrollLeft = x + size - app.width;
+  const limit = app.place.x[app.model.lane[app.focus]] - app.place.gutter - 30;
+  if (from + app.place.gutter > x || x + size > from + app.width) app.scroller.scrollLeft = Math.min(limit, x + size - app.width);
 };
 
 app.setOperation = k => {
   app.op = k;
   app.focus = app.history.events[app.history.call[k]];
+  if (app.view.race) app.focus = app.rows.event[Math.floor(app.marks[app.history.call[k]])];
   app.past = new Set();
   tellPanel(app);
   document.getElementById("told").textContent = saidOfOperation(app, k);
@@ -115,12 +126,15 @@ app.setOperation = k => {
 };
 
 app.setHistory = n => {
-  app.history = app.model.histories[n] || null;
+  const whole = app.model.histories[n] || null;
+  app.historyNumber = n;
+  app.history = app.view.race ? raceHistory(whole) : whole;
   app.op = -1;
   tellVerdict(app);
 };
 
 app.toOperation = () => {
+  if (!app.history && app.model.histories.length) app.setView("key");
   const h = app.history;
   if (h && h.count) app.showOperation(h.broken >= 0 ? h.broken : h.all[0]);
 };
@@ -131,11 +145,31 @@ app.toggleNode = n => {
   document.querySelectorAll("#lanes button")[n].focus();
 };
 
-app.toggleFold = () => {
-  app.view.folded = !app.view.folded;
-  app.view.opened.clear();
-  document.getElementById("fold").setAttribute("aria-pressed", String(app.view.folded));
-  app.arrange(app.focus >= 0 ? app.focus : eventAt({ rows: app.rows }, Math.floor(app.scroller.scrollTop / ROW)));
+// setView shows only the race ("race"), the key events ("key") or all events ("all").
+app.setView = name => {
+  const { view, model: m } = app, byID = id => document.getElementById(id), op = app.op;
+  view.race = name === "race";
+  view.folded = name !== "all";
+  ROW = view.race ? 28 : 20;
+  view.opened.clear();
+  if (view.race) view.pinned.clear();
+  for (const [id, is] of [["viewRace", "race"], ["viewKey", "key"], ["viewAll", "all"]]) {
+    byID(id).setAttribute("aria-pressed", String(name === is));
+  }
+  if (view.race) byID("history").value = "0";
+  const before = app.historyNumber;
+  app.setHistory(Number(byID("history").value));
+  app.arrange(-1);
+  if (view.race || app.focus < 0) app.toFailure();
+  else if (op >= 0 && before === app.historyNumber) app.showOperation(op);
+  else app.show(app.focus);
+};
+
+// toFailure focuses the wrong response, if there is one, or else the failure.
+app.toFailure = () => {
+  const { model: m, history: h } = app;
+  if (h && h.broken >= 0) app.toOperation();
+  else app.show(m.head.failed >= 0 ? m.head.failed : m.count - 1);
 };
 
 // openFold opens the fold of a row.
@@ -194,7 +228,8 @@ function press(event) {
     ArrowLeft: () => app.focus >= 0 && app.model.cause[app.focus] >= 0 && app.show(app.model.cause[app.focus]),
     ArrowRight: () => app.focus >= 0 && effectsOf(app.model, app.focus).length && app.show(effectsOf(app.model, app.focus)[0]),
     Enter: () => app.focus >= 0 && app.shutFold(app.focus), "/": () => document.getElementById("query").select(),
-    f: app.toggleFold, e: () => app.model.head.failed >= 0 && app.show(app.model.head.failed), "?": () => help.showModal(),
+    r: () => app.model.head.anchor >= 0 && app.setView("race"),
+    f: () => app.setView(app.view.folded && !app.view.race ? "all" : "key"), e: () => app.model.head.failed >= 0 && app.show(app.model.head.failed), "?": () => help.showModal(),
     h: app.toOperation, o: () => stepOperation(app, 1), O: () => stepOperation(app, -1),
     n: () => goToMatch(app, 1), N: () => goToMatch(app, -1), Escape: () => {
       document.getElementById("kinds").open = app.pinned = false;
@@ -276,8 +311,8 @@ function start() {
   app.colours = readColours();
   listKinds();
   listHistories(app);
-  app.setHistory(0);
-  app.arrange(-1);
+  byID("viewRace").hidden = m.head.anchor < 0;
+  app.setView(m.head.anchor >= 0 ? "race" : "key");
   fillHelp(app);
   steerOverview(app);
   listenToPointer();
@@ -291,7 +326,9 @@ function start() {
   byID("query").oninput = event => search(app, event.target.value);
   byID("next").onclick = () => goToMatch(app, 1);
   byID("previous").onclick = () => goToMatch(app, -1);
-  byID("fold").onclick = app.toggleFold;
+  byID("viewRace").onclick = () => app.setView("race");
+  byID("viewKey").onclick = () => app.setView("key");
+  byID("viewAll").onclick = () => app.setView("all");
   byID("toFailure").onclick = () => m.head.failed >= 0 && app.show(m.head.failed);
   byID("toOperation").onclick = app.toOperation;
   byID("toggleHelp").onclick = () => byID("help").showModal();
@@ -301,8 +338,6 @@ function start() {
     fillHelp(app);
     app.redraw();
   });
-  app.show(m.head.failed >= 0 ? m.head.failed : m.count - 1);
-  if (app.history && app.history.broken >= 0) app.toOperation();
   app.pinned = false;
   app.scroller.focus();
 }

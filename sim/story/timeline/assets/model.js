@@ -1,6 +1,6 @@
 // The trace as the page uses it: columns of numbers, and the relations between events.
 
-const NOTABLE = 1, LED = 2, NAMED = 4;
+const NOTABLE = 1, LED = 2, NAMED = 4, RACE = 8, DIFFERS = 16;
 
 function decode(d) {
   const n = d.kind.length;

@@ -2,25 +2,26 @@
 
 function tellOperation(app) {
   const panel = document.getElementById("panel"), { model: m, history: h, op: k } = app;
-  const title = make("h2", `client ${h.client[k]} · an operation`);
+  const title = make("h2", `${callerOf(h, k)} · an operation`);
   if (k === h.broken) title.className = "bad";
   panel.append(title, make("p", askedOf(h, k), { class: "what" }));
   if (k === h.broken) panel.append(make("p", h.told, { class: "bad" }));
-  const list = [["answer", answerOf(h, k)], ["called", momentOf(app, h.call[k])]];
+  const list = [["response", answerOf(h, k)], ["called", momentOf(app, h.call[k])]];
   if (h.seen[k] >= 0) list.push(["took effect", momentOf(app, h.seen[k]) + " (known to the simulator)"]);
-  list.push([h.ending[k] === RETURNED ? "answered" : "ended", h.end[k] >= 0 ? momentOf(app, h.end[k]) : "never"]);
+  list.push([h.ending[k] === RETURNED ? "returned" : "ended", h.end[k] >= 0 ? momentOf(app, h.end[k]) : "never"]);
   list.push(["in the order", placeInOrder(h, k)]);
   panel.append(facts(list));
-  if (h.against.has(k)) listOperations(app, panel, "these answers contradict each other", h.with, k);
+  if (h.against.has(k) && h.with.length > 1) listOperations(app, panel, "these responses contradict each other", h.with, k);
   const at = h.ordered.indexOf(k);
   if (at >= 0) listOperations(app, panel, "the order found", h.ordered.slice(Math.max(0, at - 3), at + 4), k);
   const ends = [h.call[k], h.end[k]].filter(mark => mark >= 0).map(mark => h.events[mark]);
-  listEvents(app, panel, "steps of its call and answer", [...new Set(ends)]);
+  listEvents(app, panel, "steps of its call and response", [...new Set(ends)]);
+  if (k === h.broken) listChoices(app, panel);
 }
 
 function placeInOrder(h, k) {
   if (h.order[k]) return `number ${h.order[k]} of ${h.ordered.length}`;
-  if (k === h.broken) return "none: its answer is wrong";
+  if (k === h.broken) return "none: its response is wrong";
   return h.ending[k] === RETURNED || h.ending[k] === OPEN ? "not in the order" : "did not happen";
 }
 
@@ -35,7 +36,7 @@ function listOperations(app, panel, title, operations, current = -1) {
   const { model: m, history: h } = app, list = make("ol", "");
   for (const k of operations.slice(0, MOST_LISTED)) {
     const item = make("li", ""), button = make("button", "");
-    button.append(make("time", seconds(m.at[h.events[h.call[k]]]) + " "), `client ${h.client[k]}: ${askedOf(h, k)}: ${answerOf(h, k)}`);
+    button.append(make("time", seconds(m.at[h.events[h.call[k]]]) + " "), `${callerOf(h, k)}: ${askedOf(h, k)}: ${answerOf(h, k)}`);
     button.onclick = () => app.showOperation(k);
     if (k === current) item.setAttribute("aria-current", "true");
     item.append(button);
@@ -51,8 +52,7 @@ function listHistories(app) {
   document.getElementById("orders").hidden = all.length === 0;
   all.forEach((h, n) => box.append(make("option", h.verdict === "no order" ? "✗ " + h.name : h.name, { value: n })));
   box.onchange = () => {
-    app.setHistory(Number(box.value));
-    app.arrange();
+    app.setView(app.view.folded ? "key" : "all");
   };
 }
 
@@ -60,7 +60,8 @@ function tellVerdict(app) {
   const h = app.history, line = document.getElementById("verdict");
   line.hidden = !h;
   if (!h) return;
-  line.textContent = `history “${h.name}”: ${h.verdict ? h.verdict + "; " : ""}${h.told}`;
+  const isFailure = h.broken >= 0 && h.name === app.model.head.key; // the headline names it
+  line.textContent = isFailure ? h.told : `history “${h.name}”: ${h.verdict ? h.verdict + "; " : ""}${h.told}`;
   line.className = h.verdict === "no order" ? "bad" : "";
   const button = document.getElementById("toOperation");
   button.disabled = h.count === 0;

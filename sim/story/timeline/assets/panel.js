@@ -14,14 +14,10 @@ function tellPanel(app) {
   if (textOf(m, i)) panel.append(make("p", textOf(m, i), { class: "what" }));
   panel.append(facts(factsOf(m, i)));
   listEvents(app, panel, "this message", messageEvents(m, i), i);
-  if (app.history) listOperations(app, panel, "operations called or answered in this step", app.history.at.get(i) || []);
+  if (app.history) listOperations(app, panel, "operations called or ended in this step", app.history.at.get(i) || []);
   listEvents(app, panel, "choices of the simulator for it", m.choicesOf.get(i) || []);
   if (m.decidedBy.has(i)) listEvents(app, panel, "the event it affects", [m.decidedBy.get(i)]);
-  if (i === m.head.failed) {
-    const [list, count] = namedChoices(m);
-    const all = m.head.matters ? m.head.matters.replace(/:$/, "") : "choices in the failure file";
-    listEvents(app, panel, list.length === count ? all : `notable ones of the ${count} choices in the failure file`, list);
-  }
+  if (i === m.head.failed) listChoices(app, panel);
   const past = pastOf(m, i).slice(1).filter(j => m.kind[j] !== m.is.step || !isRepeatedStep(m, j));
   listEvents(app, panel, "causes, latest first", past);
   listEvents(app, panel, "effects", [...effectsOf(m, i)]);
@@ -33,6 +29,13 @@ const kindWords = {
   send: "a message is sent", deliver: "a message is delivered", drop: "a message is lost", fault: "a fault",
   node: "the node", clock: "its clock", world: "outside the nodes", fail: "the failure", choice: "a non-default choice",
 };
+
+// listChoices lists the choices that matter, or those of the failure file, the latest first.
+function listChoices(app, panel) {
+  const { model: m } = app, [list, count] = namedChoices(m);
+  const all = m.head.matters ? m.head.matters.replace(/:$/, "") : "choices in the failure file";
+  listEvents(app, panel, list.length === count ? all : `notable ones of the ${count} choices in the failure file`, list.reverse());
+}
 
 // namedChoices returns the notable choices of the failure file, and the number of all its choices.
 function namedChoices(m) {
@@ -56,6 +59,7 @@ function factsOf(m, i) {
   for (const [, key, , quoted, plain] of text.matchAll(/(?:^|[\s,])([\w.]+)=("((?:[^"\\]|\\.)*)"|[^\s,]+)/g)) {
     if (m.kinds[m.kind[i]] !== "choice") list.push([key, quoted ?? plain ?? text.split(key + "=")[1].split(/[\s,]/)[0]]);
   }
+  if (m.mark[i] & DIFFERS) list.push(["", "the first event that differs from the closest passing run"]);
   if (m.mark[i] & LED) list.push(["", "part of the causes of the failure"]);
   if (m.mark[i] & NAMED) list.push(["", m.head.matters ? "a choice that matters for the failure" : "a choice in the failure file"]);
   return list;

@@ -11,7 +11,7 @@ function drawRow(s, row) {
     return;
   }
   const i = rows.event[row], x = s.x(m.lane[i]);
-  const isPast = app.past.has(i), dim = app.past.size > 0 && !isPast && i !== m.head.failed;
+  const isPast = app.past.has(i), dim = !s.view.race && app.past.size > 0 && !isPast && i !== m.head.failed;
   c.globalAlpha = dim ? 0.7 : 1;
   if (isPast) ring(s, x, y, 8, colours.accent);
   sign(c, colours, m.kinds[m.kind[i]], x, y, m.mark[i]);
@@ -30,7 +30,10 @@ function ring(s, x, y, radius, colour) {
 // drawLabel writes the label beside the symbol, on the side with enough space.
 function drawLabel(s, i, x, y, isPast) {
   const { c, m, colours } = s;
-  const kind = m.kinds[m.kind[i]], failed = i === m.head.failed;
+  const kind = m.kinds[m.kind[i]], failed = i === m.head.failed || s.view.race && i === m.head.anchor;
+  const colour = failed || kind === "drop" ? colours.bad : kind === "choice" ? colours.choice
+    : kind === "fault" ? colours.fault : kind === "clock" ? colours.clock : colours.text;
+  if (s.view.race) return drawRaceLabel(s, i, x, y, colour, failed || kind === "choice");
   c.font = (failed || isPast ? "600 " : "") + "12px system-ui, sans-serif";
   const seenLeft = x >= s.place.gutter - 2, seenRight = x <= s.room;
   const from = Math.max(x, s.place.gutter - 8), to = Math.min(x, s.room + 6);
@@ -41,8 +44,6 @@ function drawLabel(s, i, x, y, isPast) {
   const right = s.room - from - 18, left = to - s.place.gutter - 14;
   const toRight = seenRight && (size <= right || right >= left);
   c.textAlign = toRight ? "left" : "right";
-  const colour = failed || kind === "drop" ? colours.bad : kind === "choice" ? colours.choice
-    : kind === "fault" ? colours.fault : kind === "clock" ? colours.clock : colours.text;
   halo(s, fit(c, text, toRight ? right : left), toRight ? from + 12 : to - 12, y, colour);
 }
 
@@ -55,8 +56,9 @@ function labelOf(m, i, place) {
   if (kind === "log") text = logged(text);
   if (kind === "drop") text = "lost: " + text;
   if (kind === "choice") text = "choice: " + text;
+  if (m.mark[i] & DIFFERS) text = "first difference: " + text;
   if (kind === "deliver") text = "received " + text;
-  if (kind === "fail") text = (m.head.invariant ? "BROKEN: " : "FAILED: ") + text;
+  if (kind === "fail") text = m.head.invariant ? "BROKEN: " + m.head.key : "FAILED: " + text;
   return task && !place.nodes[m.lanes[lane].node].isWide ? task + ": " + text : text;
 }
 
@@ -136,15 +138,15 @@ function sign(c, colours, kind, x, y, marks) {
 // drawGutter writes the times, and marks gaps between rows. The line beside them is green until the failure.
 function drawGutter(s) {
   const { c, m, rows, app, colours, place } = s;
-  const rail = place.gutter - 9, failed = m.head.failed >= 0 ? rows.rowOf[m.head.failed] : rows.event.length;
+  const rail = place.gutter - 9, failed = failedRow(s);
   c.fillStyle = colours.ground;
   c.fillRect(0, 0, place.gutter - 1, s.height);
   for (let row = s.first; row <= s.last; row++) {
     const i = eventAt(s, row), before = row > 0 ? beforeRow(rows, row) : -1;
     const gap = before >= 0 ? m.at[i] - m.at[before] : 0;
     const y = s.y(row);
-    if (app.focus >= 0 && rows.rowOf[app.focus] === row) {
-      c.fillStyle = colours.focus;
+    if (row === failed || app.focus >= 0 && rows.rowOf[app.focus] === row) {
+      c.fillStyle = row === failed ? colours["bad-ground"] : colours.focus;
       c.fillRect(0, y - ROW / 2, place.gutter - 1, ROW);
     }
     if (gap >= 10e6) drawGap(s, y - ROW / 2, gap);

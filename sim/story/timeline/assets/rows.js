@@ -4,6 +4,7 @@
 // hidden unless view.everyChoice is set. view.folded folds events that are not notable, and view.opened holds
 // the first events of open folds.
 function makeRows(m, view) {
+  if (view.race) return makeRaceRows(m, view);
   const event = [], folds = [], rowOf = new Int32Array(m.count);
   const says = m.kinds.map(kind => !["step", "start", "end", "choice"].includes(kind));
   let fold = null;

@@ -1,0 +1,111 @@
+package race
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+const (
+	maxRelated = 4
+	minShare   = 0.6 // of the best score, for a fact to count as related
+)
+
+// addRelated chooses the facts before the anchor that share most with the failure's message. A shared word counts the
+// more the fewer facts have it. Of facts that differ only in numbers, the best one counts, and of equals the latest.
+func (s selection) addRelated(message string, anchor int) {
+	type candidate struct {
+		event  int
+		shared []string
+		score  float64
+	}
+	wanted := words(message)
+	var candidates []candidate
+	frequency := map[string]int{}
+	for i, e := range s.events[:anchor] {
+		if !isFact(e) || isRoutineLog(e) || e.Step == s.events[anchor].Step {
+			continue
+		}
+		shared := slices.DeleteFunc(words(e.Text), func(word string) bool { return !slices.Contains(wanted, word) })
+		for _, word := range shared {
+			frequency[word]++
+		}
+		candidates = append(candidates, candidate{event: i, shared: shared})
+	}
+	for i := range candidates {
+		for _, word := range candidates[i].shared {
+			candidates[i].score += math.Log1p(float64(len(candidates)) / float64(frequency[word]))
+		}
+	}
+	candidates = slices.DeleteFunc(candidates, func(c candidate) bool {
+		return len(c.shared) == 0 || namesAnother(s.events[c.event].Text, wanted)
+	})
+	slices.SortFunc(candidates, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(b.event, a.event))
+	})
+	seen := map[string]bool{}
+	for _, c := range candidates {
+		if len(seen) == maxRelated || c.score < minShare*candidates[0].score {
+			return
+		}
+		_, task, _ := strings.Cut(s.events[c.event].Lane, "/")
+		if form := Form(task + " " + s.events[c.event].Text); !seen[form] {
+			seen[form], s.chosen[c.event] = true, true
+			s.addLastFact(c.event, anchor, wanted)
+		}
+	}
+}
+
+// addLastFact chooses the last fact of an event's task if that has not run since, until the anchor: it may be stuck.
+func (s selection) addLastFact(event, anchor int, message []string) {
+	runsAgain := slices.ContainsFunc(s.events[event:anchor], func(e trace.Event) bool {
+		return e.Lane == s.events[event].Lane && e.At > s.events[event].At
+	})
+	for i := anchor - 1; i > event && !runsAgain; i-- {
+		if isFact(s.events[i]) && s.events[i].Lane == s.events[event].Lane {
+			if !namesAnother(s.events[i].Text, message) {
+				s.chosen[i] = true
+			}
+			return
+		}
+	}
+}
+
+// isRoutineLog reports whether an event is a line of log/slog's text format below the level of warnings. Such lines
+// have so many fields that they share something with any message.
+func isRoutineLog(e trace.Event) bool {
+	return e.Kind == trace.Log && (strings.HasPrefix(e.Text, "level=INFO") || strings.HasPrefix(e.Text, "level=DEBUG"))
+}
+
+// words returns the words of a text, sorted and each once. Small numbers and short words are too common to mean much.
+func words(text string) []string {
+	all := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' })
+	all = slices.DeleteFunc(all, func(word string) bool {
+		return len(word) < 4 && (len(word) < 2 || !strings.ContainsFunc(word, unicode.IsDigit))
+	})
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// namesAnother reports whether a fact is about something else than the message: both have ids, but not the same.
+func namesAnother(text string, message []string) bool {
+	ids := slices.DeleteFunc(words(text), func(word string) bool { return !isID(word) })
+	return len(ids) > 0 && slices.ContainsFunc(message, isID) &&
+		!slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(message, id) })
+}
+
+// isID reports whether a word looks like a generated name, such as j69wfs14.
+func isID(word string) bool {
+	return len(word) >= 6 && unicode.IsLetter(rune(word[0])) && strings.ContainsFunc(word, unicode.IsDigit)
+}
+
+// Form returns a text without the words that contain digits: texts of one form say the same about different things.
+func Form(text string) string {
+	all := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '/' || r == '=' })
+	all = slices.DeleteFunc(all, func(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) })
+	return strings.Join(all, " ")
+}
