@@ -1,26 +1,10 @@
-// Command windtunnel runs distributed load tests, and searches its own control plane for races.
+// Command windtunnel is a deterministic simulation test framework for Go, and a distributed load tester that is built
+// on it. `windtunnel --help` lists the commands, in groups:
 //
-//	windtunnel run JOB.yaml                run a load test; without --gate, in a cluster of this process
-//	windtunnel init [JOB.yaml]             write a job file to start from
-//	windtunnel report RESULTS.json         make an HTML page of a result
-//	windtunnel follow|status|cancel JOB    watch, query or end a job that a gate runs
-//	windtunnel set JOB --rate 200/s        change the rate of a running job, or pause it
-//	windtunnel list                        list the jobs of a gate
-//	windtunnel compare A.json B.json       compare the results of two runs
-//	windtunnel up                          run a local cluster until it is interrupted
-//	windtunnel gate|manager|worker         run one node of a cluster
-//	windtunnel token ROLE                  print a token with which nodes join a cluster with certificates
-//	windtunnel ledger ACTION DIR           inspect, verify, compact or back up what a gate has stored
-//	windtunnel target                      run an HTTP server to test against
-//	windtunnel test [PACKAGE...]           search ordinary Go tests for races, deadlocks and wrong results
-//	windtunnel ops PACKAGE.TYPE            write a test that finds the concurrency bugs of a type
-//	windtunnel sim [SCENARIO...]           search the control plane for races, in simulation
-//	windtunnel replay FAILURE.json         replay a recorded failure
-//	windtunnel doctor SCENARIO             find out why one seed has several traces
-//	windtunnel scenarios                   list what can be simulated
-//	windtunnel vet [PACKAGE...]            check packages against the determinism rules
-//	windtunnel completion SHELL            print a script that completes commands and flags
-//	windtunnel version
+//	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
+//	test, ops                                   search existing Go tests, types and programs
+//	run, init, report, follow, compare, ...     run load tests and read their results
+//	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
 // docs/reference/commands.md describes the flags and the exit codes of internal/exitcode.
 //
@@ -46,20 +30,38 @@ import (
 	"github.com/windtunnel/windtunnel/internal/version"
 )
 
-// commands is the command line.
+const description = "A deterministic simulation test framework for Go: it searches schedules and injected faults " +
+	"for races, shrinks what fails, and replays it exactly. A distributed load tester is built on it."
+
+// commands is the command line. The help lists its groups in this order.
 type commands struct {
-	Sim       searchcmd.SimCommand       `cmd:"" help:"Search the control plane for races, in simulation."`
+	simulationCommands `group:"Demo and simulation:"`
+	testCommands       `group:"Testing existing Go code:"`
+	loadCommands       `group:"Load testing:"`
+	clusterCommands    `group:"Running a cluster:"`
+	otherCommands      `group:"Other:"`
+
+	ShowVersion versionFlag `name:"version" env:"-" help:"Print the version."`
+}
+
+type simulationCommands struct {
+	Demo      searchcmd.DemoCommand      `cmd:"" help:"Reintroduce a known race and watch the simulator find it."`
+	Sim       searchcmd.SimCommand       `cmd:"" help:"Search the simulated scenarios for races."`
 	Replay    searchcmd.ReplayCommand    `cmd:"" help:"Replay a recorded failure."`
 	Doctor    searchcmd.DoctorCommand    `cmd:"" help:"Find out why a seed has several traces."`
-	Scenarios searchcmd.ScenariosCommand `cmd:"" help:"List what can be simulated."`
+	Scenarios searchcmd.ScenariosCommand `cmd:"" help:"List the scenarios."`
 	Vet       searchcmd.VetCommand       `cmd:"" help:"Check packages against the determinism rules."`
+}
 
-	Test searchcmd.TestCommand `cmd:"" help:"Search ordinary Go tests for races, deadlocks and wrong results."`
+type testCommands struct {
+	Test searchcmd.TestCommand `cmd:"" help:"Search Go tests for races, deadlocks and wrong results."`
 	Ops  searchcmd.OpsCommand  `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
+}
 
+type loadCommands struct {
 	Run     loadcmd.RunCommand     `cmd:"" help:"Run a load test and show its result."`
 	Init    loadcmd.InitCommand    `cmd:"" help:"Write a job file to start from."`
-	Report  loadcmd.ReportCommand  `cmd:"" help:"Make an HTML page of a result."`
+	Report  loadcmd.ReportCommand  `cmd:"" help:"Write the HTML report of a result."`
 	Follow  loadcmd.FollowCommand  `cmd:"" help:"Watch a job that a gate runs, until it has ended."`
 	Status  loadcmd.StatusCommand  `cmd:"" help:"Show the state of a job."`
 	Set     loadcmd.SetCommand     `cmd:"" help:"Change the rate of a running job, or pause it."`
@@ -68,19 +70,20 @@ type commands struct {
 	Results loadcmd.ResultsCommand `cmd:"" help:"List the results that a gate keeps, or fetch one."`
 	Compare loadcmd.CompareCommand `cmd:"" help:"Compare the results of two runs."`
 	Target  loadcmd.TargetCommand  `cmd:"" help:"Run a small HTTP server to test against."`
+}
 
+type clusterCommands struct {
 	Up      nodecmd.UpCommand      `cmd:"" help:"Run a local cluster: a gate, and two datacenters with workers."`
 	Gate    nodecmd.GateCommand    `cmd:"" help:"Run a gate: it accepts jobs and spreads them over datacenters."`
 	Manager nodecmd.ManagerCommand `cmd:"" help:"Run the manager of a datacenter."`
 	Worker  nodecmd.WorkerCommand  `cmd:"" help:"Run a worker: it sends the load."`
 	Token   nodecmd.TokenCommand   `cmd:"" help:"Print a token, with which a node joins a cluster with certificates."`
 	Ledger  nodecmd.LedgerCommand  `cmd:"" help:"Inspect, verify, compact or back up what a gate has stored."`
+}
 
-	Version versionCommand `cmd:"" help:"Print the version."`
-
+type otherCommands struct {
+	Version    versionCommand    `cmd:"" help:"Print the version."`
 	Completion completionCommand `cmd:"" help:"Print a script that completes commands and flags in a shell."`
-
-	ShowVersion versionFlag `name:"version" env:"-" help:"Print the version."`
 }
 
 // versionCommand prints the version.
@@ -159,7 +162,7 @@ func parse(c *console.Console, args []string) (parsed *kong.Context, code int, e
 	var cli commands
 	parser, err := kong.New(&cli,
 		kong.Name("windtunnel"),
-		kong.Description("Distributed load tests whose counts are exact, also when machines fail."),
+		kong.Description(description),
 		kong.Writers(c.Out, c.Err),
 		kong.Exit(func(code int) { panic(helpShown(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),

@@ -37,3 +37,20 @@ func TestHelpAndVersionAreNoFailures(t *testing.T) {
 		require.Contains(t, out.String(), "windtunnel")
 	}
 }
+
+func TestHelpListsTheFrameworkFirst(t *testing.T) {
+	var out bytes.Buffer
+	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
+	require.Equal(t, exitcode.OK, execute(c, []string{"--help"}))
+	require.Regexp(t, `(?s)deterministic simulation.*\nDemo and simulation:\n  demo .*\nTesting existing Go code:\n`+
+		`.*\nLoad testing:\n.*\nRunning a cluster:\n.*\nOther:\n`, out.String())
+	require.NotContains(t, out.String(), "\nCommands:", "a command without a group")
+}
+
+func TestDemoRefusesWhatItCannotRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for fault, want := range map[string]int{"F10": exitcode.Usage, "f4": exitcode.NotStarted} {
+		c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: io.Discard, Err: io.Discard}
+		require.Equal(t, want, execute(c, []string{"demo", fault}), fault)
+	}
+}

@@ -134,12 +134,14 @@ func window(whole, old []lexeme) (start, end int, score float64) {
 	size := min(len(old), len(whole))
 	shared, best, inPlace := 0, 0, 0
 	for i, l := range whole {
-		if wanted[key{l.token, l.text}]--; wanted[key{l.token, l.text}] >= 0 {
+		wanted[key{l.token, l.text}]--
+		if wanted[key{l.token, l.text}] >= 0 {
 			shared++
 		}
 		if i >= size {
 			left := key{whole[i-size].token, whole[i-size].text}
-			if wanted[left]++; wanted[left] > 0 {
+			wanted[left]++
+			if wanted[left] > 0 {
 				shared--
 			}
 		}

@@ -2,7 +2,7 @@
 // soon.
 //
 //	go run ./sim/mutate/mutants                                all of testdata/mutants
-//	go run ./sim/mutate/mutants -quick F4-stale                one, on few seeds
+//	go run ./sim/mutate/mutants -quick F5-merge-slot-by-slot   one, on few seeds
 //	go run ./sim/mutate/mutants -strategies random,pct,pos     by several strategies, side by side
 //	go run ./sim/mutate/mutants -score SCORE.md -resume FILE   as a page; FILE keeps what is measured
 //	go run ./sim/mutate/mutants -against SCORE.md              on few seeds; none much slower than the page

@@ -1,0 +1,50 @@
+package searchcmd
+
+import (
+	"errors"
+	"os"
+
+	"golang.org/x/term"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/demo"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+)
+
+// DemoCommand shows how the simulator finds one of the nine faults.
+type DemoCommand struct {
+	Fault string `arg:"" optional:"" default:"F4" help:"F1 to F9, or all."`
+}
+
+// Help returns what --help prints besides the flags.
+func (*DemoCommand) Help() string {
+	return "Reintroduces a bug by a build overlay, searches for it, shrinks and reports the failure, replays it, and " +
+		"checks that the real code passes the same seed. It needs a clone of windtunnel and the go command, and " +
+		"writes only below out/demo.\n\n" + demo.List("    ") + "\n" +
+		"Exit codes: 0 every step had its expected result, 1 one did not, 2 wrong usage, 3 could not run, " +
+		"130 interrupted.\n"
+}
+
+// Run executes the command.
+func (d *DemoCommand) Run(c *console.Console) error {
+	faults, err := demo.Select(d.Fault)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	clone, err := demo.Open(".")
+	if err != nil {
+		return exitcode.With(exitcode.NotStarted, err)
+	}
+	c.StopWithReader()
+	screen := &demo.Screen{Out: c.Out}
+	screen.Terminal = c.Terminal != nil && term.IsTerminal(int(c.Terminal.Fd())) && os.Getenv("TERM") != "dumb"
+	screen.Color = screen.Terminal && os.Getenv("NO_COLOR") == ""
+	err = clone.Show(c.Ctx, screen, faults)
+	switch {
+	case c.Ctx.Err() != nil:
+		return exitcode.With(exitcode.Cancelled, nil)
+	case errors.Is(err, demo.ErrUnexpected):
+		return exitcode.With(exitcode.Failed, err)
+	}
+	return err
+}

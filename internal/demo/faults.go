@@ -1,0 +1,93 @@
+package demo
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Fault is one of the nine faults, and what catches it.
+type Fault struct {
+	Name     string // "F4"
+	Title    string // the original fault
+	Analogue bool   // the original was a missing method, which cannot be reintroduced: the mutants have its effect
+	Scenario string
+	// Mutants reintroduce the fault. The demo shows the first.
+	Mutants []Mutant
+}
+
+// Mutant is a file of testdata/mutants, and the invariant that it breaks.
+type Mutant struct{ ID, Invariant string }
+
+// Faults returns the nine faults in order. scenarios/nine_faults_test.go checks the table against the scenarios, the
+// mutants and the manual.
+func Faults() []Fault {
+	const noPush = "no push under REJECT"
+	return []Fault{{
+		Name: "F1", Title: "the push loop could not list jobs with pending statistics", Analogue: true,
+		Scenario: "one-job-fails", Mutants: []Mutant{{"F1-loop-ends", noPush}},
+	}, {
+		Name: "F2", Title: "the push loop could not take a job's closed windows", Analogue: true,
+		Scenario: "two-takers", Mutants: []Mutant{{"F2-one-window-two-takers", "once"}},
+	}, {
+		Name: "F3", Title: "the manager could not record progress", Analogue: true,
+		Scenario: "rogue-entries", Mutants: []Mutant{{"F3-malformed-ends-the-task", "liveness"}},
+	}, {
+		Name: "F4", Title: "the backpressure level was read before a sleep and used after it",
+		Scenario: "stale-level",
+		Mutants:  []Mutant{{"F4-level-before-the-lock", noPush}, {"F4-level-before-the-wait", noPush}},
+	}, {
+		Name: "F5", Title: "a reader saw a half-merged CRDT",
+		Scenario: "second-reader", Mutants: []Mutant{{"F5-merge-slot-by-slot", "whole snapshots"}},
+	}, {
+		Name: "F6", Title: "late statistics were dropped silently",
+		Scenario: "skewed-clocks",
+		Mutants: []Mutant{
+			{"F6-late-is-silent", "late is loud"},
+			{"F6-late-makes-no-revision", "conservation"},
+			{"F6-too-old-vanishes", "conservation"},
+		},
+	}, {
+		Name: "F7", Title: "a slow callback blocked other jobs",
+		Scenario: "stuck-callbacks",
+		Mutants: []Mutant{
+			{"F7-callback-in-the-receive-path", "callback isolation"},
+			{"F7-one-task-for-all", "callback isolation"},
+		},
+	}, {
+		Name: "F8", Title: "duplicate results overwrote each other unnoticed",
+		Scenario: "results-twice",
+		Mutants: []Mutant{
+			{"F8-last-result-wins", "duplicates are seen"},
+			{"F8-identical-not-counted", "duplicates are seen"},
+		},
+	}, {
+		Name: "F9", Title: "a result arrived in the middle of an aggregation",
+		Scenario: "late-datacenter",
+		Mutants: []Mutant{
+			{"F9-read-and-decided-in-two-steps", "aggregate once"},
+			{"F9-late-result-lost", "aggregate once"},
+		},
+	}}
+}
+
+// Select returns the fault with a name, or all nine for "all". Letter case does not matter.
+func Select(name string) ([]Fault, error) {
+	if strings.EqualFold(name, "all") {
+		return Faults(), nil
+	}
+	for _, f := range Faults() {
+		if strings.EqualFold(f.Name, name) {
+			return []Fault{f}, nil
+		}
+	}
+	return nil, fmt.Errorf("no fault %q; name one of these, or all:\n%s", name, strings.TrimSuffix(List("  "), "\n"))
+}
+
+// List returns a line for each fault, indented.
+func List(indent string) string {
+	var b strings.Builder
+	for _, f := range Faults() {
+		fmt.Fprintf(&b, "%s%s  %s\n", indent, f.Name, f.Title)
+	}
+	return b.String()
+}
