@@ -1,0 +1,130 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"html"
+	"image"
+	"image/color"
+	"image/draw"
+	"image/png"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/demo"
+	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
+)
+
+// maxBytes is the size limit of a picture: every download of the module has it.
+const maxBytes = 150_000
+
+// racePicture runs the demo, and shows its HTML report without the side panel.
+func racePicture(ctx context.Context) ([]byte, error) {
+	clone, err := demo.Open(".")
+	if err != nil {
+		return nil, err
+	}
+	faults, err := demo.Select("F4")
+	if err != nil {
+		return nil, err
+	}
+	if err := clone.Show(ctx, &demo.Screen{Out: io.Discard}, faults); err != nil {
+		return nil, err
+	}
+	return screenshot(ctx, "out/demo/F4/failure.html", frame{page: 1216, width: 850, height: 490, zoom: 2})
+}
+
+// reportPicture shows the top of the HTML report of a sample result. The test that writes it also leaves pictures of
+// the load tester's other views in out/pictures.
+func reportPicture(ctx context.Context) ([]byte, error) {
+	out, err := filepath.Abs("out/pictures")
+	if err != nil {
+		return nil, err
+	}
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", "./internal/loadtest/report", "-run=^TestPictures$",
+		"-pictures="+out)
+	if output, err := test.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, output)
+	}
+	return screenshot(ctx, filepath.Join(out, "report.html"), frame{page: 1000, width: 1000, height: 900, zoom: 1.5})
+}
+
+// frame is the top left part of a page that a screenshot shows, in CSS pixels.
+type frame struct {
+	page          int // the width for which the page is laid out
+	width, height int
+	zoom          float64 // pixels of the picture for each CSS pixel
+}
+
+// screenshot returns a part of an HTML file as a PNG with a border.
+func screenshot(ctx context.Context, page string, f frame) ([]byte, error) {
+	b, found := browser.Find()
+	if !found {
+		return nil, errors.New("screenshots need Chromium: apt-get install chromium")
+	}
+	page, err := filepath.Abs(page)
+	if err != nil {
+		return nil, err
+	}
+	scratch, err := os.MkdirTemp("", "pictures")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(scratch)
+	framed, shot := filepath.Join(scratch, "framed.html"), filepath.Join(scratch, "shot.png")
+	text := fmt.Sprintf(`<!doctype html><body style="margin:0;zoom:%g">`+
+		`<div style="box-sizing:border-box;width:%dpx;height:%dpx;overflow:hidden;border:1px solid %s">`+
+		`<iframe style="border:0;width:%dpx;height:%[3]dpx" src="file://%[6]s"></iframe></div>`,
+		f.zoom, f.width, f.height, border, f.page, html.EscapeString(page))
+	if err := os.WriteFile(framed, []byte(text), 0o600); err != nil {
+		return nil, err
+	}
+	size := image.Rect(0, 0, int(f.zoom*float64(f.width)), int(f.zoom*float64(f.height)))
+	if err := b.Picture(ctx, "file://"+framed, shot, browser.View{Width: size.Dx()}); err != nil {
+		return nil, err
+	}
+	content, err := os.ReadFile(shot)
+	if err != nil {
+		return nil, err
+	}
+	picture, err := png.Decode(bytes.NewReader(content))
+	if err != nil {
+		return nil, err
+	}
+	return compress(picture, size)
+}
+
+// compress encodes a part of a picture with its 256 most frequent colours.
+func compress(picture image.Image, part image.Rectangle) ([]byte, error) {
+	counts := map[uint32]int{} // by 0xRRGGBB
+	for y := range part.Dy() {
+		for x := range part.Dx() {
+			r, g, b, _ := picture.At(x, y).RGBA()
+			counts[r>>8<<16|g>>8<<8|b>>8]++
+		}
+	}
+	frequent := slices.SortedFunc(maps.Keys(counts), func(a, b uint32) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+	})
+	var palette color.Palette
+	for _, rgb := range frequent[:min(len(frequent), 256)] {
+		palette = append(palette, color.RGBA{R: uint8(rgb >> 16), G: uint8(rgb >> 8), B: uint8(rgb), A: 0xff})
+	}
+	small := image.NewPaletted(part, palette)
+	draw.Draw(small, part, picture, part.Min, draw.Src)
+	var out bytes.Buffer
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&out, small); err != nil {
+		return nil, err
+	}
+	if out.Len() > maxBytes {
+		return nil, fmt.Errorf("%d bytes, must be at most %d: show a smaller part", out.Len(), maxBytes)
+	}
+	return out.Bytes(), nil
+}
