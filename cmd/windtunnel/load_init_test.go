@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -50,4 +52,29 @@ func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
 	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets), "100 targets need a data file")
 	require.Contains(t, initialize(t, exitcode.Usage, "--har", targets), "targets.txt: not a HAR file")
 	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets, "--pauses"), "need a --har FILE")
+}
+
+func TestTargetMayPrecedeACopiedCommand(t *testing.T) {
+	out := initialize(t, exitcode.OK, "-", "--target", "http://127.0.0.1:7000", "curl", "https://shop.example/a", "-k")
+	require.Contains(t, out, "target: http://127.0.0.1:7000\n")
+	require.Contains(t, out, "url: /a\n")
+}
+
+// The file is the read end of a pipe to which nothing is written.
+func TestAnInterruptEndsInitWhileItReads(t *testing.T) {
+	in, keepOpen, err := os.Pipe()
+	require.NoError(t, err)
+	defer in.Close()
+	defer keepOpen.Close()
+	source := fmt.Sprintf("/dev/fd/%d", in.Fd())
+	if _, err := os.Stat(source); err != nil {
+		t.Skip("this system has no /dev/fd")
+	}
+	interrupted, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var out bytes.Buffer
+	c := &console.Console{Ctx: interrupted, StopNow: t.Context(), Out: &out, Err: &out, Data: &out}
+	file := filepath.Join(t.TempDir(), "job.yaml")
+	require.Equal(t, exitcode.Cancelled, execute(c, []string{"init", file, "--openapi", source}), out.String())
+	require.NoFileExists(t, file)
 }

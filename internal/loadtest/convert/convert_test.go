@@ -97,7 +97,7 @@ func TestACurlCommandIsReadAsItIsCopied(t *testing.T) {
 			map[string]string{"X-A": ""},
 		},
 	} {
-		file, err := Curl(c.command, "")
+		file, err := Curl(c.command, "", "")
 		require.NoError(t, err, name)
 		got := target(t, file)
 		require.Equal(t, c.method, got.Method, name)
@@ -117,7 +117,7 @@ func TestACurlCommandCanComeFromAFileOfWindows(t *testing.T) {
 		utf16 = append(utf16, byte(r), byte(r>>8))
 	}
 	for _, saved := range []string{text, "\ufeff" + text, string(utf16)} {
-		file, err := Curl(saved, "")
+		file, err := Curl(saved, "", "")
 		require.NoError(t, err)
 		require.Equal(t, []string{"é"}, header(target(t, file), "X-A"))
 	}
@@ -125,7 +125,8 @@ func TestACurlCommandCanComeFromAFileOfWindows(t *testing.T) {
 
 func TestWhatCurlCannotPassOnIsSaid(t *testing.T) {
 	file, err := Curl("curl --proxy http://127.0.0.1:3128 -F 'title=Sea' --limit-rate 1k http://127.0.0.1/a "+
-		"http://127.0.0.1/b -c jar -u ann", "")
+		"http://127.0.0.1/b -c jar -u ann", "", "")
+
 	require.NoError(t, err)
 	for _, want := range []string{
 		"# not taken over: curl's option proxy http://127.0.0.1:3128\n", "curl's option limit-rate 1k\n",
@@ -140,7 +141,7 @@ func TestWhatCurlCannotPassOnIsSaid(t *testing.T) {
 		"":                      "starts with curl",
 		"curl ftp://127.0.0.1/": "http:// or https://", "curl -H Accept http://127.0.0.1": "a name and a value",
 	} {
-		_, err := Curl(command, "")
+		_, err := Curl(command, "", "")
 		require.ErrorContains(t, err, want, command)
 	}
 }
@@ -257,7 +258,7 @@ func TestVegetaTargetsTakeTurns(t *testing.T) {
 		"json": `{"method": "GET", "url": "http://127.0.0.1:8080/a?b=1", "header": {"X-A": ["1", "2"]}}` + "\n" +
 			`{"method": "POST", "url": "http://127.0.0.1:8081/c"}` + "\n",
 	} {
-		file, err := Vegeta([]byte(text), "")
+		file, err := Vegeta([]byte(text), "", "")
 		require.NoError(t, err, name)
 		job := parse(t, file)
 		require.Len(t, job.Spec.Workflows, 2)
@@ -267,30 +268,30 @@ func TestVegetaTargetsTakeTurns(t *testing.T) {
 		require.Equal(t, "POST http://127.0.0.1:8081/c", c.Target.Method+" "+c.Target.URL)
 		require.Equal(t, a.Plan.Arrivals(), c.Plan.Arrivals())
 	}
-	file, err := Vegeta([]byte(`{"method": "POST", "url": "http://127.0.0.1/", "body": "/wA="}`), "")
+	file, err := Vegeta([]byte(`{"method": "POST", "url": "http://127.0.0.1/", "body": "/wA="}`), "", "")
 	require.NoError(t, err)
 	require.Contains(t, string(file.Text), "not taken over: a body of 2 bytes that is not text")
-	file, err = Vegeta([]byte("POST http://127.0.0.1/\n@order.json\n"), "")
+	file, err = Vegeta([]byte("POST http://127.0.0.1/\n@order.json\n"), "", "")
 	require.NoError(t, err)
 	require.Contains(t, string(file.Text), "body_file: order.json")
 	for text, want := range map[string]string{
 		"": "no target", "hello": "line 1:", "GET http://127.0.0.1/\nhello": "line 2: \"hello\": must be a header",
 		"{\"method\": 1}": "line 1: not a target",
 	} {
-		_, err := Vegeta([]byte(text), "")
+		_, err := Vegeta([]byte(text), "", "")
 		require.ErrorContains(t, err, want, text)
 	}
 }
 
 func TestManyVegetaTargetsAreRowsOfAFile(t *testing.T) {
 	text := strings.Repeat("GET http://127.0.0.1/a?b=1,2\nGET http://127.0.0.1/c\n", 50)
-	file, err := Vegeta([]byte(text), "job.csv")
+	file, err := Vegeta([]byte(text), "job.csv", "")
 	require.NoError(t, err)
 	require.True(t, strings.HasPrefix(string(file.Rows), "method,path\nGET,\"a?b=1,2\"\nGET,c\n"), "%s", file.Rows)
 	require.Contains(t, string(file.Text), "data: {file: job.csv}")
-	_, err = Vegeta([]byte(text), "")
+	_, err = Vegeta([]byte(text), "", "")
 	require.ErrorContains(t, err, "100 targets need a data file")
-	_, err = Vegeta([]byte(text+"POST http://127.0.0.1/c\n"), "job.csv")
+	_, err = Vegeta([]byte(text+"POST http://127.0.0.1/c\n"), "job.csv", "")
 	require.ErrorContains(t, err, "at most 64")
 }
 
@@ -317,7 +318,7 @@ func TestOptionsAreReadLikeCurlDoes(t *testing.T) {
 		"curl http://127.0.0.1/${A%x}":                             "",
 		"curl -d @- http://127.0.0.1/":                             "",
 	} {
-		file, err := Curl(command, "")
+		file, err := Curl(command, "", "")
 		if want == "" {
 			require.Error(t, err, command)
 			continue
@@ -333,12 +334,12 @@ func TestFilesAreNamedFromTheFolderOfTheJob(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("jobs", 0o700))
 	require.NoError(t, os.WriteFile("a.json", []byte("{}"), 0o600))
-	file, err := Curl("curl --json @a.json http://127.0.0.1", "jobs")
+	file, err := Curl("curl --json @a.json http://127.0.0.1", "jobs", "")
 	require.NoError(t, err)
 	job, err := jobfile.Parse("jobs/job.yaml", file.Text)
 	require.NoError(t, err, "%s", file.Text)
 	require.Equal(t, "{}", string(job.Spec.Workflows[0].Target.Body))
-	file, err = Curl("curl -d @b.txt http://127.0.0.1", "")
+	file, err = Curl("curl -d @b.txt http://127.0.0.1", "", "")
 	require.NoError(t, err)
 	require.Contains(t, string(file.Text), "# b.txt does not exist yet")
 	require.Contains(t, string(file.Text), "body_file: b.txt")
@@ -349,7 +350,7 @@ func FuzzCurl(f *testing.F) {
 	f.Add("curl ^\"http://127.0.0.1/^\" ^\n -d ^\"\\^\"a\\\\^\"")
 	f.Add(`curl $'0\0'`)
 	f.Fuzz(func(t *testing.T, text string) {
-		file, err := Curl(text, "")
+		file, err := Curl(text, "", "")
 		if err != nil {
 			return
 		}

@@ -31,8 +31,9 @@ type command struct {
 }
 
 // Curl converts a command line, as browsers and the documentation of APIs have it for a shell or for Windows. Files of
-// the command are named from the folder in which the job file will be; "" is the present one.
-func Curl(text, folder string) (*File, error) {
+// the command are named from the folder in which the job file will be; "" is the present one. With a
+// target, the request goes there.
+func Curl(text, folder, target string) (*File, error) {
 	plain, err := decode([]byte(text))
 	if err != nil {
 		return nil, err
@@ -68,7 +69,7 @@ func Curl(text, folder string) (*File, error) {
 	if c.address == "" {
 		return nil, errors.New("the curl command has no URL")
 	}
-	return c.file()
+	return c.file(target)
 }
 
 // convertedOptions are the options that a job file has keys for.
@@ -82,7 +83,7 @@ var convertedOptions = map[string]func(c *command, value string) error{
 		return nil
 	},
 	"X/request=":      func(c *command, v string) error { c.method = strings.ToUpper(v); return nil },
-	"H/header=":       (*command).header,
+	"H/header=":       (*command).addHeaderLine,
 	"d/data=":         func(c *command, v string) error { return c.addData(v, withoutLineEnds) },
 	"data-ascii=":     func(c *command, v string) error { return c.addData(v, withoutLineEnds) },
 	"data-binary=":    func(c *command, v string) error { return c.addData(v, asItIs) },
@@ -102,9 +103,9 @@ var convertedOptions = map[string]func(c *command, value string) error{
 		return nil
 	},
 	"oauth2-bearer=": func(c *command, v string) error { c.set("bearer", quote(variables(v, inSecret))); return nil },
-	"A/user-agent=":  func(c *command, v string) error { return c.header("User-Agent: " + v) },
+	"A/user-agent=":  func(c *command, v string) error { return c.addHeaderLine("User-Agent: " + v) },
 	"e/referer=": func(c *command, v string) error {
-		return c.header("Referer: " + strings.TrimSuffix(v, ";auto"))
+		return c.addHeaderLine("Referer: " + strings.TrimSuffix(v, ";auto"))
 	},
 	"b/cookie=": func(c *command, v string) error {
 		if !strings.Contains(v, "=") && !strings.Contains(v, variableMark) {
@@ -114,13 +115,13 @@ var convertedOptions = map[string]func(c *command, value string) error{
 		c.cookies = append(c.cookies, v)
 		return nil
 	},
-	"r/range=": func(c *command, v string) error { return c.header("Range: bytes=" + v) },
+	"r/range=": func(c *command, v string) error { return c.addHeaderLine("Range: bytes=" + v) },
 	"C/continue-at=": func(c *command, v string) error {
 		if n, _ := strconv.ParseUint(v, 10, 63); n == 0 {
 			c.note("not taken over: curl's option continue-at %s", shown(v))
 			return nil
 		}
-		return c.header("Range: bytes=" + v + "-")
+		return c.addHeaderLine("Range: bytes=" + v + "-")
 	},
 	"m/max-time=": func(c *command, v string) error {
 		if d, err := time.ParseDuration(v + "s"); err == nil && d > 0 {
@@ -173,16 +174,17 @@ func setsFlag(name string) func(c *command, _ string) error {
 	}
 }
 
-// header adds a header as curl has it: "Name: value", "Name;" for an empty one, "Name:" to leave it out, and "@FILE".
-func (c *command) header(line string) error {
+// addHeaderLine adds a header: "Name: value", "Name;" for an empty one, "Name:" to leave it out, and "@FILE".
+func (c *command) addHeaderLine(line string) error {
 	if name, isFile := strings.CutPrefix(line, "@"); isFile {
 		text, err := c.read(name)
 		if err != nil {
 			return err
 		}
 		for line := range strings.Lines(text) {
-			if line = strings.TrimRight(line, "\r\n"); line != "" {
-				if err := c.header(line); err != nil {
+			line = strings.TrimRight(line, "\r\n")
+			if line != "" {
+				if err := c.addHeaderLine(line); err != nil {
 					return err
 				}
 			}
@@ -190,12 +192,13 @@ func (c *command) header(line string) error {
 		return nil
 	}
 	name, value, found := strings.Cut(line, ":")
-	name = strings.TrimSpace(name)
+	name, value = strings.TrimSpace(name), strings.TrimSpace(value)
 	if !found {
-		if name, found = strings.CutSuffix(name, ";"); !found {
+		name, found = strings.CutSuffix(name, ";")
+		if !found {
 			return fmt.Errorf("%q: must be a name and a value, like \"Accept: text/plain\"", line)
 		}
-	} else if value = strings.TrimSpace(value); value == "" {
+	} else if value == "" {
 		c.left = append(c.left, name)
 		return nil
 	}
@@ -236,7 +239,7 @@ func (c *command) defaultHeader(name, value string) {
 }
 
 // file returns the job file of a command whose options are all known.
-func (c *command) file() (*File, error) {
+func (c *command) file(target string) (*File, error) {
 	j := &job{rate: "10/s", notes: []string{"Made of a curl command."}}
 	if err := c.locate(j); err != nil {
 		return nil, err
@@ -259,7 +262,7 @@ func (c *command) file() (*File, error) {
 	c.defaultHeader("Accept", "*/*")
 	c.defaultHeader("User-Agent", "curl/"+curlVersion)
 	j.requests = []request{c.request}
-	return &File{Text: j.text()}, nil
+	return j.file(target)
 }
 
 // variableHost matches an address whose host or port is in a variable.
@@ -297,7 +300,11 @@ func (c *command) locate(j *job) error {
 	}
 	written := variables(address, inURL)
 	if variableHost.MatchString(written) {
-		j.name, c.url, c.name = "request", written, "request"
+		j.name, c.name = "request", "request"
+		c.origin, c.url = cutOrigin(written)
+		if c.origin == written {
+			c.url = "" // the variable may be the whole URL
+		}
 		return nil
 	}
 	target, place, err := split(written)
@@ -308,6 +315,7 @@ func (c *command) locate(j *job) error {
 		place = withoutDots(place)
 	}
 	j.name, j.target, c.url, c.name = nameOf(target), target, place, names{}.of(place)
+	c.origin = target
 	return nil
 }
 

@@ -58,7 +58,8 @@ func (c *command) addData(value string, how content) error {
 	if how == withoutLineEnds {
 		sent = strings.NewReplacer("\r", "", "\n", "", "\x00", "").Replace(text)
 	}
-	if d.text = literal(sent); name == "-" {
+	d.text = literal(sent)
+	if name == "-" {
 		d.text = variables(sent, inBody)
 	} else if d.text == text || sent == text && !utf8.ValidString(text) { // the latter has no placeholders
 		d.file = name

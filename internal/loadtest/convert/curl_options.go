@@ -90,7 +90,8 @@ var options, shorts = func() (byName map[string]*option, byLetter map[byte]*opti
 			name = letter
 		}
 		o.name, o.needsValue = strings.CutSuffix(name, "=")
-		if byName[o.name] = &o; hasLetter {
+		byName[o.name] = &o
+		if hasLetter {
 			byLetter[letter[0]] = &o
 		}
 	}
@@ -120,7 +121,8 @@ func findOption(name string) (*option, error) {
 			alike = append(alike, known)
 		}
 	}
-	switch slices.Sort(alike); len(alike) {
+	slices.Sort(alike)
+	switch len(alike) {
 	case 0:
 		return nil, fmt.Errorf("--%s: curl has no such option", shown(name))
 	case 1:

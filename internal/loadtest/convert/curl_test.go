@@ -183,7 +183,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 			assert.Equal(t, now, want, "%s\nthis curl sends something else than the recorded one", written)
 		}
 		fmt.Fprintf(&out, "%s\n----\n%s\n\n", written, want)
-		file, err := Curl(command, "")
+		file, err := Curl(command, "", "")
 		if assert.NoError(t, err, written) {
 			err = sendJob(t.Context(), file)
 			assert.NoError(t, err, "%s\n%s", written, file.Text)

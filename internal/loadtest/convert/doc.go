@@ -7,7 +7,9 @@
 //	OpenAPI   converts the description of an API
 //	Postman   converts a collection
 //
-// What cannot be taken over is said in a comment of the job file.
+// What cannot be converted is named in a comment of the job file, and never guessed. For descriptions and collections
+// that holds by construction: they are read as a tree that records which fields were used (node), and all others are
+// reported. With a target, no request goes anywhere else.
 //
 //simvet:outside it reads files of users
 package convert

@@ -1,16 +1,16 @@
 package convert
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/yamlfile"
 )
 
 // File is a job file that is made of requests.
@@ -29,45 +29,45 @@ type job struct {
 	shared             bool // the requests are workflows that share the rate
 	common             []load.Header
 	requests           []request // of one user, one after another, unless they share the rate
+	leftOut            int       // requests at the end for which the job has no room
+	firstLeftOut       string
 }
 
-// request is one request of a job file.
-type request struct {
-	name, method, url string
-	headers           []load.Header
-	settings          []setting // further keys under http, in their order
-	notes             []string
-	pause             time.Duration
-	weight            int
-	data              string // file
-	provides          []setting
+// leaveOut counts a request that is not converted because the job is full.
+func (j *job) leaveOut(name string) {
+	j.leftOut++
+	j.firstLeftOut = cmp.Or(j.firstLeftOut, name)
 }
 
-// setting is a key with its value in YAML.
-type setting struct{ key, value string }
-
-// set sets a key. As in a command, the last value counts.
-func (r *request) set(key, value string) {
-	r.unset(key)
-	r.settings = append(r.settings, setting{key, value})
-}
-
-func (r *request) unset(key string) {
-	r.settings = slices.DeleteFunc(r.settings, func(s setting) bool { return s.key == key })
-}
-
-// setBody sets a body that was recorded, with what fill makes of it. A job file can have it only if it is a text.
-func (r *request) setBody(body string, fill func(string) string) {
-	if utf8.ValidString(body) {
-		r.set("body", quote(fill(body)))
-		return
+// atMost leaves out the last requests if there are more than a job can have, and says how many are missing.
+func (j *job) atMost(count int) {
+	if more := len(j.requests) - count; more > 0 {
+		j.leftOut, j.firstLeftOut, j.requests = j.leftOut+more, j.requests[count].name, j.requests[:count]
 	}
-	r.note("not taken over: a body of %d bytes that is not text. Save it as a file, and write body_file: FILE",
-		len(body))
+	if j.leftOut > 0 {
+		j.notes = append(j.notes, fmt.Sprintf("Left out: the last %d requests, from %s on. A job has at most %d.",
+			j.leftOut, j.firstLeftOut, count))
+	}
 }
 
-func (r *request) note(format string, args ...any) {
-	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+// file returns the job file. With a target, all requests go there.
+func (j *job) file(target string) (*File, error) {
+	if target != "" {
+		if err := j.sendTo(target); err != nil {
+			return nil, err
+		}
+	}
+	for i := range j.requests {
+		if r := &j.requests[i]; r.origin != j.target {
+			r.url = r.origin + r.url
+		}
+	}
+	text := j.text()
+	if len(text) > yamlfile.MaxBytes {
+		return nil, fmt.Errorf("%w: the job file would have %d bytes, and may have %d MiB", errTooLarge, len(text),
+			yamlfile.MaxBytes>>20)
+	}
+	return &File{Text: text}, nil
 }
 
 // text returns the job file.
@@ -133,7 +133,7 @@ func (r *request) write(out *strings.Builder, indent string) {
 	}
 	fmt.Fprintf(out, "%shttp:\n", indent)
 	below := indent + "  "
-	if r.method != "" {
+	if r.method != "" && (r.method != "GET" || r.impliesPost()) {
 		fmt.Fprintf(out, "%smethod: %s\n", below, quote(r.method))
 	}
 	fmt.Fprintf(out, "%surl: %s\n", below, quote(r.url))
@@ -152,15 +152,24 @@ func (r *request) write(out *strings.Builder, indent string) {
 	}
 }
 
-// writeNote writes a comment. A line end in it would end the comment.
+// writeNote writes a comment, and breaks a long one after its commas. A line end in it would end the comment.
 func writeNote(out *strings.Builder, indent, note string) {
 	line := strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || r == 0x85 || r == 0x2028 || r == 0x2029 {
+		if !unicode.IsGraphic(r) {
 			return ' '
 		}
 		return r
 	}, note)
-	fmt.Fprintf(out, "%s# %s\n", indent, line)
+	const width = 120
+	current := indent + "# "
+	for i, part := range strings.SplitAfter(line, ", ") {
+		if i > 0 && len(current) > width/2 && len(current)+len(part) > width {
+			out.WriteString(strings.TrimRight(current, " ") + "\n")
+			current = indent + "#   "
+		}
+		current += part
+	}
+	out.WriteString(current + "\n")
 }
 
 // writeHeaders writes each name once, with all of its values.
@@ -194,73 +203,24 @@ var plainText = regexp.MustCompile(`^[A-Za-z0-9/][A-Za-z0-9/._~=?&%;+-]*(:[A-Za-
 
 // quote returns a text in YAML.
 func quote(text string) string {
-	if plainText.MatchString(text) {
+	if plainText.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text
 	}
 	if strings.ContainsFunc(text, func(r rune) bool {
 		return r < ' ' || r == 0x7f || r > '~' && r < 0xa1 || r > 0x2000
 	}) {
-		quoted, _ := json.Marshal(text) // encoding a string cannot fail
-		return string(quoted)
+		return jsonString(text)
 	}
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 }
 
+// notInYAML matches the characters that JSON allows in a string, and YAML only as an escape.
+var notInYAML = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
+
+func unicodeEscape(character string) string {
+	r, _ := utf8.DecodeRuneInString(character)
+	return fmt.Sprintf(`\u%04x`, r)
+}
+
 // literal marks what would be a placeholder in a request.
 func literal(text string) string { return strings.ReplaceAll(text, "${", "${!") }
-
-// ownHeaders are set by the connection, or follow from the request.
-var ownHeaders = []string{
-	"Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade", "Keep-Alive", "Proxy-Connection", "TE",
-}
-
-// addHeader adds a header, unless the connection sets it.
-func (r *request) addHeader(name, value string) {
-	isOwn := func(own string) bool { return strings.EqualFold(own, name) }
-	if name != "" && name[0] != ':' && !slices.ContainsFunc(ownHeaders, isOwn) { // HTTP/2 has names like :authority
-		r.headers = append(r.headers, load.Header{Name: name, Value: value})
-	}
-}
-
-// split divides a URL into a target and a path.
-func split(address string) (target, path string, err error) {
-	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return "", "", fmt.Errorf("%q: must be a URL that starts with http:// or https://", address)
-	}
-	target = u.Scheme + "://" + u.Host
-	_, path, _ = strings.Cut(address, "://")
-	if at := strings.IndexAny(path, "/?#"); at < 0 {
-		path = "/"
-	} else if path = path[at:]; path[0] != '/' {
-		path = "/" + path
-	}
-	path, _, _ = strings.Cut(path, "#")
-	return target, path, nil
-}
-
-var notInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
-
-// names makes a name for a step or workflow of its path. No two are the same.
-type names map[string]bool
-
-func (n names) of(path string) string {
-	path, _, _ = strings.Cut(path, "?")
-	base := strings.Trim(notInName.ReplaceAllString(path, "-"), "-")
-	if base == "" {
-		base = "home"
-	}
-	base = base[max(0, len(base)-48):]
-	name := base
-	for i := 2; n[name]; i++ {
-		name = fmt.Sprintf("%s-%d", base, i)
-	}
-	n[name] = true
-	return name
-}
-
-// nameOf returns the name of a job for a target.
-func nameOf(target string) string {
-	_, host, _ := strings.Cut(target, "://")
-	return strings.Trim(notInName.ReplaceAllString(host, "-"), "-")
-}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/windtunnel/windtunnel/core/load"
 )
 
 // part is a field of a multipart form.
@@ -17,8 +15,24 @@ type part struct {
 	value string // in YAML
 }
 
-// setParts sends a form. Parts of one name are a list; a list of names keeps their order if others are between them.
+// setParts sends a multipart form.
 func (r *request) setParts(parts []part) {
+	r.set("multipart", partsInYAML(parts))
+	r.removeHeader("Content-Type") // has the boundary of another form
+}
+
+// setForm sends a URL-encoded form. As in Postman, the fields of one name follow the first of them.
+func (r *request) setForm(parts []part) {
+	first := map[string]int{}
+	for i, p := range slices.Backward(parts) {
+		first[p.name] = i
+	}
+	slices.SortStableFunc(parts, func(a, b part) int { return first[a.name] - first[b.name] })
+	r.set("form", partsInYAML(parts))
+}
+
+// partsInYAML writes a form. Parts of one name are a list; a list of names keeps their order if others are between.
+func partsInYAML(parts []part) string {
 	var groups []string
 	var group []string
 	known := map[string]bool{}
@@ -38,14 +52,10 @@ func (r *request) setParts(parts []part) {
 		group = append(group, quote(name)+": "+value)
 	}
 	groups = append(groups, "{"+strings.Join(group, ", ")+"}")
-	form := groups[0]
 	if len(groups) > 1 {
-		form = "[" + strings.Join(groups, ", ") + "]"
+		return "[" + strings.Join(groups, ", ") + "]"
 	}
-	r.set("multipart", form)
-	r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool {
-		return strings.EqualFold(h.Name, "Content-Type") // has the boundary of another form
-	})
+	return groups[0]
 }
 
 // partContent is what curl reads after the name of a part: "text", "@file" and options like ";type=text/plain".
@@ -86,7 +96,8 @@ func (c *command) addPart(value string) error {
 	}
 	for n := 0; rest != ""; n++ {
 		var file partContent
-		if file, rest = c.readPart(rest[1:], ","); !file.hasKind {
+		file, rest = c.readPart(rest[1:], ",")
+		if !file.hasKind {
 			named := file.data
 			if file.hasFileName {
 				named = file.fileName
@@ -166,7 +177,8 @@ func (c *command) readPart(text, end string) (p partContent, rest string) {
 			p.fileName, rest = formWord(strings.TrimLeft(value, " \t"), end)
 		default:
 			var option string
-			if option, rest = formWord(rest, end); p.hasKind && name != "headers" && name != "encoder" {
+			option, rest = formWord(rest, end)
+			if p.hasKind && name != "headers" && name != "encoder" {
 				p.kind += "; " + option // a parameter, such as charset=utf-8
 			} else if option != "" {
 				c.note("not taken over: %s of a part", shown(option))

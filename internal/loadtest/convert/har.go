@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 // HAROptions select what of a recording is taken over.
 type HAROptions struct {
 	Host     string // the only one whose requests are taken over; "": that of the first request
+	Target   string // where all requests go; "": where they were recorded
 	NoStatic bool   // leave out images, scripts, style sheets, fonts and media
 	Pauses   bool   // keep the time between an answer and the next request
 }
@@ -98,7 +100,8 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	}
 	if options.NoStatic {
 		before := len(chosen)
-		if chosen = slices.DeleteFunc(chosen, entry.isStatic); len(chosen) == 0 {
+		chosen = slices.DeleteFunc(chosen, entry.isStatic)
+		if len(chosen) == 0 {
 			return nil, fmt.Errorf("all %d requests are for static files", before)
 		}
 		j.notes = append(j.notes, fmt.Sprintf("Left out: %d requests for static files.", before-len(chosen)))
@@ -112,15 +115,13 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	}
 	known, earlier := names{}, newAnswers()
 	for i := range chosen {
-		r, target, err := chosen[i].request(known, earlier)
+		r, err := chosen[i].request(known, earlier)
 		earlier.read(i, &chosen[i])
 		if err != nil {
 			return nil, err
 		}
 		if j.target == "" {
-			j.target, j.name = target, nameOf(target)
-		} else if target != j.target {
-			r.url = target + r.url // the same host with another scheme
+			j.target, j.name = r.origin, nameOf(r.origin)
 		}
 		if options.Pauses && i+1 < len(chosen) {
 			answered := chosen[i].Started.Add(time.Duration(chosen[i].Time * float64(time.Millisecond)))
@@ -131,7 +132,7 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	}
 	j.notes = append(j.notes, earlier.provide(j.requests))
 	j.share()
-	return &File{Text: j.text()}, nil
+	return j.file(options.Target)
 }
 
 // choose returns the requests to one host, and the others' hosts with their numbers of requests.
@@ -151,8 +152,11 @@ func choose(entries []entry, host string) (chosen []entry, others []string) {
 	for i := range entries {
 		if at := hostOf(&entries[i]); strings.EqualFold(at, host) {
 			chosen = append(chosen, entries[i])
-		} else if counts[at]++; counts[at] == 1 {
-			hosts = append(hosts, at)
+		} else {
+			if counts[at] == 0 {
+				hosts = append(hosts, at)
+			}
+			counts[at]++
 		}
 	}
 	for _, other := range hosts {
@@ -185,15 +189,13 @@ func (e entry) isStatic() bool {
 }
 
 // request returns the request, with placeholders for what earlier answers have given.
-func (e *entry) request(known names, earlier *answers) (r request, target string, err error) {
-	target, address, err := split(e.Request.URL)
+func (e *entry) request(known names, earlier *answers) (r request, err error) {
+	origin, address, err := split(e.Request.URL)
 	if err != nil {
-		return r, "", err
+		return r, err
 	}
-	r = request{name: known.of(address), url: earlier.fill(address)}
-	if r.method = strings.ToUpper(e.Request.Method); r.method == "GET" {
-		r.method = ""
-	}
+	r = request{name: known.of(address), origin: origin, url: earlier.fill(address)}
+	r.method = cmp.Or(strings.ToUpper(e.Request.Method), "GET")
 	for _, h := range e.Request.Headers {
 		switch {
 		case strings.EqualFold(h.Name, "Host"):
@@ -215,7 +217,7 @@ func (e *entry) request(known names, earlier *answers) (r request, target string
 	} else if len(sent.Params) > 0 {
 		e.addForm(&r, earlier)
 	}
-	return r, target, nil
+	return r, nil
 }
 
 // addForm adds a form that was recorded by its fields. One with files is multipart, whatever the type says.

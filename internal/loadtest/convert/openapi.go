@@ -2,24 +2,13 @@ package convert
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"net/http"
-	"net/url"
-	"os"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/getkin/kin-openapi/openapi2"
-	"github.com/getkin/kin-openapi/openapi2conv"
-	"github.com/getkin/kin-openapi/openapi3"
-	"go.yaml.in/yaml/v4"
-
 	"github.com/windtunnel/windtunnel/core/jobspec"
-	"github.com/windtunnel/windtunnel/core/load"
 )
 
 // defaultTarget is where a generated job sends its requests unless the user names another target: a description often
@@ -27,247 +16,213 @@ import (
 const defaultTarget = "http://127.0.0.1:8080"
 
 // OpenAPI converts the description of an API, version 2.0 (Swagger) to 3.1, in YAML or JSON. Its operations take turns.
-// The path is that of the file, whose neighbors it may refer to.
+// The path is that of the file, whose neighbors it may refer to. All requests go to the target, or to this machine.
 func OpenAPI(data []byte, path, target string) (*File, error) {
-	text, err := decode(data)
+	a, err := readOpenAPI(data, path)
 	if err != nil {
 		return nil, err
 	}
-	doc, err := readOpenAPI(text, path)
-	if err != nil {
-		return nil, err
+	j := &job{rate: "10/s", shared: true}
+	title := a.root.field("info").field("title").text()
+	j.notes = []string{
+		"Made of the OpenAPI description of " + cmp.Or(title, "an API") + ".",
+		"Its operations take turns: weight: 5 makes one more frequent.",
+		"Values without an example are random. For values that exist, use a data file.",
 	}
-	j := &job{target: cmp.Or(target, defaultTarget), rate: "10/s", shared: true}
-	title := "an OpenAPI description"
-	if doc.Info != nil {
-		j.name, title = doc.Info.Title, strings.TrimSpace("the OpenAPI description of "+doc.Info.Title)
+	j.name = title
+	if title == "" || len(title) > jobspec.MaxName {
+		j.name = nameOf(cmp.Or(target, defaultTarget))
 	}
-	j.notes = []string{"Made of " + title + ". Its operations take turns: weight: 5 makes one more frequent.",
-		"Values without an example are random. For values that exist, use a data file."}
-	if j.name == "" || len(j.name) > jobspec.MaxName {
-		j.name = nameOf(j.target)
+	j.name = literal(j.name)
+	a.server = a.mainServer()
+	if _, own, err := split(target); err == nil && strings.Trim(own, "/") != "" && a.server.path != "" {
+		j.notes = append(j.notes, "The path of the target replaces that of the server, "+a.server.path+".")
+		a.server.path = ""
 	}
-	base := ""
-	if len(doc.Servers) > 0 {
-		if target == "" {
-			j.notes = append(j.notes, "The description names the server "+doc.Servers[0].URL+
-				": write it as target if it may get this load.")
-		}
-		if base, err = doc.Servers.BasePath(); err != nil {
-			base = ""
-		}
-	}
-	if u, err := url.Parse(target); err == nil && strings.Trim(u.Path, "/") != "" {
-		base = "" // the target has a path of its own
-	}
-	a := api{doc: doc, names: names{}, base: strings.TrimSuffix(base, "/")}
-	for _, path := range slices.Sorted(slices.Values(doc.Paths.Keys())) {
-		item := doc.Paths.Value(path)
-		for _, method := range []string{
-			http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodHead,
-			http.MethodOptions, http.MethodTrace,
-		} {
-			if operation := item.GetOperation(method); operation != nil {
-				j.requests = append(j.requests, a.request(path, method, item, operation))
-			}
-		}
+	a.addOperations(j)
+	if a.files.err != nil {
+		return nil, a.files.err
 	}
 	if len(j.requests) == 0 {
 		return nil, errors.New("the description has no operation")
 	}
 	j.atMost(jobspec.MaxWorkflows)
-	return &File{Text: j.text()}, nil
-}
-
-// atMost leaves out the last requests if there are more than a job can have.
-func (j *job) atMost(count int) {
-	if more := len(j.requests) - count; more > 0 {
-		j.notes = append(j.notes, fmt.Sprintf("Left out: the last %d requests, from %s on. A job has at most %d.", more,
-			j.requests[count].name, count))
-		j.requests = j.requests[:count]
+	if len(a.secrets.all) > 0 {
+		j.notes = append(j.notes, "Set these environment variables: "+strings.Join(a.secrets.all, ", ")+".")
 	}
-}
-
-// readOpenAPI reads a description with the files beside it that it refers to.
-func readOpenAPI(text []byte, path string) (*openapi3.T, error) {
-	loader := openapi3.NewLoader()
-	loader.ReadFromURIFunc = func(_ *openapi3.Loader, location *url.URL) ([]byte, error) {
-		if location.Host != "" || location.Scheme != "" && location.Scheme != "file" {
-			return nil, fmt.Errorf("it refers to %s, which is not read: save that file beside it", location)
-		}
-		return os.ReadFile(filepath.FromSlash(location.Path))
-	}
-	at := &url.URL{Path: filepath.ToSlash(path)}
-	var version struct {
-		Swagger string `yaml:"swagger"`
-		OpenAPI string `yaml:"openapi"`
-	}
-	if err := yaml.Unmarshal(text, &version); err != nil || version.Swagger+version.OpenAPI == "" {
-		return nil, errors.Join(errors.New("not an OpenAPI description: it has neither openapi nor swagger at its top"),
-			err)
-	}
-	if version.Swagger == "" {
-		doc, err := loader.LoadFromDataWithPath(text, at)
-		if err == nil && doc.Paths == nil {
-			doc.Paths = openapi3.NewPaths()
-		}
-		return doc, err
-	}
-	var content any
-	if err := yaml.Unmarshal(text, &content); err != nil {
-		return nil, err
-	}
-	inJSON, err := json.Marshal(withTextKeys(content))
-	if err != nil {
-		return nil, err
-	}
-	var old openapi2.T
-	if err := json.Unmarshal(inJSON, &old); err != nil {
-		return nil, err
-	}
-	return openapi2conv.ToV3WithLoader(&old, loader, at)
-}
-
-// withTextKeys returns a value of a YAML file with the keys that JSON has: the statuses of answers are numbers in YAML.
-func withTextKeys(value any) any {
-	switch value := value.(type) {
-	case map[any]any:
-		out := map[string]any{}
-		for key, field := range value {
-			out[fmt.Sprint(key)] = withTextKeys(field)
-		}
-		return out
-	case map[string]any:
-		for key, field := range value {
-			value[key] = withTextKeys(field)
-		}
-	case []any:
-		for i, item := range value {
-			value[i] = withTextKeys(item)
-		}
-	}
-	return value
+	j.noteUnread(a.harmless, a.files.roots...)
+	return j.file(cmp.Or(target, defaultTarget))
 }
 
 // api is a description while its operations are converted.
 type api struct {
-	doc   *openapi3.T
-	names names
-	base  string // path of the server
+	generator
+	root      *node
+	isSwagger bool
+	server    server
+	secrets   envNames
 }
 
-func (a *api) request(path, method string, item *openapi3.PathItem, operation *openapi3.Operation) request {
-	r := request{name: a.names.of(cmp.Or(operation.OperationID, strings.ToLower(method)+path))}
-	if method != http.MethodGet {
-		r.method = method
+func readOpenAPI(data []byte, path string) (*api, error) {
+	f := &files{main: path, targets: map[*node]*node{}}
+	root, err := f.parse(data, true)
+	if errors.Is(err, errTooLarge) {
+		return nil, err
+	} else if err != nil {
+		return nil, fmt.Errorf("not an OpenAPI description: %w", err)
 	}
-	var query []string
-	parameters := slices.Clone(operation.Parameters)
-	for _, common := range item.Parameters {
-		if common.Value != nil && operation.Parameters.GetByInAndName(common.Value.In, common.Value.Name) == nil {
-			parameters = append(parameters, common)
-		}
+	f.roots = []*node{root}
+	version := cmp.Or(root.field("openapi"), root.field("swagger")).text()
+	if version == "" {
+		return nil, errors.New("not an OpenAPI description: it has neither openapi nor swagger at its top")
 	}
-	for _, ref := range parameters {
-		p := ref.Value
-		if p == nil || !p.Required && p.In != openapi3.ParameterInPath {
-			continue
-		}
-		value := parameterValue(p)
-		switch p.In {
-		case openapi3.ParameterInPath:
-			path = strings.ReplaceAll(path, "{"+p.Name+"}", inPath(value))
-		case openapi3.ParameterInQuery:
-			query = append(query, url.QueryEscape(p.Name)+"="+inPath(value))
-		case openapi3.ParameterInHeader:
-			r.addHeader(p.Name, inText(value))
-		case openapi3.ParameterInCookie:
-			r.addHeader("Cookie", p.Name+"="+inText(value))
-		}
+	major, minor, _ := strings.Cut(version+".0", ".")
+	if major != "2" && major != "3" {
+		return nil, fmt.Errorf("version %s of OpenAPI is not supported: it must be 2 or 3", version)
 	}
-	if operation.RequestBody != nil && operation.RequestBody.Value != nil {
-		r.addContent(operation.RequestBody.Value.Content)
-	}
-	query = append(query, a.authorize(&r, operation)...)
-	r.url = a.base + path
-	if len(query) > 0 {
-		r.url += "?" + strings.Join(query, "&")
-	}
-	return r
+	return &api{root: root, isSwagger: major == "2", generator: generator{
+		files: f, refHasSiblings: major == "3" && !strings.HasPrefix(minor, "0"),
+		patterns: map[*node]*regexp.Regexp{}, checking: map[application]bool{},
+	}}, nil
 }
 
-// authorize adds what an operation needs for its first kind of authentication, as secrets. It returns what belongs into
-// the query.
-func (a *api) authorize(r *request, operation *openapi3.Operation) (query []string) {
-	required := a.doc.Security
-	if operation.Security != nil {
-		required = *operation.Security
-	}
-	if len(required) == 0 || a.doc.Components == nil {
-		return nil
-	}
-	for name := range required[0] {
-		ref := a.doc.Components.SecuritySchemes[name]
-		if ref == nil || ref.Value == nil {
+func (a *api) addOperations(j *job) {
+	paths := slices.Clone(a.root.field("paths").fields())
+	slices.SortStableFunc(paths, func(x, y *node) int { return strings.Compare(x.key, y.key) })
+	known := names{}
+	for _, path := range paths {
+		if strings.HasPrefix(path.key, "x-") {
 			continue
 		}
-		scheme := ref.Value
-		const key = "${secrets.API_KEY}"
-		switch {
-		case scheme.Type == "http" && strings.EqualFold(scheme.Scheme, "basic"):
-			r.set("basic", quote("${secrets.USERNAME}:${secrets.PASSWORD}"))
-		case scheme.Type == "http", scheme.Type == "oauth2", scheme.Type == "openIdConnect":
-			r.set("bearer", quote("${secrets.TOKEN}"))
-		case scheme.In == openapi3.ParameterInQuery:
-			query = append(query, url.QueryEscape(scheme.Name)+"="+key)
-		case scheme.In == openapi3.ParameterInCookie:
-			r.addHeader("Cookie", scheme.Name+"="+key)
-		case scheme.In == openapi3.ParameterInHeader:
-			r.headers = append(r.headers, load.Header{Name: scheme.Name, Value: key})
+		item := a.files.resolve(path)
+		for _, method := range []string{"get", "post", "put", "patch", "delete", "head", "options", "trace"} {
+			operation := item.field(method)
+			if !operation.is(kindObject) {
+				continue
+			}
+			if len(j.requests) == jobspec.MaxWorkflows {
+				j.leaveOut(strings.ToUpper(method) + " " + path.key)
+				operation.take()
+				item.peek("parameters").take()
+				continue
+			}
+			operation = a.files.resolve(operation) // the specification has no reference here, but tools allow one
+			r := request{
+				name:   known.of(cmp.Or(operation.field("operationId").text(), method+path.key)),
+				method: strings.ToUpper(method),
+			}
+			a.convert(&r, path.key, item, operation)
+			j.requests = append(j.requests, r)
 		}
 	}
-	return query
 }
 
-// addContent adds a body: in JSON if the operation accepts that, otherwise as a form or text.
-func (r *request) addContent(content openapi3.Content) {
-	kinds := slices.Sorted(maps.Keys(content))
-	is := func(parts ...string) func(kind string) bool {
-		return func(kind string) bool {
-			return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(kind, part) })
-		}
+// convert fills in the request of an operation.
+func (a *api) convert(r *request, path string, item, operation *node) {
+	at := a.server
+	if own := cmp.Or(firstItem(operation.field("servers")), firstItem(item.field("servers"))); own != nil {
+		at = serverOf(own)
 	}
-	for _, accepted := range []func(kind string) bool{
-		is("json", "*/*"), is("x-www-form-urlencoded"), is("multipart"), is(""),
-	} {
-		i := slices.IndexFunc(kinds, accepted)
-		if i < 0 || content[kinds[i]] == nil {
-			continue
-		}
-		kind, media := kinds[i], content[kinds[i]]
-		value := mediaValue(media)
-		fields, isObject := value.(map[string]any)
-		switch {
-		case is("json", "*/*")(kind):
-			r.set("json", jsonOf(value))
-			if kind != "application/json" && !strings.Contains(kind, "*") {
-				r.addHeader("Content-Type", kind)
-			}
-		case isObject && is("form")(kind):
-			var parts []part
-			for _, name := range slices.Sorted(maps.Keys(fields)) {
-				parts = append(parts, part{name, quote(inText(fields[name]))})
-			}
-			r.setParts(parts)
-			if !is("multipart")(kind) {
-				r.settings[len(r.settings)-1].key = "form"
-			}
-		case value != nil:
-			r.set("body", quote(inText(value)))
-			r.addHeader("Content-Type", kind)
+	m := &message{request: r, path: literal("/" + strings.TrimPrefix(path, "/"))}
+	a.authorize(m, operation)
+	var optional []string
+	var inBody []*node
+	for _, p := range a.parameters(item, operation) {
+		switch in := p.peekText("in"); {
+		case a.isSwagger && (in == "body" || in == "formData"):
+			inBody = append(inBody, p)
+		case in == "path" || p.peekText("required") == "true":
+			a.addParameter(m, p)
 		default:
-			r.note("not taken over: a body of the type %s, for which the description has no example", kind)
+			optional = append(optional, p.take().peekText("name"))
 		}
-		return
 	}
+	r.noteList("optional parameters left out", optional)
+	if len(inBody) > 0 {
+		a.addSwaggerBody(r, operation, inBody)
+	} else if !a.isSwagger {
+		a.addBody(r, a.files.resolve(operation.field("requestBody")))
+	}
+	m.finish(at)
+	r.noteUnread(operation, a.harmless)
+}
+
+// firstItem opens a list of alternatives and returns the first one.
+func firstItem(list *node) *node {
+	if items := list.items(); len(items) > 0 {
+		return items[0]
+	}
+	return nil
+}
+
+// server is where a description locates its operations.
+type server struct{ origin, path string }
+
+func (a *api) mainServer() server {
+	if !a.isSwagger {
+		return serverOf(firstItem(a.root.field("servers")))
+	}
+	s := server{path: basePath(a.root.field("basePath").text())}
+	if host := a.root.field("host").text(); host != "" {
+		s.origin = cmp.Or(firstItem(a.root.field("schemes")).text(), "https") + "://" + host
+	}
+	return s
+}
+
+// inBraces matches a variable of a server, or a parameter in a path.
+var inBraces = regexp.MustCompile(`\{[^{}/]*\}`)
+
+func serverOf(n *node) server {
+	address := inBraces.ReplaceAllStringFunc(n.field("url").text(), func(found string) string {
+		if value := n.field("variables").field(strings.Trim(found, "{}")).field("default"); value != nil {
+			return value.text()
+		}
+		return found
+	})
+	if strings.HasPrefix(address, "//") {
+		address = "https:" + address
+	}
+	if !strings.Contains(address, "://") {
+		return server{path: basePath(strings.TrimPrefix(address, "."))}
+	}
+	origin, path := cutOrigin(address)
+	return server{origin, basePath(path)}
+}
+
+// basePath returns a path with a slash at its start and none at its end, or "".
+func basePath(path string) string {
+	return strings.TrimSuffix("/"+strings.Trim(path, "/"), "/")
+}
+
+// openAPIAnnotations are the fields that document an API, or that concern its responses.
+var openAPIAnnotations = []string{
+	"description", "summary", "title", "tags", "externalDocs", "deprecated", "version", "contact", "license",
+	"termsOfService", "responses", "produces", "writeOnly", "xml", "allowEmptyValue", "$comment", "$schema",
+	"bearerFormat", "flows", "flow", "scopes", "authorizationUrl", "tokenUrl", "openIdConnectUrl",
+}
+
+// harmless is the classifier of a description.
+func (a *api) harmless(n *node) string {
+	parent := n.parent
+	sections := []string{"components", "definitions", "parameters", "securityDefinitions"}
+	for at, depth := n, 0; at.parent != nil && depth <= 2; at, depth = at.parent, depth+1 {
+		if at.parent.parent == nil && slices.Contains(sections, at.key) && (depth < 2 || at.key == "components") {
+			return "unused " + at.key
+		}
+	}
+	switch {
+	case slices.Contains(openAPIAnnotations, n.key):
+		return n.key
+	case parent.kind == kindList && slices.Contains([]string{"servers", "schemes", "security", "consumes"}, parent.key):
+		return "alternative " + parent.key
+	case parent.key == "content" && slices.ContainsFunc(parent.children, func(c *node) bool { return c.read }):
+		return "alternative content"
+	case n.key == "example", n.key == "examples", n.key == "default", parent.key == "examples":
+		return "unused examples and defaults"
+	case n.key == "enum" && parent.parent != nil && parent.parent.key == "variables":
+		return "alternative servers"
+	case parent == a.root && slices.Contains([]string{"consumes", "security", "schemes"}, n.key):
+		return "unused " + n.key
+	}
+	return ""
 }

@@ -1,7 +1,7 @@
 package convert
 
 import (
-	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v4"
 
 	"github.com/windtunnel/windtunnel/core/load"
 )
@@ -79,11 +78,10 @@ func TestOperationsOfAnAPITakeTurns(t *testing.T) {
 	versions["3.1"] = strings.NewReplacer("3.0.3", "3.1.0", "example: 7", "examples: [7]",
 		"type: string, example:", "type: [string, 'null'], example:").Replace(descriptions["3.0"])
 	for version, text := range versions {
-		var content any
-		require.NoError(t, yaml.Unmarshal([]byte(text), &content))
-		inJSON, err := json.Marshal(withTextKeys(content))
+		content, err := new(parser).parse([]byte(text), true)
 		require.NoError(t, err)
-		for _, data := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), string(inJSON)} {
+		inJSON := valueOf(content).json(func(text string) string { return text }, false)
+		for _, data := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), inJSON} {
 			file, err := OpenAPI([]byte(data), "shop.yaml", "")
 			require.NoError(t, err, version)
 			job := parse(t, file)
@@ -153,4 +151,98 @@ func TestADescriptionMayHaveSeveralFiles(t *testing.T) {
 		_, err = OpenAPI([]byte(text), "a.yaml", "")
 		require.ErrorContains(t, err, want)
 	}
+}
+
+// describe converts a description whose only operation is POST /a, or POST /a/{p} if it has a parameter there.
+func describe(version, operation, more string) (*File, error) {
+	key, path := "openapi", "/a"
+	if version == "2.0" {
+		key = "swagger"
+	}
+	if strings.Contains(operation, "in: path") {
+		path += "/{p}"
+	}
+	return OpenAPI(fmt.Appendf(nil, "%s: %s\n%s\npaths: {'%s': {post: {%s}}}", key, version, more, path, operation),
+		"api.yaml", "")
+}
+
+func jsonBody(schema string) string { return bodyOf(typeJSON, schema) }
+
+func bodyOf(mediaType, schema string) string {
+	return "requestBody: {content: {" + mediaType + ": {schema: " + schema + "}}}"
+}
+
+func TestParametersFollowTheirStyle(t *testing.T) {
+	const list, object = "example: [3, 4]", "example: {x: 1, y: 2}"
+	for parameter, want := range map[string]string{
+		"in: query, " + list:                               "/a?p=3&p=4",
+		"in: query, explode: false, " + object:             "/a?p=x,1,y,2",
+		"in: query, style: pipeDelimited, " + list:         "/a?p=3%7C4",
+		"in: query, style: deepObject, " + object:          "/a?p%5Bx%5D=1&p%5By%5D=2",
+		"in: path, style: matrix, explode: true, " + list:  "/a/;p=3;p=4",
+		"in: path, style: label, explode: true, " + object: "/a/.x=1.y=2",
+		"in: path, example: a/b":                           "/a/a%2Fb",
+		"in: header, " + list:                              "/a P: 3,4",
+		"in: cookie, example: 'a;b'":                       "/a Cookie: p=a%3Bb",
+		"in: query, example: 9007199254740993":             "/a?p=9007199254740993",
+	} {
+		file, err := describe("3.0.3", "parameters: [{name: p, required: true, "+parameter+"}]", "")
+		require.NoError(t, err)
+		require.Equal(t, "POST "+want, lastSent(t, file))
+		requireNote(t, file, "")
+	}
+}
+
+func TestOperationsAreConvertedOrNamed(t *testing.T) {
+	const (
+		asJSON  = "POST /a Content-Type: application/json "
+		ids     = "parameters: [{name: p, in: query, required: true, type: array, default: [3, 4]"
+		schemes = `components: {securitySchemes: {id: {type: apiKey, in: header, name: Id}, t: {type: http, scheme: bearer},
+  key: {type: apiKey, in: header, name: Key}, d: {type: http, scheme: digest}}}`
+		pets = `components: {schemas: {Cat: {allOf: [$ref: '#/components/schemas/Pet']},
+  Pet: {oneOf: [$ref: '#/components/schemas/Cat'], discriminator: {propertyName: kind, mapping: {cat: Cat}}}}}`
+		order = "{$ref: '#/components/schemas/Order'}"
+	)
+	for _, c := range []struct{ version, operation, more, want, note string }{
+		{"2.0", ids + "}]", "", "POST /a?p=3,4", ""},
+		{"2.0", ids + ", collectionFormat: multi}]", "", "POST /a?p=3&p=4", ""},
+		{"2.0", "parameters: [{name: b, in: body, schema: {example: [2024-01-31]}}]", "", asJSON + `["2024-01-31"]`, ""},
+		{"3.0.3", "servers: [url: /v2]", "servers: [url: /v1]", "POST /v2/a", ""},
+		{"3.0.3", "security: [{id: [], key: []}]", schemes, "POST /a Id: API_KEY Key: API_KEY_2", ""},
+		{"3.0.3", "security: [d: []]", schemes, "POST /a", "the security scheme d, of the kind digest"},
+		{
+			"3.0.3", "security: [t: []], parameters: [{name: authorization, in: header, required: true}]", schemes,
+			"POST /a Authorization: Bearer TOKEN", "the parameter authorization",
+		},
+		{"3.0.3", jsonBody("{type: number, minimum: 0.1, maximum: 0.9}"), "", asJSON + "0.5", ""},
+		{"3.0.3", jsonBody("{type: integer, minimum: 20, multipleOf: 7}"), "", asJSON + "21", ""},
+		{"3.0.3", jsonBody("{minItems: 2, uniqueItems: true, items: {type: integer}}"), "", asJSON + "[1,2]", ""},
+		{"3.1.0", jsonBody("{prefixItems: [format: ipv4, format: byte]}"), "", asJSON + `["192.0.2.1","ZGF0YQ=="]`, ""},
+		{"3.0.3", jsonBody("{type: boolean, example: 5}"), "", asJSON + "true", "(invalid for the schema)"},
+		{"3.0.3", jsonBody("{type: string, format: int64}"), "", asJSON + `"1"`, ""},
+		{"3.0.3", "$ref: '#/x-operation'", "x-operation: {servers: [url: /v2]}", "POST /v2/a", ""},
+		{"3.0.3", jsonBody("{type: boolean, not: {}}"), "", asJSON + "true", "schema.not. Edit the body"},
+		{"3.1.0", jsonBody("{type: boolean, if: {}}"), "", asJSON + "true", "schema.if. Edit the body"},
+		{"3.0.3", jsonBody("{$ref: '#/components/schemas/Pet'}"), pets, asJSON + `{"kind":"cat"}`, ""},
+		{
+			"3.0.3", jsonBody(order),
+			"components: {schemas: {Order: {required: [a], properties: {a: {enum: [1]}, parent: " + order + "}}}}",
+			asJSON + `{"a":1,"parent":{"a":1}}`, "optional properties left out of the body: parent",
+		},
+		{"3.0.3", jsonBody("{<<: *merged}"), "x-a: &merged {enum: [1]}", asJSON + "1", "not taken over: x-a"},
+		{"3.0.3", bodyOf("application/xml", "{type: object}"), "", "POST /a", "a body of the type application/xml"},
+		{"3.0.3", bodyOf("text/xml", "{example: <a/>}"), "", "POST /a Content-Type: text/xml <a/>", ""},
+		{"3.0.3", bodyOf(typeMultipart, "{properties: {photo: {format: binary}}}"), "", "POST /a", "the file photo"},
+	} {
+		file, err := describe(c.version, c.operation, c.more)
+		require.NoError(t, err, c.operation)
+		require.Equal(t, c.want, lastSent(t, file), c.operation)
+		requireNote(t, file, c.note)
+	}
+}
+
+func TestADanglingReferenceIsLocated(t *testing.T) {
+	_, err := describe("3.0.3", jsonBody("{$ref: '#/components/schemas/Gone'}"), "components: {schemas: {}}")
+	require.EqualError(t, err, `paths./a.post.requestBody.content.application/json.schema.$ref: `+
+		`"#/components/schemas/Gone": there is no Gone`)
 }

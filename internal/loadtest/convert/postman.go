@@ -2,7 +2,6 @@ package convert
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -13,336 +12,198 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Postman converts a collection of version 2.0 or 2.1. If scripts pass values of answers on, such as the token of a
-// login, the requests are steps of one user; otherwise they take turns.
+// Postman converts a collection of version 2.0 or 2.1 to the requests that Postman's runtime sends. If scripts pass
+// values of responses on, such as the token of a login, the requests are steps of one user; otherwise they take turns.
+// With a target, all requests go there.
 func Postman(data []byte, target string) (*File, error) {
-	text, err := decode(data)
-	if err != nil {
+	root, err := new(parser).parse(data, false)
+	if errors.Is(err, errTooLarge) {
 		return nil, err
-	}
-	var wrapped struct {
-		collection
-		Collection *collection // as Postman's API has it
-		Requests   []json.RawMessage
-	}
-	if err := json.Unmarshal(text, &wrapped); err != nil {
+	} else if err != nil {
 		return nil, fmt.Errorf("not a Postman collection: %w", err)
 	}
-	all := &wrapped.collection
-	if wrapped.Collection != nil {
-		all = wrapped.Collection
+	collection := cmp.Or(root.field("collection"), root) // Postman's API wraps it
+	if collection.peek("item") == nil && collection.peek("requests") != nil {
+		return nil, errors.New("a collection of version 1: export it as version 2.1")
 	}
-	if len(all.Item) == 0 {
-		if len(wrapped.Requests) > 0 {
-			return nil, errors.New("a collection of version 1: export it as version 2.1")
-		}
-		return nil, errors.New("the Postman collection has no request")
+	p := &postman{names: names{}, scope: newScope(collection.field("variable")), hasTarget: target != ""}
+	p.job.notes = []string{"Made of a Postman collection. Postman follows redirects; for that, write redirects: 10."}
+	p.job.name = cmp.Or(collection.field("info").field("name").text(), "collection")
+	if len(p.job.name) > jobspec.MaxName {
+		p.job.name = strings.ToValidUTF8(p.job.name[:jobspec.MaxName-len("...")], "") + "..."
 	}
-	p := &postman{
-		job: job{name: cmp.Or(all.Info.Name, "collection"), rate: "1/s"}, own: map[string]string{}, names: names{},
-		wanted: target,
+	p.job.name = literal(p.job.name)
+	p.addFolder(collection, inherited{})
+	if p.scope.err != nil {
+		return nil, p.scope.err
 	}
-	p.job.notes = []string{"Made of a Postman collection."}
-	for _, v := range all.Variable {
-		if !v.Disabled {
-			p.own[cmp.Or(v.Key, v.ID)] = string(v.Value)
-		}
+	if len(p.job.requests) == 0 {
+		return nil, errors.Join(errors.New("the Postman collection has no request that can be sent"), p.firstProblem)
 	}
-	if err := p.add(&all.item, nil); err != nil {
-		return nil, err
-	}
-	return p.file()
+	p.finish()
+	p.job.noteUnread(postmanHarmless, root)
+	return p.job.file(target)
 }
 
 // postman is a collection while it is converted.
 type postman struct {
-	job      job
-	names    names
-	own      map[string]string // the collection's variables
-	provided []string          // variables that scripts have set so far
-	outside  []string          // variables that are neither
-	wanted   string            // target of the user
-	first    string            // target of the first request
+	job          job
+	names        names
+	scope        *scope
+	hasTarget    bool
+	firstProblem error // of a request that is left out
 }
 
-func (p *postman) file() (*File, error) {
+// inherited is what an item takes over from the folders around it.
+type inherited struct {
+	auth        *node
+	alwaysSends bool // disableBodyPruning: a GET has its body, too
+}
+
+func (from inherited) in(item, auth *node) inherited {
+	switch auth.peekText("type") {
+	case "":
+	case "inherit":
+		auth.field("type").take()
+	default:
+		from.auth = auth
+	}
+	if setting := item.field("protocolProfileBehavior").field("disableBodyPruning"); setting != nil {
+		from.alwaysSends = setting.isTrue()
+	}
+	return from
+}
+
+func (p *postman) finish() {
 	j := &p.job
-	if len(j.requests) == 0 {
-		return nil, errors.New("the Postman collection has no request")
-	}
-	if len(j.name) > jobspec.MaxName {
-		j.name = strings.ToValidUTF8(j.name[:jobspec.MaxName-len("...")], "") + "..."
-	}
-	j.target = cmp.Or(p.wanted, p.first)
-	if len(p.outside) > 0 {
-		j.notes = append(j.notes, "Set these environment variables, which were variables of Postman: "+
-			strings.Join(p.outside, ", ")+".")
-	}
-	if j.shared = len(p.provided) == 0; j.shared {
+	j.notes = append(j.notes, p.scope.notes()...)
+	j.shared = len(p.scope.provided) == 0
+	if j.shared {
 		j.rate = "10/s"
 		j.notes = append(j.notes, "The requests take turns: weight: 5 makes one more frequent.")
 		j.atMost(jobspec.MaxWorkflows)
 	} else {
+		j.rate = "1/s"
 		j.atMost(load.MaxSteps)
-		j.share()
 	}
-	return &File{Text: j.text()}, nil
+	if first := j.requests[0].origin; !p.hasTarget && !needsIteration(first) {
+		j.target = first
+	}
 }
 
-// add adds the requests of a folder. What it does not say about authentication, it takes over.
-func (p *postman) add(folder *item, auth *postmanAuth) error {
-	if folder.Auth != nil {
-		auth = folder.Auth
+// needsIteration reports whether a text has a placeholder that is neither an environment variable nor a secret.
+func needsIteration(text string) bool {
+	return strings.Count(text, "${") > strings.Count(text, "${env.")+strings.Count(text, "${secrets.")
+}
+
+func (p *postman) addFolder(folder *node, from inherited) {
+	from = from.in(folder, folder.field("auth"))
+	for _, event := range enabled(folder.field("event")) {
+		if source := scriptOf(event); strings.TrimSpace(source) != "" {
+			p.job.notes = append(p.job.notes, fmt.Sprintf("not taken over: the %s script of %s%s",
+				event.field("listen").text(), cmp.Or(folder.peekText("name"), "the collection"), whichSets(source)))
+		}
 	}
-	for i := range folder.Item {
-		it := &folder.Item[i]
-		if it.Request == nil {
-			if err := p.add(it, auth); err != nil {
-				return err
-			}
+	items := folder.field("item").items()
+	if single := folder.peek("item"); single.is(kindObject) {
+		items = []*node{single}
+	}
+	for _, item := range items {
+		if p.scope.err != nil {
+			return
+		}
+		if item.peek("request") == nil {
+			p.addFolder(item, from)
 			continue
 		}
-		r, err := p.request(it, auth)
+		if len(p.job.requests) == load.MaxSteps {
+			p.job.leaveOut(cmp.Or(item.take().peekText("name"), item.path()))
+			continue
+		}
+		r, err := p.request(item, from)
 		if err != nil {
-			return fmt.Errorf("%s: %w", it.Name, err)
+			err = fmt.Errorf("%s: %w", cmp.Or(item.take().peekText("name"), item.path()), err)
+			item.peek("request").take()
+			p.firstProblem = cmp.Or(p.firstProblem, err)
+			p.job.notes = append(p.job.notes, "not taken over: the request "+err.Error())
+			continue
 		}
 		p.job.requests = append(p.job.requests, r)
 	}
-	return nil
 }
 
-func (p *postman) request(it *item, auth *postmanAuth) (r request, err error) {
-	from := it.Request
-	r = request{name: p.names.of(cmp.Or(it.Name, from.URL.Raw))}
-	if r.method = strings.ToUpper(from.Method); r.method == "GET" {
-		r.method = ""
+func (p *postman) request(item *node, from inherited) (r request, err error) {
+	source := item.field("request")
+	address := source // a request may be just its URL
+	if source.is(kindObject) {
+		address = source.field("url")
 	}
-	address := from.URL.Raw
-	for _, v := range from.URL.Variable {
-		address = pathVariable(address, v)
-	}
-	if r.url, err = p.split(p.fill(address, false)); err != nil {
+	if err := p.locate(&r, address); err != nil {
 		return r, err
 	}
-	for _, h := range from.Header {
-		if !h.Disabled && !strings.EqualFold(h.Key, "Host") {
-			r.addHeader(h.Key, p.fill(string(h.Value), true))
-		}
+	r.name = p.names.of(cmp.Or(item.field("name").text(), r.url))
+	r.method = strings.ToUpper(cmp.Or(p.scope.expand(source.field("method").text()), "GET"))
+	if !isMethod.MatchString(r.method) {
+		return r, fmt.Errorf("%q is not a method", r.method)
 	}
-	if from.Auth != nil {
-		auth = from.Auth
+	from = from.in(item, source.field("auth"))
+	p.addHeaders(&r, source.field("header"))
+	p.authorize(&r, from.auth)
+	p.addBody(&r, source.field("body"), from)
+	r.noteList("not taken over, and sent as written", p.scope.takeUnknown())
+	for _, event := range enabled(item.field("event")) {
+		p.addScript(&r, event.field("listen").text(), scriptOf(event))
 	}
-	if auth != nil {
-		p.authorize(&r, auth)
-	}
-	p.addBody(&r, from)
-	for _, event := range it.Event {
-		if event.Listen == "test" {
-			p.provide(&r, string(event.Script.Exec))
-		} else if strings.TrimSpace(string(event.Script.Exec)) != "" {
-			r.note("not taken over: the script that runs before the request")
-		}
-	}
+	r.noteUnread(item, postmanHarmless)
 	return r, nil
 }
 
-// pathVariable replaces ":id" in a path.
-func pathVariable(address string, v keyValue) string {
-	parts := strings.Split(address, "/")
-	for i, part := range parts {
-		if name, _, _ := strings.Cut(part, "?"); name == ":"+cmp.Or(v.Key, v.ID) {
-			parts[i] = strings.Replace(part, name, string(v.Value), 1)
-		}
-	}
-	return strings.Join(parts, "/")
-}
+var isMethod = regexp.MustCompile(`^[A-Z0-9_-]+$`)
 
-// split returns the path of an address, or all of it if it leads elsewhere than the first one.
-func (p *postman) split(address string) (string, error) {
-	var target, path string
-	if rest, isVariable := strings.CutPrefix(address, "${env."); isVariable {
-		name, after, _ := strings.Cut(rest, "}")
-		target, path = "${env."+name+"}", after
-		if path == "" || path[0] != '/' {
-			path = "/" + path
-		}
-	} else {
-		if !strings.Contains(address, "://") {
-			address = "http://" + address
-		}
-		var err error
-		if target, path, err = split(address); err != nil {
-			return "", err
+func (p *postman) addHeaders(r *request, headers *node) {
+	add := func(name, value string) {
+		r.addCheckedHeader(p.scope.expand(name), p.scope.fill(value, inHeader))
+	}
+	for line := range strings.Lines(headers.text()) { // they may be written as the lines of one text
+		if name, value, _ := strings.Cut(line, ":"); strings.TrimSpace(line) != "" {
+			add(strings.TrimSpace(name), strings.TrimSpace(value))
 		}
 	}
-	if p.first = cmp.Or(p.first, target); target != p.first {
-		return target + path, nil
-	}
-	return path, nil
-}
-
-func (p *postman) authorize(r *request, auth *postmanAuth) {
-	value := func(name string) string { return p.fill(string(auth.values[name]), true) }
-	switch auth.kind {
-	case "noauth":
-	case "bearer":
-		r.set("bearer", quote(value("token")))
-	case "oauth2":
-		r.set("bearer", quote(cmp.Or(value("accessToken"), "${secrets.TOKEN}")))
-	case "basic":
-		r.set("basic", quote(value("username")+":"+value("password")))
-	case "apikey":
-		if auth.values["in"] != "query" {
-			r.addHeader(value("key"), value("value"))
-			return
-		}
-		separator := "?"
-		if strings.Contains(r.url, "?") {
-			separator = "&"
-		}
-		r.url += separator + value("key") + "=" + value("value")
-	default:
-		r.note("not taken over: authentication of the kind %s", auth.kind)
+	for _, h := range enabled(headers) {
+		add(h.field("key").text(), h.field("value").text())
 	}
 }
 
-func (p *postman) addBody(r *request, from *postmanRequest) {
-	body := from.Body
-	if body == nil {
-		return
-	}
-	switch body.Mode {
-	case "raw":
-		if body.Raw == "" {
-			return
-		}
-		r.set("body", quote(p.fill(body.Raw, true)))
-		hasType := slices.ContainsFunc(r.headers, func(h load.Header) bool {
-			return strings.EqualFold(h.Name, "Content-Type")
-		})
-		kind := map[string]string{
-			"json": "application/json", "xml": "application/xml", "html": "text/html", "text": "text/plain",
-		}[body.Options.Raw.Language]
-		if kind != "" && !hasType {
-			r.addHeader("Content-Type", kind)
-		}
-	case "urlencoded":
-		p.addFields(r, body.URLEncoded, "form")
-	case "formdata":
-		p.addFields(r, body.FormData, "multipart")
-	case "file":
-		r.set("body_file", quote(string(body.File.Src)))
-	case "graphql":
-		if body.GraphQL != nil {
-			query := map[string]any{"query": expression(p.fill(body.GraphQL.Query, true))}
-			var variables map[string]any
-			if json.Unmarshal([]byte(body.GraphQL.Variables), &variables) == nil && len(variables) > 0 {
-				query["variables"] = variables
-			}
-			r.set("json", jsonOf(query))
+// enabled returns the objects in a list that are not disabled.
+func enabled(list *node) (items []*node) {
+	for _, item := range list.items() {
+		if item.is(kindObject) && !isDisabled(item) {
+			item.field("disabled").isTrue()
+			items = append(items, item)
 		}
 	}
+	return items
 }
 
-// addFields adds the fields of a form under a key.
-func (p *postman) addFields(r *request, fields []keyValue, key string) {
-	var parts []part
-	for _, f := range fields {
-		switch {
-		case f.Disabled:
-		case f.Type == "file":
-			parts = append(parts, part{f.Key, "{file: " + quote(string(f.Src)) + "}"})
-		default:
-			parts = append(parts, part{f.Key, quote(p.fill(string(f.Value), true))})
-		}
-	}
-	if len(parts) > 0 {
-		r.setParts(parts)
-		r.settings[len(r.settings)-1].key = key
-	}
+func isDisabled(n *node) bool { return n.peekText("disabled") == "true" }
+
+// postmanAnnotations are the fields that document a collection, or that only Postman's editor uses.
+var postmanAnnotations = []string{
+	"description", "response", "id", "uid", "name", "type", "schema", "version", "_postman_id", "_exporter_id",
+	"_collection_link", "_postman_isSubFolder", "createdAt", "updatedAt", "lastUpdatedBy",
 }
 
-var (
-	variable    = regexp.MustCompile(`\{\{\s*([^{}]+?)\s*\}\}`)
-	notInEnv    = regexp.MustCompile(`[^A-Za-z0-9_]+`)
-	namesSecret = regexp.MustCompile(`(?i)token|secret|password|key`)
-	setsValue   = regexp.MustCompile(`(?:pm\.\w+\.set|postman\.set\w+Variable)\(` +
-		`\s*["']([^"']+)["']\s*,\s*([^;\n]+?)\s*\)\s*(?:;|$|\n)`)
-	ofJSON = regexp.MustCompile(`^(?:pm\.response\.json\(\)|JSON\.parse\(responseBody\)|\w+)` +
-		`((?:\.\w+|\[\d+\]|\["[^"]+"\])+)$`)
-	ofHeader = regexp.MustCompile(`headers\.get\(["']([^"']+)["']\)|getResponseHeader\(["']([^"']+)["']\)`)
-	inObject = regexp.MustCompile(`\.(\w+)|\[(\d+)\]|\["([^"]+)"\]`)
-)
-
-// fill returns a text of the collection as one of a job file, with its variables.
-func (p *postman) fill(text string, mayBeSecret bool) string {
-	text = literal(text)
-	for range 5 { // variables may have variables
-		filled := variable.ReplaceAllStringFunc(text, func(found string) string {
-			return p.value(variable.FindStringSubmatch(found)[1], mayBeSecret)
-		})
-		if filled == text {
-			break
-		}
-		text = filled
+// postmanHarmless is the classifier of a collection.
+func postmanHarmless(n *node) string {
+	switch {
+	case isDisabled(n):
+		return "disabled entries"
+	case n.parent.key == "variable" && n.is(kindObject):
+		return "unused variables"
+	case slices.Contains(postmanAnnotations, n.key):
+		return n.key
+	case len(n.children) == 0 && n.scalar == "":
+		return "empty fields"
 	}
-	return text
-}
-
-func (p *postman) value(name string, mayBeSecret bool) string {
-	if slices.Contains(p.provided, name) {
-		return "${" + valueName(name) + "}"
-	}
-	if value := p.own[name]; value != "" {
-		return literal(value)
-	}
-	if generated, is := strings.CutPrefix(name, "$"); is {
-		switch generated {
-		case "guid", "randomUUID":
-			return "${uuid()}"
-		case "timestamp":
-			return "${now}"
-		case "isoTimestamp":
-			return "${now.iso}"
-		case "randomInt":
-			return "${random.int(0,1000)}"
-		case "randomEmail", "randomExampleEmail":
-			return "user-${counter}@example.com"
-		}
-		return "${random.string(8)}"
-	}
-	name = notInEnv.ReplaceAllString(name, "_")
-	if !slices.Contains(p.outside, name) {
-		p.outside = append(p.outside, name)
-	}
-	if mayBeSecret && namesSecret.MatchString(name) {
-		return "${secrets." + name + "}"
-	}
-	return "${env." + name + "}"
-}
-
-func valueName(name string) string { return notInName.ReplaceAllString(name, "_") }
-
-// provide takes over what a script does with an answer, as far as it passes values on.
-func (p *postman) provide(r *request, script string) {
-	for _, set := range setsValue.FindAllStringSubmatch(script, -1) {
-		place := ""
-		if from := ofHeader.FindStringSubmatch(set[2]); from != nil {
-			place = "header: " + quote(cmp.Or(from[1], from[2]))
-		} else if from := ofJSON.FindStringSubmatch(set[2]); from != nil {
-			pointer := ""
-			for _, part := range inObject.FindAllStringSubmatch(from[1], -1) {
-				pointer += "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(part[1]+part[2]+part[3])
-			}
-			place = "json: " + quote(pointer)
-		}
-		if place == "" {
-			r.note("not taken over: the script sets %s to %s", set[1], set[2])
-			continue
-		}
-		r.provides = append(r.provides, setting{valueName(set[1]), "{" + place + "}"})
-		if !slices.Contains(p.provided, set[1]) {
-			p.provided = append(p.provided, set[1])
-		}
-	}
+	return ""
 }

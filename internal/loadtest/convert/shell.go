@@ -26,6 +26,9 @@ const (
 	inSecret              // in a value that nobody should see
 	inURL                 // curl does not encode them here
 	inBody
+	inOrigin // in the scheme and host of a URL, or in a setting: no secret is allowed here
+	inPath
+	inQuery
 )
 
 // variables returns a text with placeholders for variables of the shell.
@@ -143,7 +146,8 @@ func (l *commandLine) redirect(shell *expand.Config, redirect *syntax.Redirect) 
 	var text string
 	switch redirect.Op {
 	case syntax.Hdoc, syntax.DashHdoc:
-		if text = redirect.Hdoc.Lit(); redirect.Word.Lit() != "" { // <<'EOF' is taken as it is
+		text = redirect.Hdoc.Lit()
+		if redirect.Word.Lit() != "" { // <<'EOF' is taken as it is
 			text, err = expand.Document(shell, redirect.Hdoc)
 		}
 	case syntax.WordHdoc:
@@ -227,7 +231,8 @@ func windowsWords(text string) (all []string) {
 	var plain strings.Builder
 	for i := 0; i < len(text); i++ {
 		if text[i] == '^' && i+1 < len(text) {
-			if i++; text[i] == '\n' {
+			i++
+			if text[i] == '\n' {
 				if i+1 < len(text) && text[i+1] == '\n' { // a line end of the text itself
 					i++
 					plain.WriteByte('\n')

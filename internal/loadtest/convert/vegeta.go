@@ -23,24 +23,20 @@ type vegetaTarget struct {
 
 // Vegeta converts targets in vegeta's http or JSON format. Like an attack, the job sends to one after another. With
 // more targets than a job has workflows, those that differ in their path only are rows of a data file with the given
-// name.
-func Vegeta(data []byte, rowsFile string) (*File, error) {
+// name. With a target, all requests go there.
+func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 	text, err := decode(data)
 	if err != nil {
 		return nil, err
 	}
 	var all []request
-	var targets []string
 	add := func(r request, address string, line int) error {
-		target, path, err := split(address)
+		origin, path, err := split(address)
 		if err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
 		}
-		r.url = literal(path)
-		if r.method == "GET" {
-			r.method = ""
-		}
-		all, targets = append(all, r), append(targets, target)
+		r.origin, r.url, r.method = origin, literal(path), cmp.Or(r.method, "GET")
+		all = append(all, r)
 		return nil
 	}
 	if strings.HasPrefix(strings.TrimSpace(string(text)), "{") {
@@ -55,33 +51,31 @@ func Vegeta(data []byte, rowsFile string) (*File, error) {
 		return nil, errors.New("no target: a line like GET http://127.0.0.1:8080/ is one")
 	}
 	j := &job{
-		name: nameOf(targets[0]), target: targets[0], rate: "50/s", shared: true,
+		name: nameOf(all[0].origin), target: all[0].origin, rate: "50/s", shared: true,
 		notes: []string{"Made of vegeta's targets, which take turns."},
 	}
-	for i := range all {
-		if targets[i] != j.target {
-			all[i].url = targets[i] + all[i].url
-		}
-	}
-	file := &File{}
+	var rows []byte
 	if len(all) > jobspec.MaxWorkflows {
-		if file.Rows, all, err = rowsOf(all, rowsFile); err != nil {
+		if rows, all, err = rowsOf(all, rowsFile); err != nil {
 			return nil, err
 		}
-		file.RowsFile = rowsFile
 	}
 	known := names{}
 	for i := range all {
 		all[i].name = known.of(all[i].url)
 	}
 	j.requests = all
-	file.Text = j.text()
-	return file, nil
+	file, err := j.file(target)
+	if err == nil && rows != nil {
+		file.Rows, file.RowsFile = rows, rowsFile
+	}
+	return file, err
 }
 
 func vegetaJSON(text []byte, add func(r request, address string, line int) error) error {
 	for i, line := range bytes.Split(text, []byte("\n")) {
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			continue
 		}
 		var t vegetaTarget
@@ -164,12 +158,12 @@ func rowsOf(all []request, rowsFile string) (rows []byte, merged []request, err 
 	for _, r := range all {
 		same := r.method == first.method && slices.Equal(r.headers, first.headers) && slices.Equal(r.settings,
 			first.settings)
-		if !same || !strings.HasPrefix(r.url, "/") {
+		if !same || r.origin != first.origin {
 			return nil, nil,
 				fmt.Errorf("%d targets with different hosts, methods, headers or bodies: a job has at most %d",
 					len(all), jobspec.MaxWorkflows)
 		}
-		_ = lines.Write([]string{cmp.Or(r.method, "GET"), strings.ReplaceAll(r.url[1:], "${!", "${")})
+		_ = lines.Write([]string{r.method, strings.ReplaceAll(r.url[1:], "${!", "${")})
 	}
 	lines.Flush() // writing to memory does not fail
 	if rowsFile == "" {

@@ -2,6 +2,7 @@ package loadcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -26,7 +27,7 @@ type InitCommand struct {
 	Vegeta   string `env:"-" placeholder:"FILE" help:"Make it of vegeta's targets, in its http or JSON format."`
 	OpenAPI  string `env:"-" name:"openapi" placeholder:"FILE" help:"Make it of an OpenAPI or Swagger description."`
 	Postman  string `env:"-" placeholder:"FILE" help:"Make it of a Postman collection."`
-	Target   string `env:"-" placeholder:"URL" help:"With --openapi and --postman: where the requests go."`
+	Target   string `env:"-" placeholder:"URL" help:"Send all converted requests there, whatever host they name."`
 }
 
 // Help returns what --help prints besides the flags.
@@ -41,7 +42,15 @@ func CurlArguments(args []string) []string {
 	if len(args) == 0 || args[0] != "init" {
 		return args
 	}
-	at := slices.Index(args[:min(len(args), 3)], "curl")
+	before := 2 // init and the file
+	for _, word := range args[:min(len(args), 3)] {
+		if word == "--target" {
+			before += 2
+		} else if strings.HasPrefix(word, "--target=") {
+			before++
+		}
+	}
+	at := slices.Index(args[:min(len(args), before+1)], "curl")
 	if at < 0 {
 		return args
 	}
@@ -65,16 +74,16 @@ func (i *InitCommand) content() (*convert.File, error) {
 		return nil, errors.New("write one of --curl, --har, --vegeta, --openapi and --postman")
 	case i.HAR == "" && (i.Host != "" || i.NoStatic || i.Pauses):
 		return nil, errors.New("--host, --no-static and --pauses need a --har FILE")
-	case i.Target != "" && i.OpenAPI+i.Postman == "":
-		return nil, errors.New("--target needs an --openapi or --postman FILE")
+	case i.Target != "" && sources == 0:
+		return nil, errors.New("--target needs one of --curl, --har, --vegeta, --openapi and --postman")
 	case i.Curl == "-":
 		text, err := convert.Read(i.Curl, os.Stdin)
 		if err != nil {
 			return nil, err
 		}
-		return convert.Curl(string(text), i.folder())
+		return convert.Curl(string(text), i.folder(), i.Target)
 	case i.Curl != "":
-		return convert.Curl(i.Curl, i.folder())
+		return convert.Curl(i.Curl, i.folder(), i.Target)
 	case sources == 0:
 		return &convert.File{Text: []byte(jobfile.Template())}, nil
 	}
@@ -86,7 +95,9 @@ func (i *InitCommand) content() (*convert.File, error) {
 	var file *convert.File
 	switch {
 	case i.HAR != "":
-		file, err = convert.HAR(text, convert.HAROptions{Host: i.Host, NoStatic: i.NoStatic, Pauses: i.Pauses})
+		file, err = convert.HAR(text, convert.HAROptions{
+			Host: i.Host, Target: i.Target, NoStatic: i.NoStatic, Pauses: i.Pauses,
+		})
 	case i.OpenAPI != "":
 		file, err = convert.OpenAPI(text, i.OpenAPI, i.Target)
 	case i.Postman != "":
@@ -96,7 +107,7 @@ func (i *InitCommand) content() (*convert.File, error) {
 		if i.File != standardOutput {
 			rows = strings.TrimSuffix(filepath.Base(i.File), filepath.Ext(i.File)) + ".csv"
 		}
-		file, err = convert.Vegeta(text, rows)
+		file, err = convert.Vegeta(text, rows, i.Target)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -104,11 +115,32 @@ func (i *InitCommand) content() (*convert.File, error) {
 	return file, nil
 }
 
+// contentUntil returns the content, unless ctx ends first. Reading a terminal or pipe cannot be interrupted, so the
+// conversion is left behind then: it writes nothing, and ends with the process.
+func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
+	var file *convert.File
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		file, err = i.content()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err != nil {
+			return nil, exitcode.With(exitcode.Usage, err)
+		}
+		return file, nil
+	case <-ctx.Done():
+		return nil, exitcode.With(exitcode.Cancelled, errors.New("interrupted: nothing is written"))
+	}
+}
+
 // Run executes the command.
 func (i *InitCommand) Run(c *commandIO) error {
-	made, err := i.content()
+	made, err := i.contentUntil(c.Ctx)
 	if err != nil {
-		return exitcode.With(exitcode.Usage, err)
+		return err
 	}
 	files := []output{{"FILE", i.File}}
 	if made.Rows != nil {

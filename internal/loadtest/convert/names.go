@@ -1,0 +1,71 @@
+package convert
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
+
+// names makes a name for a step or workflow of its path. No two are the same.
+type names map[string]bool
+
+func (n names) of(path string) string {
+	path, _, _ = strings.Cut(path, "?")
+	base := strings.Trim(notInName.ReplaceAllString(path, "-"), "-")
+	if base == "" {
+		base = "home"
+	}
+	base = base[max(0, len(base)-48):]
+	name := base
+	for i := 2; n[name]; i++ {
+		name = fmt.Sprintf("%s-%d", base, i)
+	}
+	n[name] = true
+	return name
+}
+
+// nameOf returns the name of a job for a target.
+func nameOf(target string) string {
+	_, host, _ := strings.Cut(target, "://")
+	return strings.Trim(notInName.ReplaceAllString(host, "-"), "-")
+}
+
+var notInEnv = regexp.MustCompile(`[^A-Za-z0-9_]+`)
+
+// envNames gives environment variables to the things that the user must supply. No two share one.
+type envNames struct {
+	byID  map[string]string
+	taken map[string]bool
+	all   []string // those that must be set, in the order of their first use
+}
+
+// of returns the variable for an id, which the user must set.
+func (e *envNames) of(id, wanted string) string {
+	name := e.reserve(id, wanted)
+	if !slices.Contains(e.all, name) {
+		e.all = append(e.all, name)
+	}
+	return name
+}
+
+// reserve returns the variable for an id: the wanted one, if that is a valid name and still free.
+func (e *envNames) reserve(id, wanted string) string {
+	if e.byID == nil {
+		e.byID, e.taken = map[string]string{}, map[string]bool{}
+	}
+	if e.byID[id] == "" {
+		base := notInEnv.ReplaceAllString(wanted, "_")
+		if '0' <= base[0] && base[0] <= '9' {
+			base = "_" + base
+		}
+		name := base
+		for i := 2; e.taken[name]; i++ {
+			name = fmt.Sprintf("%s_%d", base, i)
+		}
+		e.byID[id], e.taken[name] = name, true
+	}
+	return e.byID[id]
+}

@@ -1,0 +1,61 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// authorize adds the credentials of an operation's first security requirement, as secrets.
+func (a *api) authorize(m *message, operation *node) {
+	schemes := a.root.peek("securityDefinitions")
+	requirement := firstItem(cmp.Or(operation.field("security"), a.root.field("security")))
+	for _, needed := range requirement.fields() {
+		if !a.isSwagger {
+			schemes = a.root.field("components").field("securitySchemes")
+		}
+		name := needed.take().key // its scopes are those of the user's token
+		scheme := a.files.resolve(schemes.field(name))
+		if problem := a.addCredentials(m, name, scheme); problem != "" {
+			scheme.take()
+			m.note("not taken over: the security scheme %s, %s", name, problem)
+		}
+	}
+}
+
+// addCredentials adds those of one scheme, or says why it cannot.
+func (a *api) addCredentials(m *message, name string, scheme *node) (problem string) {
+	kind := scheme.field("type").text()
+	in, key := "header", "Authorization"
+	switch kind {
+	case "":
+		return "which is not defined"
+	case "http":
+		kind = strings.ToLower(scheme.field("scheme").text())
+	case "apiKey":
+		in, key = scheme.field("in").text(), scheme.field("name").text()
+	}
+	if slices.Contains(m.credentials, parameterID(in, key)) {
+		return "because another one sets " + key
+	}
+	// The first scheme of a kind has the plain name, such as API_KEY; the others have a number after it.
+	secret := func(usual string) string { return "${secrets." + a.secrets.of(usual+" "+name, usual) + "}" }
+	switch {
+	case kind == "basic":
+		m.set("basic", quote(secret("USERNAME")+":"+secret("PASSWORD")))
+	case kind == "bearer", kind == "oauth2", kind == "openIdConnect":
+		m.set("bearer", quote(secret("TOKEN")))
+	case kind != "apiKey":
+		return "of the kind " + kind
+	case in == "header":
+		m.addCheckedHeader(key, secret("API_KEY"))
+	case in == "query":
+		m.query = append(m.query, pair{escapeURL(key), secret("API_KEY")})
+	case in == "cookie":
+		m.cookies = append(m.cookies, pair{escapeCookie(key), secret("API_KEY")})
+	default:
+		return "whose location is unknown"
+	}
+	m.credentials = append(m.credentials, parameterID(in, key))
+	return ""
+}

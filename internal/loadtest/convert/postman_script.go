@@ -1,0 +1,226 @@
+package convert
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// scriptOf returns the source of an event's script.
+func scriptOf(event *node) string {
+	event.field("listen").take()
+	script := event.field("script")
+	if !script.is(kindObject) {
+		return script.joined("\n")
+	}
+	return script.field("exec").joined("\n")
+}
+
+// addScript converts the statements of a test script that pass a value of the response on, and names the rest.
+func (p *postman) addScript(r *request, event, source string) {
+	if event != "test" {
+		if len(statements(source)) > 0 {
+			r.note("not taken over: the %s script%s", event, whichSets(source))
+		}
+		return
+	}
+	provides, rest := readScript(source)
+	for _, provide := range provides {
+		name := p.scope.provide(provide.key)
+		r.provides = slices.DeleteFunc(r.provides, func(s setting) bool { return s.key == name })
+		r.provides = append(r.provides, setting{name, "{" + provide.value + "}"})
+	}
+	if len(rest) > 0 && len(provides) > 0 {
+		r.note("not taken over: the rest of the test script%s", whichSets(strings.Join(rest, ";")))
+	} else if len(rest) > 0 {
+		r.note("not taken over: the test script%s", whichSets(strings.Join(rest, ";")))
+	}
+}
+
+// Parts of the patterns for statements, which have no spaces but those between two words.
+const (
+	jsString = `(?:"[^"\\]*"|'[^'\\]*')`
+	jsName   = `[A-Za-z_$][\w$]*`
+	jsSetter = `(?:pm\.(?:environment|collectionVariables|globals|variables)\.set|` +
+		`postman\.set(?:Environment|Global)Variable)\(\s*(` + jsString + `)`
+)
+
+var (
+	jsToken = regexp.MustCompile(`(?s)//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|` +
+		"`(?:[^`\\\\]|\\\\.)*`" + `|[\w$]+|\n|\S`)
+	anySetter   = regexp.MustCompile(jsSetter)
+	setter      = regexp.MustCompile(`^` + jsSetter + `,(.+)\)$`)
+	declaration = regexp.MustCompile(`^(?:(?:var|let|const) )?(` + jsName + `)=(.+)$`)
+	opensTest   = regexp.MustCompile(`^pm\.test\(` + jsString + `,(?:function\(\)|\(\)=>)\{$`)
+	onlyReads   = regexp.MustCompile(`^(?:pm\.expect\(|console\.log\(|tests\[)`)
+	controls    = regexp.MustCompile(`^(?:if|else|for|while|do)\b`)
+	leaves      = regexp.MustCompile(`\b(?:return|throw)\b`)
+	ofHeader    = regexp.MustCompile(`^(?:pm\.response\.headers\.get|postman\.getResponseHeader)\((` + jsString + `)\)$`)
+	ofJSON      = regexp.MustCompile(`^(pm\.response\.json\(\)|JSON\.parse\((?:responseBody|pm\.response\.text\(\))\)|` +
+		jsName + `)((?:\.` + jsName + `|\[(?:\d+|` + jsString + `)\])*)$`)
+	accessor  = regexp.MustCompile(`\.(` + jsName + `)|\[(\d+)\]|\[(` + jsString + `)\]`)
+	toPointer = strings.NewReplacer("~", "~0", "/", "~1")
+)
+
+func unquoted(jsLiteral string) string { return jsLiteral[1 : len(jsLiteral)-1] }
+
+// whichSets names the variables that a script sets, as the end of a sentence about it.
+func whichSets(source string) string {
+	var set []string
+	for _, found := range anySetter.FindAllStringSubmatch(source, -1) {
+		set = append(set, unquoted(found[1]))
+	}
+	slices.Sort(set)
+	if len(set) == 0 {
+		return ""
+	}
+	return ", which sets " + strings.Join(slices.Compact(set), ", ")
+}
+
+// statements splits a script at semicolons, braces and the line ends that JavaScript takes for semicolons. It drops
+// comments and spaces. An opening brace ends its statement; a closing one is a statement of its own.
+func statements(source string) (all []string) {
+	var current strings.Builder
+	end := func() {
+		if current.Len() > 0 {
+			all = append(all, current.String())
+		}
+		current.Reset()
+	}
+	isWord := func(c byte) bool { return isWordCharacter(c) || c == '$' }
+	var last byte
+	newLine := false
+	for _, token := range jsToken.FindAllString(source, -1) {
+		if token == "\n" || strings.HasPrefix(token, "//") || strings.HasPrefix(token, "/*") {
+			newLine = newLine || token == "\n"
+			continue
+		}
+		isComplete := isWord(last) || strings.IndexByte(")]'\"`", last) >= 0
+		if token == ";" || token == "}" || newLine && isComplete && isWord(token[0]) {
+			end()
+		}
+		if current.Len() > 0 && isWord(last) && isWord(token[0]) {
+			current.WriteByte(' ')
+		}
+		if token != ";" {
+			current.WriteString(token)
+		}
+		if token == "{" || token == "}" {
+			end()
+		}
+		last, newLine = token[len(token)-1], false
+	}
+	end()
+	return all
+}
+
+// script is a test script while it is read. It is not run: only statements that certainly run, and whose values are
+// certainly a part of the response, are converted.
+type script struct {
+	pointers map[string]string // JSON pointers by the names of the variables that hold those parts of the response
+	provides []setting         // the names of Postman's variables, with their places
+}
+
+// readScript returns what a script provides, and the statements that are not converted.
+func readScript(source string) (provides []setting, rest []string) {
+	s := script{pointers: map[string]string{}}
+	var outer []map[string]string // the pointers outside of each block
+	conditional := 0              // the number of open blocks that may not run
+	guarded, mayHaveLeft := false, false
+	for _, statement := range statements(source) {
+		certain := conditional == 0 && !guarded && !mayHaveLeft
+		opens := strings.HasSuffix(statement, "{")
+		switch {
+		case statement == "}" && conditional > 0:
+			conditional--
+		case statement == "}" && len(outer) > 0:
+			s.leaveBlock(outer[len(outer)-1])
+			outer = outer[:len(outer)-1]
+		case certain && len(outer) < maxInputDepth && opensTest.MatchString(statement):
+			outer = append(outer, maps.Clone(s.pointers))
+			rest = append(rest, statement)
+		case certain && !opens && s.convert(statement):
+		default:
+			rest = append(rest, statement)
+			s.forget(statement)
+			mayHaveLeft = mayHaveLeft || leaves.MatchString(statement)
+			if opens {
+				conditional++
+			}
+		}
+		guarded = !opens && controls.MatchString(statement) && !anySetter.MatchString(statement)
+	}
+	return s.provides, rest
+}
+
+// leaveBlock keeps the variables that were known before a block, and that it has neither changed nor shadowed.
+func (s *script) leaveBlock(before map[string]string) {
+	maps.DeleteFunc(s.pointers, func(name, pointer string) bool {
+		old, known := before[name]
+		return !known || old != pointer
+	})
+}
+
+// convert reports whether it has understood a statement.
+func (s *script) convert(statement string) bool {
+	if found := declaration.FindStringSubmatch(statement); found != nil {
+		pointer, known := s.pointer(found[2])
+		known = known && len(s.pointers) < load.MaxProvides
+		if known {
+			s.pointers[found[1]] = pointer
+		}
+		return known
+	}
+	found := setter.FindStringSubmatch(statement)
+	if found == nil || len(s.provides) >= load.MaxProvides {
+		return false
+	}
+	place := ""
+	if header := ofHeader.FindStringSubmatch(found[2]); header != nil {
+		place = "header: " + quote(unquoted(header[1]))
+	} else if pointer, known := s.pointer(found[2]); known && pointer != "" {
+		place = "json: " + quote(pointer)
+	} else {
+		return false
+	}
+	s.provides = append(s.provides, setting{unquoted(found[1]), place})
+	return true
+}
+
+// pointer returns the part of the response that an expression denotes.
+func (s *script) pointer(expression string) (pointer string, known bool) {
+	found := ofJSON.FindStringSubmatch(expression)
+	if found == nil {
+		return "", false
+	}
+	if pointer, known = s.pointers[found[1]]; !known && !strings.HasSuffix(found[1], ")") {
+		return "", false
+	}
+	for _, step := range accessor.FindAllStringSubmatch(found[2], -1) {
+		name := cmp.Or(step[1], step[2])
+		if name == "" {
+			name = unquoted(step[3])
+		}
+		if name == "length" || len(pointer) > load.MaxCheck { // a length may be that of a list
+			return "", false
+		}
+		pointer += "/" + toPointer.Replace(name)
+	}
+	return pointer, true
+}
+
+// forget drops all variables if a statement that is not understood may change one: they may refer to the same object.
+func (s *script) forget(statement string) {
+	if onlyReads.MatchString(statement) || setter.MatchString(statement) {
+		return
+	}
+	for _, token := range jsToken.FindAllString(statement, -1) {
+		if _, known := s.pointers[token]; known {
+			clear(s.pointers)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package convert
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// classifier returns the name of a group for an unread field that cannot change a request, such as a description. For
+// any other field it returns "".
+type classifier func(n *node) string
+
+// noteUnread names the unread fields below the source of a request, except for those that cannot change it.
+func (r *request) noteUnread(source *node, harmless classifier) {
+	var paths []string
+	for _, n := range source.unread() {
+		if harmless(n) == "" {
+			paths = append(paths, n.take().pathFrom(source))
+		}
+	}
+	if len(paths) > 0 {
+		r.note("not taken over: %s", strings.Join(paths, ", "))
+	}
+}
+
+// noteUnread names all fields of the input that are still unread. Fields of one name share a comment, and those that
+// cannot change a request share a single one.
+func (j *job) noteUnread(harmless classifier, files ...*node) {
+	ignored := map[string]bool{}
+	var names []string
+	byName := map[string][]*node{}
+	for _, file := range files {
+		for _, n := range file.unread() {
+			if group := harmless(n); group != "" {
+				ignored[group] = true
+				continue
+			}
+			name := n.pathFrom(n.parent)
+			if byName[name] == nil {
+				names = append(names, name)
+			}
+			byName[name] = append(byName[name], n)
+		}
+	}
+	for _, name := range names {
+		note := "not taken over: " + byName[name][0].path()
+		if more := len(byName[name]) - 1; more > 0 {
+			note += fmt.Sprintf(", and %d more of that name", more)
+		}
+		j.notes = append(j.notes, note)
+	}
+	if len(ignored) > 0 {
+		j.notes = append(j.notes, "Ignored, because the requests do not depend on them: "+
+			strings.Join(slices.Sorted(maps.Keys(ignored)), ", ")+".")
+	}
+}
