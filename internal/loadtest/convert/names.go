@@ -9,6 +9,8 @@ import (
 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
 
+const maxNameLength = 48
+
 // names makes a name for a step or workflow of its path. No two are the same.
 type names map[string]bool
 
@@ -18,13 +20,21 @@ func (n names) of(path string) string {
 	if base == "" {
 		base = "home"
 	}
-	base = base[max(0, len(base)-48):]
+	base = base[max(0, len(base)-maxNameLength):]
 	name := base
 	for i := 2; n[name]; i++ {
 		name = fmt.Sprintf("%s-%d", base, i)
 	}
 	n[name] = true
 	return name
+}
+
+// setName names a request after a title, and keeps that in a comment if letters of it are lost.
+func (r *request) setName(known names, title string) {
+	r.name = known.of(title)
+	if len(title) > maxNameLength || strings.ContainsFunc(title, func(c rune) bool { return c > '~' || c == '?' }) {
+		r.note("full name: %s", title)
+	}
 }
 
 // nameOf returns the name of a job for a target.

@@ -47,8 +47,8 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 		return nil, errors.New("the description has no operation")
 	}
 	j.atMost(jobspec.MaxWorkflows)
-	if len(a.secrets.all) > 0 {
-		j.notes = append(j.notes, "Set these environment variables: "+strings.Join(a.secrets.all, ", ")+".")
+	if len(a.secretUses) > 0 {
+		j.notes = append(j.notes, "Set these environment variables: "+strings.Join(a.secretUses, ", ")+".")
 	}
 	j.noteUnread(a.harmless, a.files.roots...)
 	return j.file(cmp.Or(target, defaultTarget))
@@ -57,14 +57,15 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 // api is a description while its operations are converted.
 type api struct {
 	generator
-	root      *node
-	isSwagger bool
-	server    server
-	secrets   envNames
+	root       *node
+	isSwagger  bool
+	server     server
+	secrets    envNames
+	secretUses []string // each secret with its security scheme
 }
 
 func readOpenAPI(data []byte, path string) (*api, error) {
-	f := &files{main: path, targets: map[*node]*node{}}
+	f := &files{main: path, targets: map[*node]*node{}, passed: map[*node]bool{}}
 	root, err := f.parse(data, true)
 	if errors.Is(err, errTooLarge) {
 		return nil, err
@@ -107,10 +108,8 @@ func (a *api) addOperations(j *job) {
 				continue
 			}
 			operation = a.files.resolve(operation) // the specification has no reference here, but tools allow one
-			r := request{
-				name:   known.of(cmp.Or(operation.field("operationId").text(), method+path.key)),
-				method: strings.ToUpper(method),
-			}
+			r := request{method: strings.ToUpper(method)}
+			r.setName(known, cmp.Or(operation.field("operationId").text(), method+path.key))
 			a.convert(&r, path.key, item, operation)
 			j.requests = append(j.requests, r)
 		}
@@ -211,6 +210,8 @@ func (a *api) harmless(n *node) string {
 		}
 	}
 	switch {
+	case a.files.passed[parent] && parent.root() != a.root:
+		return "unused parts of other files"
 	case slices.Contains(openAPIAnnotations, n.key):
 		return n.key
 	case parent.kind == kindList && slices.Contains([]string{"servers", "schemes", "security", "consumes"}, parent.key):

@@ -16,7 +16,8 @@ type files struct {
 	main    string  // path of the first file
 	roots   []*node // in the order in which they were read
 	targets map[*node]*node
-	err     error // the first one; the conversion continues as if the reference were missing
+	passed  map[*node]bool // what references lead through, such as a file with many schemas
+	err     error          // the first one; the conversion continues as if the reference were missing
 }
 
 func (f *files) fail(err error) {
@@ -76,6 +77,7 @@ func (f *files) find(ref *node) (*node, error) {
 		}
 		if !parent.read {
 			parent.open(parent.kind)
+			f.passed[parent] = true
 		}
 	}
 	return n, nil

@@ -39,7 +39,13 @@ func (a *api) addCredentials(m *message, name string, scheme *node) (problem str
 		return "because another one sets " + key
 	}
 	// The first scheme of a kind has the plain name, such as API_KEY; the others have a number after it.
-	secret := func(usual string) string { return "${secrets." + a.secrets.of(usual+" "+name, usual) + "}" }
+	secret := func(usual string) string {
+		env := a.secrets.reserve(usual+" "+name, usual)
+		if use := env + " for " + name; !slices.Contains(a.secretUses, use) {
+			a.secretUses = append(a.secretUses, use)
+		}
+		return "${secrets." + env + "}"
+	}
 	switch {
 	case kind == "basic":
 		m.set("basic", quote(secret("USERNAME")+":"+secret("PASSWORD")))

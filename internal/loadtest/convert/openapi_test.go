@@ -197,8 +197,8 @@ func TestOperationsAreConvertedOrNamed(t *testing.T) {
 	const (
 		asJSON  = "POST /a Content-Type: application/json "
 		ids     = "parameters: [{name: p, in: query, required: true, type: array, default: [3, 4]"
-		schemes = `components: {securitySchemes: {id: {type: apiKey, in: header, name: Id}, t: {type: http, scheme: bearer},
-  key: {type: apiKey, in: header, name: Key}, d: {type: http, scheme: digest}}}`
+		schemes = `components: {securitySchemes: {id: {type: apiKey, in: header, name: Id},
+  t: {type: http, scheme: bearer}, key: {type: apiKey, in: header, name: Key}, d: {type: http, scheme: digest}}}`
 		pets = `components: {schemas: {Cat: {allOf: [$ref: '#/components/schemas/Pet']},
   Pet: {oneOf: [$ref: '#/components/schemas/Cat'], discriminator: {propertyName: kind, mapping: {cat: Cat}}}}}`
 		order = "{$ref: '#/components/schemas/Order'}"
@@ -206,7 +206,8 @@ func TestOperationsAreConvertedOrNamed(t *testing.T) {
 	for _, c := range []struct{ version, operation, more, want, note string }{
 		{"2.0", ids + "}]", "", "POST /a?p=3,4", ""},
 		{"2.0", ids + ", collectionFormat: multi}]", "", "POST /a?p=3&p=4", ""},
-		{"2.0", "parameters: [{name: b, in: body, schema: {example: [2024-01-31]}}]", "", asJSON + `["2024-01-31"]`, ""},
+		{"2.0", "parameters: [{name: b, in: body, schema: {example: [2024-01-31]}}]", "",
+			asJSON + `["2024-01-31"]`, ""},
 		{"3.0.3", "servers: [url: /v2]", "servers: [url: /v1]", "POST /v2/a", ""},
 		{"3.0.3", "security: [{id: [], key: []}]", schemes, "POST /a Id: API_KEY Key: API_KEY_2", ""},
 		{"3.0.3", "security: [d: []]", schemes, "POST /a", "the security scheme d, of the kind digest"},

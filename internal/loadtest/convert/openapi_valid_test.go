@@ -148,7 +148,8 @@ func (d describer) description() (path string, text []byte) {
 		}
 	}
 	text, err := json.Marshal(object{
-		"openapi": map[bool]string{true: "3.1.0", false: "3.0.3"}[d.modern], "info": object{"title": "a", "version": "1"},
+		"openapi":    map[bool]string{true: "3.1.0", false: "3.0.3"}[d.modern],
+		"info":       object{"title": "a", "version": "1"},
 		"paths":      object{path: object{"post": operation}},
 		"components": object{"schemas": object{"Node": d.object(func() object { return d.schema(1) })}},
 	})

@@ -141,7 +141,8 @@ func (p *postman) request(item *node, from inherited) (r request, err error) {
 	if err := p.locate(&r, address); err != nil {
 		return r, err
 	}
-	r.name = p.names.of(cmp.Or(item.field("name").text(), r.url))
+	path, _, _ := strings.Cut(r.url, "?")
+	r.setName(p.names, cmp.Or(item.field("name").text(), path))
 	r.method = strings.ToUpper(cmp.Or(p.scope.expand(source.field("method").text()), "GET"))
 	if !isMethod.MatchString(r.method) {
 		return r, fmt.Errorf("%q is not a method", r.method)

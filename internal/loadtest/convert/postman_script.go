@@ -59,9 +59,11 @@ var (
 	onlyReads   = regexp.MustCompile(`^(?:pm\.expect\(|console\.log\(|tests\[)`)
 	controls    = regexp.MustCompile(`^(?:if|else|for|while|do)\b`)
 	leaves      = regexp.MustCompile(`\b(?:return|throw)\b`)
-	ofHeader    = regexp.MustCompile(`^(?:pm\.response\.headers\.get|postman\.getResponseHeader)\((` + jsString + `)\)$`)
-	ofJSON      = regexp.MustCompile(`^(pm\.response\.json\(\)|JSON\.parse\((?:responseBody|pm\.response\.text\(\))\)|` +
-		jsName + `)((?:\.` + jsName + `|\[(?:\d+|` + jsString + `)\])*)$`)
+	ofHeader    = regexp.MustCompile(
+		`^(?:pm\.response\.headers\.get|postman\.getResponseHeader)\((` + jsString + `)\)$`)
+	ofJSON = regexp.MustCompile(
+		`^(pm\.response\.json\(\)|JSON\.parse\((?:responseBody|pm\.response\.text\(\))\)|` +
+			jsName + `)((?:\.` + jsName + `|\[(?:\d+|` + jsString + `)\])*)$`)
 	accessor  = regexp.MustCompile(`\.(` + jsName + `)|\[(\d+)\]|\[(` + jsString + `)\]`)
 	toPointer = strings.NewReplacer("~", "~0", "/", "~1")
 )

@@ -115,8 +115,8 @@ func TestRequestsAreThoseOfPostmansRuntime(t *testing.T) {
 		{`"header": [{"key": "Host", "value": "shop.example"}]`, "", "GET /a Host: shop.example", ""},
 		{`"header": [{"key": "Upgrade", "value": "h2c"}]`, "", "GET /a", `the header "Upgrade"`},
 		{`"header": [{"key": "A", "value": "{{$randomCity}}"}]`, "", "GET /a A: {{$randomCity}}", "sent as written"},
-		{`"header": [{"key": "authorization", "value": "x"}], "auth": {"type": "bearer", "bearer": {"token": "T"}}`, "",
-			"GET /a Authorization: Bearer T", ""},
+		{`"header": [{"key": "authorization", "value": "x"}], "auth": {"type": "bearer", "bearer": {"token": "T"}}`,
+			"", "GET /a Authorization: Bearer T", ""},
 		{`"auth": {"type": "oauth2", "oauth2": {"accessToken": "T", "addTokenTo": "queryParams"}}`, "",
 			"GET /a?access_token=T", ""},
 		{`"auth": {"type": "apikey", "apikey": {"key": "k", "value": "a&b", "in": "query"}}`, "", "GET /a?k=a%26b", ""},
@@ -128,7 +128,8 @@ func TestRequestsAreThoseOfPostmansRuntime(t *testing.T) {
 			asJSON + `{"query":"q","variables":{"a": 42}}`, ""},
 		{post + `{"mode": "graphql", "graphql": {"query": "q", "variables": {"a": "{{n}}"}}}`, "",
 			asJSON + `{"query":"q","variables":{"a":"42"}}`, ""},
-		{post + `{"mode": "formdata", "formdata": [{"key": "f", "type": "file", "src": []}]}`, "", "POST /a", "no file"},
+		{post + `{"mode": "formdata", "formdata": [{"key": "f", "type": "file", "src": []}]}`, "",
+			"POST /a", "no file"},
 		{`"method": "GET"`, `"event": {"listen": "test"},`, "GET /a", "not taken over: event"},
 	} {
 		file, err := convertItem(c.request, c.item, variables)
@@ -166,4 +167,10 @@ func TestOnlyCertainStatementsOfAScriptAreConverted(t *testing.T) {
 			require.Equal(t, []setting{{"t", want}}, provides, script)
 		}
 	}
+}
+
+func TestANameThatAJobCannotKeepIsInAComment(t *testing.T) {
+	file, err := Postman([]byte(`{"item": [{"name": "Вход", "request": "h/a"}]}`), "")
+	require.NoError(t, err)
+	requireNote(t, file, "full name: Вход")
 }

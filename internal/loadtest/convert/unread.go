@@ -12,10 +12,11 @@ import (
 type classifier func(n *node) string
 
 // noteUnread names the unread fields below the source of a request, except for those that cannot change it.
+// Extensions are left for the top of the job, too: most operations of a description have the same ones.
 func (r *request) noteUnread(source *node, harmless classifier) {
 	var paths []string
 	for _, n := range source.unread() {
-		if harmless(n) == "" {
+		if harmless(n) == "" && !strings.HasPrefix(n.key, "x-") {
 			paths = append(paths, n.take().pathFrom(source))
 		}
 	}

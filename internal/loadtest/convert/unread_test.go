@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // inputs have most fields of their formats, converted or not.
@@ -118,6 +119,19 @@ func TestEveryValueMattersOrIsNamed(t *testing.T) {
 			}
 			t.Errorf("%s changes neither the job nor a comment", n.path())
 		})
+	})
+}
+
+func TestFilesMayBeSavedAsWindowsDoes(t *testing.T) {
+	eachInput(t, func(t *testing.T, input tree) {
+		text := "\ufeff\r\n" + valueOf(input.root).json(func(text string) string { return text }, false) + "\r\n"
+		inUTF16, err := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String(text)
+		require.NoError(t, err)
+		for _, saved := range []string{text, inUTF16} {
+			file, err := input.convert([]byte(saved))
+			require.NoError(t, err)
+			require.Equal(t, string(input.result().Text), string(file.Text))
+		}
 	})
 }
 
