@@ -175,7 +175,7 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 		require.Equal(t, "POST", login.Target.Method)
 		require.Equal(t, "http://127.0.0.1:8080/login", login.Target.URL)
 		require.Equal(t, []string{"Test"}, header(login.Target, "User-Agent"))
-		require.Equal(t, []string{"old=1"}, header(login.Target, "Cookie"), "answers set the others")
+		require.Equal(t, []string{"old=1"}, header(login.Target, "Cookie"), "responses set the others")
 		require.Equal(t, "a: 'b' ${!c}", string(login.Target.Body))
 	}
 	_, err := HAR([]byte(strings.ReplaceAll(recorded, `Z", "time"`, `+0000", "time"`)), HAROptions{})
@@ -193,7 +193,7 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 	require.ErrorContains(t, err, "no request to a: the file has 3 to 127.0.0.1:8080, 1 to 127.0.0.1:9090")
 }
 
-func TestWhatAnAnswerHasGivenIsProvided(t *testing.T) {
+func TestWhatAResponseHasGivenIsProvided(t *testing.T) {
 	const at = `{"startedDateTime": "2026-05-01T10:00:0%d Z", "request": {"method": "%s", "url": "http://127.0.0.1%s",`
 	entry := func(n int, method, path, rest string) string {
 		return strings.Replace(fmt.Sprintf(at, n, method, path), " Z", "Z", 1) + rest

@@ -22,7 +22,7 @@ func decode(data []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), err
 }
 
-// maxFile is the maximum size of a file. Recordings have the answers, too.
+// maxFile is the maximum size of a file. Recordings have the responses, too.
 const maxFile = 256 << 20
 
 // Read returns the content of a file, or of the standard input for "-".

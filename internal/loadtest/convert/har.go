@@ -20,7 +20,7 @@ type HAROptions struct {
 	Host     string // the only one whose requests are taken over; "": that of the first request
 	Target   string // where all requests go; "": where they were recorded
 	NoStatic bool   // leave out images, scripts, style sheets, fonts and media
-	Pauses   bool   // keep the time between an answer and the next request
+	Pauses   bool   // keep the time between a response and the next request
 }
 
 // recording is the part of a HAR file that is needed.
@@ -113,7 +113,7 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 		}
 		j.notes, chosen = append(j.notes, note+"."), chosen[:load.MaxSteps]
 	}
-	known, earlier := names{}, newAnswers()
+	known, earlier := names{}, newResponses()
 	for i := range chosen {
 		r, err := chosen[i].request(known, earlier)
 		earlier.read(i, &chosen[i])
@@ -124,8 +124,8 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 			j.target, j.name = r.origin, nameOf(r.origin)
 		}
 		if options.Pauses && i+1 < len(chosen) {
-			answered := chosen[i].Started.Add(time.Duration(chosen[i].Time * float64(time.Millisecond)))
-			pause := chosen[i+1].Started.Sub(answered).Round(100 * time.Millisecond)
+			responded := chosen[i].Started.Add(time.Duration(chosen[i].Time * float64(time.Millisecond)))
+			pause := chosen[i+1].Started.Sub(responded).Round(100 * time.Millisecond)
 			r.pause = min(max(pause, 0), load.MaxPause)
 		}
 		j.requests = append(j.requests, r)
@@ -188,8 +188,8 @@ func (e entry) isStatic() bool {
 		".webp", ".avif", ".ico", ".woff", ".woff2", ".ttf", ".map", ".mp4"}, strings.ToLower(path.Ext(u.Path)))
 }
 
-// request returns the request, with placeholders for what earlier answers have given.
-func (e *entry) request(known names, earlier *answers) (r request, err error) {
+// request returns the request, with placeholders for what earlier responses have given.
+func (e *entry) request(known names, earlier *responses) (r request, err error) {
 	origin, address, err := split(e.Request.URL)
 	if err != nil {
 		return r, err
@@ -199,7 +199,7 @@ func (e *entry) request(known names, earlier *answers) (r request, err error) {
 	for _, h := range e.Request.Headers {
 		switch {
 		case strings.EqualFold(h.Name, "Host"):
-		case strings.EqualFold(h.Name, "Cookie"): // answers set them again
+		case strings.EqualFold(h.Name, "Cookie"): // responses set them again
 			r.addHeader(h.Name, literal(h.Value))
 		default:
 			r.addHeader(h.Name, earlier.fill(h.Value))
@@ -221,7 +221,7 @@ func (e *entry) request(known names, earlier *answers) (r request, err error) {
 }
 
 // addForm adds a form that was recorded by its fields. One with files is multipart, whatever the type says.
-func (e *entry) addForm(r *request, earlier *answers) {
+func (e *entry) addForm(r *request, earlier *responses) {
 	sent := &e.Request.PostData
 	isMultipart := strings.HasPrefix(strings.ToLower(sent.MimeType), "multipart/")
 	var parts []part
@@ -265,7 +265,7 @@ func (j *job) share() {
 	for i := range j.requests[1:] {
 		r := &j.requests[i+1]
 		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool {
-			return slices.Contains(j.common, h) || strings.EqualFold(h.Name, "Cookie") // set by earlier answers
+			return slices.Contains(j.common, h) || strings.EqualFold(h.Name, "Cookie") // set by earlier responses
 		})
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// answered is a value that an answer of a recording has, such as a token, for the requests after it.
-type answered struct {
+// responseValue is a value that a response of a recording has, such as a token, for the requests after it.
+type responseValue struct {
 	step  int
 	name  string
 	place string // as a job file has it under provide
@@ -21,22 +21,22 @@ type answered struct {
 	used  bool
 }
 
-// answers finds the values that answers give, where later requests repeat them.
-type answers struct {
-	given []answered
-	sent  strings.Builder // what requests had before is no news in an answer
+// responses finds the values that responses give, where later requests repeat them.
+type responses struct {
+	given []responseValue
+	sent  strings.Builder // a value that a request had before does not come from a response
 	names map[string]bool
 }
 
-func newAnswers() *answers {
-	return &answers{names: map[string]bool{"sent": true, "ok": true, "failed": true}} // what workflows provide anyway
+func newResponses() *responses {
+	return &responses{names: map[string]bool{"sent": true, "ok": true, "failed": true}} // what workflows provide anyway
 }
 
-// fill returns a recorded text as one of a job file: what an earlier answer gave is a placeholder.
-func (a *answers) fill(text string) string {
+// fill returns a recorded text as one of a job file: what an earlier response gave is a placeholder.
+func (rs *responses) fill(text string) string {
 	text = literal(text)
-	for i := range a.given {
-		g := &a.given[i]
+	for i := range rs.given {
+		g := &rs.given[i]
 		for _, form := range []string{g.value, url.QueryEscape(g.value), url.PathEscape(g.value)} {
 			if filled := replaceWord(text, form, "${"+g.name+"}"); filled != text {
 				text, g.used = filled, true
@@ -70,18 +70,18 @@ func isWordCharacter(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
 }
 
-// read adds the values of an answer, after its request.
-func (a *answers) read(step int, e *entry) {
-	fmt.Fprintln(&a.sent, e.Request.URL, e.Request.PostData.Text, e.Request.PostData.Params, e.Request.Headers)
+// read adds the values of a response, after its request.
+func (rs *responses) read(step int, e *entry) {
+	fmt.Fprintln(&rs.sent, e.Request.URL, e.Request.PostData.Text, e.Request.PostData.Params, e.Request.Headers)
 	for _, h := range e.Response.Headers {
 		if strings.EqualFold(h.Name, "Set-Cookie") {
 			for line := range strings.Lines(h.Value) {
 				if c, err := http.ParseSetCookie(strings.TrimSpace(line)); err == nil {
-					a.add(step, c.Name, "cookie: "+quote(c.Name), c.Value)
+					rs.add(step, c.Name, "cookie: "+quote(c.Name), c.Value)
 				}
 			}
 		} else if isTokenName.MatchString(h.Name) {
-			a.add(step, h.Name, "header: "+quote(h.Name), h.Value)
+			rs.add(step, h.Name, "header: "+quote(h.Name), h.Value)
 		}
 	}
 	text := e.Response.Content.Text
@@ -94,7 +94,7 @@ func (a *answers) read(step int, e *entry) {
 	decoder.UseNumber()
 	var document any
 	if decoder.Decode(&document) == nil {
-		a.walk(step, "", "value", document)
+		rs.walk(step, "", "value", document)
 		return
 	}
 	for _, tag := range hidden.FindAllString(text, -1) {
@@ -103,7 +103,7 @@ func (a *answers) read(step int, e *entry) {
 			continue
 		}
 		pattern := regexp.QuoteMeta(tag[:value[2]]) + `([^"']+)`
-		a.add(step, name[1], "regex: "+quote(pattern), tag[value[2]:value[3]])
+		rs.add(step, name[1], "regex: "+quote(pattern), tag[value[2]:value[3]])
 	}
 }
 
@@ -118,60 +118,60 @@ var (
 	digit      = regexp.MustCompile(`[0-9]`)
 )
 
-// maxItems is how many items of each list of an answer are looked at.
+// maxItems is how many items of each list of a response are looked at.
 const maxItems = 20
 
 // walk adds the values of a JSON document.
-func (a *answers) walk(step int, pointer, name string, value any) {
+func (rs *responses) walk(step int, pointer, name string, value any) {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(value)) {
 			escaped := strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
-			a.walk(step, pointer+"/"+escaped, key, value[key])
+			rs.walk(step, pointer+"/"+escaped, key, value[key])
 		}
 	case []any:
 		for i, item := range value[:min(len(value), maxItems)] {
-			a.walk(step, fmt.Sprintf("%s/%d", pointer, i), name, item)
+			rs.walk(step, fmt.Sprintf("%s/%d", pointer, i), name, item)
 		}
 	case json.Number:
 		if len(value) >= 5 {
-			a.add(step, name, "json: "+quote(pointer), value.String())
+			rs.add(step, name, "json: "+quote(pointer), value.String())
 		}
 	case string:
 		if pointer != "" {
-			a.add(step, name, "json: "+quote(pointer), value)
+			rs.add(step, name, "json: "+quote(pointer), value)
 		}
 	}
 }
 
-// add adds a value if it can only come from this answer: it is long enough, and no request had it before.
-func (a *answers) add(step int, name, place, value string) {
+// add adds a value if it can only come from this response: it is long enough, and no request had it before.
+func (rs *responses) add(step int, name, place, value string) {
 	isLong := len(value) >= 20 || len(value) >= 8 && digit.MatchString(value) || !strings.ContainsFunc(value, isNoDigit)
-	if len(value) < 5 || !isLong || isOwnValue.MatchString(value) || strings.Contains(a.sent.String(), value) ||
-		slices.ContainsFunc(a.given, func(g answered) bool { return g.value == value }) {
+	if len(value) < 5 || !isLong || isOwnValue.MatchString(value) || strings.Contains(rs.sent.String(), value) ||
+		slices.ContainsFunc(rs.given, func(g responseValue) bool { return g.value == value }) {
 		return
 	}
 	name = valueName(name)
-	for unique, n := name, 2; a.names[name]; n++ {
+	for unique, n := name, 2; rs.names[name]; n++ {
 		name = fmt.Sprintf("%s-%d", unique, n)
 	}
-	a.names[name] = true
-	a.given = append(a.given, answered{step: step, name: name, place: place, value: value})
+	rs.names[name] = true
+	rs.given = append(rs.given, responseValue{step: step, name: name, place: place, value: value})
 }
 
 func isNoDigit(r rune) bool { return r < '0' || r > '9' }
 
 // provide lets steps provide the values that later ones use. It returns what to tell the user.
-func (a *answers) provide(steps []request) string {
+func (rs *responses) provide(steps []request) string {
 	count := 0
-	for _, g := range a.given {
+	for _, g := range rs.given {
 		if g.used && g.step < len(steps) {
 			steps[g.step].provides = append(steps[g.step].provides, setting{g.name, "{" + g.place + "}"})
 			count++
 		}
 	}
 	if count == 0 {
-		return "No request repeats a value of an answer before it, such as a token. Some recordings have no answers."
+		return "No request repeats a value of an earlier response, such as a token. Some recordings have no responses."
 	}
-	return fmt.Sprintf("Values of earlier answers, such as tokens, are provided by their steps: %d.", count)
+	return fmt.Sprintf("Values of earlier responses, such as tokens, are provided by their steps: %d.", count)
 }

@@ -105,7 +105,7 @@ func shellLine(text string) (line *commandLine, err error) {
 		if !isBinary {
 			break
 		}
-		if both.Op != syntax.Pipe && both.Op != syntax.PipeAll { // what a pipe does with the answer is no request
+		if both.Op != syntax.Pipe && both.Op != syntax.PipeAll { // what a pipe does with the response is no request
 			line.more = true
 		}
 		first = both.X

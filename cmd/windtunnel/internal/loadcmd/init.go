@@ -19,14 +19,14 @@ import (
 type InitCommand struct {
 	File string `arg:"" optional:"" help:"File to write; - for standard output." default:"-"`
 
-	Curl     string `env:"-" placeholder:"COMMAND" help:"Make it of a curl command; - reads that from standard input."`
-	HAR      string `env:"-" name:"har" placeholder:"FILE" help:"Make it of a browser's recording."`
+	Curl     string `env:"-" placeholder:"COMMAND" help:"Convert a curl command; - reads that from standard input."`
+	HAR      string `env:"-" name:"har" placeholder:"FILE" help:"Convert a browser's recording."`
 	Host     string `env:"-" placeholder:"HOST" help:"With --har: the host to test, if not that of the first request."`
 	NoStatic bool   `env:"-" name:"no-static" help:"With --har: leave out images, scripts, styles, fonts and media."`
 	Pauses   bool   `env:"-" help:"With --har: keep the pauses between the requests."`
-	Vegeta   string `env:"-" placeholder:"FILE" help:"Make it of vegeta's targets, in its http or JSON format."`
-	OpenAPI  string `env:"-" name:"openapi" placeholder:"FILE" help:"Make it of an OpenAPI or Swagger description."`
-	Postman  string `env:"-" placeholder:"FILE" help:"Make it of a Postman collection."`
+	Vegeta   string `env:"-" placeholder:"FILE" help:"Convert vegeta's targets, in its http or JSON format."`
+	OpenAPI  string `env:"-" name:"openapi" placeholder:"FILE" help:"Convert an OpenAPI or Swagger description."`
+	Postman  string `env:"-" placeholder:"FILE" help:"Convert a Postman collection."`
 	Target   string `env:"-" placeholder:"URL" help:"Send all converted requests there, whatever host they name."`
 }
 
