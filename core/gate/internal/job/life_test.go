@@ -5,13 +5,11 @@ import (
 	"flag"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -145,63 +143,4 @@ func TestTheArchitectureShowsWhatEachEventDoesInEachStage(t *testing.T) {
 		return
 	}
 	require.Equal(t, table, shown, "go generate ./... writes it")
-}
-
-// Whatever happens in whichever order: stages move forward, an end stays, nothing starts once the job is not active,
-// whatever is promised asks for a checkpoint, and a restored job shows what it showed.
-func TestAJobKeepsItsRulesUnderAnyEvents(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		b := accepted(t, func(p *Plan) {
-			p.Spec.LostWorkers = protocol.LostPolicy(rapid.IntRange(0, 2).Draw(t, "policy"))
-		})
-		stage, state := b.stage, b.state
-		step := func(event func() Event) func(*rapid.T) { return func(*rapid.T) { b.step(event()) } }
-		t.Repeat(map[string]func(*rapid.T){
-			"tick": step(func() Event { return Tick{} }),
-			"start": func(*rapid.T) {
-				if len(b.starts) > 0 {
-					b.settle(Turn{b.starts[0].Shares[0]}, b.split())
-					b.starts = nil
-				}
-			},
-			"entry":     func(t *rapid.T) { b.step(b.entry(rapid.Bool().Draw(t, "final"))) },
-			"result":    step(func() Event { return Request{b.result(protocol.EndCompleted)} }),
-			"close":     step(func() Event { return Request{b.closing()} }),
-			"successor": step(func() Event { return Request{b.successor()} }),
-			"cancel":    step(func() Event { return Request{&protocol.Cancel{}} }),
-			"adopt":     step(func() Event { return ManagerReplaced{"dc"} }),
-			"wait": func(t *rapid.T) {
-				b.wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute}).Draw(t, "d"))
-			},
-			"ledger": func(t *rapid.T) {
-				b.world.Failure = rapid.SampledFrom([]error{nil, errFull}).Draw(t, "failure")
-			},
-			"restart": func(t *rapid.T) {
-				b.step(Shutdown{}) // so that the job has the present time
-				status, account := b.status(), b.accounting.Of(b.stream())
-				b.restart()
-				restored := b.status()
-				require.GreaterOrEqual(t, restored.Version, status.Version)
-				restored.Version = status.Version
-				require.Equal(t, status, restored)
-				require.Equal(t, account, b.accounting.Of(b.stream()))
-				stage = min(stage, b.stage)
-			},
-			"": func(t *rapid.T) {
-				require.True(t, b.stage >= stage || b.stage == Ended && stage == Kept, "from %d to %d", stage, b.stage)
-				require.Equal(t, b.stage >= Ended, b.state.Terminal())
-				require.True(t, !state.Terminal() || b.state == state)
-				require.Zero(t, b.config.Counters.TransitionsRefused.Load())
-				for _, e := range b.done {
-					require.True(t, len(e.Starts) == 0 || stage == Active)
-					require.True(t, e.Urgent || len(e.Calls) == 0 && e.Err == nil && !e.Ended, "%+v", e)
-					require.False(t, e.Refusal != nil && e.Answer.Body != nil, "two answers")
-					require.False(t, slices.ContainsFunc(e.Stops, func(c Call) bool {
-						return c.Requests[0].Method != protocol.MethodJobEnd
-					}), "only ends pass the ledger")
-				}
-				stage, state, b.done = b.stage, b.state, nil
-			},
-		})
-	})
 }

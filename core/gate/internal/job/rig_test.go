@@ -100,18 +100,26 @@ func (b *rig) wait(d time.Duration) {
 
 // restart replaces the job by what another gate would restore of it.
 func (b *rig) restart() {
+	b.storePushes()
+	b.Job, b.starts = b.restore(wire.Marshal(b.Job)), nil
+	b.step(Resume{})
+}
+
+func (b *rig) storePushes() {
 	for _, r := range b.accounting.Pushes.Changes() {
 		b.pushes[r.Number] = r // none is dropped
 	}
+}
+
+// restore returns the job of a stored state, with the stored pushes.
+func (b *rig) restore(state []byte) *Job {
 	var records []pushlog.Record
 	for _, n := range slices.Sorted(maps.Keys(b.pushes)) {
 		records = append(records, b.pushes[n])
 	}
-	var err error
-	b.Job, err = Restore("j", b.plan, wire.Marshal(b.Job), records, b.config, b.world.Time)
+	j, err := Restore("j", b.plan, state, records, b.config, b.world.Time)
 	require.NoError(b.t, err)
-	b.starts = nil
-	b.step(Resume{})
+	return j
 }
 
 // split returns the manager's answer to the dispatch of the newest start.
