@@ -21,7 +21,7 @@ func All() []*Scenario {
 		submission(),
 		dependencies(),
 		cancellation(),
-		[]*Scenario{rateChanges()},
+		[]*Scenario{rateChanges(), changeDuringFailover()},
 		deadlines(),
 		scheduling(),
 		fewCores(),

@@ -130,10 +130,24 @@ func TestAnEngineFollowsChanges(t *testing.T) {
 		"a pause to the end":  {open, []announced{{s, pause}}, seconds(0, 1, 2)},
 		"a rate ends a pause": {open, []announced{{s, pause}, {5 * s, faster}}, seconds(0, 1, 2, 6, 6.5, 7, 7.5)},
 		"late, it waits":      {open, []announced{{3500 * ms, pause}, {5 * s, resume}}, seconds(0, 1, 2, 3, 7)},
-		"late, it catches up": {open, []announced{{7 * s, faster}}, seconds(0, 1, 2, 3, 4, 5, 6, 6.5, 7, 7.5)},
-		"users":               {closed, []announced{{s, pause}, {5 * s, resume}}, seconds(0, 1, 2, 5.5, 6.5, 7.5)},
-		"users, to the end":   {closed, []announced{{s, pause}}, seconds(0, 1, 2)},
+		"late, it skips": {
+			open, []announced{{s, pause}, {5 * s, resume}, {6800 * ms, faster}}, seconds(0, 1, 2, 6, 7, 7.5),
+		},
+		"a late resume":     {open, []announced{{s, pause}, {6500 * ms, resume}}, seconds(0, 1, 2, 7)},
+		"users":             {closed, []announced{{s, pause}, {5 * s, resume}}, seconds(0, 1, 2, 5.5, 6.5, 7.5)},
+		"users, to the end": {closed, []announced{{s, pause}}, seconds(0, 1, 2)},
 	} {
 		require.Equal(t, c.want, playChanges(t, c.plan, c.changes...), name)
 	}
+}
+
+func TestAStalledPacerSkipsNothingOfAChangeThatCameInTime(t *testing.T) {
+	var known []load.Change
+	pacer := load.Assignment{
+		Plan:    load.Plan{Rate: load.PerSecond(1), Duration: time.Minute},
+		Changes: func(uint64) []load.Change { return known },
+	}.Pacer()
+	pacer.Skip(pacer.Due(0))
+	known = []load.Change{{At: time.Second, Rate: load.PerSecond(10)}}
+	require.EqualValues(t, 21, pacer.Due(core.Instant(3*time.Second)))
 }

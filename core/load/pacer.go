@@ -9,8 +9,9 @@ import (
 // Pacer walks a plan's schedule. The schedule is absolute: what is due depends only on the clock, not on earlier
 // calls, so a late caller catches up in one burst and no arrival is lost. One task owns it.
 //
-// That holds for a change of the plan that comes too late, too. If the pacer is behind the new plan, it catches up. If
-// it is ahead, it waits for the plan: no arrival is taken twice.
+// A change of the plan that comes too late is the exception. The arrivals that it adds in the past are skipped: a burst
+// of them would be a load that nobody has asked for. If the pacer is ahead of the new plan, it waits for the plan: no
+// arrival is taken twice.
 type Pacer struct {
 	schedule *schedule
 	start    core.Instant
@@ -33,15 +34,23 @@ func NewPacer(plan Plan, start core.Instant) *Pacer {
 // Due returns how many arrivals are due at now and not yet taken. It follows new changes of the plan.
 func (p *Pacer) Due(now core.Instant) uint64 {
 	if p.of.Changes != nil && !p.Finished() {
-		if changes, plan := p.of.Changes(p.next), &p.schedule.plan; len(changes) > len(plan.Changes) {
-			plan.Changes = changes
-			p.schedule = newSchedule(*plan)
-			p.total = p.schedule.arrivals()
+		if changes := p.of.Changes(p.next); len(changes) > len(p.schedule.plan.Changes) {
+			// Time beyond one interval is the caller's own delay, which must show as lag.
+			p.follow(changes, min(now.Sub(p.start), p.elapsed+changeInterval))
 		}
 	}
 	p.elapsed = now.Sub(p.start)
 	due := p.schedule.due(p.elapsed)
 	return due - min(due, p.next)
+}
+
+// follow changes the plan, and skips the arrivals that this adds up to the elapsed time at which it became known.
+func (p *Pacer) follow(changes []Change, known time.Duration) {
+	plan, before := p.schedule.plan, max(p.next, p.schedule.due(known))
+	plan.Changes = changes
+	p.schedule = newSchedule(plan)
+	p.total = p.schedule.arrivals()
+	p.Skip(max(p.schedule.due(known), before) - before)
 }
 
 // Take takes the next arrival and returns its planned instant. There must be one.

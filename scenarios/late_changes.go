@@ -1,0 +1,59 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// changeDuringFailover raises a job's rate at about the time when the manager that has to pass that on crashes.
+func changeDuringFailover() *Scenario {
+	return &Scenario{
+		ID: "change-during-failover", Family: "changes of the load", InWorld: true,
+		Line: "a client raises the rate during a manager failover: " +
+			"workers that learn of it late send no burst, and what they have missed counts as not sent",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
+		Faults:     []sim.FaultKind{sim.FaultCrash},
+		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
+		Aim: func(f *sim.Faults) {
+			targetCrashes(f, topo.Manager(0))
+			f.Intensity = 2
+		},
+		Invariants: []string{invariant.AsChanged, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
+		Sometimes:  []string{"a job was COMPLETED", "a manager adopted attempts", "a worker learned late of a change"},
+		Body:       func(s *Stage) { s.Client(0, s.raiseRate) },
+	}
+}
+
+func (s *Stage) raiseRate(env core.Env, c *client.Client) {
+	session, err := s.submit(env, c, s.job("j", 10, 14*time.Second))
+	if err != nil {
+		env.Log().Info("not submitted", "error", err)
+		return
+	}
+	s.audit.WillChange(session.Job())
+	s.sleep(env, check.Draw(s.Run, "time until the change", time.Second, 2*time.Second, 3*time.Second))
+	response, err := c.Change(env.Context(), protocol.Change{Job: session.Job(), Rate: load.PerSecond(24)})
+	if err != nil {
+		env.Log().Info("not changed", "error", err)
+	}
+	s.audit.Changed(session.Job(), response)
+	if result, ok := s.await(env, session, longEnough); ok && len(result.Lost) == 0 {
+		// No fault delays a worker, so only a burst of past arrivals is sent this late.
+		if lag := result.Measures.SendLag.Max(); lag > time.Second/2 {
+			s.Run.Unreachable("a late change caused a burst", "a request was sent %v after its time", lag)
+		}
+		if result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 {
+			s.Run.Reached("a worker learned late of a change")
+		}
+	}
+	s.waitForRemoval(env)
+}
