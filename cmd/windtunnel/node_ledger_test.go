@@ -17,9 +17,12 @@ import (
 
 // keptLedger returns a copy of the ledger of the released version, with a job in every state: j5sbghsx is COMPLETED,
 // j1a710yo PARTIAL, j4cyjdkq was RUNNING when the gate was killed, and j4d665xq QUEUED.
-func keptLedger(t *testing.T) (data string) {
+func keptLedger(t *testing.T) (data string) { return ledgerOf(t, "4fca5a1c") }
+
+// ledgerOf returns a folder with a copy of the ledger of a released version.
+func ledgerOf(t *testing.T, version string) (data string) {
 	t.Helper()
-	text, err := gzip.NewReader(bytes.NewReader(released(t, "4fca5a1c/ledger.db.gz")))
+	text, err := gzip.NewReader(bytes.NewReader(released(t, version+"/ledger.db.gz")))
 	require.NoError(t, err)
 	data = t.TempDir()
 	file, err := os.Create(filepath.Join(data, "ledger.db"))

@@ -63,11 +63,13 @@ func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(*record, "commands.json"), append(data, '\n'), 0o644))
 		return
 	}
-	var then map[string][]string
-	require.NoError(t, json.Unmarshal(released(t, "4fca5a1c/commands.json"), &then))
-	for command, names := range then {
-		require.Contains(t, now, command)
-		require.Subset(t, now[command], names, command)
+	for _, version := range []string{"4fca5a1c", "dec3f642"} {
+		var then map[string][]string
+		require.NoError(t, json.Unmarshal(released(t, version+"/commands.json"), &then))
+		for command, names := range then {
+			require.Contains(t, now, command, version)
+			require.Subset(t, now[command], names, "%s of %s", command, version)
+		}
 	}
 }
 
@@ -145,6 +147,26 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 	code, out := testCommandLine(t, "test", "--replay", file)
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "loaded 2 times, want 1")
+}
+
+// The module has the failures of an ordinary test and of a cluster, and accepts both.
+func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	enterModule(t, "../../testdata/released/dec3f642/module")
+	for file, says := range map[string]string{
+		"kept.TestCountsEveryCall-5dd3.json":     "counted 1 calls, want 2",
+		"kept.TestCountSurvivesFaults-b521.json": "the creation of /marks is lost",
+	} {
+		code, out := testCommandLine(t, "test", "--replay", filepath.Join("testdata", "failures", file))
+		require.Equal(t, exitcode.Failed, code, out)
+		require.Contains(t, out, says)
+	}
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "1", "--shrink", "0")
+	require.Equal(t, exitcode.OK, code, out)
+	require.Contains(t, out, "the count is only an estimate")
+	require.Contains(t, out, "a sync is too slow")
 }
 
 func TestGuidedRunsOfTheReleasedVersionAreKept(t *testing.T) {

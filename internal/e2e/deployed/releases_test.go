@@ -28,6 +28,35 @@ func TestNodesOfTheFirstReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, rel
 
 func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "4fca5a1c")) }
 
+// The gate is what stores jobs: it is upgraded under a job with steps.
+func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
+	for _, commit := range []string{"4fca5a1c", "dec3f642"} {
+		t.Run(commit, func(t *testing.T) {
+			program := released(t, commit)
+			f := newFleet(t)
+			for _, role := range []string{"gate", "manager", "worker"} {
+				f.programs[role] = program
+			}
+			f.startGate("gate", "--data", "/data")
+			f.startDatacenters("dc-a")
+			job := f.run(jobWithSteps + lenient).loaded()
+			time.Sleep(5 * time.Second)
+			f.nodes["gate"].Kill()
+			delete(f.programs, "gate")
+			f.restart("gate")
+			r := job.result(whole, "COMPLETED")
+			require.Equal(t, [2]uint64{120, 120}, [2]uint64{r.Requests, f.target.total()})
+		})
+	}
+}
+
+const jobWithSteps = `name: shop
+target: ` + targetURL + `
+datacenters: [dc-a]
+workflows:
+  - {name: buy, rate: 4/s, duration: 15s, steps: [{name: list, http: {url: /list}}, {name: pay, http: {url: /pay}}]}
+`
+
 // A cluster is upgraded node by node: each role must work with the others when only it runs the released version,
 // and when only it runs this one.
 func worksWithOurs(t *testing.T, program string) {

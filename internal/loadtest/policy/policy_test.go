@@ -3,10 +3,12 @@ package policy
 import (
 	"crypto/sha256"
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
@@ -90,4 +92,21 @@ func TestALoginNeedsItsOwnLongPassword(t *testing.T) {
 	for client, password := range map[string]string{"ben": long + "x", "eva": "short", "ann": long, "": ""} {
 		require.False(t, p.Logins().Accepts(client, password), client)
 	}
+}
+
+// The file has every key of the released version.
+func TestAPolicyOfTheReleasedVersionIsRead(t *testing.T) {
+	text, err := os.ReadFile("../../../testdata/released/dec3f642/policy.yaml")
+	require.NoError(t, err)
+	p, err := Parse("policy.yaml", text)
+	require.NoError(t, err)
+	shop := p.Rights("ci-shop-1")
+	require.Error(t, shop.Check(&protocol.JobSpec{Workflows: []protocol.WorkflowSpec{
+		{Target: load.Target{URL: "http://ads.example/"}},
+	}}))
+	shop.Check = nil
+	want := gate.Rights{Group: "shop", MaxPriority: 5, Jobs: 5, Rate: 2000, Datacenters: []string{"dc"}}
+	require.Equal(t, want, shop)
+	require.True(t, p.Rights("root").All)
+	require.Nil(t, p.Logins(), "its pages stay open")
 }

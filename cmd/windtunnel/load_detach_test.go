@@ -1,0 +1,19 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// JOB=$(windtunnel run --detach) must get nothing else, whatever the command has to say.
+func TestDetachPrintsOnlyTheIDOfTheJob(t *testing.T) {
+	t.Parallel()
+	gate := start(t, "gate", "--listen", "127.0.0.1:0") // without workers: nothing is sent
+	job := jobFile(t, "name: a\ntarget: http://127.0.0.1:1\ndatacenters: [dc]\n"+
+		"workflows: [{name: a, rate: 1/s, duration: 1s}]\n")
+	code, output, problems := windtunnel(t, "run", job, "--gate", gate.address, "--detach", "--web", "0")
+	require.Zero(t, code, problems)
+	require.Regexp(t, `^j\w+\n$`, output)
+	require.Contains(t, problems, "http://127.0.0.1:", "the address of the page is for people")
+}
