@@ -19,9 +19,9 @@ var (
 	// ErrNotFinished means that the gate does not know a job whose end was not received: the gate was restarted,
 	// and there is no ledger. If the error also matches rpc.NotFound, the job may never have existed.
 	ErrNotFinished = errors.New("the gate no longer knows the job")
-	// ErrGateGone means that the gate did not answer for Config.GateTimeout. The error also wraps that of the last
+	// ErrGateGone means that the gate did not respond for Config.GateTimeout. The error also wraps that of the last
 	// call.
-	ErrGateGone = errors.New("no answer from the gate")
+	ErrGateGone = errors.New("no response from the gate")
 	// ErrStopped means that the client was shut down before the job's end was received.
 	ErrStopped = errors.New("the client was stopped")
 )
@@ -146,7 +146,7 @@ func (c *Client) Status(ctx context.Context, job string) (protocol.JobStatus, er
 }
 
 // List returns the newest jobs that the client may see, at most limit; 0 for as many as a gate lists. It asks like
-// Status. A gate of an earlier version answers rpc.UnknownMethod.
+// Status. A gate of an earlier version responds with rpc.UnknownMethod.
 func (c *Client) List(ctx context.Context, limit uint32) (protocol.JobList, error) {
 	list, err := call[protocol.JobList](ctx, c, protocol.MethodList, &protocol.ListRequest{Limit: limit})
 	if err != nil {
@@ -156,8 +156,8 @@ func (c *Client) List(ctx context.Context, limit uint32) (protocol.JobList, erro
 }
 
 // Kept returns the newest results that the gate has kept of jobs with a name, or of all for "", at most limit; 0 for as
-// many as a gate lists. It asks like Status. A gate of an earlier version answers rpc.UnknownMethod, and one that keeps
-// none rpc.NotFound.
+// many as a gate lists. It asks like Status. A gate of an earlier version responds with rpc.UnknownMethod, and one that
+// keeps none rpc.NotFound.
 func (c *Client) Kept(ctx context.Context, name string, limit uint32) (protocol.KeptList, error) {
 	in := &protocol.KeptRequest{Name: name, Limit: limit}
 	list, err := call[protocol.KeptList](ctx, c, protocol.MethodKept, in)

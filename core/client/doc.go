@@ -12,7 +12,7 @@
 // push on:
 //
 //	session := client.Attach(id, after)
-//	answer, err := client.Cancel(ctx, id, reason)  // idempotent; reports whether the job will be CANCELLED
+//	response, err := client.Cancel(ctx, id, reason)  // idempotent; reports whether the job will be CANCELLED
 //
 // A Session follows one job and takes each of its numbered pushes once and in order; its Books accumulate their
 // content. A Subscription passes them to callbacks from a task of its own, through a bounded queue.
@@ -27,6 +27,6 @@
 // Guaranteed: no push arrives twice or out of order, and none is missing without a gap that announces it; status
 // and results are never dropped. A window is a whole value that replaces an older revision, so a consumer that
 // missed some can continue. Not guaranteed: that a job outlives its gate. When a restarted gate does not know the
-// job, Wait returns ErrNotFinished; when none answers for Config.GateTimeout, ErrGateGone. With either it returns
+// job, Wait returns ErrNotFinished; when none responds for Config.GateTimeout, ErrGateGone. With either it returns
 // what was reported of the job until then.
 package client

@@ -20,7 +20,7 @@ import (
 type Session struct {
 	client   *Client
 	job      string
-	gateBoot uint64      // 0 until the gate has answered; owned by the task that runs subscribeLoop
+	gateBoot uint64      // 0 until the gate has responded; owned by the task that runs subscribeLoop
 	signal   core.Signal // wakes the task that runs subscribeLoop
 	ended    *core.Latch // open once the first result has arrived, or none will
 
@@ -53,7 +53,7 @@ func (s *Session) Wait(ctx context.Context) (protocol.JobResult, error) {
 	return *s.totals.Final, nil
 }
 
-// Silent returns how long ago the gate last answered or pushed something.
+// Silent returns how long ago the gate last responded or pushed something.
 func (s *Session) Silent() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

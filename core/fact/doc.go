@@ -2,7 +2,7 @@
 // which they happen.
 //
 // Invariants check a run by its facts and by what the engine observes, never by queries to a node: a node that
-// gives its clients wrong answers would give them to the checker, too. A fact is a plain value; its text
+// gives its clients wrong responses would give them to the checker, too. A fact is a plain value; its text
 // (core.Event) is one line of a trace. In production a fact is at most a debug log line.
 //
 //	gate.go     acceptance, states, levels, streams, entries, windows, pushes, results

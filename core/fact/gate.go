@@ -189,7 +189,7 @@ func (f NotApplied) AppendText(b []byte) []byte {
 	return line(b).s("not applied ").stream(f.Stream).s(" entry ").u(f.N).s(": ", f.Why)
 }
 
-// RefusedCounted: a closed stream's worker answered with its counts; the difference is refused.
+// RefusedCounted: a closed stream's worker responded with its counts; the difference is refused.
 type RefusedCounted struct {
 	Stream     stats.Stream
 	Cumulative stats.Counts

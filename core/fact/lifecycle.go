@@ -70,7 +70,7 @@ func (f NotFinished) AppendText(b []byte) []byte {
 	return line(b).s("nobody knows ", f.Job, " any more")
 }
 
-// GateGone: a client's session ended because its gate had not answered for too long.
+// GateGone: a client's session ended because its gate had not responded for too long.
 type GateGone struct{ Job string }
 
 // AppendText implements core.Event.

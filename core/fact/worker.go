@@ -128,8 +128,8 @@ func (f EntriesDropped) AppendText(b []byte) []byte {
 	return line(b).s("dropped ").u(f.Count).s(" entries of ").stream(f.Stream).s(": ", f.Why)
 }
 
-// Heartbeat: a worker's registration or heartbeat was sent, or was answered. At is when it was sent, by
-// the worker's steady clock.
+// Heartbeat: a worker's registration or heartbeat was sent, or was acknowledged. At is when it was sent, by
+// the worker's monotonic clock.
 type Heartbeat struct {
 	Answered bool
 	At       core.Instant

@@ -31,7 +31,7 @@ func (f CancelTaken) AppendText(b []byte) []byte {
 	return line(b).s(" comes too late")
 }
 
-// CancelAnswered: a client received the answer to its request to cancel a job.
+// CancelAnswered: a client received the response to its request to cancel a job.
 type CancelAnswered struct {
 	Job      string
 	Accepted bool

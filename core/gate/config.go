@@ -20,7 +20,7 @@ type Config struct {
 	// between heartbeats of a manager: 10 ms to 1 min; after three without one the manager counts as silent
 	Heartbeat time.Duration
 
-	DispatchTimeout time.Duration // for the answer to one dispatch: 10 ms to 1 min
+	DispatchTimeout time.Duration // for the response to one dispatch: 10 ms to 1 min
 	DispatchTries   int           // until a datacenter is given up: 1 to 100
 	DeadlineSlack   time.Duration // added to the longest plan, where a job sets no deadline: 1 s to 24 h
 	QueueWait       time.Duration // in the queue, where a job sets none: 1 s to 31 days; 0: 24 h
@@ -33,7 +33,7 @@ type Config struct {
 	JobQueue    int           // commands and reports waiting for one job's task: 16 to 100,000
 	ReplayLog   int           // pushes kept for each job: 16 to 65,536
 	PushBytes   int           // one push, encoded: 1 KiB to half the message limit
-	PushTimeout time.Duration // for a client's answer to a push: 10 ms to 1 min
+	PushTimeout time.Duration // for a client's response to a push: 10 ms to 1 min
 	PushTries   int           // until a subscription is given up: 1 to 100
 	Retention   time.Duration // of a finished job: 0 to 24 h
 	KeyMemory   time.Duration // of an idempotency key, at least: 0 to 24 h
@@ -56,13 +56,13 @@ type Config struct {
 	// Policy says what clients may do, in a cluster with certificates; nil: as SharedJobs, ClientJobs and ClientRate
 	// say.
 	Policy Policy
-	// Results keeps what jobs have measured, and answers clients who ask for it; nil: nobody does.
+	// Results keeps what jobs have measured, and serves clients who ask for it; nil: nobody does.
 	Results Results
 	// Ledger keeps the jobs, so that a gate that is started again continues them. The gate owns it alone, unless it is
 	// a ledger.Shared: then the gates that have it choose one of them, which leads, and the others stand by. nil: a
 	// job ends with its gate.
 	Ledger ledger.Ledger
-	// Lease is how long a gate that leads may be silent before another one takes over: 1 s to 1 min; 0: 10 s. It is for
+	// Lease is how long a gate that leads may be silent before a failover: 1 s to 1 min; 0: 10 s. It is for
 	// a ledger.Shared.
 	Lease time.Duration
 }

@@ -16,8 +16,8 @@
 // writer of package store: accounting counts entries, pushlog numbers pushes, and queue decides which workflow starts
 // next.
 //
-// The gate stores what it promises before it sends it: the answer to a submission, an acknowledgement, the content of
+// The gate stores what it promises before it sends it: the response to a submission, an acknowledgement, the content of
 // a push number. With Config.Ledger it stores them there, and a gate that is started again continues its jobs; package
 // ledger describes the records. Without one it stores them in memory, and a job ends with its gate. Managers and
-// clients know a gate by the boot id that every answer carries: a gate with the same ledger has the same one.
+// clients know a gate by the boot id that every response carries: a gate with the same ledger has the same one.
 package gate

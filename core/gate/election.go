@@ -79,7 +79,7 @@ func (e *election) renew() {
 	switch {
 	case err != nil:
 		if e.failure.Load() == nil && e.env.Context().Err() == nil {
-			e.env.Log().Warn("the ledger does not answer: no gate can begin to lead", "error", err)
+			e.env.Log().Warn("the ledger does not respond: no gate can begin to lead", "error", err)
 		}
 		if sent.Sub(e.answered) >= e.length { // no gate can have renewed its lease, unless the ledger answers others
 			e.leader.Store(nil)

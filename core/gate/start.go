@@ -93,7 +93,7 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		if tries >= s.config.DispatchTries {
 			if !s.mayAnswer(datacenter, since) {
 				s.locked(func() { s.queue.Granted(s.queued) }) // cores that it has allocated stay so until the job ends
-				return nil, fmt.Errorf("datacenter %s did not answer %d dispatches: %s", datacenter, tries,
+				return nil, fmt.Errorf("datacenter %s did not respond to %d dispatches: %s", datacenter, tries,
 					role.Reason(err))
 			}
 			why := "waiting for the manager of datacenter " + datacenter + ": " + role.Reason(err)

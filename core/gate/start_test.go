@@ -61,7 +61,7 @@ func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 			s.beat(maxUnanswered/2 + 5*time.Second)
 			status := s.status(job)
 			require.Equal(r, protocol.JobFailed, status.State)
-			require.Regexp(r, `datacenter dc did not answer \d+ dispatches: no answer in time`, status.Message)
+			require.Regexp(r, `datacenter dc did not respond to \d+ dispatches: no answer in time`, status.Message)
 		})
 	})
 }

@@ -19,9 +19,9 @@
 //
 // # What is stored before it is promised
 //
-// Nothing that depends on a change leaves the gate before the commit that holds the change: answers to submissions,
+// Nothing that depends on a change leaves the gate before the commit that holds the change: responses to submissions,
 // cancellations and managers, marks that let workers drop entries, requests to managers, pushes. So whoever has heard
-// from a gate that dies has heard nothing that its successor does not know, and repeats what was not answered. A
+// from a gate that dies has heard nothing that its successor does not know, and repeats what got no response. A
 // message of the old gate that arrives late is no different from a late one of the new gate.
 //
 // A job commits at once when somebody waits for more than a mark, and else every 250 ms. Commits of all jobs that are
@@ -41,9 +41,9 @@
 //     the greater token can commit, so only that one can promise anything. The other ends its term with ErrFenced.
 //   - When the holder pauses, the lease ends meanwhile and another gate claims the ledger. The old holder does not know
 //     that when it continues. It can repeat what it had promised before, and its successor has that, too. Whatever it
-//     answers now waits for a commit, also if there is nothing to write.
+//     responds now waits for a commit, also if there is nothing to write.
 //   - When the ledger is away, nobody can take the lease. The holder stops to lead before its lease can have ended, by
-//     its own steady clock, and managers and clients wait. Load continues for as long as managers let it run.
+//     its own monotonic clock, and managers and clients wait. Load continues for as long as managers let it run.
 //
 // # Implementations
 //

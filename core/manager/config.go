@@ -28,8 +28,8 @@ type Config struct {
 	Dead      time.Duration // after this time without a heartbeat, a worker is dead: from Suspected
 	Grace     time.Duration // added to Dead before a worker's attempts are given up: 0 to 10 min
 	Margin    int           // percent added for clock drift: 0 to 100
-	// GateTimeout is how long load continues while no gate answers the manager's heartbeats, counted from when the
-	// last answered one was sent: 1 s to 24 h, and at least 3 heartbeats; 0 is the default of 30 s.
+	// GateTimeout is how long load continues while no gate responds to the manager's heartbeats, counted from when the
+	// last acknowledged one was sent: 1 s to 24 h, and at least 3 heartbeats; 0 is the default of 30 s.
 	GateTimeout time.Duration
 
 	RelayEvery  time.Duration // how long reports are collected for one relay: 0 to 1 s
@@ -37,7 +37,7 @@ type Config struct {
 	RelayBytes  int           // size on the wire of these entries: 4 MiB to 1 GiB; 0 is the default of 16 MiB
 	RelayMost   int           // maximum entries in one relay: 1 to 4,096
 	Commands    int           // queue of commands for the manager's task: 16 to 65,536
-	CallTimeout time.Duration // for one answer: 10 ms to 1 min
+	CallTimeout time.Duration // for one response: 10 ms to 1 min
 	RetryMost   time.Duration // maximum wait before a call is repeated: 1 ms to 1 min
 	// Retention is how long a job is remembered after its end, 2 s to 24 h. A dispatch or an adoption that arrives
 	// after the end must find that the job has ended, or it would start the job again.

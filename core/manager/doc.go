@@ -10,7 +10,7 @@
 //	relay.go      relays reports to the gate unmerged, and marks to the workers
 //	ending.go     ends, gives up and closes attempts; ends jobs
 //	successor.go  has another worker run the remainder of a closed attempt
-//	adopt.go      takes over the jobs of an earlier manager
+//	adopt.go      adopts the jobs of an earlier manager
 //	standby.go    waits while another manager leads the datacenter
 //	sync.go       waits until these are complete; stops load that belongs to no job
 //	extend.go     extends deadlines
@@ -26,7 +26,7 @@
 //	relay      sends one relay at a time, so that the buffer's fill shows how far the gate is behind
 //	gate       registers and sends heartbeats
 //	leave      waits until shutdown is requested
-//	run/, close/, next/, extend/, stop/, stray/, result/   one call each, repeated until it is answered
+//	run/, close/, next/, extend/, stop/, stray/, result/   one call each, repeated until it gets a response
 //
 // A manager has no state that must survive it: whether an entry counts does not depend on the manager, and no entry
 // is lost when the manager forgets it. It merges nothing, because the merged entries of a manager that died could

@@ -105,7 +105,7 @@ func (m *Manager) loseGate() {
 	if !slices.ContainsFunc(m.jobs, runs) && !slices.ContainsFunc(m.members, unknown) {
 		return
 	}
-	m.env.Log().Error(fmt.Sprintf("load stops: no gate has answered for %v", m.config.gateTimeout()),
+	m.env.Log().Error(fmt.Sprintf("load stops: no gate has responded for %v", m.config.gateTimeout()),
 		"gate", string(m.config.Gate))
 }
 

@@ -18,7 +18,7 @@ import (
 var ErrDisplaced = errors.New("another manager of the datacenter has registered")
 
 // Manager is a running manager. New returns one that listens. Run serves until the node is requested to stop, and
-// then until what runs here has ended or Config.StopWithin is over; the next manager takes over the rest.
+// then until what runs here has ended or Config.StopWithin is over; the next manager continues the rest.
 type Manager struct {
 	env           core.Env
 	ctx           context.Context // of all its tasks: it outlives the node's context, so that the shutdown can finish
@@ -47,8 +47,8 @@ type Manager struct {
 	cores    atomic.Uint32
 	free     atomic.Uint32
 	draining atomic.Bool
-	// gateAnsweredAt is when the last heartbeat was sent that the gate answered to a leader, a core.Instant. The gate
-	// task sets it.
+	// gateAnsweredAt is when the last heartbeat was sent that the gate acknowledged to a leader, a core.Instant. The
+	// gate task sets it.
 	gateAnsweredAt atomic.Int64
 	// awaitsJobs is true while jobs of an earlier manager are expected from the gate. The manager's task sets it.
 	awaitsJobs atomic.Bool

@@ -73,7 +73,7 @@ func (m *Manager) refuseWorkers(several bool) error {
 	case several && !m.standing.knowsJobs():
 		return rpc.Errorf(rpc.NotOwner, "the manager of %s has not reached the gate yet", m.config.Datacenter)
 	case several && m.env.Now().Sub(core.Instant(m.gateAnsweredAt.Load())) >= m.config.answersWithoutGate():
-		return rpc.Errorf(rpc.NotOwner, "no gate has answered the manager of %s for %v", m.config.Datacenter,
+		return rpc.Errorf(rpc.NotOwner, "no gate has responded to the manager of %s for %v", m.config.Datacenter,
 			m.config.answersWithoutGate())
 	}
 	return nil

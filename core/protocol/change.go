@@ -24,7 +24,7 @@ func (m *Change) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &m.Rate)
 }
 
-// Changed is the answer. The change is stored, and takes effect a heartbeat of the gate after it was made.
+// Changed is the response. The change is stored, and takes effect a heartbeat of the gate after it was made.
 type Changed struct {
 	Workflows []WorkflowChange
 }

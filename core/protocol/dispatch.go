@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Dispatch gives a datacenter its share of a workflow. The manager allocates cores, fixes the shards and answers
+// Dispatch gives a datacenter its share of a workflow. The manager allocates cores, fixes the shards and responds
 // with its Split. A repeated request for the same (job, workflow, token) gets the same Split. Nothing runs before
 // attempts are opened.
 type Dispatch struct {
@@ -35,7 +35,7 @@ func (m *Dispatch) Fields(c *wire.Coder) {
 // Split is a datacenter's fixed division of its share into shards.
 type Split struct {
 	Shards []Shard
-	// Silence is how long a worker may run an attempt without an answered heartbeat. The gate keeps it and returns
+	// Silence is how long a worker may run an attempt without an acknowledged heartbeat. The gate keeps it and returns
 	// it in an Adopt, so that a manager with another configuration waits as long. 0: the worker's own setting.
 	Silence time.Duration
 	// Cancelled means that there are no shards, because the job was cancelled, as in Result. Older gates refuse a split
@@ -104,7 +104,7 @@ func (m *Attempt) Fields(c *wire.Coder) {
 	c.Uint64(4, &m.Incarnation)
 }
 
-// Run asks a worker to run one attempt. A repeated request for the same stream gets the same answer; the attempt
+// Run asks a worker to run one attempt. A repeated request for the same stream gets the same response; the attempt
 // follows further changes in its Plan.
 type Run struct {
 	Stream      stats.Stream
@@ -142,7 +142,7 @@ func (m *Run) Fields(c *wire.Coder) {
 	c.Uint64(13, &m.Ahead)
 }
 
-// Running is a worker's answer: that it runs the attempt, or has run it, and how that ended.
+// Running is a worker's response: that it runs the attempt, or has run it, and how that ended.
 type Running struct {
 	Ended    bool
 	State    EndState
@@ -205,7 +205,7 @@ func (m *Extend) Fields(c *wire.Coder) {
 	c.Duration(3, &m.Left)
 }
 
-// Taken is an answer without content: the request was accepted.
+// Taken is a response without content: the request was accepted.
 type Taken struct{}
 
 // Fields implements wire.Message.

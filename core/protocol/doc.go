@@ -1,27 +1,27 @@
 // Package protocol holds the messages of the control plane. It is pure data: every message is a struct
 // with one Fields method (package wire), and there is no logic here.
 //
-// The messages in the life of a job, with sender, receiver, method, content and answer:
+// The messages in the life of a job, with sender, receiver, method, content and response:
 //
-//	client  -> gate    job.submit        a job, idempotent by key        answered with its id
-//	client  -> gate    job.subscribe     request for pushes after n      answered with the last number
-//	gate    -> client  client.push       numbered pushes                 answered with the last one taken
-//	client  -> gate    job.status        request for the status          answered with a snapshot
-//	client  -> gate    job.list          request for the newest jobs     answered with their states
-//	client  -> gate    result.list       request for kept results        answered with their main figures
-//	client  -> gate    result.file       request for one of them         answered with a part of the file
-//	client  -> gate    job.cancel        request to cancel               answered with whether it will be
-//	client  -> gate    job.change        another rate, or a pause        answered with the workflows it affects
-//	manager -> gate    manager.register  datacenter, boot id, cores      answered with the gate's boot id
-//	manager -> gate    manager.heartbeat level, free cores               answered with the gate's boot id
-//	worker  -> manager worker.register   node, incarnation, cores        answered with the manager's level
-//	worker  -> manager worker.heartbeat  reading of its clock            answered with the manager's level
-//	gate    -> manager workflow.dispatch a workflow's share              answered with its split into shards
+//	client  -> gate    job.submit        a job, idempotent by key        response: its id
+//	client  -> gate    job.subscribe     request for pushes after n      response: the last number
+//	gate    -> client  client.push       numbered pushes                 response: the last one taken
+//	client  -> gate    job.status        request for the status          response: a snapshot
+//	client  -> gate    job.list          request for the newest jobs     response: their states
+//	client  -> gate    result.list       request for kept results        response: their main figures
+//	client  -> gate    result.file       request for one of them         response: a part of the file
+//	client  -> gate    job.cancel        request to cancel               response: whether it will be
+//	client  -> gate    job.change        another rate, or a pause        response: the workflows it affects
+//	manager -> gate    manager.register  datacenter, boot id, cores      response: the gate's boot id
+//	manager -> gate    manager.heartbeat level, free cores               response: the gate's boot id
+//	worker  -> manager worker.register   node, incarnation, cores        response: the manager's level
+//	worker  -> manager worker.heartbeat  reading of its clock            response: the manager's level
+//	gate    -> manager workflow.dispatch a workflow's share              response: its split into shards
 //	gate    -> manager attempt.open      attempts to run, plan changes   acknowledged
 //	gate    -> manager job.adopt         state of the previous manager   acknowledged
 //	gate    -> manager job.extend        a later deadline                acknowledged, and relayed as
 //	manager -> worker  attempt.extend                                    acknowledged
-//	manager -> worker  attempt.run       one attempt of one shard        answered: it runs, or has ended
+//	manager -> worker  attempt.run       one attempt of one shard        response: it runs, or has ended
 //	worker  -> manager worker.report     entries                         one way
 //	manager -> gate    manager.relay     reports, unmerged               one way
 //	gate    -> manager gate.marks        durable, want, closed           one way, and relayed to workers as
@@ -29,8 +29,8 @@
 //	worker  -> manager attempt.ended     an attempt's last entry is cut  acknowledged
 //	worker  -> manager attempt.refused   counts at a close               acknowledged, and relayed as
 //	manager -> gate    stream.refused                                    acknowledged
-//	manager -> gate    stream.close      a worker is dead                answered with where it was closed
-//	manager -> gate    attempt.next      request for a successor         answered with the attempt's number
+//	manager -> gate    stream.close      a worker is dead                response: where it was closed
+//	manager -> gate    attempt.next      request for a successor         response: the attempt's number
 //	manager -> gate    workflow.result   the datacenter's statement      acknowledged
 //	gate    -> manager job.end           the job has ended, or will      acknowledged
 //	manager -> worker  attempt.stop      request to stop the load        acknowledged

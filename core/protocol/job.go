@@ -111,7 +111,7 @@ func (m *WorkflowSpec) HasIterations() bool {
 }
 
 // Requests returns how many requests the workflow sends if all succeed. known is false if that depends on a function,
-// or on how fast the target answers.
+// or on how fast the target responds.
 func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	arrivals := m.Plan.Arrivals()
 	switch {
@@ -148,7 +148,7 @@ func (m *Submit) Fields(c *wire.Coder) {
 	c.Duration(3, &m.CancelUnattended)
 }
 
-// Submitted is the answer: the job's id, and whether the key was known before.
+// Submitted is the response: the job's id, and whether the key was known before.
 type Submitted struct {
 	Job      string
 	Token    uint64 // fencing token of the gate that owns the job
@@ -179,7 +179,7 @@ func (m *Subscribe) Fields(c *wire.Coder) {
 	c.Uint64(2, &m.After)
 }
 
-// Subscribed is the answer. If GateBoot differs from that of the submission, the job is lost.
+// Subscribed is the response. If GateBoot differs from that of the submission, the job is lost.
 type Subscribed struct {
 	Last     uint64 // number of the newest push
 	GateBoot uint64
@@ -191,7 +191,7 @@ func (m *Subscribed) Fields(c *wire.Coder) {
 	c.Uint64(2, &m.GateBoot)
 }
 
-// Cancel asks a gate to cancel a job. A repeated request gets the same answer.
+// Cancel asks a gate to cancel a job. A repeated request gets the same response.
 type Cancel struct {
 	Job    string
 	Reason string // for the result, at most 1,024 bytes
@@ -203,7 +203,7 @@ func (m *Cancel) Fields(c *wire.Coder) {
 	c.String(2, &m.Reason)
 }
 
-// Cancelling is the answer. Accepted means that the job will end CANCELLED in any case; otherwise it had already
+// Cancelling is the response. Accepted means that the job will end CANCELLED in any case; otherwise it had already
 // ended, in State.
 type Cancelling struct {
 	Accepted bool

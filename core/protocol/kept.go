@@ -21,7 +21,7 @@ func (m *KeptRequest) Fields(c *wire.Coder) {
 	wire.Enum(c, 2, &m.Limit)
 }
 
-// KeptList is the answer to KeptRequest.
+// KeptList is the response to KeptRequest.
 type KeptList struct {
 	Results []KeptResult // the newest first
 	Older   uint32       // results that were left out
@@ -42,7 +42,7 @@ type KeptResult struct {
 	Started   int64  // Unix time in nanoseconds
 	Elapsed   time.Duration
 	Requests  uint64
-	Errors    uint64 // with those without an answer
+	Errors    uint64 // with those without a response
 	P50, P99  time.Duration
 	Team      string // of Owner when it submitted the job, by the gate's policy; may be empty
 }
@@ -75,7 +75,7 @@ func (m *KeptFileRequest) Fields(c *wire.Coder) {
 	c.Uint64(2, &m.From)
 }
 
-// KeptFile is the answer to KeptFileRequest: a part of the file results.json.
+// KeptFile is the response to KeptFileRequest: a part of the file results.json.
 type KeptFile struct {
 	Part []byte
 	Size uint64 // of the whole file

@@ -17,7 +17,7 @@ type ListRequest struct {
 // Fields implements wire.Message.
 func (m *ListRequest) Fields(c *wire.Coder) { wire.Enum(c, 1, &m.Limit) }
 
-// JobList is the answer to ListRequest.
+// JobList is the response to ListRequest.
 type JobList struct {
 	Jobs  []ListedJob // the newest first
 	Older uint32      // jobs that were left out
@@ -38,7 +38,7 @@ type ListedJob struct {
 	Age       time.Duration // since its acceptance
 	Planned   uint64        // 0: not known, as in a closed model
 	Sent      uint64
-	Failed    uint64 // with those without an answer
+	Failed    uint64 // with those without a response
 	Message   string // the reason for the state; may be empty
 	// StartsIn is in how long a waiting job will probably start, if all jobs take as long as their plans; 0: not known.
 	StartsIn time.Duration

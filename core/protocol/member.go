@@ -20,7 +20,7 @@ type ManagerHello struct {
 	// this one stands by; one of the same place replaces its earlier process. Empty, as from older managers: it leads
 	// at once, whoever led before.
 	Place string
-	// GateTimeout is how long it answers its workers although no gate answers it.
+	// GateTimeout is how long it responds to its workers although no gate responds to it.
 	GateTimeout time.Duration
 }
 
@@ -35,22 +35,22 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 	c.Duration(8, &m.GateTimeout)
 }
 
-// GateHello is the gate's answer to a registration or heartbeat. Without a ledger a job does not outlive its gate:
+// GateHello is the gate's response to a registration or heartbeat. Without a ledger a job does not outlive its gate:
 // a manager stops and drops the jobs of a gate with another boot id.
 type GateHello struct {
 	GateBoot    uint64
 	Incarnation uint64             // of the manager, given by the gate; part of result numbers
 	Level       backpressure.Level // the gate's own
-	// Adopt, in the answer to a registration, names the jobs that an earlier manager of the datacenter may have
+	// Adopt, in the response to a registration, names the jobs that an earlier manager of the datacenter may have
 	// known. Each follows in an Adopt message; until all have arrived, the manager allocates nothing.
 	Adopt []string
-	// Standby, in the answer to a registration, means that another manager leads the datacenter. This one has no
+	// Standby, in the response to a registration, means that another manager leads the datacenter. This one has no
 	// workers and no jobs, and registers again at every heartbeat until it leads.
 	Standby bool
-	// Term, in the answer to a registration, counts how often another process began to lead the datacenter. A manager
+	// Term, in the response to a registration, counts how often another process began to lead the datacenter. A manager
 	// that led in an earlier term must forget what it knows of jobs. 0, as from older gates: there is only one manager.
 	Term uint64
-	// Earlier is how long, from now on, earlier managers of the datacenter may still answer workers.
+	// Earlier is how long, from now on, earlier managers of the datacenter may still respond to workers.
 	Earlier time.Duration
 }
 
@@ -153,16 +153,16 @@ func (m *WorkerHeartbeat) Fields(c *wire.Coder) {
 	c.Bool(6, &m.Several)
 }
 
-// ManagerReply answers a worker's registration or heartbeat.
+// ManagerReply is the response to a worker's registration or heartbeat.
 type ManagerReply struct {
 	Datacenter string
 	Level      backpressure.Level
 	Unknown    bool // not registered, or with another incarnation: register again
 	// Heartbeat is the interval at which the worker is to send heartbeats. Silence is how long it may go without an
-	// answered one before its load must have stopped. 0, as from older managers: the worker's own settings.
+	// acknowledged one before its load must have stopped. 0, as from older managers: the worker's own settings.
 	Heartbeat time.Duration
 	Silence   time.Duration
-	// NoGate means that no gate has answered the manager for too long: load that started before this heartbeat was
+	// NoGate means that no gate has responded to the manager for too long: load that started before this heartbeat was
 	// sent must stop.
 	NoGate bool
 	// GateBoot and Term tell which of several managers leads: of one gate, the one with the greatest term.

@@ -90,7 +90,7 @@ func (m *PushBatch) Fields(c *wire.Coder) {
 	wire.List(c, 2, &m.Pushes)
 }
 
-// PushTaken is the client's answer: it has everything up to and including Through.
+// PushTaken is the client's response: it has everything up to and including Through.
 type PushTaken struct{ Through uint64 }
 
 // Fields implements wire.Message.

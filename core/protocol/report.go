@@ -53,7 +53,7 @@ type Mark struct {
 	Token       uint64
 	Durable     uint64 // the worker may drop every entry up to and including this one
 	Want        uint64 // when above 0: send again from here; only Durable allows entries to be dropped
-	Closed      bool   // closed at Durable: stop, and answer with the cumulative counts
+	Closed      bool   // closed at Durable: stop, and respond with the cumulative counts
 	Ended       bool   // final entry applied, or the gate does not know the stream: forget it
 }
 
@@ -83,7 +83,7 @@ func (m *Marks) Fields(c *wire.Coder) {
 }
 
 // Ended reports that an attempt cut its last entry. One that leaves a remainder of its plan is reported only when all
-// that it did is durable, or the gate has closed it: then nothing is refused, and a successor can take over.
+// that it did is durable, or the gate has closed it: then nothing is refused, and a successor can continue.
 type Ended struct {
 	Stream      stats.Stream
 	Worker      string
@@ -92,7 +92,7 @@ type Ended struct {
 	Error       string
 	Rest        bool         // its last entry is not final: a successor may run what is left of the plan
 	Counted     stats.Counts // with Rest: all that it did, every part of it durable
-	Provided    []load.Value // what its target's answers provided
+	Provided    []load.Value // what its target's responses provided
 }
 
 // Fields implements wire.Message.
@@ -107,7 +107,7 @@ func (m *Ended) Fields(c *wire.Coder) {
 	wire.Nested(c, 8, &m.Counted)
 }
 
-// Refused is a worker's answer to a close: its cumulative counts. The requests between the close and these counts
+// Refused is a worker's response to a close: its cumulative counts. The requests between the close and these counts
 // were executed and are in no total.
 type Refused struct {
 	Stream      stats.Stream
@@ -197,10 +197,10 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 	c.Uint64(6, &m.Term)
 }
 
-// NextOpened is the answer: the attempt's number, and how much of the shard's plan has elapsed.
+// NextOpened is the response: the attempt's number, and how much of the shard's plan has elapsed.
 type NextOpened struct {
 	Attempt uint32
-	Elapsed time.Duration // when answered
+	Elapsed time.Duration // at the response
 	Plan    *load.Plan    // of the shard, if it was changed; otherwise nil
 	Ahead   uint64        // as in load.Assignment
 }

@@ -39,7 +39,7 @@ const (
 	EndCompleted          // the plan ran to its end
 	EndFailed             // the engine or the dispatch failed
 	EndStopped            // stopped on request: the job ended or was cancelled
-	EndCutOff             // the worker stopped by itself: nobody answered its heartbeats
+	EndCutOff             // the worker stopped by itself: nobody acknowledged its heartbeats
 	EndLost               // the worker died
 	EndLeft               // the worker shut down, and left the remainder to another
 	EndSkipped            // it never started: a workflow that it waits for did not complete

@@ -31,7 +31,7 @@ type Account struct {
 	RefusedEntries uint64 // that came after it was closed
 	Answered       bool   // its worker reported its total counts after the close
 	Refused        Counts // those counts beyond Applied
-	Unknown        uint64 // without an answer: the maximum of arrivals that were executed beyond Applied
+	Unknown        uint64 // without a response: the maximum of arrivals that were executed beyond Applied
 	Uncounted      bool   // an unknown number more may have been executed
 
 	Covered  uint64 // windows in which it counts

@@ -30,7 +30,7 @@ const (
 // Cause is one way in which arrivals ended, and their number.
 type Cause struct {
 	Outcome Outcome // of each of these arrivals
-	Status  uint16  // of the answers; 0 if there were none
+	Status  uint16  // of the responses; 0 if there were none
 	Name    string  // what happened, such as "connection refused"; empty if Status shows it
 	Count   uint64
 	Example string // the text of one of the errors, without secrets; empty if there was no error

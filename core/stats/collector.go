@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	// ErrStream matches errors about a stream whose state does not allow it to be opened, closed or answered.
+	// ErrStream matches errors about a stream whose state does not allow it to be opened, closed or given its counts.
 	ErrStream = errors.New("not possible for this stream")
 	// ErrEnded matches the refusal to open a stream of a job that has ended.
 	ErrEnded = errors.New("job has ended")
@@ -25,7 +25,7 @@ const MaxStreams = 1 << 16
 //  1. calls Open before a shard is dispatched, and Close when its worker is dead, before a successor is
 //     opened. Only the gate does either;
 //  2. reports datacenters: Heard for any message of them, Complete for "complete through window k";
-//  3. calls Apply for each entry, and answers with the receipt;
+//  3. calls Apply for each entry, and responds with the receipt;
 //  4. takes closed windows (when HasPending, or at NextClosing), puts them into the push log, then calls
 //     Logged, and Drop from time to time;
 //  5. calls TakeAll and End at the end of the job, in one step.

@@ -102,12 +102,12 @@ func (c *Collector) Close(id Stream, due Due, now Time) (Closing, error) {
 	return Closing{s.id, s.source, s.next - 1, s.cumulative, s.position, s.final}, nil
 }
 
-// Answer records a worker's answer to a close. What the worker counted beyond the applied entries counts as refused. A
-// greater answer replaces a smaller one. Errors match ErrStream.
+// Answer records a worker's response to a close. What the worker counted beyond the applied entries counts as refused.
+// A greater response replaces a smaller one. Errors match ErrStream.
 func (c *Collector) Answer(a Statement, source Source) error {
 	s := c.streams[a.Stream]
 	if s == nil || !s.closed || s.source != source {
-		return fmt.Errorf("%w: answer of %v for %v: it is not closed, or another's",
+		return fmt.Errorf("%w: response of %v for %v: it is not closed, or another's",
 			ErrStream, source, a.Stream)
 	}
 	known := s.cumulative
@@ -119,13 +119,13 @@ func (c *Collector) Answer(a Statement, source Source) error {
 		more, ok = a.Cumulative.arrivals().Sub(known.arrivals())
 	}
 	if !ok {
-		return fmt.Errorf("%w: answer for %v: %v is less than the %v known",
+		return fmt.Errorf("%w: response for %v: %v is less than the %v known",
 			ErrStream, a.Stream, a.Cumulative, known)
 	}
 	refused, ok := more.sum()
 	planned, carry := bits.Add64(c.planned, refused, 0)
 	if !ok || carry != 0 {
-		return fmt.Errorf("%w: answer for %v: the counts do not fit 64 bits", ErrStream, a.Stream)
+		return fmt.Errorf("%w: response for %v: the counts do not fit 64 bits", ErrStream, a.Stream)
 	}
 	c.planned, s.answered, s.statement = planned, true, a.Cumulative
 	return nil

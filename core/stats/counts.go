@@ -14,7 +14,7 @@ type Reason uint8
 
 const (
 	NotStarted  Reason = iota // the maximum number of requests was in flight: the generator was saturated
-	CutOff                    // the worker stopped its load because no manager answered it
+	CutOff                    // the worker stopped its load because no manager responded
 	Cancelled                 // the job was cancelled, its deadline passed, or a change added it too late
 	WorkerLost                // no worker ran the shard: one was dead, and its successor had not started
 	Reasons                   // the number of reasons in Counts.NotSent: those above
@@ -44,10 +44,10 @@ func (r Reason) String() string {
 // Counts is the number of a plan's arrivals by how they ended. Each arrival is counted once, when it has ended. The
 // fields from Followed on are in no sum of arrivals.
 type Counts struct {
-	OK          uint64          // answered, status under 400, checks passed
-	Failed      uint64          // answered otherwise, refused, not resolved
-	Unknown     uint64          // sent, without an answer: it may have reached the target
-	Interrupted uint64          // sent, and given up before its answer, because the load ended
+	OK          uint64          // a response: status under 400, checks passed
+	Failed      uint64          // another response, refused, not resolved
+	Unknown     uint64          // sent, without a response: it may have reached the target
+	Interrupted uint64          // sent, and given up before its response, because the load ended
 	NotSent     [Reasons]uint64 // by reason
 	NoResources uint64          // also not sent: the load generator ran out of files, ports or memory
 
@@ -70,7 +70,7 @@ func (c Counts) Sent() uint64 { return c.Measured() + c.Interrupted }
 // Measured returns the number of those whose times say something about the target: all but the interrupted ones.
 func (c Counts) Measured() uint64 { return c.OK + c.Failed + c.Unknown }
 
-// Errors returns the number of those that failed or had no answer.
+// Errors returns the number of those that failed or had no response.
 func (c Counts) Errors() uint64 { return c.Failed + c.Unknown }
 
 // Answered returns the number of those that ended by themselves before their timeout.

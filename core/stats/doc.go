@@ -5,7 +5,7 @@
 //
 //	Sample     one arrival that ended: its outcome and three durations
 //	Counts     how many arrivals had which outcome;  Sketch  the distribution of durations, within 1 %
-//	Failure    an example of a cause: a failed request with its answer;  Phases  the parts of a response time
+//	Failure    an example of a cause: a failed request with its response;  Phases  the parts of a response time
 //	Stream     one attempt of one shard, run by one worker: (job, datacenter, workflow, shard, attempt)
 //	Entry      what one stream did in one window: a difference, and the cumulative counts after it
 //	Outbox     the worker's side: cuts entries, numbers them from 1, keeps each until it is durable
@@ -23,7 +23,7 @@
 // refused + lost. Reconciliation reports whether these balance and what is missing.
 //
 // Times are of type [Time]: nanoseconds since the Unix epoch on some clock. A worker and a job's owner each read
-// their wall clock once and add steady time from then on ([Clock]), so neither clock ever jumps.
+// their wall clock once and add monotonic time from then on ([Clock]), so neither clock ever jumps.
 //
 // It is not guaranteed that two workers' windows cover the same real time (their clocks may differ by up to the
 // drift tolerance without notice), or that a closed window never changes. For what a dead worker did but did not

@@ -13,16 +13,16 @@ const (
 	MaxFailures        = 32       // in all
 	MaxFailureBytes    = 96 << 10 // of all their texts
 	MaxExchangeURL     = 1 << 10  // bytes
-	MaxExchangeHeaders = 2 << 10  // bytes of all headers of a request, or of an answer
+	MaxExchangeHeaders = 2 << 10  // bytes of all headers of a request, or of a response
 	MaxExchangeBody    = 4 << 10  // bytes
 )
 
-// Exchange is a request as it was sent, and its answer, as text and without secrets.
+// Exchange is a request as it was sent, and its response, as text and without secrets.
 type Exchange struct {
 	Method  string
 	URL     string
 	Request Content
-	Status  uint16 // of the answer; 0: there was none
+	Status  uint16 // of the response; 0: there was none
 	Answer  Content
 }
 
@@ -35,7 +35,7 @@ func (e *Exchange) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &e.Answer)
 }
 
-// Content is the header and the body of a request or an answer.
+// Content is the header and the body of a request or a response.
 type Content struct {
 	Headers []string // "Name: value", in their order
 	Body    string

@@ -57,9 +57,9 @@ func (c OutboxConfig) Validate() error {
 //  2. cuts: Cut when a window has ended (Flush also in the middle of one), and once, when the load has ended,
 //     Finish, or Leave when another stream continues with the rest of the schedule;
 //  3. sends what Batch returns, and reports with Settle whether that arrived, before it calls Batch again;
-//  4. passes on the owner's answers: Durable, Want, Reconnected, Close.
+//  4. passes on the owner's responses: Durable, Want, Reconnected, Close.
 //
-// All times are steady times of the given clock. At most Sent + Unsent entries are buffered, plus the one that is
+// All times are monotonic times of the given clock. At most Sent + Unsent entries are buffered, plus the one that is
 // being counted. No count is ever dropped: beyond the bound, entries are merged, which reduces the resolution in
 // time. It is not safe for concurrent use.
 type Outbox struct {
@@ -104,7 +104,7 @@ type OutboxCounters struct {
 	AfterFinish   uint64 // arrivals counted after Finish or Leave: they are in no entry
 }
 
-// NewOutbox starts a stream at the steady time now.
+// NewOutbox starts a stream at the monotonic time now.
 func NewOutbox(config OutboxConfig, clock Clock, now time.Duration) (*Outbox, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func NewOutbox(config OutboxConfig, clock Clock, now time.Duration) (*Outbox, er
 	}, nil
 }
 
-// Statement is a worker's answer to a close: everything that its stream counted, whether applied or not.
+// Statement is a worker's response to a close: everything that its stream counted, whether applied or not.
 type Statement struct {
 	Stream     Stream
 	Cumulative Counts

@@ -13,8 +13,8 @@ type Phases struct {
 	Lookup    time.Duration // of the target's name
 	Connect   time.Duration // until there was a connection, which another request may have made
 	TLS       time.Duration // its handshake
-	FirstByte time.Duration // from the connection to the first byte of the answer: sending, and the target's work
-	Transfer  time.Duration // to the last byte of the answer
+	FirstByte time.Duration // from the connection to the first byte of the response: sending, and the target's work
+	Transfer  time.Duration // to the last byte of the response
 }
 
 // PhaseTimes are the distributions of the phases. Each includes only the requests that had the phase: one over a

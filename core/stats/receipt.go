@@ -55,7 +55,7 @@ func (r Result) String() string {
 	return fmt.Sprintf("Result(%d)", uint8(r))
 }
 
-// Receipt is the answer to one entry.
+// Receipt is the response to one entry.
 type Receipt struct {
 	Result Result
 	Next   uint64        // the number that the stream waits for ("want n"); 0 if there is no such stream

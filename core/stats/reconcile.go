@@ -40,7 +40,7 @@ type Line struct {
 
 	Planned    uint64 // in a closed model, the known part
 	Applied    Counts
-	Refused    Counts // known from answers to "closed"
+	Refused    Counts // known from responses to "closed"
 	WorkerLost uint64 // certainly not sent: no worker ran the shard
 	NotRun     uint64 // certainly not sent: the shard was never started, and will not be
 	Unknown    uint64 // the maximum of arrivals that were executed but neither applied nor refused

@@ -12,11 +12,11 @@ import (
 type Outcome uint8
 
 const (
-	OK          Outcome = iota // answered, status under 400, checks passed
-	Failed                     // answered otherwise, refused, not resolved
-	Unknown                    // sent, without an answer before it was given up
+	OK          Outcome = iota // a response: status under 400, checks passed
+	Failed                     // another response, refused, not resolved
+	Unknown                    // sent, without a response before it was given up
 	NotSent                    // nothing reached the target, for a reason on the load generator's side: Sample.Reason
-	Interrupted                // sent, and given up before its answer, because the load ended: no error of the target
+	Interrupted                // sent, and given up before its response, because the load ended: no error of the target
 	outcomes                   // their number
 )
 
@@ -37,7 +37,7 @@ type Sample struct {
 	SendLag time.Duration // from the planned start to the send
 
 	Reason   Reason // if NotSent: Cancelled, or anything else for NoResources
-	Status   int    // of the answer; 0 if there is none
+	Status   int    // of the response; 0 if there is none
 	Cause    string // what happened, if Status does not show it: Cause.Name, at most MaxCauseName bytes
 	Err      error  // its text becomes the cause's example, so it must not contain secrets; may be nil
 	Followed uint32 // redirects that were followed

@@ -17,13 +17,13 @@ func (t Time) Add(d time.Duration) Time { return t + Time(d) }
 // Sub returns t - u.
 func (t Time) Sub(u Time) time.Duration { return time.Duration(t - u) }
 
-// Clock is the clock of a stream or of a job: the wall clock, read once, plus the steady time since then, so it
+// Clock is the clock of a stream or of a job: the wall clock, read once, plus the monotonic time since then, so it
 // never jumps. It is a value, safe to copy and share.
 type Clock struct{ origin Time }
 
-// NewClock returns the clock that shows wall when the steady clock shows steady, which counts from any fixed
+// NewClock returns the clock that shows wall when the monotonic clock shows steady, which counts from any fixed
 // origin (a node's boot).
 func NewClock(wall Time, steady time.Duration) Clock { return Clock{wall.Add(-steady)} }
 
-// At returns the time when the steady clock shows steady.
+// At returns the time when the monotonic clock shows steady.
 func (c Clock) At(steady time.Duration) Time { return c.origin.Add(steady) }

@@ -23,8 +23,8 @@
 //
 // # What etcd promises
 //
-// A transaction that was answered survives the loss of a minority of the members. One that was not answered may have
-// had an effect, or may still have one: the client of etcd does not repeat it, and the gate does. A lease lasts at
+// A transaction that was acknowledged survives the loss of a minority of the members. One that was not acknowledged may
+// have had an effect, or may still have one: the client of etcd does not repeat it, and the gate does. A lease lasts at
 // least as long as was asked for, by the clock of the member that leads the cluster, and longer when another member
 // begins to lead.
 //
@@ -122,7 +122,7 @@ type Ledger struct {
 
 var _ ledger.Shared = (*Ledger)(nil)
 
-// Open returns the ledger of a cluster, which need not answer yet. It fails if the cluster refuses the password.
+// Open returns the ledger of a cluster, which need not respond yet. It fails if the cluster refuses the password.
 func Open(c Config) (*Ledger, error) {
 	l := &Ledger{prefix: "windtunnel/", log: cmp.Or(c.Log, slog.Default())}
 	if c.Prefix != "" {

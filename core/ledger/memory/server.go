@@ -15,7 +15,7 @@ import (
 
 // Server is a ledger on a node of its own, for several gates on other nodes. Like a [Disk], it outlives the processes
 // of its node. What can go wrong with it is what can go wrong with its node and with the network: it may be down,
-// paused or cut off in one direction, requests and answers may be lost, late, or arrive twice, and its clock drifts.
+// paused or cut off in one direction, requests and responses may be lost, late, or arrive twice, and its clock drifts.
 type Server struct {
 	token   uint64
 	commits uint64 // of this token: the number of the last one
@@ -125,7 +125,7 @@ type remote struct {
 // callTimeout is how long a gate waits for an answer of the server.
 const callTimeout = time.Second
 
-// Dial returns the ledger of a server. It listens on an address of the caller's node for the answers.
+// Dial returns the ledger of a server. It listens on an address of the caller's node for the responses.
 func Dial(env core.Env, listen string, server core.Address) (ledger.Shared, error) {
 	endpoint, err := env.Listen("tcp", listen)
 	if err != nil {

@@ -92,7 +92,7 @@ type StatusCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (StatusCommand) Help() string {
-	return "Exit codes: 0 shown, 2 the gate has no such job, 3 no answer."
+	return "Exit codes: 0 shown, 2 the gate has no such job, 3 no response."
 }
 
 // Run executes the command.
@@ -129,7 +129,7 @@ type CancelCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (CancelCommand) Help() string {
-	return "Exit codes: 0 the job ends CANCELLED, 1 it had ended before, 2 the gate has no such job, 3 no answer."
+	return "Exit codes: 0 the job ends CANCELLED, 1 it had ended before, 2 the gate has no such job, 3 no response."
 }
 
 // Run executes the command.

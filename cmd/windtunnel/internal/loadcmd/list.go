@@ -26,7 +26,7 @@ type ListCommand struct {
 // Help returns what --help prints besides the flags.
 func (ListCommand) Help() string {
 	return "With certificates, these are the jobs that you may see: yours, and others if the gate has --shared-jobs. " +
-		"Exit codes: 0 listed, 3 no answer."
+		"Exit codes: 0 listed, 3 no response."
 }
 
 // Run executes the command.

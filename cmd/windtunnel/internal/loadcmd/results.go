@@ -36,7 +36,7 @@ type ResultsCommand struct {
 func (ResultsCommand) Help() string {
 	return "A gate keeps results if it is started with --results DIR. `windtunnel compare JOB1 JOB2 --gate " +
 		"HOST:PORT` compares two of them, and `windtunnel report` makes a page of a file.\n\n" +
-		"Exit codes: 0 shown, 2 there is no such result, 3 no answer, 5 not written."
+		"Exit codes: 0 shown, 2 there is no such result, 3 no response, 5 not written."
 }
 
 // Run executes the command.

@@ -31,7 +31,7 @@ type SetCommand struct {
 func (SetCommand) Help() string {
 	return "The change takes effect after a second, and is recorded in the result. A job of `windtunnel run` on this " +
 		"machine needs no --gate.\n\n" +
-		"Exit codes: 0 changed, 1 the job cannot be changed so now, 2 the gate has no such job, 3 no answer or not " +
+		"Exit codes: 0 changed, 1 the job cannot be changed so now, 2 the gate has no such job, 3 no response or not " +
 		"permitted."
 }
 
@@ -107,7 +107,7 @@ func changeJob(
 	case errors.As(err, &refused) && (refused.Code == rpc.Conflict || refused.Code == rpc.Invalid):
 		err = remote.Sentence(refused.Detail, err)
 	case errors.Is(err, core.ErrIndefinite), errors.Is(err, context.DeadlineExceeded):
-		err = remote.Sentence(fmt.Sprintf("no answer from the gate at %s: `windtunnel status` shows "+
+		err = remote.Sentence(fmt.Sprintf("no response from the gate at %s: `windtunnel status` shows "+
 			"whether it has made the change", gate), err)
 	}
 	return outcome.ChangeLines(answer.Workflows), remote.GateFailure(gate, err)

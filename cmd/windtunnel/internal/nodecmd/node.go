@@ -167,7 +167,7 @@ type ManagerCommand struct {
 	Listen     string `help:"Address, host:port." default:"127.0.0.1:7410"`
 	Gate       string `help:"The gate's address, or A,B of several." default:"127.0.0.1:7400"`
 
-	GateTimeout time.Duration `help:"How long load runs although no gate answers." default:"30s"`
+	GateTimeout time.Duration `help:"How long load runs although no gate responds." default:"30s"`
 	remote.JoinFlag
 	remote.CertificateFlags
 	revokedFlag
@@ -178,7 +178,7 @@ type ManagerCommand struct {
 // silence configures how long a worker may be silent.
 type silence struct {
 	Heartbeat time.Duration `help:"Time between heartbeats." default:"1s"`
-	Dead      time.Duration `help:"A worker without an answered heartbeat for this long is lost." default:"10s"`
+	Dead      time.Duration `help:"A worker without an acknowledged heartbeat for this long is lost." default:"10s"`
 	Grace     time.Duration `help:"How much later its load counts as stopped." default:"5s"`
 }
 

@@ -44,7 +44,7 @@ func GateFailure(gate core.Address, err error) error {
 		text = fmt.Sprintf("the gate at %s has no such job: it forgets a job some time after its end "+
 			"(gate --retention), and when it restarts", gate)
 	case errors.As(err, &remote) && remote.Code == rpc.StandBy && strings.Contains(string(gate), ","):
-		text = fmt.Sprintf("none of the gates at %s leads: the logs of the gates say whether etcd answers, "+
+		text = fmt.Sprintf("none of the gates at %s leads: the logs of the gates say whether etcd responds, "+
 			"for which a majority of its members must run", gate)
 	case errors.As(err, &remote) && remote.Code == rpc.StandBy:
 		text = fmt.Sprintf("the gate at %s stands by, and %s: give --gate the addresses of all gates", gate,
@@ -58,7 +58,7 @@ func GateFailure(gate core.Address, err error) error {
 				"(docs/operating/security.md)", gate)
 		}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
-		text = fmt.Sprintf("no answer from the gate at %s", gate)
+		text = fmt.Sprintf("no response from the gate at %s", gate)
 	case errors.Is(err, client.ErrNotFinished):
 		text = fmt.Sprintf("the gate at %s was restarted and has lost the job", gate)
 	default:

@@ -27,7 +27,7 @@ type Share struct{ Workflow, Datacenter string }
 // The answers to the events of a start, if it cannot continue.
 var (
 	ErrNotActive = errors.New("nothing of the job starts any more")
-	errReplaced  = errors.New("the manager that has answered was replaced")
+	errReplaced  = errors.New("the manager that has responded was replaced")
 )
 
 // queue has workflows queued: those together that wait for the same ones, because they are to run at the same time.
