@@ -16,7 +16,9 @@ import (
 // at a changed rate, and j1n53mzq QUEUED.
 func TestAGateContinuesWithTheFilesOfTheReleasedVersion(t *testing.T) {
 	t.Parallel()
-	from, folder := filepath.Join("..", "..", "testdata", "released", "dec3f642"), t.TempDir()
+	from, err := filepath.Abs("../../testdata/released/dec3f642")
+	require.NoError(t, err)
+	folder := t.TempDir()
 	kept, authority := filepath.Join(folder, "results"), filepath.Join(folder, "authority")
 	require.NoError(t, os.CopyFS(kept, os.DirFS(filepath.Join(from, "results"))))
 	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--authority", authority, "--data", ledgerOf(t, "dec3f642"),
