@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -103,7 +104,7 @@ func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 			if a.origin == allocatedHere {
 				a.neverRan()
 			}
-			m.requestClose(a, a.reason)
+			m.requestClose(a, cmp.Or(a.reason, "its job had ended"))
 			continue
 		}
 		a.apply(gateOpens)

@@ -118,6 +118,10 @@ type WorkflowResult struct {
 
 // Count adds what was counted of the workflow in one datacenter. It keeps nothing of t.
 func (m *WorkflowResult) Count(datacenter string, t *stats.Tally) {
+	if m.Requests == nil && t.HasIterations() { // no iteration has ended in the datacenters before
+		earlier := m.InRequests()
+		m.Requests = earlier.Clone()
+	}
 	m.Totals, _ = m.Totals.Add(t.Counts) // it fits: the gate refuses counts that do not
 	m.Latency.Merge(&t.Measures.Latency)
 	m.Causes.Merge(t.Causes)
@@ -125,11 +129,8 @@ func (m *WorkflowResult) Count(datacenter string, t *stats.Tally) {
 	m.Failures.Merge(t.Failures)
 	m.Phases = m.Phases.Plus(t.Measures.Phases)
 	part := DatacenterCauses{Datacenter: datacenter, Causes: t.Causes.Explain(t.Counts)}
-	if t.HasIterations() {
+	if m.Requests != nil {
 		requests := t.InRequests()
-		if m.Requests == nil {
-			m.Requests = &stats.Requests{}
-		}
 		m.Requests.Merge(&requests)
 		part.Requests = &stats.Requests{Counts: requests.Counts, Causes: requests.Causes.Explain(requests.Counts)}
 	}
