@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
-// Epoch is when a run begins, in ns since 1970: seededEpoch of package overlay.
-const Epoch = 1773224256 * int64(time.Second)
+// Epoch is when a run begins, in ns since 1970.
+const Epoch = shm.Epoch
 
 // Broken is an invariant that a test has found broken. The test logs it, and `windtunnel test` finds it in the output.
 type Broken struct {

@@ -82,17 +82,18 @@ const Finished = "finished"
 
 // Disk says what is to happen to the disk of a node.
 type Disk struct {
-	Strict    bool          `json:"strict,omitempty"`  // a name needs a sync of its folder
-	Sector    int           `json:"sector,omitempty"`  // bytes that are written as a whole
-	Failing   int           `json:"failing,omitempty"` // so many of a thousand operations
-	Full      bool          `json:"full,omitempty"`
-	Slow      time.Duration `json:"slow,omitempty"`
-	FailSync  int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
-	Name      string        `json:"name,omitempty"`      // of a file
-	Data      []byte        `json:"data,omitempty"`      // of a file that is written
-	Offset    int64         `json:"offset,omitempty"`    // of a sector of it that is wrong
-	Operation int           `json:"operation,omitempty"`
-	After     bool          `json:"after,omitempty"` // the operation takes effect before the power fails
+	Strict      bool          `json:"strict,omitempty"`        // a name needs a sync of its folder
+	MayBeStrict bool          `json:"may_be_strict,omitempty"` // of a node that is added: the run decides Strict
+	Sector      int           `json:"sector,omitempty"`        // bytes that are written as a whole
+	Failing     int           `json:"failing,omitempty"`       // so many of a thousand operations
+	Full        bool          `json:"full,omitempty"`
+	Slow        time.Duration `json:"slow,omitempty"`
+	FailSync    int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
+	Name        string        `json:"name,omitempty"`      // of a file
+	Data        []byte        `json:"data,omitempty"`      // of a file that is written
+	Offset      int64         `json:"offset,omitempty"`    // of a sector of it that is wrong
+	Operation   int           `json:"operation,omitempty"`
+	After       bool          `json:"after,omitempty"` // the operation takes effect before the power fails
 }
 
 // Reply is the answer. It follows when the action has taken effect.
@@ -102,6 +103,7 @@ type Reply struct {
 	Output []byte `json:"output,omitempty"`
 	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
 	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
+	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 }
 

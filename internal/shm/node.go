@@ -33,7 +33,7 @@ type Node struct {
 type Frame struct {
 	Kind uint64
 	At   uint64 // virtual time at which it was sent, or arrives
-	Conn uint64 // the connection; 0 for a datagram
+	Conn uint64 // the connection
 	Peer uint64 // the address of the other node
 	Port uint64 // the port of the receiver, unless the kind says otherwise
 	From uint64 // the port of the sender
@@ -43,29 +43,79 @@ type Frame struct {
 // The kinds of frames.
 const (
 	FrameSignal   = iota + 1 // Port is the number of a signal
-	FrameDial                // asks for a connection
+	FrameDial                // asks for a connection; the host adds the name of the sender as data
 	FrameAccepted            // one reply to FrameDial
 	FrameRefused             // the other one
 	FrameData
 	FrameTaken // the program has read Port bytes: as many more may be sent
 	FrameEnd   // no more data follows
 	FrameReset
-	FrameDatagram
+	FrameDatagram    // Conn is Connected or 0
+	FrameUnreachable // the reply to a datagram of a connected socket: no socket has the port From
+	FrameTimedOut    // from the host: the connection has ended by its Timeouts
+
+	// These are for the host, and reach no node.
+	FrameTimeouts // its data are the Timeouts of the sender's socket
+	FrameUnread   // Port is 1 if the sender's socket has data that its program has not read, and 0 if no longer
 )
+
+// Connected is the Conn of a datagram from a connected socket.
+const Connected = 1
+
+// Timeouts say when a TCP socket gives up a peer that does not respond. See tcp(7).
+type Timeouts struct {
+	KeepAlive      int64 // SO_KEEPALIVE; 0: it sends no probes
+	Idle, Interval int64 // TCP_KEEPIDLE and TCP_KEEPINTVL, in s
+	Count          int64 // TCP_KEEPCNT
+	User           int64 // TCP_USER_TIMEOUT, in ms; 0: none
+}
 
 // HostName is the name under which a test reaches the host, to start nodes and inject faults.
 const HostName = "cluster.windtunnel"
+
+// IsNodeName reports whether a node can have a name, in upper or lower case. One with dots must end in a domain that
+// the internet does not have: a node resolves every such name, and must not take other machines for nodes.
+func IsNodeName(name string) bool {
+	letters, dots := false, false
+	for i := range len(name) {
+		switch c := lowerCase(name[i]); {
+		case 'a' <= c && c <= 'z':
+			letters = true
+		case c == '.' && i > 0 && name[i-1] != '.':
+			dots = true
+		case c != '-' && c != '_' && (c < '0' || c > '9'):
+			return false
+		}
+	}
+	return letters && len(name) <= MaxName &&
+		(!dots || endsIn(name, ".test") || endsIn(name, ".example") || endsIn(name, ".cluster.local"))
+}
+
+func endsIn(name, domain string) bool {
+	if len(name) < len(domain) {
+		return false
+	}
+	for i := range len(domain) {
+		if lowerCase(name[len(name)-len(domain)+i]) != domain[i] {
+			return false
+		}
+	}
+	return true
+}
+
+func lowerCase(c byte) byte {
+	if 'A' <= c && c <= 'Z' {
+		return c + 'a' - 'A'
+	}
+	return c
+}
 
 // AddressOf returns the IPv4 address of the machine with a name, in upper or lower case. The address follows from the
 // name, so that nodes find each other in whichever order they start.
 func AddressOf(name string) uint64 {
 	hash := uint32(2166136261) // FNV-1a
 	for i := range len(name) {
-		c := name[i]
-		if 'A' <= c && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		hash = (hash ^ uint32(c)) * 16777619
+		hash = (hash ^ uint32(lowerCase(name[i]))) * 16777619
 	}
 	return uint64(10<<24 | (1+hash%254)<<16 | (1+hash>>8%254)<<8 | (1 + hash>>16%254))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/story"
@@ -40,7 +41,7 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 	c.t.Helper()
 	judged := make(chan story.Story)
 	go func() {
-		runtime.GOMAXPROCS(exempt)
+		runtime.GOMAXPROCS(shm.Exempt) // the check is not part of what is tested, and is not delayed
 		judged <- story.Story{Outcome: check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 			r.Linearizable(name, model, h, -1)
 		})}
@@ -56,10 +57,6 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 		c.t.FailNow()
 	}
 }
-
-// exempt is the argument of runtime.GOMAXPROCS by which a goroutine says that it is not part of what is tested: neither
-// it nor those that it starts are delayed.
-const exempt = -0x5eed0
 
 // Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails
 // the test under the name. holds may ask nodes, and must allow for those that do not answer.

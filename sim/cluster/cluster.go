@@ -56,7 +56,8 @@ func (c *Cluster) finish() {
 }
 
 // Add adds a machine on which no program runs yet, for example to write files to its disk first. Others reach it as
-// "name:port".
+// "name:port". A name has up to 63 lower-case letters, digits and hyphens. It may have dots if it ends in .test,
+// .example or .cluster.local.
 func (c *Cluster) Add(name string) *Node {
 	c.t.Helper()
 	n := &Node{c, name}

@@ -7,7 +7,8 @@ import (
 )
 
 // Partition separates nodes from all others, and from the test. They still reach each other. Connections stay, and what
-// is sent over them arrives after Heal. Several partitions add up.
+// is sent over them arrives after Heal, unless their keep-alive or TCP_USER_TIMEOUT ends them first, as on Linux.
+// Several partitions add up.
 func (c *Cluster) Partition(side ...*Node) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Partition, Nodes: namesOf(side)})

@@ -43,7 +43,7 @@ func (n *Node) Run(program string, args ...string) (output string, code int) {
 }
 
 // PowerOff cuts the power of the machine: its program ends where it is, and what it has not synced may be lost. Others
-// notice it when nobody answers.
+// notice it by their own timeouts, such as keep-alive, or never.
 func (n *Node) PowerOff() { n.c.t.Helper(); n.do(control.Request{Action: control.PowerOff}) }
 
 // Kill ends the program as SIGKILL does. The machine keeps its files and closes its connections.

@@ -34,9 +34,25 @@ import (
 // later. The run decides at which operation of the program the power fails, if at all, what the disk loses, and whether
 // a sync fails before that. A program whose sync has failed may end with any code, as long as it has not printed that
 // the record is stored.
+//
+// In half of the runs the disk is strict (see DiskOptions), so that a missing sync of a folder is found. A failure on
+// such a disk says so. To choose the disk yourself, use Cluster.Store.
 func Store(t testing.TB, program string, args ...string) {
 	t.Helper()
-	s := &storeCheck{t: t, n: New(t).Add("store"), program: program, args: args, stored: map[int]bool{}}
+	New(t).checkStore(control.Disk{MayBeStrict: true}, program, args)
+}
+
+// Store is the function Store with the kind of disk that Disks has set: by default one like ext4, in all runs.
+func (c *Cluster) Store(program string, args ...string) {
+	c.t.Helper()
+	c.checkStore(control.Disk{}, program, args)
+}
+
+func (c *Cluster) checkStore(disk control.Disk, program string, args []string) {
+	t := c.t
+	t.Helper()
+	s := &storeCheck{t: t, n: &Node{c, "store"}, program: program, args: args, stored: map[int]bool{}}
+	s.strict = s.n.do(control.Request{Action: control.Add, Disk: disk}).Strict
 	for _, doomed := range []bool{true, true, false} {
 		draws := 1
 		if s.write(doomed) {
@@ -60,6 +76,7 @@ type storeCheck struct {
 	n       *Node
 	program string
 	args    []string
+	strict  bool         // the disk is
 	stored  map[int]bool // the records that must be there
 	after   string       // what has happened to the store last, such as afterPowerCut; empty at first
 	lost    []int        // the stored records that the latest read lacks
@@ -138,6 +155,9 @@ func (s *storeCheck) compare() map[int]bool {
 // fail ends the test.
 func (s *storeCheck) fail(verdict control.StoreVerdict, format string, args ...any) {
 	s.t.Helper()
+	if s.strict && s.after == afterPowerCut {
+		format += "\nthe disk is strict: as POSIX allows, it may lose a new name until its folder is synced"
+	}
 	failure := control.StoreFailure{
 		Verdict: verdict, Empty: len(s.stored) == 0, AfterPowerCut: s.after == afterPowerCut, Lost: s.lost,
 	}

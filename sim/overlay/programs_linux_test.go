@@ -161,6 +161,7 @@ var documented = []program{
 	{test: "TestServerOfAnotherProcess", outside: true},
 	{test: "TestNobodyListens"},
 	{test: "TestResets"},
+	{test: "TestSocketsAsOnLinux"},
 	{test: "TestOrderlyEnds"},
 	{test: "TestListenerClosesWithConnection"},
 	{test: "TestUnixConnectionResets"},
@@ -304,7 +305,7 @@ func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 	command := exec.CommandContext(t.Context(), run.Binary, "-test.v", "-test.run",
 		"^(TestOrder|TestSystemCallsOnConnection|TestWaitsWithAtomicFunctions|TestResets|TestOrderlyEnds|"+
 			"TestListenerClosesWithConnection|TestUnixConnectionResets|TestIdleConnections|TestServerOfAnotherProcess|"+
-			"TestNobodyListens|TestCountsGoroutines)$")
+			"TestSocketsAsOnLinux|TestSocketCallsAreAtomic|TestNobodyListens|TestCountsGoroutines)$")
 	command.Dir, command.Env = run.Folder, append(os.Environ(), "ALLOWED=1")
 	out, err := command.CombinedOutput()
 	require.NoError(t, err, "%s", out)

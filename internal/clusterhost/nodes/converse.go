@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // conversation is a connection over which a test asks for an action.
@@ -95,7 +97,7 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 		c.clear()
 		return reply, nil
 	case control.Add:
-		return reply, c.addNamed(r.Node)
+		return c.addMachine(r)
 	case control.Start:
 		return reply, c.start(r)
 	case control.Partition, control.Split:
@@ -188,6 +190,7 @@ func (c *cluster) restart(n *node) {
 	}
 	c.fail(c.boot(n))
 	n.paused = c.finished
+	c.setAllTimers()
 }
 
 func (c *cluster) resume(n *node) {
@@ -209,13 +212,19 @@ func (c *cluster) end(n *node) {
 	c.route(n)
 }
 
-// validName is what a host name may be. Those of the network itself have a dot.
-var validName = regexp.MustCompile(`^[a-z0-9_-]*[a-z][a-z0-9_-]*$`)
+// addMachine adds the node that a test asks for. The run may decide what kind of disk it has.
+func (c *cluster) addMachine(r control.Request) (control.Reply, error) {
+	if r.Disk.MayBeStrict {
+		c.disks.Strict = c.choose(choice.Config, r.Node+"/strict disk", 2) == 1
+	}
+	return control.Reply{Strict: c.disks.Strict}, c.addNamed(r.Node)
+}
 
 // addNamed adds a node without a program.
 func (c *cluster) addNamed(name string) error {
-	if !validName.MatchString(name) || len(name) > maxName || name == c.test.name || name == "localhost" {
-		return fmt.Errorf("a node cannot have the name %q: use lower-case letters, digits and hyphens", name)
+	if !shm.IsNodeName(name) || name != strings.ToLower(name) || name == c.test.name || name == "localhost" {
+		return fmt.Errorf("a node cannot have the name %q: use up to %d lower-case letters, digits and hyphens; "+
+			"a name with dots must end in .test, .example or .cluster.local", name, shm.MaxName)
 	}
 	if c.named(name) != nil {
 		return fmt.Errorf("there is a node %s already: use its methods Start or Restart, or another name", name)
@@ -270,9 +279,7 @@ func (c *cluster) finish() {
 func (c *cluster) clear() {
 	c.stopFaults()
 	removed := slices.Clone(c.nodes[1:])
-	for _, n := range removed {
-		n.unanswered = append(n.unanswered, c.connsOf(n)...)
-	}
+	open := c.connsOf(c.test)
 	for _, n := range removed {
 		c.end(n)
 	}
@@ -280,11 +287,12 @@ func (c *cluster) clear() {
 		return f.peer != hostAddress && f.kind != frameEnd && f.kind != frameReset && f.kind != frameRefused
 	})
 	c.network = newNetwork()
+	for _, conn := range open {
+		_, peer := conn.ends(c.test)
+		c.reset(c.test, peer.node, conn.id)
+	}
 	for _, n := range removed {
 		n.program = control.Request{} // no event that is left starts it again
-		for _, id := range n.unanswered {
-			c.reset(c.test, n, id) // it ignores those of others
-		}
 		delete(c.byAddress, n.address)
 		c.free(n)
 	}

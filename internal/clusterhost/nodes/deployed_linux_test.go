@@ -20,7 +20,30 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 	if *deployedSeed == 0 {
 		t.Skip("compiles for minutes; .ci/run deployed runs it")
 	}
-	all := built(t, deployed, "")
+	forEachTest(t, deployed, func(t *testing.T, run Run, name string) {
+		result, err := run.Start(t.Context())
+		require.NoError(t, err)
+		require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
+			"go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^%s$' --for 10m",
+			result.Output, name)
+		if strings.HasPrefix(name, "TestChaos") || strings.HasPrefix(name, "TestTwelve") {
+			require.True(t, slices.ContainsFunc(result.Faults, func(f overlay.Fault) bool { return f.Effects > 0 }),
+				"no fault took effect: choose another seed")
+		}
+		t.Logf("%v of virtual time, %d processes, %d faults", result.Virtual, result.Nodes, len(result.Faults))
+	})
+}
+
+func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
+	if *deployedSeed == 0 {
+		t.Skip("compiles the standard library; .ci/run deployed runs it")
+	}
+	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { passes(t, run) })
+}
+
+// forEachTest calls f with a run of each test of a package, with faults and delays.
+func forEachTest(t *testing.T, folder string, f func(t *testing.T, run Run, name string)) {
+	all := built(t, folder, "")
 	listed, err := exec.CommandContext(t.Context(), all.Test.Binary, "-test.list", "^Test").Output()
 	require.NoError(t, err)
 	require.NotEmpty(t, listed)
@@ -30,16 +53,7 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 			run := all
 			run.Chooser, run.Test.Test = choice.NewSeeded(*deployedSeed), "^"+name+"$"
 			run.Test.DelaySeed, run.Test.Strategy = *deployedSeed, overlay.Strategy{Every: 1000, Ranked: 16}
-			result, err := run.Start(t.Context())
-			require.NoError(t, err)
-			require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
-				"go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^%s$' --for 10m",
-				result.Output, name)
-			if strings.HasPrefix(name, "TestChaos") || strings.HasPrefix(name, "TestTwelve") {
-				require.True(t, slices.ContainsFunc(result.Faults, func(f overlay.Fault) bool { return f.Effects > 0 }),
-					"no fault took effect: choose another seed")
-			}
-			t.Logf("%v of virtual time, %d processes, %d faults", result.Virtual, result.Nodes, len(result.Faults))
+			f(t, run, name)
 		})
 	}
 }

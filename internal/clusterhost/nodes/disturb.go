@@ -293,11 +293,11 @@ func (d *disturbance) cut(e *episode) func() {
 		return nil
 	}
 	e.fault.Text = "its connections break"
-	for _, id := range d.connsOf(n) {
-		peer := d.conns[id].peer(n)
-		delete(d.conns, id)
-		d.reset(n, peer, id)
-		d.reset(peer, n, id)
+	for _, conn := range slices.DeleteFunc(d.connsOf(n), (*connection).isHalfOpen) {
+		_, peer := conn.ends(n)
+		delete(d.conns, conn.id)
+		d.reset(n, peer.node, conn.id)
+		d.reset(peer.node, n, conn.id)
 		e.fault.Effects++
 	}
 	return nil

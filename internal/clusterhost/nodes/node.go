@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -42,8 +43,6 @@ type node struct {
 	skew    int64
 	slow    time.Duration // by which its frames take longer
 	frames  uint64        // that it has sent, and that were sent to it
-
-	unanswered []uint64 // connections with the test that it had when it lost its power
 
 	powerFault *overlay.Fault // the fault by which the power may fail
 	latestCut  *overlay.Fault // the one by which it has failed last
@@ -75,7 +74,7 @@ const firstPid = 5_000_000 // more than the machine has: a stray signal hits nob
 
 // add makes a node whose program does not run yet.
 func (c *cluster) add(n *node) error {
-	n.address, n.next = addressOf(n.name), never
+	n.address, n.next = shm.AddressOf(n.name), never
 	if other := c.byAddress[n.address]; other != nil {
 		return fmt.Errorf("the names %s and %s have the same address: choose another name", other.name, n.name)
 	}

@@ -81,6 +81,7 @@ func (c *cluster) setPartitions(partitions []*partition) {
 			c.release(from, to)
 		}
 	}
+	c.setAllTimers()
 }
 
 // release lets the frames of a wire arrive that were held by partitions that have ended, as when they are sent again.
@@ -98,6 +99,7 @@ func (c *cluster) release(from, to *node) {
 		}
 		f.at = max(f.at, w.latest, c.now+int64(restartDelay))
 		w.latest = f.at
+		c.delivered(to, f)
 		c.arrive(to, f)
 	}
 }

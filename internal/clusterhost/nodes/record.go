@@ -229,6 +229,10 @@ func (f frame) text() string {
 		return "close"
 	case frameReset:
 		return "reset"
+	case frameTimedOut:
+		return "timeout of the connection"
+	case frameUnreachable:
+		return fmt.Sprintf("port %d is unreachable", f.from)
 	case frameDatagram:
 		return fmt.Sprintf("datagram to port %d, %s", f.port, excerpt(f.data))
 	}

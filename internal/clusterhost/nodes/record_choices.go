@@ -49,6 +49,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	case question.Kind == choice.Delay:
 		by := (r.c.maximum - r.c.minimum) * time.Duration(answer) / (latencyLevels - 1)
 		return strings.Replace(label, ">", " → ", 1), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
+	case rest == "strict disk":
+		return subject, "its disk promises only what POSIX does"
 	case question.Kind == choice.Config:
 		return world, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
 	case strings.HasPrefix(rest, "disk/"):

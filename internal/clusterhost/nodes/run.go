@@ -12,6 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -28,15 +29,11 @@ type Run struct {
 	Strategy func(seed uint64) overlay.Strategy
 }
 
-// EndedByItself is in the output of a test that has failed because a node ended, between the name of the node and what
-// it has printed.
-const EndedByItself = " has ended by itself, "
-
 const (
-	epoch          = 1773224256 * int64(time.Second) // seededEpoch of package overlay
-	processTime    = 24 * time.Hour                  // a run ends by its own timeout
-	maxSilence     = 10 * time.Minute                // of virtual time in which a test waits for others only
-	defaultMinimum = 500 * time.Microsecond          // the latency of the network
+	epoch          = shm.Epoch
+	processTime    = 24 * time.Hour         // a run ends by its own timeout
+	maxSilence     = 10 * time.Minute       // of virtual time in which a test waits for others only
+	defaultMinimum = 500 * time.Microsecond // the latency of the network
 	defaultMaximum = time.Millisecond
 	latencyLevels  = 16
 )
@@ -116,16 +113,19 @@ func (c *cluster) passed() time.Duration { return time.Duration(c.now - epoch) }
 
 // event is an action of the host: a fault, or what a test has asked for.
 type event struct {
-	at int64
-	do func()
+	at     int64
+	do     func()
+	socket *socket // whose timeout it is, or nil
 }
 
 // after calls do when some time has passed, and no node runs.
 func (c *cluster) after(d time.Duration, do func()) { c.at(c.now+int64(d), do) }
 
-func (c *cluster) at(t int64, do func()) {
-	i, _ := slices.BinarySearchFunc(c.later, t+1, func(e event, t int64) int { return cmp.Compare(e.at, t) })
-	c.later = slices.Insert(c.later, i, event{t, do})
+func (c *cluster) at(t int64, do func()) { c.plan(event{at: t, do: do}) }
+
+func (c *cluster) plan(e event) {
+	i, _ := slices.BinarySearchFunc(c.later, e.at+1, func(e event, t int64) int { return cmp.Compare(e.at, t) })
+	c.later = slices.Insert(c.later, i, e)
 }
 
 // play runs the nodes until the test ends, or the run.
@@ -144,7 +144,7 @@ func (c *cluster) play() {
 			c.doNextEvent()
 			continue
 		}
-		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) {
+		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) && !c.awaitsTimeout(c.test) {
 			c.test.process.memory.set(fieldStuck, 1) // it finds that it waits for ever
 			c.grant(c.test, c.now)
 			c.await(c.test)
@@ -228,7 +228,7 @@ func (c *cluster) result() (overlay.Result, error) {
 	all := overlay.Result{
 		Passed: test.Passed && !c.timedOut && c.failed == nil, TimedOut: c.timedOut,
 		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
-		Nodes: len(c.results), Assertions: c.asserted,
+		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(c.results), Assertions: c.asserted,
 	}
 	for _, fault := range c.faults {
 		all.Faults = append(all.Faults, *fault)

@@ -3,45 +3,75 @@
 package net
 
 import (
+	"cmp"
 	shm "internal/goos"
 	"internal/poll"
 	"net/netip"
 	"os"
 	"syscall"
+	"time"
 )
 
-// receive takes a datagram.
+// receive takes a datagram, and drops what does not fit.
 func (s *memorySocket) receive(p []byte) (int, Addr, error) {
+	datagram, err := s.nextDatagram()
+	return copy(p, datagram.data), datagram.from, err
+}
+
+func (s *memorySocket) nextDatagram() (none memoryDatagram, err error) {
 	q := s.in
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for ; ; q.changed.Wait() {
 		switch {
-		case q.readerClosed:
-			return 0, nil, poll.ErrNetClosing
+		case s.closed:
+			return none, poll.ErrNetClosing
 		case q.readDeadline.passed:
-			return 0, nil, poll.ErrDeadlineExceeded
+			return none, poll.ErrDeadlineExceeded
 		case q.refused:
 			q.refused = false
-			return 0, nil, os.NewSyscallError("read", syscall.ECONNREFUSED)
+			return none, os.NewSyscallError("read", syscall.ECONNREFUSED)
 		case len(q.datagrams) > 0:
 			first := q.datagrams[0]
 			q.datagrams = q.datagrams[1:]
-			return copy(p, first.data), first.from, nil
+			return first, nil
 		}
 	}
 }
 
-func (fd *netFD) memoryReceive(p []byte) (int, netip.AddrPort, error) {
-	n, from, err := fd.memory.receive(p)
+func (fd *netFD) memoryReceive(p []byte) (n, flags int, from netip.AddrPort, err error) {
+	datagram, err := fd.memory.nextDatagram()
 	if err != nil {
-		return 0, netip.AddrPort{}, err
+		return 0, 0, from, err
 	}
-	address := from.(*UDPAddr).AddrPort()
+	if len(datagram.data) > len(p) {
+		flags = syscall.MSG_TRUNC
+	}
+	from = datagram.from.(*UDPAddr).AddrPort()
+	address := from.Addr().Unmap()
 	if local := fd.laddr.(*UDPAddr); len(local.IP) == IPv6len && local.IP.To4() == nil {
-		return n, netip.AddrPortFrom(netip.AddrFrom16(address.Addr().As16()), address.Port()), nil
+		address = netip.AddrFrom16(address.As16())
 	}
-	return n, netip.AddrPortFrom(address.Addr().Unmap(), address.Port()), nil
+	return copy(p, datagram.data), flags, netip.AddrPortFrom(address, from.Port()), nil
+}
+
+// sendError returns why a datagram socket cannot send, or nil.
+func (s *memorySocket) sendError() error {
+	if s.isClosed() {
+		return poll.ErrNetClosing
+	}
+	if deadline := s.getOptions().sendDeadline; !deadline.IsZero() && time.Until(deadline) <= 0 {
+		return poll.ErrDeadlineExceeded
+	}
+	return nil
+}
+
+// refuse notes that a datagram of a connected socket had no receiver. Its next read or write fails.
+func (q *memoryQueue) refuse() {
+	q.mu.Lock()
+	q.refused = true
+	q.mu.Unlock()
+	q.changed.Broadcast()
 }
 
 // memorySend sends a datagram to an address, or to the one that the socket is connected to. It is lost if nobody has
@@ -52,35 +82,37 @@ func (fd *netFD) memorySend(data []byte, to *UDPAddr) (int, error) {
 		to, _ = fd.raddr.(*UDPAddr)
 	}
 	fd.memory.in.mu.Lock()
-	closed := fd.memory.in.readerClosed
+	err, refused := fd.memory.sendError(), fd.memory.in.refused
+	fd.memory.in.refused = refused && err != nil
 	fd.memory.in.mu.Unlock()
 	switch {
-	case closed:
-		return 0, poll.ErrNetClosing
+	case err != nil:
+		return 0, err
+	case refused:
+		return 0, os.NewSyscallError("write", syscall.ECONNREFUSED)
 	case to == nil:
 		return 0, os.NewSyscallError("sendto", syscall.EDESTADDRREQ)
 	case len(data) > memoryMaxDatagram:
 		return 0, os.NewSyscallError("sendto", syscall.EMSGSIZE)
 	case nodeIsOther(to.IP):
-		from := uint64(fd.laddr.(*UDPAddr).Port)
-		seededSend(&shm.Frame{
-			Kind: shm.FrameDatagram, Peer: nodeAddress(to.IP), Port: uint64(to.Port), From: from,
-		}, data)
+		f := shm.Frame{
+			Kind: shm.FrameDatagram, Peer: nodeAddress(to.IP), Port: uint64(to.Port), From: uint64(fd.laddr.(*UDPAddr).Port),
+		}
+		if connected {
+			f.Conn = shm.Connected
+		}
+		seededSend(&f, data)
 		memorySent()
 		return len(data), nil
 	case !memoryLocal(to.IP):
 		return 0, memoryRefuse("udp", to.String(), syscall.ENETUNREACH)
 	}
 	memoryNetwork.Lock()
-	receiver := memoryFind("udp", to.IP, to.Port)
+	receiver := memoryFind("udp", to.IP, to.Port, fd.laddr.(*UDPAddr).Port)
 	memoryNetwork.Unlock()
 	if receiver == nil {
 		if connected {
-			q := fd.memory.in
-			q.mu.Lock()
-			q.refused = true
-			q.mu.Unlock()
-			q.changed.Broadcast()
+			fd.memory.in.refuse()
 		}
 		return len(data), nil
 	}
@@ -112,10 +144,15 @@ func (q *memoryQueue) deliver(data []byte, from Addr) {
 }
 
 // memoryPacketConn opens a datagram socket, connected if remote is not nil.
-func memoryPacketConn(network string, local, remote *UDPAddr) (fd *netFD, err error, ok bool) {
+func memoryPacketConn(network string, local, remote *UDPAddr, setup memorySetup) (fd *netFD, err error, ok bool) {
 	address := UDPAddr{}
 	if local != nil {
 		address = *local
+	}
+	named := cmp.Or(remote, &address)
+	options, err := setup.options(network, named.IP, named)
+	if err != nil {
+		return nil, err, true
 	}
 	other := remote != nil && nodeIsOther(remote.IP)
 	if remote != nil && !other && !memoryLocal(remote.IP) {
@@ -126,7 +163,7 @@ func memoryPacketConn(network string, local, remote *UDPAddr) (fd *netFD, err er
 		return nil, err, ok
 	}
 	defer memoryNetwork.Unlock()
-	if remote != nil && memoryFind("udp", remote.IP, remote.Port) == nil && memoryOther("udp", remote.IP, remote.Port) {
+	if remote != nil && memoryOther("udp", remote.Port) {
 		if seededAllowsOutside() {
 			return nil, nil, false
 		}
@@ -142,15 +179,11 @@ func memoryPacketConn(network string, local, remote *UDPAddr) (fd *netFD, err er
 	case address.IP == nil:
 		address.IP = IPv6unspecified
 	}
-	key, err := memoryBind("udp", address.IP, &address.Port)
-	if err != nil {
-		return nil, err, true
-	}
 	var peer Addr
 	if remote != nil {
 		peer = remote
 	}
-	fd = newMemoryFD(syscall.SOCK_DGRAM, network, &address, peer, &memorySocket{in: newMemoryQueue(), key: key})
-	memoryNetwork.bound[key] = fd
-	return fd, nil, true
+	fd = newMemoryFD(syscall.SOCK_DGRAM, network, &address, peer, &memorySocket{in: newMemoryQueue()})
+	fd.memory.options = options
+	return fd, memoryBind(fd, &address.Port), true
 }

@@ -22,6 +22,9 @@ func seededSend(f *shm.Frame, data []byte)
 //go:linkname seededAddress runtime.seededAddress
 func seededAddress() uint32
 
+//go:linkname seededHostname runtime.seededHostname
+func seededHostname() string
+
 //go:linkname seededPid runtime.seededPid
 func seededPid() int
 
@@ -85,21 +88,44 @@ func nodeLookup(name string) IP {
 	if n := len(name); n > 0 && name[n-1] == '.' {
 		name = name[:n-1]
 	}
-	if seededAddress() == 0 || name == "" || len(name) > 63 || memoryIsLocalhost(name) {
+	if seededAddress() == 0 || memoryIsLocalhost(name) || !shm.IsNodeName(name) && name != shm.HostName {
 		return nil
 	}
-	letters := false
-	for _, c := range []byte(name) {
-		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
-		if !letter && c != '-' && c != '_' && (c < '0' || c > '9') && name != shm.HostName {
-			return nil
-		}
-		letters = letters || letter
-	}
-	if !letters {
-		return nil
-	}
+	nodeRemember(name)
 	return nodeIP(shm.AddressOf(name))
+}
+
+// nodeNames has the names of the machines that this one has looked up, or that have connected to it. It has no lock,
+// which would be a point of the schedule: only one goroutine runs at a time.
+var nodeNames []nodeName
+
+type nodeName struct {
+	address uint64
+	name    string
+}
+
+const nodeMaxNames = 4096
+
+//go:norace
+func nodeRemember(name string) {
+	if address := shm.AddressOf(name); len(nodeNames) < nodeMaxNames && nodeNameOf(address) == "" {
+		nodeNames = append(nodeNames, nodeName{address, name})
+	}
+}
+
+// nodeNameOf returns the name of the machine with an address, or nothing if it is not known here.
+//
+//go:norace
+func nodeNameOf(address uint64) string {
+	if address == uint64(seededAddress()) {
+		return seededHostname()
+	}
+	for _, known := range nodeNames {
+		if known.address == address {
+			return known.name
+		}
+	}
+	return ""
 }
 
 func (c *nodeConnection) send(kind, port uint64, data []byte) {
@@ -123,11 +149,12 @@ func (c *nodeConnection) forget() {
 
 // nodeDeliver receives a frame from another node.
 func nodeDeliver(f *shm.Frame, data []byte) {
-	if f.Kind == shm.FrameDial {
+	switch f.Kind {
+	case shm.FrameDial:
+		nodeRemember(string(data))
 		nodeAccept(f)
 		return
-	}
-	if f.Kind == shm.FrameDatagram {
+	case shm.FrameDatagram, shm.FrameUnreachable:
 		nodeReceive(f, data)
 		return
 	}
@@ -148,8 +175,8 @@ func nodeDeliver(f *shm.Frame, data []byte) {
 		c.out.sent -= int(f.Port)
 		c.out.mu.Unlock()
 		c.out.changed.Broadcast()
-	case shm.FrameReset:
-		c.reset()
+	case shm.FrameReset, shm.FrameTimedOut:
+		c.reset(f.Kind == shm.FrameTimedOut)
 	default:
 		c.receive(f.Kind, data)
 	}
@@ -163,6 +190,9 @@ func (c *nodeConnection) receive(kind uint64, data []byte) {
 	if kind == shm.FrameEnd {
 		q.writerClosed = true
 	} else if !closed {
+		if len(q.data) == 0 {
+			c.send(shm.FrameUnread, 1, nil)
+		}
 		q.data = append(q.data, data...)
 	}
 	q.mu.Unlock()
@@ -173,10 +203,10 @@ func (c *nodeConnection) receive(kind uint64, data []byte) {
 }
 
 // reset ends the connection by an error.
-func (c *nodeConnection) reset() {
+func (c *nodeConnection) reset(timedOut bool) {
 	c.forget()
 	c.in.mu.Lock()
-	c.in.reset = !c.in.writerClosed
+	c.in.reset, c.in.timedOut = !c.in.writerClosed, timedOut
 	c.in.writerClosed = true
 	c.in.mu.Unlock()
 	c.out.mu.Lock()
@@ -194,7 +224,7 @@ func (c *nodeConnection) reset() {
 func nodeAccept(f *shm.Frame) {
 	own := nodeIP(uint64(seededAddress()))
 	memoryNetwork.Lock()
-	listener := memoryFind("tcp", own, int(f.Port))
+	listener := memoryFind("tcp", own, int(f.Port), int(f.From))
 	memoryNetwork.Unlock()
 	if listener == nil {
 		seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: f.Conn, Peer: f.Peer}, nil)
@@ -203,7 +233,7 @@ func nodeAccept(f *shm.Frame) {
 	c := newNodeConnection(f.Conn, f.Peer)
 	server, client := &TCPAddr{IP: own, Port: int(f.Port)}, &TCPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}
 	accepted := newMemoryFD(syscall.SOCK_STREAM, "tcp", server, client, &memorySocket{in: c.in, out: c.out})
-	listener.memory.in.connect(accepted)
+	listener.memory.connect(accepted)
 	c.send(shm.FrameAccepted, 0, nil)
 }
 
@@ -215,8 +245,7 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 	}
 	if client.Port == 0 {
 		memoryNetwork.Lock()
-		memoryNetwork.port++
-		client.Port = memoryNetwork.port
+		client.Port = memoryNextPort()
 		memoryNetwork.Unlock()
 	}
 	nodeConnections.Lock()
@@ -245,13 +274,19 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 	return nil, os.NewSyscallError("connect", reason)
 }
 
-// nodeReceive takes a datagram. Nobody learns that it has no receiver.
+// nodeReceive takes a datagram, or the reply that one had no receiver.
 func nodeReceive(f *shm.Frame, data []byte) {
 	memoryNetwork.Lock()
-	receiver := memoryFind("udp", nodeIP(uint64(seededAddress())), int(f.Port))
+	receiver := memoryFind("udp", nodeIP(uint64(seededAddress())), int(f.Port), int(f.From))
 	memoryNetwork.Unlock()
-	if from := (&UDPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}); receiver != nil && receiver.memoryHears(from) {
+	from := &UDPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}
+	switch hears := receiver != nil && receiver.memoryHears(from); {
+	case hears && f.Kind == shm.FrameDatagram:
 		receiver.memory.in.deliver(data, from)
+	case hears && receiver.isConnected:
+		receiver.memory.in.refuse()
+	case f.Conn == shm.Connected:
+		seededSend(&shm.Frame{Kind: shm.FrameUnreachable, Peer: f.Peer, Port: f.From, From: f.Port}, nil)
 	}
 }
 

@@ -91,7 +91,9 @@ func (fd *netFD) memoryControl(f func(uintptr)) (err error) {
 		_, _, err := syscall.Recvfrom(s.real.socket, first[:], syscall.MSG_PEEK)
 		visible = err != syscall.EAGAIN
 	}
-	f(uintptr(s.real.socket))
+	options := s.getOptions()
+	options.exchange(s.real.socket, fd.sotype == syscall.SOCK_STREAM && !s.unix, func() { f(uintptr(s.real.socket)) })
+	s.setOptions(func(o *memoryOptions) { o.Timeouts = options.Timeouts })
 	if waiting && len(memoryDrain(s.real.socket)) == 0 { // f has read it
 		s.in.mu.Lock()
 		s.in.data = s.in.data[min(1, len(s.in.data)):]
@@ -128,7 +130,7 @@ func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 	q := fd.memory.in
 	for {
 		q.mu.Lock()
-		closed, passed, ended, data := q.readerClosed, q.readDeadline.passed, q.writerClosed, q.data
+		closed, passed, ended, data := fd.memory.closed, q.readDeadline.passed, q.writerClosed || q.readerShut, q.data
 		q.data = nil
 		q.mu.Unlock()
 		if closed {
@@ -158,7 +160,7 @@ func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 			return nil
 		}
 		q.mu.Lock()
-		for len(q.data) <= len(data) && !q.readerClosed && !q.writerClosed && !q.readDeadline.passed {
+		for len(q.data) <= len(data) && !q.readerClosed && !q.readerShut && !q.writerClosed && !q.readDeadline.passed {
 			q.changed.Wait()
 		}
 		q.mu.Unlock()
@@ -181,10 +183,13 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 	q := fd.memory.out
 	for {
 		q.mu.Lock()
+		for q.writing {
+			q.awaitTurn()
+		}
 		for q.room() <= 0 && !q.readerClosed && !q.writerClosed && !q.writeDeadline.passed {
 			q.changed.Wait()
 		}
-		closed, passed, gone := q.writerClosed, q.writeDeadline.passed, q.readerClosed
+		closed, passed, gone := fd.memory.isClosed(), q.writeDeadline.passed, q.readerClosed || q.writerClosed
 		q.mu.Unlock()
 		if closed {
 			return poll.ErrNetClosing

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"sync"
-	"syscall"
 	"time"
 	_ "unsafe"
 )
@@ -44,25 +43,39 @@ type memorySocket struct {
 	closed bool
 	abort  bool        // SetLinger(0): the peer is not to get an orderly end
 	real   *memoryReal // for system calls of the program; nil until there is one
+
+	options memoryOptions
 }
+
+// isClosed reports whether Close has begun. From then on every call fails, as with a real socket, though Close has
+// several points. It takes no lock, which would be another point: only one goroutine runs at a time.
+//
+//go:norace
+func (s *memorySocket) isClosed() bool { return s.closed }
 
 // memoryQueue is what waits to be read: bytes, connections to accept, or datagrams.
 type memoryQueue struct {
-	mu            sync.Mutex
-	changed       sync.Cond
-	data          []byte
-	connections   []*netFD
-	datagrams     []memoryDatagram
-	writerClosed  bool
-	reset         bool // the reader has not yet been notified that the writer has ended the connection by an error
-	readerClosed  bool
-	answered      bool            // the writer was notified that the reader is closed
-	refused       bool            // a datagram had no receiver
-	node          *nodeConnection // of a connection to another node; nil for others
-	sent          int             // bytes that the other node has not read, as far as it has said
-	taken         int             // bytes that were read here, which it does not know of
-	readDeadline  memoryDeadline
-	writeDeadline memoryDeadline
+	mu             sync.Mutex
+	changed        sync.Cond
+	data           []byte
+	connections    []*netFD
+	datagrams      []memoryDatagram
+	writerClosed   bool
+	reset          bool // the reader has not yet been notified that the writer has ended the connection by an error
+	readerClosed   bool
+	readerShut     bool // by CloseRead: it reads what arrives, and does not wait for more
+	writing        bool // a write has begun and is not finished: see memoryTurn
+	waitingWriters int
+	copies         int             // further listeners that accept these connections: see memoryFileListener
+	buffers        [2]int          // of the writer and the reader, in bytes, if they are set
+	answered       bool            // the writer was notified that the reader is closed
+	timedOut       bool            // the error is not that of a reset
+	refused        bool            // a datagram had no receiver
+	node           *nodeConnection // of a connection to another node; nil for others
+	sent           int             // bytes that the other node has not read, as far as it has said
+	taken          int             // bytes that were read here, which it does not know of
+	readDeadline   memoryDeadline
+	writeDeadline  memoryDeadline
 }
 
 type memoryDatagram struct {
@@ -110,17 +123,45 @@ func (q *memoryQueue) setDeadline(d *memoryDeadline, t time.Time) error {
 }
 
 func (s *memorySocket) setReadDeadline(t time.Time) error {
+	if s.isClosed() {
+		return poll.ErrNetClosing
+	}
 	return s.in.setDeadline(&s.in.readDeadline, t)
 }
 
 func (s *memorySocket) setWriteDeadline(t time.Time) error {
-	if s.out == nil {
-		return nil
+	if s.isClosed() || s.out == nil {
+		return s.setOptions(func(o *memoryOptions) { o.sendDeadline = t })
 	}
 	return s.out.setDeadline(&s.out.writeDeadline, t)
 }
 
-func (s *memorySocket) closeRead() error {
+// shutRead is CloseRead. The peer of a TCP connection does not notice it.
+func (s *memorySocket) shutRead() error {
+	if s.isClosed() {
+		return poll.ErrNetClosing
+	}
+	q := s.in
+	q.mu.Lock()
+	q.readerShut = true
+	if s.unix {
+		q.readerClosed, q.answered = true, true
+	}
+	q.mu.Unlock()
+	q.changed.Broadcast()
+	return nil
+}
+
+// shutWrite is CloseWrite.
+func (s *memorySocket) shutWrite() error {
+	if s.isClosed() {
+		return poll.ErrNetClosing
+	}
+	s.closeWrite()
+	return nil
+}
+
+func (s *memorySocket) closeRead() {
 	q := s.in
 	q.mu.Lock()
 	waiting := q.connections
@@ -134,12 +175,11 @@ func (s *memorySocket) closeRead() error {
 		fd.memory.reset()
 		fd.memory.close()
 	}
-	return nil
 }
 
-func (s *memorySocket) closeWrite() error {
+func (s *memorySocket) closeWrite() {
 	if s.out == nil {
-		return nil
+		return
 	}
 	q := s.out
 	q.mu.Lock()
@@ -153,7 +193,6 @@ func (s *memorySocket) closeWrite() error {
 		q.node.send(shm.FrameEnd, 0, nil)
 	}
 	q.changed.Broadcast()
-	return nil
 }
 
 // reset makes the peer's next call fail, after it has read what was sent. A peer that knows the end already reads it
@@ -177,6 +216,10 @@ func (s *memorySocket) reset() {
 func (s *memorySocket) close() error {
 	s.in.mu.Lock()
 	closed, unread := s.closed, len(s.in.data) > 0
+	shared := !closed && s.in.copies > 0
+	if shared {
+		s.in.copies--
+	}
 	s.closed = true
 	s.in.answered = s.in.answered || s.unix
 	s.in.mu.Unlock()
@@ -186,15 +229,17 @@ func (s *memorySocket) close() error {
 	if s.out != nil && (unread || s.abort) {
 		s.reset()
 	}
-	s.closeRead()
+	if shared {
+		s.in.changed.Broadcast()
+	} else {
+		s.closeRead()
+	}
 	s.closeWrite()
 	if s.in.node != nil {
 		s.in.node.forget()
 	}
 	memoryNetwork.Lock()
-	if fd := memoryNetwork.bound[s.key]; fd != nil && fd.memory == s {
-		memoryNetwork.bound[s.key] = nil
-	}
+	memoryUnbind(s)
 	memoryNetwork.Unlock()
 	s.real.close()
 	return nil
@@ -202,6 +247,9 @@ func (s *memorySocket) close() error {
 
 // setLinger makes close end a connection by an error if sec is 0.
 func (s *memorySocket) setLinger(sec int) error {
+	if s.isClosed() {
+		return poll.ErrNetClosing
+	}
 	s.abort = sec == 0 && !s.unix
 	return nil
 }
@@ -216,7 +264,7 @@ func (s *memorySocket) read(p []byte) (int, error) {
 	defer q.mu.Unlock()
 	for ; ; q.changed.Wait() {
 		switch {
-		case q.readerClosed:
+		case s.closed:
 			return 0, poll.ErrNetClosing
 		case q.readDeadline.passed:
 			return 0, poll.ErrDeadlineExceeded
@@ -230,42 +278,11 @@ func (s *memorySocket) read(p []byte) (int, error) {
 			return n, nil
 		case q.reset:
 			q.reset = false
-			return 0, os.NewSyscallError(readSyscallName, syscall.ECONNRESET)
-		case q.writerClosed:
+			return 0, os.NewSyscallError(readSyscallName, q.resetError())
+		case q.writerClosed || q.readerShut:
 			return 0, io.EOF
 		}
 	}
-}
-
-// memorySent is called when data was sent. In a system call, other goroutines are likelier to run than at a lock, so
-// its return is several points.
-func memorySent() {
-	for range memorySentPoints {
-		seededPoint()
-	}
-}
-
-func (fd *netFD) memoryWrite(p []byte) (int, error) {
-	if _, unix := fd.laddr.(*UnixAddr); unix && fd.memory.out == nil {
-		return fd.memorySendUnix(p, nil)
-	}
-	if fd.memory.out == nil {
-		return fd.memorySend(p, nil)
-	}
-	n, err := fd.memory.out.write(p)
-	if err == syscall.EPIPE && !fd.memory.unix && fd.memory.in.takeReset() {
-		err = syscall.ECONNRESET
-	}
-	memorySent()
-	return n, wrapSyscallError(writeSyscallName, err)
-}
-
-// takeReset reports whether the peer has ended the connection by an error that no call has returned yet.
-func (q *memoryQueue) takeReset() (reset bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	reset, q.reset = q.reset, false
-	return reset
 }
 
 // took notes that the program has read n bytes. Another node learns of it after some. The queue is locked.
@@ -273,51 +290,13 @@ func (q *memoryQueue) took(n int) {
 	if q.node == nil {
 		return
 	}
+	if n > 0 && len(q.data) == 0 {
+		q.node.send(shm.FrameUnread, 0, nil)
+	}
 	q.taken += n
 	if q.taken >= memoryBuffer/4 {
 		q.node.send(shm.FrameTaken, uint64(q.taken), nil)
 		q.taken = 0
-	}
-}
-
-// room returns how many bytes can be written. The queue is locked.
-func (q *memoryQueue) room() int { return memoryBuffer - len(q.data) - q.sent }
-
-// add adds written bytes to those that wait to be read, here or at another node. The queue is locked.
-func (q *memoryQueue) add(p []byte) {
-	if q.node == nil {
-		q.data = append(q.data, p...)
-		return
-	}
-	q.sent += len(p)
-	q.node.send(shm.FrameData, 0, p)
-}
-
-func (q *memoryQueue) write(p []byte) (n int, err error) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for {
-		room := q.room()
-		switch {
-		case q.writerClosed:
-			return n, poll.ErrNetClosing
-		case q.writeDeadline.passed:
-			return n, poll.ErrDeadlineExceeded
-		case q.readerClosed && q.answered:
-			return n, syscall.EPIPE
-		case q.readerClosed: // as with a real connection, the first write after the peer is gone succeeds
-			q.answered = true
-			return n + len(p), nil
-		case len(p) == 0:
-			return n, nil
-		case room > 0:
-			part := min(room, len(p))
-			q.add(p[:part])
-			p, n = p[part:], n+part
-			q.changed.Broadcast()
-		default:
-			q.changed.Wait()
-		}
 	}
 }
 
@@ -327,7 +306,7 @@ func (s *memorySocket) accept() (*netFD, error) {
 	defer q.mu.Unlock()
 	for ; ; q.changed.Wait() {
 		switch {
-		case q.readerClosed:
+		case s.closed:
 			return nil, poll.ErrNetClosing
 		case q.readDeadline.passed:
 			return nil, poll.ErrDeadlineExceeded

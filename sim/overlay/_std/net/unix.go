@@ -46,11 +46,11 @@ func memoryBindUnix(network string, local *UnixAddr, fd *netFD) error {
 	if err != nil {
 		return os.NewSyscallError("bind", err)
 	}
-	if local.Name[0] == '@' && memoryNetwork.bound[key] != nil {
+	if local.Name[0] == '@' && len(memoryBound(key)) > 0 {
 		return os.NewSyscallError("bind", syscall.EADDRINUSE)
 	}
 	fd.memory.key = key
-	memoryNetwork.bound[key] = fd
+	memoryNetwork.bound[key] = []*netFD{fd}
 	return nil
 }
 
@@ -81,10 +81,10 @@ func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
 	}
 	memoryNetwork.Lock()
 	defer memoryNetwork.Unlock()
-	fd, known := memoryNetwork.bound[key]
-	switch {
-	case fd != nil && fd.net == network:
-		return fd, nil, true
+	_, known := memoryNetwork.bound[key]
+	switch open := memoryBound(key); {
+	case len(open) > 0 && open[0].net == network:
+		return open[0], nil, true
 	case known || name == "" || name[0] == '@':
 		return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED), true
 	case seededAllowsOutside():
@@ -130,6 +130,9 @@ func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr
 func (fd *netFD) memorySendUnix(data []byte, to *UnixAddr) (int, error) {
 	if fd.memory.out != nil {
 		return fd.memoryWrite(data)
+	}
+	if err := fd.memory.sendError(); err != nil {
+		return 0, err
 	}
 	if to == nil {
 		to, _ = fd.raddr.(*UnixAddr)
