@@ -26,7 +26,7 @@ type Config struct {
 	// without a Limit fails earlier if no workload task gets anywhere (KeyStuck): for an hour of virtual time and a
 	// million steps none begins, ends, is notified or receives a message, and nothing is still to come that was
 	// planned long ago, such as the end of a fault, of a long Sleep or of a timeout, or what World.After does. A client
-	// that is answered, but never served, is not recognized: for such tests set Limit to a little more than a run
+	// that gets replies, but is never served, is not recognized: for such tests set Limit to a little more than a run
 	// takes.
 	Limit time.Duration
 	// StepLimit is the longest time that one step may take on the real clock before the World is given up; 0

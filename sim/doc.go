@@ -17,7 +17,7 @@
 //	trace     the events of a run, hashed as they happen: the hash identifies the run
 //
 // Time is virtual: it jumps to the next scheduled event. A task that becomes ready may be late (a stall, as
-// on a slow processor). Among the tasks that are ready at the same time, the order is decided by drawn ranks,
+// on a slow CPU). Among the tasks that are ready at the same time, the order is decided by drawn ranks,
 // or by the chooser's Picker if it has one. If every answer is 0, the run has no faults: tasks run first
 // come, first served, nothing is late, and nothing is lost.
 //

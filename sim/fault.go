@@ -17,7 +17,7 @@ const (
 	FaultPartitionPartial                  // nothing passes between two nodes; both reach the others
 	FaultLoss                              // links lose 2 to 60 % of their datagrams
 	FaultDuplicate                         // links send 5 to 60 % of their datagrams twice
-	FaultReorder                           // links hold 5 to 60 % of their datagrams back, for up to 500 ms
+	FaultReorder                           // links delay 5 to 60 % of their datagrams, by up to 500 ms
 	FaultSlowLink                          // links have a long tail of latency, its median 1 to 100 ms
 	FaultNarrowLink                        // links carry no more than 1 MB/s to 10 kB/s
 	FaultHold                              // arrivals at the end of links are held, and released at the end
@@ -32,7 +32,7 @@ const (
 	FaultWallSkew                          // a node's wall clock is off by 10 ms to 30 s, either way
 	FaultWallDrift                         // a wall clock runs 50 ppm to 5 % too fast or slow, and keeps the error
 	FaultWallJump                          // a wall clock jumps by 100 ms to 5 min, either way, and stays there
-	FaultSteadyDrift                       // a node's steady clock runs 0.05 to 4.5 % too fast or slow
+	FaultSteadyDrift                       // a node's monotonic clock runs 0.05 to 4.5 % too fast or slow
 	FaultCore                              // at the end all of its nodes but a core are lost for good
 	FaultSlowDisk                          // calls of a node's disk take longer, half of them by 1 ms to 1 s
 	FaultFullDisk                          // no file of a node's disk can grow

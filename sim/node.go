@@ -178,7 +178,7 @@ func (n *Node) holdTask(t *task) {
 	n.ready = append(n.ready, t)
 }
 
-// Slow sets whether the node's processor is slow (Config.SlowStalls) or normal (Config.Stalls).
+// Slow sets whether the node's CPU is slow (Config.SlowStalls) or normal (Config.Stalls).
 func (n *Node) Slow(slow bool) {
 	config := &n.world.config
 	weights := &config.Stalls
@@ -222,7 +222,7 @@ func (n *Node) DriftWall(ppm int64) {
 	n.clockChanged("wall clock fast by %d ppm", ppm)
 }
 
-// DriftSteady makes the node's steady clock fast by ppm parts per million; slow if negative. The clock never jumps.
+// DriftSteady makes the node's monotonic clock fast by ppm parts per million; slow if negative. The clock never jumps.
 func (n *Node) DriftSteady(ppm int64) {
 	ppm = min(max(ppm, -MaxDrift), MaxDrift)
 	n.steady = ppm

@@ -26,13 +26,13 @@ const pollInterval = 50 * time.Millisecond
 func passed() time.Duration { return time.Since(time.Unix(0, control.Epoch)) }
 
 // NewHistory returns an empty history for the operations of clients, with the times of the run. Leave an operation open
-// if its request fails without a definite answer: it may have taken effect.
+// if its request fails without a definite response: it may have taken effect.
 func (c *Cluster) NewHistory() *check.History {
 	return check.NewHistory(func() (uint64, time.Duration) { return 0, passed().Round(time.Microsecond) })
 }
 
-// Linearizable fails the test under a name, and ends it, if no order of the operations explains their answers. The
-// report has the first answer that is wrong, and the operations that contradict it. Package sim/check/model has models.
+// Linearizable fails the test under a name, and ends it, if no order of the operations explains their responses. The
+// report has the first wrong response, and the operations that contradict it. Package sim/check/model has models.
 //
 // An open operation counts only where a response depends on it. The check has a budget of about four million steps of
 // the model. A history that needs more is undecided, which is no failure: the search counts these runs under "reached",
@@ -59,7 +59,7 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 }
 
 // Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails
-// the test under the name. holds may ask nodes, and must allow for those that do not answer.
+// the test under the name. holds may ask nodes, and must allow for those that do not respond.
 func (c *Cluster) Always(name string, holds func() error) {
 	ended := make(chan struct{})
 	c.t.Cleanup(func() { <-ended })

@@ -21,7 +21,7 @@ const never = math.MaxInt64
 // Account explains a history. It refers to operations by their index in the history.
 type Account struct {
 	Parts []Part
-	// Denied lists operations that took effect although their clients got the answer that they did not happen. Each
+	// Denied lists operations that took effect although their clients got the response that they did not happen. Each
 	// is a contradiction by itself.
 	Denied []int
 }
@@ -40,14 +40,14 @@ type Part struct {
 	Broken *Contradiction // why Order is not whole; nil if it is, or if the maximum number of trials was reached
 }
 
-// Contradiction is an answer that no order explains.
+// Contradiction is a response that no order explains.
 type Contradiction struct {
-	Operation int   // the operation with that answer
+	Operation int   // the operation with that response
 	With      []int // operations that cannot all be true, in the order called; includes Operation
-	// Right holds answers, as text, that an order would explain. Candidates are the answers of other operations
+	// Right holds responses, as text, that an order would explain. Candidates are the responses of other operations
 	// and the values in their inputs.
 	Right []string
-	// States holds the states, as described by the model, that the object may have had when the answer was
+	// States holds the states, as described by the model, that the object may have had when the response was
 	// given.
 	States []string
 }
@@ -92,7 +92,7 @@ type operation struct {
 	input, output any
 	call, end     int64
 	effect        int64 // 0: not observed
-	lost          bool  // it has no answer
+	lost          bool  // it has no response
 	optional      bool  // it may be left out of the order
 }
 

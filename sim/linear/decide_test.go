@@ -30,7 +30,8 @@ func objects() map[string]object {
 		register.outputs = append(register.outputs, v)
 		queue.inputs = append(queue.inputs, model.Enqueue[int]{Value: v}, model.Dequeue{})
 		queue.outputs = append(queue.outputs, model.Some(v))
-		set.inputs = append(set.inputs, model.Add[int]{Value: v}, model.Remove[int]{Value: v}, model.Contains[int]{Value: v})
+		set.inputs = append(set.inputs,
+			model.Add[int]{Value: v}, model.Remove[int]{Value: v}, model.Contains[int]{Value: v})
 	}
 	set.model.Partition = nil // all values are one: drawHistory has one state
 	return map[string]object{"register": register, "queue": queue, "set": set}
@@ -81,7 +82,9 @@ func TestDecideAgreesWithPorcupine(t *testing.T) {
 }
 
 func TestPendingWritesDoNotMultiplyTheWork(t *testing.T) {
-	for last, want := range map[int]check.Judgement{2: check.Illegal, 150: check.Illegal, 199: check.Ok, 101: check.Ok} {
+	for last, want := range map[int]check.Judgement{
+		2: check.Illegal, 150: check.Illegal, 199: check.Ok, 101: check.Ok,
+	} {
 		h := check.NewHistory(nil)
 		h.Call(0, model.Write[int]{Value: 2}).Return(nil)
 		for i := range 100 {

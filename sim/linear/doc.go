@@ -1,15 +1,15 @@
-// Package linear explains a judged history. It finds an order of the operations that explains the answers of
-// all clients. If there is none, it finds the first answer that no order explains, and a few operations that
+// Package linear explains a judged history. It finds an order of the operations that explains the responses of
+// all clients. If there is none, it finds the first response that no order explains, and a few operations that
 // contradict it.
 //
 //	for _, part := range linear.Explain(judged).Parts {
 //		part.Order   // the operations as they may have happened, one after the other
 //		part.Points  // a moment for each, between its call and its return
-//		part.Broken  // the unexplained answer, what would have been right, and what contradicts it
+//		part.Broken  // the unexplained response, what would have been right, and what contradicts it
 //	}
 //
-// If there is no complete order, the reported one explains every answer that was given before the unexplained
-// one: the history was linearizable until then. The actual error may still be in another answer; the listed
+// If there is no complete order, the reported one explains every response that was given before the unexplained
+// one: the history was linearizable until then. The actual error may still be in another response; the listed
 // operations only cannot all be true.
 //
 // The search is limited by a number of trials, not by time, so a history always has the same account. If the

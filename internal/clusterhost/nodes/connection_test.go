@@ -70,7 +70,8 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 func TestNamesOfNodes(t *testing.T) {
 	for name, valid := range map[string]bool{
 		"a": true, "db-0.db.test": true, "DB.Example": true, "db-0.db.default.svc.cluster.local": true,
-		"": false, "12": false, "a b": false, "example.com": false, ".test": false, "a..test": false, "../a.test": false,
+		"": false, "12": false, "a b": false, "example.com": false, ".test": false,
+		"a..test": false, "../a.test": false,
 	} {
 		require.Equal(t, valid, shm.IsNodeName(name), name)
 	}

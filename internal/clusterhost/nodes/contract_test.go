@@ -164,7 +164,8 @@ func TestPlannerContractFaultsFollowFromChoicesAndEnd(t *testing.T) {
 			kinds, recorder := drawKinds(t), choice.NewRecorder(choice.NewSeeded(rapid.Uint64().Draw(t, "seed")))
 			p := run(t, kinds, recorder)
 			for _, fault := range p.faults {
-				require.True(t, slices.ContainsFunc(kinds, func(k sim.FaultKind) bool { return k.String() == fault.kind }))
+				isIt := func(k sim.FaultKind) bool { return k.String() == fault.kind }
+				require.True(t, slices.ContainsFunc(kinds, isIt), fault.kind)
 				require.LessOrEqual(t, fault.at, faultsLast)
 			}
 			require.Zero(t, p.after)

@@ -53,7 +53,8 @@ func bytesOf[T shm.Frame | shm.Timeouts](value *T) []byte {
 // encode writes the frame to the beginning of b and returns the rest.
 func (f frame) encode(b []byte) []byte {
 	copy(b, bytesOf(&shm.Frame{
-		Kind: f.kind, At: uint64(f.at), Conn: f.conn, Peer: f.peer, Port: f.port, From: f.from, Size: uint64(len(f.data)),
+		Kind: f.kind, At: uint64(f.at), Conn: f.conn, Peer: f.peer, Port: f.port, From: f.from,
+		Size: uint64(len(f.data)),
 	}))
 	copy(b[frameHead:], f.data)
 	return b[f.size():]

@@ -94,7 +94,7 @@ func TestASplitThatCannotWorkIsRefused(t *testing.T) {
 		"has [] and [a, b, c]":    splitOf("", control.Links{}),
 		"has [a, b, c] and []":    splitOf("a b c", control.Links{}),
 		"a node is on both sides": splitOf("a b", control.Links{Others: []string{"b", "c"}}),
-		"Loss is 1000":            splitOf("a", control.Links{Loss: 1000}),
+		"loss is 1000":            splitOf("a", control.Links{Loss: 1000}),
 	} {
 		c, _, _ := threeServers(choice.NewSeeded(1))
 		_, err := c.act(r)

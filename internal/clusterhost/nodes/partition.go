@@ -114,9 +114,9 @@ func (c *cluster) split(r control.Request) error {
 		}
 		switch {
 		case p.loss < 0 || p.loss > 999:
-			return fmt.Errorf("Loss is %d, must be 1 to 999 of a thousand packets, or 0 to block all", p.loss)
+			return fmt.Errorf("the loss is %d, must be 1 to 999 of a thousand packets, or 0 to block all", p.loss)
 		case len(p.side) == 0 || len(p.others) == 0:
-			return fmt.Errorf("it needs nodes on both sides, and has [%s] and [%s]; Partition cuts nodes off from the test",
+			return fmt.Errorf("it needs nodes on both sides, and has [%s] and [%s]; to cut off the test, use Partition",
 				namesOf(p.side), namesOf(p.others))
 		case len(without(p.others, p.side)) < len(p.others):
 			return fmt.Errorf("a node is on both sides, [%s] and [%s]", namesOf(p.side), namesOf(p.others))

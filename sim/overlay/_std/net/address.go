@@ -30,7 +30,8 @@ func memoryNextPort() int {
 
 // memoryBound returns the open sockets with a key. memoryNetwork is locked.
 func memoryBound(key string) []*netFD {
-	return slices.DeleteFunc(slices.Clone(memoryNetwork.bound[key]), func(fd *netFD) bool { return fd.memory.isClosed() })
+	all := slices.Clone(memoryNetwork.bound[key])
+	return slices.DeleteFunc(all, func(fd *netFD) bool { return fd.memory.isClosed() })
 }
 
 // memoryUnbind forgets a socket that is closed. memoryNetwork is locked.
@@ -110,7 +111,8 @@ func memoryFind(protocol string, ip IP, port, from int) *netFD {
 		tried = []IP{IPv4(127, 0, 0, 1)}
 	}
 	for _, ip := range tried {
-		found := slices.DeleteFunc(memoryBound(memoryKey(protocol, port)), func(fd *netFD) bool { return !fd.memoryCovers(ip) })
+		found := memoryBound(memoryKey(protocol, port))
+		found = slices.DeleteFunc(found, func(fd *netFD) bool { return !fd.memoryCovers(ip) })
 		if slices.ContainsFunc(found, func(fd *netFD) bool { return fd.memoryIP() != nil }) {
 			found = slices.DeleteFunc(found, func(fd *netFD) bool { return fd.memoryIP() == nil })
 		}

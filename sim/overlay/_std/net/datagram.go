@@ -96,7 +96,8 @@ func (fd *netFD) memorySend(data []byte, to *UDPAddr) (int, error) {
 		return 0, os.NewSyscallError("sendto", syscall.EMSGSIZE)
 	case nodeIsOther(to.IP):
 		f := shm.Frame{
-			Kind: shm.FrameDatagram, Peer: nodeAddress(to.IP), Port: uint64(to.Port), From: uint64(fd.laddr.(*UDPAddr).Port),
+			Kind: shm.FrameDatagram, Peer: nodeAddress(to.IP), Port: uint64(to.Port),
+			From: uint64(fd.laddr.(*UDPAddr).Port),
 		}
 		if connected {
 			f.Conn = shm.Connected

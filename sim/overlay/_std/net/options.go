@@ -132,7 +132,9 @@ func (setup memorySetup) options(network string, ip IP, address Addr) (memoryOpt
 		return o, os.NewSyscallError("socket", err)
 	}
 	defer syscall.Close(socket)
-	o.exchange(socket, kind == syscall.SOCK_STREAM, func() { err = setup(name, address.String(), memoryNewSocket(socket)) })
+	o.exchange(socket, kind == syscall.SOCK_STREAM, func() {
+		err = setup(name, address.String(), memoryNewSocket(socket))
+	})
 	return o, err
 }
 

@@ -81,7 +81,11 @@ func TestConnectionsBreak(t *testing.T) {
 		{"keep-alive", plain, partition, syscall.ETIMEDOUT, 150},
 		{"quick keep-alive", net.Dialer{KeepAliveConfig: quick}, partition, syscall.ETIMEDOUT, 11},
 		{"no keep-alive", noProbes, func(l link) { l.peer.PowerOff() }, os.ErrDeadlineExceeded, 3600},
-		{"healed", plain, func(l link) { partition(l); time.Sleep(time.Minute); l.Heal() }, os.ErrDeadlineExceeded, 3600},
+		{"healed", plain, func(l link) {
+			partition(l)
+			time.Sleep(time.Minute)
+			l.Heal()
+		}, os.ErrDeadlineExceeded, 3600},
 		{"rebooted", plain, func(l link) { l.peer.PowerOff(); l.peer.Restart() }, syscall.ECONNRESET, 15},
 		{"unacknowledged", plain, func(l link) { partition(l); write(l, "x") }, syscall.ETIMEDOUT, 924},
 		{"user timeout", net.Dialer{Control: userTimeout}, func(l link) {
@@ -114,7 +118,8 @@ func TestAServerKnowsItsClientAndGivesItUp(t *testing.T) {
 	l := connect(t, net.Dialer{KeepAlive: -1})
 	partition(l)
 	time.Sleep(151 * time.Second)
-	want := fmt.Sprintf("[test] <nil>\nread tcp %v->%v: read: connection timed out\n", l.conn.RemoteAddr(), l.conn.LocalAddr())
+	want := fmt.Sprintf("[test] <nil>\nread tcp %v->%v: read: connection timed out\n",
+		l.conn.RemoteAddr(), l.conn.LocalAddr())
 	if got := l.peer.Output(); got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
