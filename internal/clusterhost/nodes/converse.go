@@ -264,7 +264,7 @@ func (c *cluster) start(r control.Request) error {
 	return nil
 }
 
-// finish stops the nodes and the faults when the test has ended. Its process goes on while it has goroutines, and
+// finish stops the nodes and the faults when the test has ended. Its process continues while it has goroutines, and
 // nothing that nodes do then is about the test. They are paused and not killed, which those goroutines would notice.
 func (c *cluster) finish() {
 	c.stopFaults()
