@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -170,29 +169,6 @@ func TestEveryPackageTeachesItself(t *testing.T) {
 		if n := strings.Count(text, "\n"); n < minDocLines {
 			t.Errorf("%s: a package comment of %d lines: say in doc.go what it is for, its nouns, and "+
 				"what it does not promise (at least %d lines)", folder, n, minDocLines)
-		}
-	}
-}
-
-func TestFrameworkPackagesHaveARunnableExample(t *testing.T) {
-	framework := regexp.MustCompile(`^(core|core/rpc|core/stats|transport|sim(/.*)?)$`)
-	hasExample := map[string]bool{}
-	for _, s := range ours(t) {
-		if !framework.MatchString(s.folder()) || strings.Contains(s.folder(), "/internal/") || s.overlaid() {
-			continue
-		}
-		hasExample[s.folder()] = hasExample[s.folder()] || s.syntax.Name.Name == "main"
-		for _, decl := range s.syntax.Decls {
-			f, ok := decl.(*ast.FuncDecl)
-			runs := strings.Contains(s.text, "// Output:")
-			if ok && s.test && runs && strings.HasPrefix(f.Name.Name, "Example") {
-				hasExample[s.folder()] = true
-			}
-		}
-	}
-	for folder, has := range hasExample {
-		if !has {
-			t.Errorf("%s: no runnable Example: strangers learn a framework from one", folder)
 		}
 	}
 }

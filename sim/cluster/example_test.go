@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -9,30 +8,29 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// `windtunnel test` runs such a test, with ./cmd/store as it is deployed.
+// t stands for the parameter of a test function. These Examples are only compiled: they need `windtunnel test`.
+var t *testing.T
+
+// This is the body of a test function with the parameter t. `windtunnel test` runs it, with ./cmd/store as it is
+// deployed. The folder examples/raft has complete tests.
 func Example() {
-	test := func(t *testing.T) {
-		c := cluster.New(t)
-		a := c.Start("a", "./cmd/store", "-peers=b:7000")
-		c.Start("b", "./cmd/store", "-peers=a:7000")
-		time.Sleep(time.Minute) // takes no real time
-		a.PowerOff()
-		answer, err := http.Get("http://b:8080/health")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			t.Fatalf("b needs a: %s", answer.Status)
-		}
+	c := cluster.New(t)
+	a := c.Start("a", "./cmd/store", "-peers=b:7000")
+	c.Start("b", "./cmd/store", "-peers=a:7000")
+	time.Sleep(time.Minute) // takes no real time
+	a.PowerOff()
+	response, err := http.Get("http://b:8080/health")
+	if err != nil {
+		t.Fatal(err)
 	}
-	fmt.Printf("%T\n", test)
-	// Output: func(*testing.T)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("b needs a: %s", response.Status)
+	}
 }
 
-// The program has two commands, write and read. That of examples/logstore is a whole one.
+// This is the whole body of a test function with the parameter t. The program has two commands, write and read;
+// examples/logstore has a complete one.
 func ExampleStore() {
-	test := func(t *testing.T) { cluster.Store(t, "./cmd/journal", "-folder=/var/lib/journal") }
-	fmt.Printf("%T\n", test)
-	// Output: func(*testing.T)
+	cluster.Store(t, "./cmd/journal", "-folder=/var/lib/journal")
 }

@@ -1,7 +1,6 @@
 package ops_test
 
 import (
-	"fmt"
 	"sync"
 	"testing"
 
@@ -30,15 +29,16 @@ func (s *Stock) Take() bool {
 	return true
 }
 
-func TestStock(t *testing.T) {
-	ops.Check(t, func() *Stock { return &Stock{} }, (*Stock).Add, (*Stock).Take)
+// t stands for the parameter of a test function. An Example has none, so TestStock runs this one.
+var t *testing.T
+
+func TestStock(test *testing.T) {
+	t = test
+	Example()
 }
 
-// The operations are methods, as a rule. This is all that a test needs.
+// This is the whole body of a test function with the parameter t. It checks that concurrent calls of Add and Take on a
+// new Stock behave like the same calls in some sequential order.
 func Example() {
-	test := func(t *testing.T) {
-		ops.Check(t, func() *Stock { return &Stock{} }, (*Stock).Add, (*Stock).Take)
-	}
-	fmt.Printf("%T\n", test)
-	// Output: func(*testing.T)
+	ops.Check(t, func() *Stock { return &Stock{} }, (*Stock).Add, (*Stock).Take)
 }

@@ -1,7 +1,6 @@
 package simtest_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -13,20 +12,23 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// The test of a simulated system is an ordinary test function. It uses the Run for assertions, inside tasks
-// too.
+// t stands for the parameter of a test function. An Example has none, so TestExample runs this one.
+var t *testing.T
+
+func TestExample(test *testing.T) {
+	t = test
+	Example()
+}
+
+// This is the body of an ordinary test function with the parameter t. It uses the Run for assertions, inside tasks too.
 func Example() {
-	test := func(t *testing.T) {
-		simtest.Check(t, func(r *check.Run) {
-			w := r.World(sim.Config{})
-			w.Workload(w.AddNode("n1", func(core.Env) {}), "nap", func(env core.Env) {
-				before := env.Now()
-				require.NoError(r, env.Sleep(env.Context(), time.Second))
-				require.GreaterOrEqual(r, env.Now().Sub(before), time.Second)
-			})
-			w.Run()
+	simtest.Check(t, func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.Workload(w.AddNode("n1", func(core.Env) {}), "nap", func(env core.Env) {
+			before := env.Now()
+			require.NoError(r, env.Sleep(env.Context(), time.Hour)) // takes no real time
+			require.GreaterOrEqual(r, env.Now().Sub(before), time.Hour)
 		})
-	}
-	fmt.Printf("%T\n", test)
-	// Output: func(*testing.T)
+		w.Run()
+	})
 }
