@@ -28,9 +28,6 @@ func importRules() []importRule {
 	testsOnly := []string{
 		"github.com/stretchr/testify/...", "go.uber.org/goleak", "github.com/cockroachdb/datadriven",
 	}
-	worldless := []string{
-		"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
-	}
 	roles := []string{"core/worker/...", "core/manager/...", "core/gate/...", "core/client/..."}
 	return append(toolRules(), []importRule{
 		{
@@ -120,6 +117,11 @@ func toolRules() []importRule {
 			why: "the command of a tool knows which strategies there are, and no world either",
 		},
 	}
+}
+
+// worldless are the packages of the simulator that know no World.
+var worldless = []string{
+	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
 }
 
 const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"

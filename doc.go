@@ -1,0 +1,52 @@
+// Package windtunnel has no code. It says which packages of this module are meant for you.
+//
+// windtunnel is a deterministic simulation test framework, and a distributed load tester that is built on it. Start
+// with the README, or with `go run ./cmd/windtunnel demo` in a clone.
+//
+// # Supported API
+//
+// These packages are documented for use in other modules.
+//
+// To write a system that runs both deployed and simulated:
+//
+//	core core/blocking core/retry core/wire
+//	core/rpc core/rpc/rpcgrpc core/rpc/rpchttp
+//	transport transport/transporttest
+//
+// To test it in simulation:
+//
+//	sim sim/check sim/check/model sim/simtest
+//	sim/simvet sim/mutate sim/mutate/mutants
+//
+// To test existing types and programs:
+//
+//	sim/ops sim/cluster sim/assert
+//
+// To write load tests in Go:
+//
+//	load
+//
+// The command, with its flags, exit codes and file formats:
+//
+//	cmd/windtunnel
+//
+// # For windtunnel's own use
+//
+// These packages can be imported, and what a release has exported keeps working. But they follow the needs of
+// windtunnel itself. Use their types where a supported package returns them; do not build on the rest.
+//
+// The parts of the simulator:
+//
+//	sim/choice sim/trace sim/explore sim/linear sim/doctor sim/stop
+//	sim/story sim/story/timeline sim/overlay core/envtest
+//
+// The load tester, and its scenarios:
+//
+//	core/gate core/manager core/worker core/client core/role core/leaving
+//	core/protocol core/jobspec core/fact core/stats core/counter core/backpressure
+//	core/load/... core/ledger/... storage/... scenarios
+//
+// Programs to read and copy:
+//
+//	examples/...
+package windtunnel
