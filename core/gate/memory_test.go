@@ -3,6 +3,8 @@ package gate
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -172,13 +174,14 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 				jobs = append(jobs, j)
 			}
 			part := job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 64)}}}
-			for n, want := range map[int]backpressure.Level{
+			levels := map[int]backpressure.Level{
 				44: backpressure.None, 45: backpressure.Throttle, 55: backpressure.Batch, 61: backpressure.Reject,
-			} {
+			}
+			for _, n := range slices.Sorted(maps.Keys(levels)) {
 				for i := range n {
 					jobs[i%len(jobs)].sendEntries(part, nil)
 				}
-				require.Equal(r, want, g.inboundLevel(), "%d of 64 parts wait", n)
+				require.Equal(r, levels[n], g.inboundLevel(), "%d of 64 parts wait", n)
 				for _, j := range jobs {
 					j.dropEntries()
 				}

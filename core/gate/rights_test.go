@@ -37,21 +37,21 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 			return j, err
 		}
 		unchanged := func(*protocol.JobSpec) {}
-		for text, c := range map[string]struct {
-			client string
-			change func(*protocol.JobSpec)
+		for _, c := range []struct {
+			text, client string
+			change       func(*protocol.JobSpec)
 		}{
-			"the job has priority 6, and shop may have at most 5": {"ann", func(s *protocol.JobSpec) {
+			{"the job has priority 6, and shop may have at most 5", "ann", func(s *protocol.JobSpec) {
 				s.Priority = 6
 			}},
-			"shop may not use datacenter dc-b, only dc-a": {"ann", func(s *protocol.JobSpec) {
+			{"shop may not use datacenter dc-b, only dc-a", "ann", func(s *protocol.JobSpec) {
 				s.Datacenters = []string{"dc-a", "dc-b"}
 			}},
-			"nobody knows ian": {"ian", unchanged},
+			{"nobody knows ian", "ian", unchanged},
 		} {
 			_, err := submit(c.client, "k", c.change)
 			require.ErrorIs(r, err, rpc.NotPermitted)
-			require.ErrorContains(r, err, text)
+			require.ErrorContains(r, err, c.text)
 		}
 		_, err := submit("ann", "1", unchanged)
 		require.NoError(r, err)
