@@ -117,7 +117,8 @@ func hunks(file string, lines []diffLine) []change {
 	var changes []change
 	number, open := 1, false
 	for i, l := range lines {
-		near := i > code && slices.ContainsFunc(lines[max(0, i-contextLines):min(len(lines), i+contextLines+1)], isChanged)
+		around := lines[max(0, i-contextLines):min(len(lines), i+contextLines+1)]
+		near := i > code && slices.ContainsFunc(around, isChanged)
 		if near && !open {
 			changes = append(changes, change{file: file, line: number})
 		}

@@ -45,7 +45,8 @@ func TestOpenSaysWhatIsMissing(t *testing.T) {
 
 func TestChangesHaveContextAndLineNumbersButNoImports(t *testing.T) {
 	lines := func(text string) []string { return strings.Split(text, "|") }
-	got := hunks("f.go", diff(lines(`import (|"a"|)|a|b  int|c|d|e|f|g`), lines(`import (|"a"|"z"|)|a|b int|C|d|e|f|g|h`)))
+	before, after := lines(`import (|"a"|)|a|b  int|c|d|e|f|g`), lines(`import (|"a"|"z"|)|a|b int|C|d|e|f|g|h`)
+	got := hunks("f.go", diff(before, after))
 	require.Equal(t, []change{
 		{"f.go", 5, []diffLine{{' ', "b int"}, {'-', "c"}, {'+', "C"}, {' ', "d"}}},
 		{"f.go", 10, []diffLine{{' ', "g"}, {'+', "h"}}},

@@ -38,7 +38,7 @@ func topology() []byte {
 }
 
 func environments() []byte {
-	c := newCanvas(800, 340, "The same code runs on package transport when it is deployed, and on package sim in tests.")
+	c := newCanvas(800, 340, "The same code runs on package transport when deployed, and on package sim in tests.")
 	c.box(200, 16, 400, 60, blue, "the same code", "gate, manager, worker, client, or your own system")
 	c.arrow(400, 76, 400, 104)
 	c.box(200, 104, 400, 56, grey, "core.Env", "time, tasks, messages, randomness")

@@ -41,19 +41,20 @@ func racePicture(ctx context.Context) ([]byte, error) {
 	return screenshot(ctx, "out/demo/F4/failure.html", frame{page: 1216, width: 850, height: 490, zoom: 2})
 }
 
-// reportPicture shows the top of the HTML report of a sample result. The test that writes it also leaves pictures of
-// the load tester's other views in out/pictures.
+// reportPicture shows the top of the HTML report of a sample result.
 func reportPicture(ctx context.Context) ([]byte, error) {
-	out, err := filepath.Abs("out/pictures")
+	scratch, err := os.MkdirTemp("", "pictures")
 	if err != nil {
 		return nil, err
 	}
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", "./internal/loadtest/report", "-run=^TestPictures$",
-		"-pictures="+out)
+	defer os.RemoveAll(scratch)
+	page := filepath.Join(scratch, "report.html")
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", "./internal/loadtest/report", "-run=^TestTheSamplePage",
+		"-sample-page="+page)
 	if output, err := test.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, output)
 	}
-	return screenshot(ctx, filepath.Join(out, "report.html"), frame{page: 1000, width: 1000, height: 900, zoom: 1.5})
+	return screenshot(ctx, page, frame{page: 1180, width: 1180, height: 868, zoom: 1.5})
 }
 
 // frame is the top left part of a page that a screenshot shows, in CSS pixels.

@@ -1,4 +1,4 @@
-// Package mutate puts known bugs back into a program and reports whether its checks find them.
+// Package mutate reintroduces known bugs into a program, as mutants, and reports whether its checks find them.
 //
 // A bug that was fixed, or that must never occur, is kept as a mutant: a small text file that says what to
 // change, and what must catch it. A build overlay makes the change, so the program itself contains no switches.

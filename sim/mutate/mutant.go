@@ -12,7 +12,7 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// A Mutant is a known bug: how to put it back, and what must catch it.
+// A Mutant is a known bug: how to reintroduce it, and what must catch it.
 type Mutant struct {
 	ID   string
 	What string // description of the bug, in one sentence

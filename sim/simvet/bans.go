@@ -36,7 +36,7 @@ func bannedSymbols() []ban {
 
 func clocks() []ban {
 	return []ban{
-		{"time.Now", "env.Now (steady) or env.Wall", reasonClock},
+		{"time.Now", "env.Now (monotonic) or env.Wall", reasonClock},
 		{"time.Since", "env.Now and Instant.Sub", reasonClock},
 		{"time.Until", "env.Now and Instant.Sub", reasonClock},
 		{"time.Sleep", "env.Sleep", reasonTimers},

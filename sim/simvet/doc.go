@@ -4,7 +4,7 @@
 // source, such as the machine's clock, the Go scheduler or the iteration order of a map, gets results that no
 // seed reproduces. Each finding names what is banned, what to use instead, and why:
 //
-//	time.Now: use env.Now (steady) or env.Wall: the machine's clock is not the World's
+//	time.Now: use env.Now (monotonic) or env.Wall: the machine's clock is not the World's
 //
 // What is checked:
 //

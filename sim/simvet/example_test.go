@@ -42,6 +42,6 @@ func (l *Lease) Watch(f func()) { go f() }
 		fmt.Printf("%s:%d: %s\n", filepath.Base(f.Position.Filename), f.Position.Line, f.Message)
 	}
 	// Output:
-	// lease.go:7: time.Now: use env.Now (steady) or env.Wall: the machine's clock is not the World's
+	// lease.go:7: time.Now: use env.Now (monotonic) or env.Wall: the machine's clock is not the World's
 	// lease.go:8: go statement: use env.Go: the Go scheduler decides who runs, not the schedule
 }

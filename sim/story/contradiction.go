@@ -24,8 +24,8 @@ func (s Story) Contradictions() string {
 	return b.String()
 }
 
-// contradictions shows the answers that no order explains, if they are the failure, each with the operations
-// that cannot all be true with it. It returns the time of the first of these answers, or the maximum time if
+// contradictions shows the responses that no order explains, if they are the failure, each with the operations
+// that cannot all be true with it. It returns the time of the first of these responses, or the maximum time if
 // there is none.
 func (s Story) contradictions(b *strings.Builder) (first time.Duration) {
 	first = math.MaxInt64
@@ -37,7 +37,7 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration) {
 		for _, part := range linear.Explain(judged).Parts {
 			if part.Broken == nil {
 				if !part.Whole {
-					undecided = fmt.Sprintf("%d of %d operations have an order; which answer "+
+					undecided = fmt.Sprintf("%d of %d operations have an order; which response "+
 						"contradicts them was not found in time\n", len(part.Order), len(part.Operations))
 				}
 				continue

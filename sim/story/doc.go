@@ -20,7 +20,7 @@
 //	  +14.200s  g1/push     note     push 2 windows of j1
 //	replay: go test ./scenarios -run '^TestScenarios$/^stale-backpressure$' -sim.replay=out/stale-8f3a.json
 //
-// If no order explains a history, the unexplained answer follows the failure, with what would have been right
+// If no order explains a history, the unexplained response follows the failure, with what would have been right
 // and the operations that contradict it (see package linear):
 //
 //	read by client 1 returned 5; 1 would have been correct

@@ -1,4 +1,4 @@
-// Command mutants puts known bugs back, one at a time, and reports which of them the checks catch, and how
+// Command mutants reintroduces known bugs, one at a time, and reports which of them the checks catch, and how
 // soon.
 //
 //	go run ./sim/mutate/mutants                                all of testdata/mutants

@@ -48,7 +48,7 @@ type part struct {
 	name       string
 	callers    map[int]string // the names of clients that have one
 	operations []int          // those that are drawn, as indices of Judged.Operations
-	denied     []int          // operations that took effect although their clients got the answer that they did not happen
+	denied     []int          // operations that took effect although their responses deny it
 	omitted    int
 }
 

@@ -17,7 +17,8 @@ type recorder struct{ events []trace.Event }
 func (r *recorder) add(step uint64, lane string, kind trace.Kind, cause uint64, text string) uint64 {
 	id := uint64(len(r.events) + 1)
 	r.events = append(r.events, trace.Event{
-		ID: id, Step: step, At: time.Duration(step) * time.Millisecond, Lane: lane, Kind: kind, Cause: cause, Text: text,
+		ID: id, Step: step, At: time.Duration(step) * time.Millisecond,
+		Lane: lane, Kind: kind, Cause: cause, Text: text,
 	})
 	return id
 }
@@ -99,7 +100,8 @@ func TestAHistoryIsAnchoredAtItsWrongResponseAndNamesTheCaller(t *testing.T) {
 	for client, op := range []trace.Operation{{Input: "set"}, {Input: "get", Output: 7}} {
 		step, position := uint64(client+1), int64(2*client+1)
 		op.Client, op.Ending = client, trace.Returned
-		op.Called, op.Ended = trace.Stamp{Position: position, Step: step}, trace.Stamp{Position: position + 1, Step: step}
+		op.Called = trace.Stamp{Position: position, Step: step}
+		op.Ended = trace.Stamp{Position: position + 1, Step: step}
 		judged.Operations = append(judged.Operations, op)
 		judged.Checked = append(judged.Checked, porcupine.Operation{
 			ClientId: client, Input: op.Input, Output: op.Output, Call: position, Return: position + 1,

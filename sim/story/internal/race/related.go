@@ -83,7 +83,8 @@ func isRoutineLog(e trace.Event) bool {
 
 // words returns the words of a text, sorted and each once. Small numbers and short words are too common to mean much.
 func words(text string) []string {
-	all := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' })
+	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' }
+	all := strings.FieldsFunc(text, separates)
 	all = slices.DeleteFunc(all, func(word string) bool {
 		return len(word) < 4 && (len(word) < 2 || !strings.ContainsFunc(word, unicode.IsDigit))
 	})
