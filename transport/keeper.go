@@ -42,7 +42,8 @@ func (c *conn) checkSilence() {
 		c.silent = 0
 		return
 	}
-	if c.silent++; c.silent >= silentLimit {
+	c.silent++
+	if c.silent >= silentLimit {
 		c.end(fmt.Errorf("%w for %v", errSilent, silentLimit*c.endpoint.node.config.KeepAlive))
 		return
 	}

@@ -30,7 +30,8 @@ func (t *tasks) end(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.total--
-	if t.running[name]--; t.running[name] == 0 {
+	t.running[name]--
+	if t.running[name] == 0 {
 		delete(t.running, name)
 	}
 	if t.total == 0 && t.ended != nil {

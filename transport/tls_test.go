@@ -130,8 +130,12 @@ func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) 
 		_, m, err := to.Recv(ctx)
 		return err == nil && string(m.Body) == body
 	}
-	for !arrives("first") { // a busy machine can lose the connection
+	sendUntilItArrives := func(body string) {
+		for arrived := false; !arrived; {
+			arrived = arrives(body)
+		}
 	}
+	sendUntilItArrives("first") // a busy machine can lose the connection
 	for reason, cause := range map[string]*atomic.Bool{
 		"the certificate of the peer has ended": &late, "no longer tester a": &revoked,
 	} {
@@ -140,8 +144,7 @@ func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) 
 			arrives("second")
 		}
 		cause.Store(false)
-		for !arrives("third") { // until the sender has noticed, too
-		}
+		sendUntilItArrives("third") // until the sender has noticed, too
 	}
 }
 

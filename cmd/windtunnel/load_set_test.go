@@ -35,7 +35,8 @@ func TestARunningJobIsChanged(t *testing.T) {
 	target := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		if seen[r.URL.Path]++; r.URL.Path == "/open/1300" && seen[r.URL.Path] == 1 { // its plan has 1,200
+		seen[r.URL.Path]++
+		if r.URL.Path == "/open/1300" && seen[r.URL.Path] == 1 { // its plan has 1,200
 			close(enough)
 		}
 	}))

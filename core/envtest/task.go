@@ -137,7 +137,8 @@ func tasksStartTasks(k *kit) []Node {
 		done := env.NewSignal()
 		var deeper func()
 		deeper = func() {
-			if depth++; depth == 50 {
+			depth++
+			if depth == 50 {
 				done.Notify()
 				return
 			}

@@ -47,7 +47,8 @@ func TestAChangeLeavesEarlierArrivalsAsTheyAre(t *testing.T) {
 			if c.Action == load.SetRate {
 				source = load.Plan{Rate: c.Rate, Duration: p.Duration, Seed: p.Seed}
 			}
-			if want = between(want, 0, c.At); c.Action != load.Pause {
+			want = between(want, 0, c.At)
+			if c.Action != load.Pause {
 				want = append(want, between(instants(source), c.At, p.Duration)...)
 			}
 		}

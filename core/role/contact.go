@@ -79,7 +79,8 @@ func (c *Contact) Answered(env core.Env) {
 // and otherwise after several calls in a row without an answer. The first refusal is logged whatever was logged before.
 func (c *Contact) Failed(env core.Env, err error) {
 	now := env.Now()
-	if c.failures++; c.failures == 1 {
+	c.failures++
+	if c.failures == 1 {
 		c.since = now
 	}
 	certain := errors.Is(err, core.ErrDefinite) && !errors.Is(err, rpc.Busy) && !errors.Is(err, rpc.StandBy)

@@ -72,7 +72,8 @@ func (c *Coder) seek(n int, kind protowire.Type) bool {
 
 // seekPast is seek for input that has an unknown field first, or the wrong wire type.
 func (c *Coder) seekPast(n int, kind protowire.Type) bool {
-	if c.skipTo(n); c.next != n {
+	c.skipTo(n)
+	if c.next != n {
 		return false
 	}
 	if c.kind != kind {

@@ -30,7 +30,8 @@ func List[T any, P pointer[T]](c *Coder, n int, list *[]T) {
 
 // first reads the first element of list n, if there is one.
 func (c *Coder) first(n int) (b []byte, ok bool) {
-	if c.visit(n); !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
+	c.visit(n)
+	if !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return nil, false
 	}
 	return c.element(n)
@@ -41,7 +42,8 @@ func (c *Coder) another(n int) (b []byte, ok bool) {
 	if c.err != nil {
 		return nil, false
 	}
-	if c.advance(n); c.next != n {
+	c.advance(n)
+	if c.next != n {
 		return nil, false
 	}
 	if c.kind != protowire.BytesType {
@@ -52,7 +54,8 @@ func (c *Coder) another(n int) (b []byte, ok bool) {
 }
 
 func (c *Coder) element(n int) (b []byte, ok bool) {
-	if c.elements++; c.elements > MaxElements {
+	c.elements++
+	if c.elements > MaxElements {
 		c.fail(n, fmt.Sprintf("more than %d elements in all lists", MaxElements))
 		return nil, false
 	}

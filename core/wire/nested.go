@@ -14,7 +14,8 @@ type pointer[T any] interface {
 
 // Nested visits a message inside a message. It is omitted if all its fields are zero.
 func Nested(c *Coder, n int, m Message) {
-	if c.visit(n); !c.decoding {
+	c.visit(n)
+	if !c.decoding {
 		before := len(c.buf)
 		start := c.begin(n)
 		c.encode(m)
@@ -46,7 +47,8 @@ func Nested(c *Coder, n int, m Message) {
 
 // Optional visits a message that may be absent. A present message is kept even if all its fields are zero.
 func Optional[T any, P pointer[T]](c *Coder, n int, p **T) {
-	if c.visit(n); !c.decoding {
+	c.visit(n)
+	if !c.decoding {
 		if *p != nil {
 			start := c.begin(n)
 			c.encode(P(*p))
@@ -60,7 +62,8 @@ func Optional[T any, P pointer[T]](c *Coder, n int, p **T) {
 	}
 	if body, ok := c.take(n); ok {
 		*p = new(T)
-		if c.decode(n, P(*p), body); c.err == nil {
+		c.decode(n, P(*p), body)
+		if c.err == nil {
 			c.advance(n + 1)
 		}
 	}
@@ -101,7 +104,8 @@ func (c *Coder) encode(m Message) {
 func (c *Coder) decode(n int, m Message, body []byte) {
 	rest, next, kind, visited := c.buf, c.next, c.kind, c.visited
 	failed := c.err != nil
-	if c.depth++; c.depth > MaxDepth {
+	c.depth++
+	if c.depth > MaxDepth {
 		c.fail(n, fmt.Sprintf("nested more than %d deep", MaxDepth))
 	} else {
 		c.open(body)

@@ -9,7 +9,8 @@ import (
 
 // Uint64 visits a number that is usually small.
 func (c *Coder) Uint64(n int, v *uint64) {
-	if c.visit(n); c.decoding {
+	c.visit(n)
+	if c.decoding {
 		*v = c.getVarint(n)
 	} else if *v != 0 {
 		c.putVarint(n, *v)
@@ -18,7 +19,8 @@ func (c *Coder) Uint64(n int, v *uint64) {
 
 // Int64 visits a signed number (zigzag: small numbers of either sign are short).
 func (c *Coder) Int64(n int, v *int64) {
-	if c.visit(n); c.decoding {
+	c.visit(n)
+	if c.decoding {
 		*v = protowire.DecodeZigZag(c.getVarint(n))
 	} else if *v != 0 {
 		c.putVarint(n, protowire.EncodeZigZag(*v))
@@ -30,7 +32,8 @@ func (c *Coder) Duration(n int, v *time.Duration) { c.Int64(n, (*int64)(v)) }
 
 // Bool visits a bool.
 func (c *Coder) Bool(n int, v *bool) {
-	if c.visit(n); !c.decoding {
+	c.visit(n)
+	if !c.decoding {
 		if *v {
 			c.putVarint(n, 1)
 		}
@@ -64,7 +67,8 @@ func (c *Coder) Float64(n int, v *float64) {
 // Enum visits a value of any unsigned type. A number too large for the type is refused; the message's owner checks
 // whether it is a known value.
 func Enum[E ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~uint](c *Coder, n int, v *E) {
-	if c.visit(n); !c.decoding {
+	c.visit(n)
+	if !c.decoding {
 		if *v != 0 {
 			c.putVarint(n, uint64(*v))
 		}
@@ -79,7 +83,8 @@ func Enum[E ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~uint](c *Coder, n int, v *E)
 
 // Int visits a value of any signed type (zigzag). A number too large for the type is refused.
 func Int[I ~int8 | ~int16 | ~int32 | ~int64 | ~int](c *Coder, n int, v *I) {
-	if c.visit(n); !c.decoding {
+	c.visit(n)
+	if !c.decoding {
 		if *v != 0 {
 			c.putVarint(n, protowire.EncodeZigZag(int64(*v)))
 		}
@@ -113,7 +118,8 @@ func (c *Coder) readVarint(n int) uint64 {
 	if len(c.buf) > 0 && c.buf[0]-1 < 0x7f { // one byte, and not zero
 		v := c.buf[0]
 		c.buf = c.buf[1:]
-		if c.advance(n + 1); c.err != nil {
+		c.advance(n + 1)
+		if c.err != nil {
 			return 0
 		}
 		return uint64(v)
@@ -134,7 +140,8 @@ func (c *Coder) putFixed(n int, v uint64) {
 }
 
 func (c *Coder) getFixed(n int) uint64 {
-	if c.visit(n); !c.seek(n, protowire.Fixed64Type) {
+	c.visit(n)
+	if !c.seek(n, protowire.Fixed64Type) {
 		return 0
 	}
 	v, size := protowire.ConsumeFixed64(c.buf)

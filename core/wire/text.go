@@ -34,7 +34,8 @@ func Text[S ~string](c *Coder, n int, v *S) {
 }
 
 func (c *Coder) getBytes(n int) []byte {
-	if c.visit(n); !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
+	c.visit(n)
+	if !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return nil
 	}
 	b, ok := c.take(n)

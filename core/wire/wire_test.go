@@ -154,7 +154,8 @@ func known(t require.TestingT, s schema, b []byte) (kept []byte) {
 		require.Positive(t, size)
 		field, rest := b[:size], b[size:]
 		within, ok := s[n]
-		switch b = rest; {
+		b = rest
+		switch {
 		case ok && within == nil:
 			kept = append(kept, field...)
 		case ok:

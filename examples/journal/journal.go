@@ -124,7 +124,8 @@ func (j *Journal) Append(record []byte) error {
 	entry := binary.BigEndian.AppendUint32(nil, uint32(len(record)))
 	entry = binary.BigEndian.AppendUint32(entry, checksum(entry, record))
 	entry = append(entry, record...)
-	if _, j.err = j.file.WriteAt(entry, j.end); j.err == nil {
+	_, j.err = j.file.WriteAt(entry, j.end)
+	if j.err == nil {
 		j.end += int64(len(entry))
 	}
 	return j.err

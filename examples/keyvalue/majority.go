@@ -68,7 +68,8 @@ func (s server) request(ctx context.Context, method, key string, body []byte) ([
 			failed = r.err
 			continue
 		}
-		if answers = append(answers, r.answer); len(answers) > len(s.all)/2 {
+		answers = append(answers, r.answer)
+		if len(answers) > len(s.all)/2 {
 			return answers, nil
 		}
 	}

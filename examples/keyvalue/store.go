@@ -84,7 +84,8 @@ func (s *store) put(e entry) error {
 	if err != nil {
 		return err
 	}
-	if _, s.failed = s.file.Write(append(line, '\n')); s.failed == nil {
+	_, s.failed = s.file.Write(append(line, '\n'))
+	if s.failed == nil {
 		s.failed = s.file.Sync()
 	}
 	if s.failed == nil {

@@ -34,7 +34,8 @@ func (i *noLostUpdate) Observe(o check.Observation) error {
 		i.run.Reached("an old token was turned away")
 	case lockservice.Stored:
 		before := i.last
-		if i.last = fact; fact.Value != before.Value+1 {
+		i.last = fact
+		if fact.Value != before.Value+1 {
 			return fmt.Errorf("token %d wrote %d over the %d of token %d",
 				fact.Token, fact.Value, before.Value, before.Token)
 		}

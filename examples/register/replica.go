@@ -77,7 +77,8 @@ func (r *Replica) Step(from string, m Message) {
 // have taken too long are ended.
 func (r *Replica) Tick() {
 	for _, op := range slices.Clone(r.open) {
-		if op.ticks++; op.ticks >= maxTicks {
+		op.ticks++
+		if op.ticks >= maxTicks {
 			r.giveUp(op)
 		} else {
 			r.sendRequests(op)

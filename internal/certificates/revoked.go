@@ -46,7 +46,8 @@ func parseRevoked(text []byte) (map[core.Peer]bool, error) {
 		}
 		err := errors.New("want a role and a name, such as: client ann")
 		if len(words) == 2 {
-			if err = checkName(words[1]); !slices.Contains(Roles(), words[0]) {
+			err = checkName(words[1])
+			if !slices.Contains(Roles(), words[0]) {
 				err = fmt.Errorf("role %q: must be %s", words[0], strings.Join(Roles(), ", "))
 			}
 		}

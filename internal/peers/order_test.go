@@ -35,7 +35,8 @@ func (h *half) TakeTurn(turn uint64) {
 	if h.turn != 0 {
 		panic("a second turn")
 	}
-	if h.turn = turn; h.numbered {
+	h.turn = turn
+	if h.numbered {
 		h.other.peerTurn = turn
 	}
 }

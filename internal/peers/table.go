@@ -121,7 +121,8 @@ func (t *Table[C]) addDestination(p *Peer[C]) {
 func (t *Table[C]) removeDestination(p *Peer[C]) {
 	delete(t.destinations, p.address)
 	same := slices.DeleteFunc(t.byName[p.name], func(other *Peer[C]) bool { return other == p })
-	if t.byName[p.name] = same; len(same) == 0 {
+	t.byName[p.name] = same
+	if len(same) == 0 {
 		delete(t.byName, p.name)
 	}
 	t.updateName(p.name)

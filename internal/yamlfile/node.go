@@ -135,7 +135,8 @@ func (n Node) pairs(depth int) ([]Pair, error) {
 		if err != nil {
 			return nil, err
 		}
-		if n.file.merged += len(more) + 1; n.file.merged > maxMerged {
+		n.file.merged += len(more) + 1
+		if n.file.merged > maxMerged {
 			return nil, source.Errorf("<<", "merge keys bring in more than %d keys", maxMerged)
 		}
 		for _, p := range more {

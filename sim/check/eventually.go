@@ -73,7 +73,8 @@ func (e *eventually) step() error {
 	if !late || e.held {
 		return nil
 	}
-	if e.excused = e.Excused != nil && e.Excused(); e.excused {
+	e.excused = e.Excused != nil && e.Excused()
+	if e.excused {
 		return nil
 	}
 	return fmt.Errorf("not so %v after the last fault, which ended at +%v: %w", e.Within, e.faultsEnd, e.lastError)

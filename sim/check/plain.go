@@ -17,7 +17,8 @@ func withoutTrace(message string) string {
 		if !ok {
 			continue
 		}
-		if label = strings.TrimSpace(label); label != "" {
+		label = strings.TrimSpace(label)
+		if label != "" {
 			wanted = label == "Error:" || label == "Messages:"
 		}
 		if wanted {

@@ -93,7 +93,8 @@ func Places(stack []uintptr) []Place {
 	}
 	for frames, more := runtime.CallersFrames(stack), true; more; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); !isUserCode(frame.Function) {
+		frame, more = frames.Next()
+		if !isUserCode(frame.Function) {
 			continue
 		}
 		if file, ok := inModule(frame.File); ok {

@@ -62,7 +62,8 @@ func TestFollowerIsNotifiedOfEveryStepAndChangesNothing(t *testing.T) {
 func TestWatcherSeesEveryStepAndMayEndTheRun(t *testing.T) {
 	var steps []uint64
 	settings := check.Settings{Chooser: choice.NewSeeded(4), Keep: trace.All, Watch: func(w *sim.World) {
-		if steps = append(steps, w.Step()); w.Step() == 7 {
+		steps = append(steps, w.Step())
+		if w.Step() == 7 {
 			w.Fail("enough", "")
 		}
 	}}

@@ -23,7 +23,8 @@ func (f *fair) Next(ready []Ready, touched Touched) int {
 	case f.oldest.Stream != oldest.Stream || f.oldest.N != oldest.N:
 		f.oldest, f.waiting = oldest, 0
 	}
-	if f.waiting++; f.waiting > Patience {
+	f.waiting++
+	if f.waiting > Patience {
 		f.serving = ready[len(ready)-1].Arrival
 		return 0
 	}

@@ -29,7 +29,8 @@ func scheduled(chooser Chooser, steps []int, homes bool) string {
 		ready = slices.Delete(ready, at, at+1)
 		name := task.Stream.Label()[0]
 		order = append(order, name)
-		if left[name-'a']--; left[name-'a'] > 0 {
+		left[name-'a']--
+		if left[name-'a'] > 0 {
 			task.N, task.Arrival, arrival = task.N+1, arrival, arrival+1
 			ready = append(ready, task)
 		}

@@ -56,7 +56,8 @@ func (s *surwPicks) Next(ready []Ready, _ Touched) int {
 		if left := s.remaining(task); len(left) > 0 && left[0] == task.N && !s.isIntended(task) {
 			continue
 		}
-		if free++; Mix(random, free)%free == 0 {
+		free++
+		if Mix(random, free)%free == 0 {
 			at = i
 		}
 	}

@@ -84,7 +84,8 @@ func (s *shop) playGoWorkload(t *testing.T) {
 			s.write(t, "job.yaml", b.text)
 		case "sh":
 			for line := range strings.Lines(b.text) {
-				if line = strings.TrimSpace(line); strings.HasPrefix(line, "windtunnel run") {
+				line = strings.TrimSpace(line)
+				if strings.HasPrefix(line, "windtunnel run") {
 					s.run(t, line)
 				} else {
 					s.start(t, line)
