@@ -46,7 +46,8 @@ type Test struct {
 
 	Assertions *assertions.Binaries // nil: those of its programs are not judged
 
-	prepare func(*exec.Cmd) // see overlay.Run
+	firstModel bool            // see overlay.Run
+	prepare    func(*exec.Cmd) // the same
 	// saw is called with each run, the seed of its delays, and the real time that it took; nil: nobody wants to know.
 	saw func(seed uint64, r overlay.Result, took time.Duration)
 }
@@ -113,7 +114,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 	run := overlay.Run{
 		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Args,
 		Seed: seed, DelaySeed: schedule.Seed, Strategy: overlay.StrategyOf(schedule.Seed, t.Points),
-		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Prepare: t.prepare,
+		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Prepare: t.prepare, FirstModel: t.firstModel,
 	}
 	if t.Programs {
 		run.Strategy = programStrategy(schedule.Seed)
@@ -131,7 +132,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 
 func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	o := explore.Outcome{Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults)}
-	o.Faults = counts(r.Faults)
+	o.Faults, o.Config = counts(r.Faults), modelSettings(t.firstModel)
 	var details Details
 	switch {
 	case !r.Passed:

@@ -188,7 +188,7 @@ const maxReplay = 5 * time.Minute
 func (t Test) ForReplay(ctx context.Context, file explore.File) Test {
 	s := symptomOf(CauseOf(file))
 	t.Timeout, t.EndsAll, t.MaxSteps = maxReplay, s == leak, spareSteps+100*file.Steps
-	t.Programs = false
+	t.Programs, t.firstModel = false, hasFirstModel(file)
 	probe, err := t.startAlone(ctx, t.runOf(0, choice.Schedule{}))
 	if err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster = playsPrograms(probe), startsNodes(probe)

@@ -4,7 +4,10 @@ package shm
 const DiskVariable = "WINDTUNNEL_DISK"
 
 // DiskMagic is "windtun" and the version of Disk.
-const DiskMagic = 0x77696e6474756e65
+const DiskMagic = 0x77696e6474756e66
+
+// ProgramFolder is where a program that has a disk finds its own binary.
+const ProgramFolder = "/opt/bin"
 
 // MaxRecordBytes is the room for records. When it is used up, the process waits until the host has read them.
 const MaxRecordBytes = 8 << 20
@@ -44,6 +47,7 @@ type DiskStatus struct {
 	Slowed     uint64 // operations that Slow has affected
 	Failed     uint64 // the same for Failing and FailSync
 	Denied     uint64 // the same for Full
+	Pid        uint64 // the number that the kernel has for the latest process
 	Used       uint64 // bytes of records
 	Place      Point  // the latest operation, if it is described, or the one at which the power has failed
 }
@@ -60,22 +64,25 @@ type Record struct {
 	Offset uint64 // in the file
 	Length uint64 // bytes that have changed, or the size of the file
 	Mode   uint64 // type and permissions of the file, or flags
+	Open   uint64 // a descriptor through which the process may have the file open; 0: none
 
 	Name, Second, Place, Data uint64 // bytes that follow
 }
 
 // The kinds of records.
 const (
-	Written   = iota + 1 // data, at Offset
-	Changed              // Length bytes at Offset, which the host reads from the file
-	Resized              // to Length bytes
-	Opened               // the file has the name, and is new if nothing had it; data is the target of a symbolic link
-	Linked               // the file has one more name
-	Renamed              // the first name has become the second; Mode has the flags of renameat2
-	Removed              // the name
-	Set                  // Mode, and the modification time, which is in Offset
-	Synced               // what the first Number operations have done to Length bytes at Offset
-	AllSynced            // the same for all files
+	Written          = iota + 1 // data, at Offset
+	Changed                     // Length bytes at Offset, which the host reads from the file
+	Resized                     // to Length bytes
+	Opened                      // the file has the name, and is new if nothing had it; data is a link's target
+	Linked                      // the file has one more name
+	Renamed                     // the first name has become the second; Mode has the flags of renameat2
+	Removed                     // the name
+	Set                         // Mode, and the modification time, which is in Offset
+	Synced                      // what the first Number operations have done to Length bytes at Offset
+	AllSynced                   // the same for all files
+	AttributeSet                // the extended attribute with the first name has the data as its value
+	AttributeRemoved            // the extended attribute with the first name
 )
 
 // The modes of a record of a sync.

@@ -7,6 +7,7 @@ const Epoch int64 = 1773224256 * 1e9
 const (
 	Exempt  = -0x5eed0 // never delay the calling goroutine, or those that it starts
 	Include = -0x5eed1 // undo Exempt
+	Steps   = -0x5eed2 // return the number of steps so far
 )
 
 // The limits of a run.
@@ -51,8 +52,9 @@ type Schedule struct {
 
 // The flags of a Schedule.
 const (
-	FlagDescribe = 1 << iota // describe each delay in words, and record events
-	FlagOutside              // allow connections to other machines
+	FlagDescribe   = 1 << iota // describe each delay in words, and record events
+	FlagOutside                // allow connections to other machines
+	FlagFirstModel             // see overlay.Run.FirstModel
 )
 
 // Results is what the process writes while it runs.

@@ -77,8 +77,10 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 	require.Greater(t, len(list.Replace), 30)
 	for original, changed := range list.Replace {
 		require.True(t, strings.HasPrefix(original, o.Toolchain.Root), original)
-		_, err := parser.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
-		require.NoError(t, err)
+		if strings.HasSuffix(changed, ".go") {
+			_, err := parser.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
+			require.NoError(t, err)
+		}
 	}
 	o, err = Prepare(toolchain, cache)
 	require.NoError(t, err)

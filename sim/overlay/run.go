@@ -76,6 +76,9 @@ type Run struct {
 	MaxSpin  time.Duration // of processor time without a synchronisation operation; 0: 20 s
 	Memory   uint64        // bytes that the program may use at a time; 0: 1.5 GB
 	Timeout  time.Duration // of real time; 0: 20 s
+	// FirstModel is for failures that were recorded before parallel subtests ran in parallel, and before the disk of a
+	// node had the standard folders. Their delays and power cuts fit only a run without these.
+	FirstModel bool
 
 	// Prepare changes the command before it starts, for example to run the test in a debugger. Its file descriptors and
 	// its environment must reach the test. If it sets Stdout, Result.Output is empty. Nil: the command stays as it is.
@@ -252,6 +255,9 @@ func (r Run) share(memory *os.File) error {
 	}
 	if r.Outside {
 		s.Flags |= shm.FlagOutside
+	}
+	if r.FirstModel {
+		s.Flags |= shm.FlagFirstModel
 	}
 	delays := slices.SortedFunc(slices.Values(r.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -71,7 +72,7 @@ func (p *program) call(c diskCall) {
 	case c.verb == "sync":
 		p.sync(c.name)
 	case c.verb == "fail sync":
-		p.syncRange(c.name, 0, 1<<62, syncFails)
+		p.syncRange(c.name, 0, 1<<62, shm.SyncFailed)
 	case c.verb == "rename":
 		p.rename(c.name, c.to)
 	case c.verb == "remove":

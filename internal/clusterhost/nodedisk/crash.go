@@ -96,12 +96,13 @@ func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
 }
 
 type crash struct {
-	decide  *chances
-	sector  int64
-	outcome int
-	folders map[*inode]map[string]*inode // names in folders, where they differ from those that are stored
-	left    map[*inode]*inode            // the new file for each old one
-	lost    Lost
+	decide    *chances
+	sector    int64
+	outcome   int
+	folders   map[*inode]map[string]*inode // names in folders, where they differ from those that are stored
+	left      map[*inode]*inode            // the new file for each old one
+	lost      Lost
+	journaled uint64 // changes of attributes up to this operation are kept
 }
 
 // keepNames decides which changes of names reach the disk.
@@ -114,6 +115,10 @@ func (c *crash) keepNames(s *state) {
 		weights := evenly(kept + 1)
 		weights[0] = uint32(kept) // often only data is lost
 		kept -= c.decide.choose("names", weights...)
+	}
+	c.journaled = s.journaled
+	if !s.strict && kept > 0 { // one journal has them in order with the names
+		c.journaled = max(c.journaled, s.names[kept-1].number)
 	}
 	for i, change := range s.names {
 		if i >= kept || c.outcome == losesSome && s.strict && c.decide.choose("names", 1, 1) == 1 {
@@ -136,10 +141,12 @@ func (c *crash) keepNames(s *state) {
 // choices are the same on any machine.
 func (c *crash) leave(i *inode, name string) *inode {
 	if c.left[i] != nil {
-		return c.left[i] // it has several names
+		c.left[i].linked = true
+		return c.left[i]
 	}
-	left := newInode(i.mode, i.modified)
-	left.target = i.target
+	mode, extended := c.leaveAttributes(i, name)
+	left := newInode(mode, i.modified)
+	left.target, left.extended = i.target, extended
 	c.left[i] = left
 	if i.isFile() {
 		left.disk = c.leaveContent(i, name)

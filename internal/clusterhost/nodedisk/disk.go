@@ -89,7 +89,7 @@ func New(folder, node string, options Options) (*Disk, error) {
 	d := &Disk{
 		Folder: filepath.Join(folder, "disk"), node: node, options: options, streams: map[string]*choice.Stream{},
 	}
-	if err := d.makeFolders(); err != nil {
+	if err := d.makeFolders("/tmp", "/etc"); err != nil {
 		return nil, err
 	}
 	info, err := os.Stat(d.Folder)
@@ -195,17 +195,38 @@ func (d *Disk) readFile(r record) error {
 		return nil
 	}
 	file.mapped = true
-	path := file.path()
-	if r.Length == 0 || path == "" {
-		return nil // nothing of it is left after a crash
+	if r.Length == 0 {
+		return nil
 	}
-	size, numbers, pages, err := differences(filepath.Join(d.Folder, path), &file.now, int64(r.Offset),
-		int64(min(r.Offset+r.Length, 1<<62)))
+	live, err := d.openInode(r, file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // a later record has its new name, and the crash finds what it contains
+		return nil // it has no name and cannot get one, or the crash finds what it contains
+	} else if err != nil {
+		return err
 	}
+	defer live.Close()
+	size, numbers, pages, err := differences(live, &file.now, int64(r.Offset), int64(min(r.Offset+r.Length, 1<<62)))
 	file.replace(r, size, numbers, pages)
 	return err
+}
+
+// openInode opens the file that a record is about: through the descriptor of the waiting process, because the file may
+// have no name, or else by its name.
+func (d *Disk) openInode(r record, file *inode) (*os.File, error) {
+	status, err := d.memory.status()
+	if err != nil {
+		return nil, err
+	}
+	descriptor := fmt.Sprintf("/proc/%d/fd/%d", status.Pid, r.Open)
+	if info, err := os.Stat(descriptor); err == nil {
+		if device, number, _ := identify(info); device == d.settings.Device && number == r.File {
+			return os.Open(descriptor)
+		}
+	}
+	if file.path() == "" {
+		return nil, fs.ErrNotExist
+	}
+	return os.Open(filepath.Join(d.Folder, file.path()))
 }
 
 func (d *Disk) compare(outside func(name string)) error {
@@ -294,6 +315,10 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 	if err := d.read(); err != nil {
 		return err
 	}
+	name, err := d.resolve(name)
+	if err != nil {
+		return err
+	}
 	file := d.state.root
 	for _, part := range strings.FieldsFunc(name, func(r rune) bool { return r == '/' }) {
 		file = file.names[part]
@@ -315,15 +340,4 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 	_, err = live.WriteAt(data, offset/sector*sector)
 	modified := time.Unix(0, file.modified)
 	return errors.Join(err, live.Close(), os.Chtimes(path, modified, modified))
-}
-
-// makeFolders makes the folders that programs expect on a machine, and write to.
-func (d *Disk) makeFolders() error {
-	tmp, etc := filepath.Join(d.Folder, "tmp"), filepath.Join(d.Folder, "etc")
-	return errors.Join(os.MkdirAll(tmp, 0o755), os.MkdirAll(etc, 0o755))
-}
-
-// ReadFile returns the content of a file, as programs see it. The name begins at the node's root.
-func (d *Disk) ReadFile(name string) ([]byte, error) {
-	return os.ReadFile(filepath.Join(d.Folder, filepath.Clean("/"+name)))
 }

@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // identify returns the device that has a file, its inode there, and the mode that the system has for it.
@@ -19,6 +21,23 @@ func identify(info fs.FileInfo) (device, number, mode uint64) {
 func makeSpecial(path string, mode uint64) error {
 	if err := syscall.Mknod(path, uint32(mode), 0); err != nil {
 		return &os.PathError{Op: "mknod", Path: path, Err: err}
+	}
+	return nil
+}
+
+// setModified sets the time of a file, in ns since 1970. It does not follow a symbolic link.
+func setModified(path string, modified int64) error {
+	t := unix.NsecToTimespec(modified)
+	if err := unix.UtimesNanoAt(unix.AT_FDCWD, path, []unix.Timespec{t, t}, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+		return &os.PathError{Op: "utimensat", Path: path, Err: err}
+	}
+	return nil
+}
+
+// setExtended sets an extended attribute. It does not follow a symbolic link.
+func setExtended(path, name string, value []byte) error {
+	if err := unix.Lsetxattr(path, name, value, 0); err != nil {
+		return &os.PathError{Op: "setxattr " + name, Path: path, Err: err}
 	}
 	return nil
 }

@@ -12,6 +12,10 @@ func identify(fs.FileInfo) (device, number, mode uint64) { return 0, 0, 0 }
 
 func makeSpecial(string, uint64) error { return errors.ErrUnsupported }
 
+func setModified(string, int64) error { return errors.ErrUnsupported }
+
+func setExtended(string, string, []byte) error { return errors.ErrUnsupported }
+
 const (
 	seekData = io.SeekStart
 	seekHole = io.SeekEnd

@@ -9,19 +9,13 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // differences returns the size of a file of the machine, and the pages between two offsets that differ from a content,
 // with their sorted numbers.
-func differences(name string, known *content, from, until int64) (
+func differences(file *os.File, known *content, from, until int64) (
 	size int64, numbers []int64, pages map[int64]*page, err error,
 ) {
-	file, err := os.Open(name)
-	if err != nil {
-		return 0, nil, nil, err
-	}
-	defer file.Close()
 	info, err := file.Stat()
 	if err != nil {
 		return 0, nil, nil, err
@@ -125,7 +119,7 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 			}
 		}
 		if same := c.state.inodes[number]; same != nil && same.folder != nil && same.mode == file.mode {
-			file = same // it has several names
+			file, same.linked = same, true
 		}
 		folder.names[name], folder.stored[name] = file, file
 		file.folder, file.name = folder, name
@@ -138,7 +132,12 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 	case !file.isFile() || !file.mapped && file.modified == modified && file.now.size == info.Size():
 		return nil
 	}
-	size, numbers, pages, err := differences(path, &file.now, 0, 1<<62)
+	live, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer live.Close()
+	size, numbers, pages, err := differences(live, &file.now, 0, 1<<62)
 	if err != nil || len(numbers) == 0 && size == file.now.size {
 		return err
 	}
@@ -196,13 +195,8 @@ func (w writer) write(i *inode, path string) error {
 	if err != nil {
 		return err
 	}
-	if i.mode&typeMask != typeLink {
-		if err := os.Chmod(path, i.permissions()); err != nil {
-			return err
-		}
-		if err := os.Chtimes(path, time.Unix(0, i.modified), time.Unix(0, i.modified)); err != nil {
-			return err
-		}
+	if err := writeAttributes(i, path); err != nil {
+		return err
 	}
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -211,6 +205,20 @@ func (w writer) write(i *inode, path string) error {
 	_, number, _ := identify(info)
 	w.inodes[number] = i
 	return nil
+}
+
+func writeAttributes(i *inode, path string) error {
+	for _, name := range slices.Sorted(maps.Keys(i.extended)) {
+		if err := setExtended(path, name, i.extended[name]); err != nil {
+			return err
+		}
+	}
+	if i.mode&typeMask != typeLink {
+		if err := os.Chmod(path, i.permissions()); err != nil {
+			return err
+		}
+	}
+	return setModified(path, i.modified)
 }
 
 func writeFile(path string, c *content) error {

@@ -2,6 +2,7 @@ package nodedisk
 
 import (
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 )
@@ -24,6 +25,9 @@ type inode struct {
 	modified int64  // ns since 1970
 	target   string // where a symbolic link leads
 
+	extended         map[string][]byte // attributes; the map is replaced, never changed
+	attributeChanges []attributeChange // not synced, the oldest first
+
 	names  map[string]*inode // of a folder, as programs see it
 	stored map[string]*inode // as the disk has it
 
@@ -38,6 +42,7 @@ type inode struct {
 
 	folder *inode // one of its names, as programs see it; nil: it has none
 	name   string
+	linked bool // it has had several names at a time
 }
 
 func newInode(mode uint64, modified int64) *inode {
@@ -76,6 +81,21 @@ func (i *inode) path() string {
 		return ""
 	}
 	return path.Join(folder, i.name)
+}
+
+// findName gives a file that has lost a name one of its others, from this folder or below, and reports whether there is
+// one.
+func (i *inode) findName(file *inode) bool {
+	for _, name := range slices.Sorted(maps.Keys(i.names)) {
+		if i.names[name] == file {
+			file.folder, file.name = i, name
+			return true
+		}
+		if i.names[name].findName(file) {
+			return true
+		}
+	}
+	return false
 }
 
 // add notes a change of the content that programs see already.

@@ -74,7 +74,7 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 
 // digest adds the names and contents that the disk has of a file or folder to a hash.
 func (i *inode) digest(to hash.Hash) {
-	fmt.Fprintf(to, "%o %q %d %d %d\n", i.mode, i.target, i.disk.size, len(i.disk.pages), len(i.stored))
+	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.extended, i.disk.size, len(i.disk.pages), len(i.stored))
 	for _, number := range slices.Sorted(maps.Keys(i.disk.pages)) {
 		fmt.Fprintln(to, number)
 		to.Write(i.disk.pages[number][:])
@@ -100,7 +100,7 @@ func (d *Disk) replace(root *inode) error {
 	}
 	d.state = newState(root, inodes, d.options.Strict)
 	d.settings.CutAt, d.settings.CutSync, d.settings.FailSync = 0, 0, 0
-	return d.makeFolders()
+	return d.makeFolders("/tmp", "/etc")
 }
 
 // Copy writes what is on the disk to a new folder, as it is if nothing is lost.

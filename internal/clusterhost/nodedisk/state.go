@@ -12,11 +12,12 @@ const maxNameChanges = 4096
 
 // state is what programs have done to the disk of a node: what they see, and what of it has reached the disk.
 type state struct {
-	strict bool // see Options.Strict
-	root   *inode
-	inodes map[uint64]*inode // by the number that the files have on this machine
-	names  []nameChange      // not on the disk, the oldest first
-	failed []Loss            // what syncs that failed were to write
+	strict    bool // see Options.Strict
+	root      *inode
+	inodes    map[uint64]*inode // by the number that the files have on this machine
+	names     []nameChange      // not on the disk, the oldest first
+	failed    []Loss            // what syncs that failed were to write
+	journaled uint64            // changes of attributes up to this operation are on the disk
 }
 
 // nameChange is a change of names that the file system makes as a whole.
@@ -74,11 +75,11 @@ func (s *state) apply(r record) {
 	case shm.Linked:
 		if folder != nil {
 			what := fmt.Sprintf("the link %s to %s", pathOf(folder, r.name), file.path())
+			file.linked = true
 			s.change(r, what, entry{folder, r.name, file})
 		}
-	case shm.Set:
-		file.mode, file.modified = r.Mode, int64(r.Offset)
-		file.touched = r.Number
+	case shm.Set, shm.AttributeSet, shm.AttributeRemoved:
+		file.setAttributes(r)
 	case shm.Synced:
 		s.sync(r, file)
 	}
@@ -122,9 +123,11 @@ func (s *state) rename(r record, from, to *inode) {
 
 // change changes names as programs see them.
 func (s *state) change(r record, what string, entries ...entry) {
+	var unnamed []*inode
 	for _, e := range entries {
 		if old := e.folder.names[e.name]; old != nil && old.folder == e.folder && old.name == e.name {
 			old.folder, old.name = nil, ""
+			unnamed = append(unnamed, old)
 		}
 		e.folder.modified, e.folder.touched, e.folder.allocated = int64(r.Time), r.Number, r.Number
 		if e.file == nil {
@@ -139,9 +142,13 @@ func (s *state) change(r record, what string, entries ...entry) {
 			e.file.folder, e.file.name = e.folder, e.name
 		}
 	}
+	for _, file := range unnamed {
+		if file.folder == nil && file.linked {
+			s.root.findName(file)
+		}
+	}
 	if len(s.names) == maxNameChanges {
-		s.names[0].store()
-		s.names = slices.Delete(s.names, 0, 1)
+		s.keepNames(s.names[0].number)
 	}
 	s.names = append(s.names, nameChange{r.Number, what, r.stack, entries})
 }
@@ -157,8 +164,9 @@ func (c nameChange) store() {
 	}
 }
 
-// keepNames brings all changes of names up to an operation to the disk.
+// keepNames brings all changes of names and attributes up to an operation to the disk.
 func (s *state) keepNames(number uint64) {
+	s.journaled = max(s.journaled, number)
 	at := 0
 	for ; at < len(s.names) && s.names[at].number <= number; at++ {
 		s.names[at].store()
@@ -181,6 +189,9 @@ func (s *state) sync(r record, file *inode) {
 	}
 	until := int64(min(r.Offset+r.Length, 1<<62))
 	allocates := file.sync(r.Number, int64(r.Offset), until)
+	if r.Mode == shm.SyncAll {
+		file.attributeChanges = file.changesAfter(r.Number)
+	}
 	switch {
 	case s.strict && file.isFolder():
 		isThere := func(e entry) bool { return e.folder == file }

@@ -14,17 +14,19 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	if err := d.read(); err != nil {
 		return err
 	}
-	path := filepath.Join(d.Folder, filepath.Clean("/"+name))
+	name, err := d.resolve(name)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(d.Folder, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		return err
 	}
-	for ; len(path) >= len(d.Folder); path = filepath.Dir(path) { // no real time may be seen
-		if err := os.Chtimes(path, now, now); err != nil {
-			return err
-		}
+	if err := d.touch(name, now); err != nil {
+		return err
 	}
 	return d.compare(func(string) {})
 }

@@ -92,6 +92,11 @@ func (c *cluster) add(n *node) error {
 	if n.disk, err = nodedisk.New(folder, label, c.disks); err != nil {
 		return err
 	}
+	if !c.Test.FirstModel {
+		if err := n.disk.MakeStandardFolders(); err != nil {
+			return err
+		}
+	}
 	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	return errors.Join(err, n.disk.SetDescribe(c.Test.Describe))
 }
@@ -192,17 +197,17 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 			command.Env = append(command.Env, function.Variable())
 		}
 	}
-	command.Env = append(command.Env, p.log.Env()...)
 	descriptor := func(file *os.File) uint64 {
 		command.ExtraFiles = append(command.ExtraFiles, file)
 		return uint64(len(command.ExtraFiles) + 2)
 	}
 	p.memory.set(fieldLink, descriptor(p.link.others[0]))
 	descriptor(p.link.others[1])
-	command.Env = append(command.Env, fmt.Sprintf("WINDTUNNEL_NODE=%d", descriptor(p.memory.file)))
+	command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.NodeVariable, descriptor(p.memory.file)))
 	if n != c.test {
 		c.fail(n.disk.Prepare(command))
 	}
+	p.log.Inherit(command)
 	p.command = command
 }
 

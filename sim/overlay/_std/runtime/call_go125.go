@@ -4,9 +4,13 @@
 
 package runtime
 
-import "internal/runtime/syscall"
+import (
+	"internal/runtime/syscall"
+	_ "unsafe"
+)
 
-func seededSystemCall(number, a, b, c, d uintptr) (result, errno uintptr) {
-	result, _, errno = syscall.Syscall6(number, a, b, c, d, 0, 0)
-	return result, errno
+//go:linkname seededKernelCall
+//go:nosplit
+func seededKernelCall(call *[7]uintptr) (r1, r2, errno uintptr) {
+	return syscall.Syscall6(call[0], call[1], call[2], call[3], call[4], call[5], call[6])
 }

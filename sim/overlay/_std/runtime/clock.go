@@ -2,11 +2,21 @@
 
 package runtime
 
+import (
+	"internal/goarch"
+	shm "internal/goos"
+	"unsafe"
+)
+
 const (
-	seededStepTime  = 1000  // ns that a step takes, so that loops which wait for the clock end
-	seededReadTime  = 100   // ns that a reading of the clock takes
-	seededPointTime = 100   // ns that a point takes, in a program that runs for long without a step
-	seededMinPeriod = 100e3 // ns between two ticks
+	seededStepTime  = 1000   // ns that a step takes, so that loops which wait for the clock end
+	seededReadTime  = 100    // ns that a reading of the clock takes
+	seededPointTime = 100    // ns that a point takes, in a program that runs for long without a step
+	seededMinPeriod = 100e3  // ns between two ticks
+	seededUptime    = 3600e9 // ns that the machine has run when the run begins
+
+	seededGetClock = 228*goarch.IsAmd64 + 113*goarch.IsArm64 // clock_gettime
+	seededGetTime  = 96*goarch.IsAmd64 + 169*goarch.IsArm64  // gettimeofday
 )
 
 func seededNanotime() int64 {
@@ -41,10 +51,54 @@ func seededPassTime(b *synctestBubble) {
 	}
 }
 
-// seededNested runs the function of a test's own synctest.Test, as a part of the bubble in which the test runs. Its
-// clock is exact.
-func seededNested(b *synctestBubble, f func()) {
-	b.seeded.exact++
-	defer func() { b.seeded.exact-- }()
-	f()
+// seededNow reads the clock for time.Now.
+func seededNow(b *synctestBubble) (sec int64, nsec int32, mono int64) {
+	seededTick(b)
+	wall := seededWallTime(b, getg().m.curg)
+	if seededNode != nil && !seededIsNested(b, getg().m.curg) {
+		mono = b.now // the wall clock of a node may be wrong, this one is not
+	}
+	return wall / 1e9, int32(wall % 1e9), mono
+}
+
+// seededWallTime returns the wall clock of a goroutine, in ns since 1970.
+func seededWallTime(b *synctestBubble, gp *g) int64 {
+	switch {
+	case seededIsNested(b, gp):
+		return b.now + b.seeded.shift
+	case seededNode != nil:
+		return b.now + seededNode.Skew
+	}
+	return b.now
+}
+
+// seededClockCall takes the place of clock_gettime and gettimeofday, and reports whether it has. Clocks of CPU time are
+// left to the kernel.
+//
+//go:linkname seededClockCall
+//go:nosplit
+func seededClockCall(trap, a1, a2 uintptr) (done bool) {
+	if trap != seededGetClock && trap != seededGetTime || !seeded.on || getg().bubble == nil {
+		return false
+	}
+	systemstack(func() { done = seededReadClock(trap, a1, a2) }) // the arguments may point to the goroutine's stack
+	return done
+}
+
+func seededReadClock(trap, clock, result uintptr) (done bool) {
+	const wall, monotonic = 1<<0 | 1<<5 | 1<<11, 1<<1 | 1<<4 | 1<<6 | 1<<7 // a bit for each clock
+	gp, unit := getg().m.curg, int64(1)
+	if trap == seededGetTime {
+		clock, result, unit = 0, clock, 1e3
+	}
+	if result == 0 || uint64(wall|monotonic)>>clock&1 == 0 {
+		return false
+	}
+	seededTick(gp.bubble)
+	now := seededWallTime(gp.bubble, gp)
+	if uint64(monotonic)>>clock&1 != 0 {
+		now = gp.bubble.now - shm.Epoch + seededUptime
+	}
+	*(*[2]int64)(unsafe.Pointer(result)) = [2]int64{now / 1e9, now % 1e9 / unit}
+	return true
 }

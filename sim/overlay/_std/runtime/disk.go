@@ -23,16 +23,27 @@ const (
 
 // seededDisk is what this process knows of its disk.
 var seededDisk struct {
-	memory *shm.Disk // nil: the program uses the files of the machine
-	draws  uint64    // random numbers for what fails
-	prints [3]uint64 // the inodes to which the program prints, which may be on the same device
-	maps   [seededDiskMaps]seededDiskMapping
-	paths  [2][4096]byte
-	folder [4096]byte
-	names  [1 << 16]byte
+	memory  *shm.Disk    // nil: the program uses the files of the machine
+	draws   uint64       // random numbers for what fails
+	streams [3][2]uint64 // device and inode of the standard streams, which may be on the device of the disk
+	maps    [seededDiskMaps]seededDiskMapping
+
+	pid     []byte                  // the name of this process in /proc
+	binary  []byte                  // its path on the machine
+	program []byte                  // its path for the program; empty: the same
+	texts   [2 * seededMaxPath]byte // has those three
+
+	// These are for the current system call.
+	creates bool // it opens a file that does not exist
+	times   [4]int64
+	paths   [2][seededMaxPath]byte
+	pending [2 * seededMaxPath]byte
+	link    [seededMaxPath]byte
+	folder  [seededMaxPath]byte
+	names   [1 << 16]byte
 }
 
-// seededDiskInit reads from the environment whether the program has a disk.
+// seededDiskInit reads from the environment whether the program has a disk. The process must have only one thread.
 func seededDiskInit() {
 	fd, ok := seededDescriptor(shm.DiskVariable + "=")
 	if !ok {
@@ -45,11 +56,15 @@ func seededDiskInit() {
 	const setFlags, closeOnExec = 2, 1
 	seededSystemCall(diskFcntl, uintptr(m.Request), setFlags, closeOnExec, 0)
 	seededSystemCall(diskFcntl, uintptr(m.Answer), setFlags, closeOnExec, 0)
-	for fd := range seededDisk.prints {
+	for fd := range seededDisk.streams {
 		s, _ := seededDiskStat(uintptr(fd))
-		seededDisk.prints[fd] = s[1]
+		seededDisk.streams[fd] = [2]uint64{s[0], s[1]}
 	}
 	seededDisk.memory = m
+	pid, _ := seededSystemCall(diskGetpid, 0, 0, 0, 0)
+	m.Pid = uint64(pid)
+	seededDiskNameProcess()
+	seededDiskLandlock()
 }
 
 // seededHasDisk reports whether the running goroutine's system calls are about the program's own disk.
@@ -58,29 +73,32 @@ func seededDiskInit() {
 //go:nosplit
 func seededHasDisk() bool { return seededDisk.memory != nil && getg().bubble != nil }
 
-// seededDiskBefore is called before a system call: its number and its arguments, which it may change. If it returns
-// true, the call has been done, with this error.
+// seededDiskBefore is called before a system call: its number and its arguments, which it may change. If done is true,
+// the call must not be made.
 //
 //go:linkname seededDiskBefore
 //go:nosplit
-func seededDiskBefore(call *[7]uintptr) (errno uintptr, done bool) {
+func seededDiskBefore(call *[7]uintptr) (result, errno uintptr, done bool) {
 	syncs := false
 	systemstack(func() { errno, done, syncs = seededDiskBegin(call) })
 	if syncs {
-		return seededDiskSync(call), true // none of its arguments points to the stack
+		errno, done = seededDiskSync(call), true // none of its arguments points to the stack
 	}
-	return errno, done
+	if errno != 0 {
+		result = ^uintptr(0)
+	}
+	return result, errno, done
 }
 
-// seededDiskAfter is called after a system call, with its original arguments, and returns its result.
+// seededDiskAfter is called after a system call, with the arguments that seededDiskBefore has left, and returns its
+// result.
 //
 //go:linkname seededDiskAfter
 //go:nosplit
 func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 	m, changed, slow := seededDisk.memory, false, false
 	systemstack(func() {
-		seededDiskModernise(call)
-		if errno == 0 && seededDiskLead(call) == 0 {
+		if errno == 0 {
 			used := m.Used
 			result = seededDiskEnd(call, result)
 			changed = m.Used != used
@@ -103,22 +121,22 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 
 // seededDiskBegin does what is to be done before a system call. syncs says that seededDiskSync takes its place.
 func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
-	const noSystemCall, notSupported, clone, cloneRange, punchesOrZeroes = 38, 95, 0x40049409, 0x4020940d, 0x13
 	seededDiskModernise(call)
-	if errno := seededDiskLead(call); errno != 0 {
+	errno = seededDiskRefuses(call)
+	if errno == 0 {
+		errno = seededDiskResolve(call)
+	}
+	if errno != 0 {
 		return errno, true, false
 	}
 	switch call[0] {
-	case diskIOUring, diskOpenat2: // programs fall back
-		return noSystemCall, true, false
-	case diskIoctl:
-		return notSupported, call[2] == clone || call[2] == cloneRange, false
-	case diskFallocate:
-		if call[2]&^punchesOrZeroes != 0 {
-			return notSupported, true, false
+	case diskOpenat:
+		if call[3]&openCreate != 0 {
+			_, exists := seededDiskStatAt(call[1], call[2], true)
+			seededDisk.creates = !exists
 		}
 	case diskMunmap:
-		seededDiskUnmap(call[1])
+		seededDiskUnmap(call[1], call[2])
 		return 0, false, false
 	case diskMprotect:
 		seededDiskProtect(call[1], call[2], call[3])
@@ -174,7 +192,6 @@ func seededDiskPowerCut() {
 
 // seededDiskFails returns the error of a call that the disk fails.
 func seededDiskFails(fd uintptr) (errno uintptr) {
-	const inputOutput = 5
 	m := seededDisk.memory
 	if m.Failing == 0 || !seededDiskIsFile(fd) {
 		return 0
@@ -184,34 +201,54 @@ func seededDiskFails(fd uintptr) (errno uintptr) {
 		return 0
 	}
 	m.Failed++
-	return inputOutput
+	return errInputOutput
 }
 
 // seededDiskDenies returns the error of a call by which a file would grow on a full disk.
 func seededDiskDenies(call *[7]uintptr, fd uintptr) (errno uintptr) {
-	const noSpace, current = 28, 1
 	m := seededDisk.memory
-	s, ok := seededDiskStat(fd)
-	if m.Full == 0 || !ok || !s.isFile() {
+	if m.Full == 0 {
 		return 0
 	}
-	end := uint64(0)
-	switch call[0] {
-	case diskPwrite:
-		end = uint64(call[4] + call[3])
-	case diskFallocate:
-		end = uint64(call[3] + call[4])
-	case diskWrite:
-		at, _ := seededSystemCall(diskLseek, fd, 0, current, 0)
-		end = uint64(at + call[3])
-	default:
-		end = 1<<64 - 1
-	}
-	if end <= s.size() {
+	if s, ok := seededDiskStat(fd); !ok || !s.isFile() || seededDiskWriteEnd(call, fd, s.size()) <= s.size() {
 		return 0
 	}
 	m.Denied++
-	return noSpace
+	return errNoSpace
+}
+
+// seededDiskWriteEnd returns the offset up to which a call would write to a file of some size.
+func seededDiskWriteEnd(call *[7]uintptr, fd uintptr, size uint64) uint64 {
+	const punchesHole = 2
+	at, n := seededPositionOf(fd), call[3]
+	switch call[0] {
+	case diskFallocate:
+		if call[2]&punchesHole != 0 {
+			return 0
+		}
+		return uint64(call[3] + call[4])
+	case diskSendfile:
+		n = call[4]
+	case diskSplice, diskCopyRange:
+		n = call[5]
+		if call[4] != 0 {
+			at = *(*uintptr)(unsafe.Pointer(call[4]))
+		}
+	case diskWritev, diskPwritev, diskPwritev2:
+		n = 0
+		for i := range int(call[3]) {
+			n += (*seededDiskPart)(unsafe.Pointer(call[2])).at(i).size
+		}
+	}
+	switch {
+	case n == 0:
+		return 0
+	case seededDiskAppends(call, fd):
+		at = uintptr(size)
+	case seededDiskIsPositioned(call):
+		at = call[4]
+	}
+	return uint64(at + n)
 }
 
 // seededDiskSync takes the place of a system call that syncs.
@@ -239,14 +276,14 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 }
 
 func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
-	const inputOutput, whole = 5, 1<<63 - 1
+	const whole = 1<<63 - 1
 	m := seededDisk.memory
 	m.Syncs++
 	r := seededDiskRecord{Kind: shm.Synced, Length: whole}
 	switch call[0] {
 	case diskSync, diskSyncfs:
 		r.Kind = shm.AllSynced
-		seededDiskReadMaps(0)
+		seededDiskReadMaps(0, 0)
 	case diskMsync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {
@@ -256,6 +293,7 @@ func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
 		r.Offset, r.Length = uint64(call[1]-mapped.address+mapped.offset), uint64(call[2])
 		if mapped.writable {
 			changed := seededDiskRecord{Kind: shm.Changed, File: r.File, Offset: r.Offset, Length: r.Length}
+			changed.Open = uint64(mapped.fd)
 			changed.add("", "", nil, 0)
 			seededDiskAwait()
 		}
@@ -265,7 +303,7 @@ func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
 		if call[0] == diskFdatasync {
 			r.Mode = shm.SyncData
 		}
-		seededDiskReadMaps(r.File)
+		seededDiskReadMaps(r.File, call[1])
 	}
 	failed := m.Syncs == m.FailSync
 	if failed {
@@ -278,7 +316,7 @@ func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
 	}
 	if failed {
 		r.Mode = shm.SyncFailed
-		errno = inputOutput
+		errno = errInputOutput
 	}
 	r.Number = begun
 	r.add("", "", nil, 0)

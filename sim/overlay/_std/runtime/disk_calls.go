@@ -2,7 +2,10 @@
 
 package runtime
 
-import "internal/goarch"
+import (
+	"internal/goarch"
+	"unsafe"
+)
 
 // The numbers of system calls on files.
 const (
@@ -57,21 +60,98 @@ const (
 	diskPreadv2   = 327*goarch.IsAmd64 + 286*goarch.IsArm64
 	diskPwritev2  = 328*goarch.IsAmd64 + 287*goarch.IsArm64
 	diskStatx     = 332*goarch.IsAmd64 + 291*goarch.IsArm64
+	diskMremap    = 25*goarch.IsAmd64 + 216*goarch.IsArm64
+	diskFchown    = 93*goarch.IsAmd64 + 55*goarch.IsArm64
+	diskGetpid    = 39*goarch.IsAmd64 + 172*goarch.IsArm64
+	diskPrctl     = 157*goarch.IsAmd64 + 167*goarch.IsArm64
 
-	diskIOUring    = 425
-	diskOpenat2    = 437
-	diskFaccessat2 = 439
-	diskFchmodat2  = 452
+	diskRemovexattr   = diskSetxattr + 9
+	diskIOUring       = 425
+	diskOpenat2       = 437
+	diskFaccessat2    = 439
+	diskFchmodat2     = 452
+	diskSetxattrat    = 463
+	diskRemovexattrat = 466
+	diskSetFileAttr   = 469
 )
 
-const seededHere = ^uintptr(99) // AT_FDCWD: paths begin at the working folder
+// The numbers of system calls that change the whole machine.
+const (
+	diskMount         = 165*goarch.IsAmd64 + 40*goarch.IsArm64
+	diskUnmount       = 166*goarch.IsAmd64 + 39*goarch.IsArm64
+	diskPivotRoot     = 155*goarch.IsAmd64 + 41*goarch.IsArm64
+	diskChroot        = 161*goarch.IsAmd64 + 51*goarch.IsArm64
+	diskSwapOn        = 167*goarch.IsAmd64 + 224*goarch.IsArm64
+	diskSwapOff       = 168*goarch.IsAmd64 + 225*goarch.IsArm64
+	diskAccount       = 163*goarch.IsAmd64 + 89*goarch.IsArm64
+	diskQuota         = 179*goarch.IsAmd64 + 60*goarch.IsArm64
+	diskOpenByHandle  = 304*goarch.IsAmd64 + 265*goarch.IsArm64
+	diskReboot        = 169*goarch.IsAmd64 + 142*goarch.IsArm64
+	diskSetHostname   = 170*goarch.IsAmd64 + 161*goarch.IsArm64
+	diskSetDomainname = 171*goarch.IsAmd64 + 162*goarch.IsArm64
+	diskSetTime       = 164*goarch.IsAmd64 + 170*goarch.IsArm64
+	diskSetClock      = 227*goarch.IsAmd64 + 112*goarch.IsArm64
+	diskAdjustTime    = 159*goarch.IsAmd64 + 171*goarch.IsArm64
+	diskAdjustClock   = 305*goarch.IsAmd64 + 266*goarch.IsArm64
+
+	diskOpenTree       = 428
+	diskMoveMount      = 429
+	diskOpenFileSystem = 430
+	diskPickFileSystem = 433
+	diskSetMount       = 442
+)
+
+// Their errors.
+const (
+	errNotPermitted  = 1
+	errNoEntry       = 2
+	errInputOutput   = 5
+	errBadDescriptor = 9
+	errNoFolder      = 20
+	errInvalid       = 22
+	errNoSpace       = 28
+	errReadOnly      = 30
+	errNameTooLong   = 36
+	errNoSystemCall  = 38
+	errLoop          = 40
+	errNotSupported  = 95
+)
+
+// The flags of open.
+const (
+	openAccess    = 3 // 0: only for reading
+	openCreate    = 0o100
+	openExclusive = 0o200
+	openTruncate  = 0o1000
+	openAppend    = 0o2000
+	openSyncData  = 0o10000
+	openSyncAll   = 0o4000000
+	openNoFollow  = 0o400000*goarch.IsAmd64 + 0o100000*goarch.IsArm64
+	openUnnamed   = 0o20000000
+)
+
+// The type of a file in its mode.
+const (
+	typeMask       = 0o170000
+	typeCharacters = 0o020000
+	typeFolder     = 0o040000
+	typeBlocks     = 0o060000
+	typeFile       = 0o100000
+	typeLink       = 0o120000
+)
+
+const (
+	seededHereNumber = -100 // AT_FDCWD: paths begin at the working folder
+	seededHere       = ^uintptr(-seededHereNumber - 1)
+	seededNoFollow   = 0x100 // AT_SYMLINK_NOFOLLOW
+)
 
 // seededDiskModernise replaces system calls that only amd64 has by those that both architectures have.
 func seededDiskModernise(call *[7]uintptr) {
 	if goarch.IsAmd64 == 0 {
 		return
 	}
-	const noFollow, folder, creates = 0x100, 0x200, 0o1101
+	const noFollow, folder, creates = seededNoFollow, 0x200, openCreate | openTruncate | _O_WRONLY
 	a, b, c := call[1], call[2], call[3]
 	switch call[0] {
 	case 2: // open
@@ -106,7 +186,28 @@ func seededDiskModernise(call *[7]uintptr) {
 		*call = [7]uintptr{diskFchownat, seededHere, a, b, c, noFollow}
 	case 133: // mknod
 		*call = [7]uintptr{diskMknodat, seededHere, a, b, c}
+	case 132: // utime
+		*call = [7]uintptr{diskUtimensat, seededHere, a, seededDiskNanoseconds(b, false)}
+	case 235: // utimes
+		*call = [7]uintptr{diskUtimensat, seededHere, a, seededDiskNanoseconds(b, true)}
+	case 261: // futimesat
+		*call = [7]uintptr{diskUtimensat, a, b, seededDiskNanoseconds(c, true)}
 	}
+}
+
+// seededDiskNanoseconds converts two times in seconds, each perhaps followed by microseconds, to those of utimensat.
+func seededDiskNanoseconds(times uintptr, micro bool) uintptr {
+	switch {
+	case times == 0:
+		return 0
+	case micro:
+		t := (*[4]int64)(unsafe.Pointer(times))
+		seededDisk.times = [4]int64{t[0], t[1] * 1e3, t[2], t[3] * 1e3}
+	default:
+		t := (*[2]int64)(unsafe.Pointer(times))
+		seededDisk.times = [4]int64{t[0], 0, t[1], 0}
+	}
+	return uintptr(unsafe.Pointer(&seededDisk.times))
 }
 
 // seededDiskPaths says which arguments of a system call are paths: a bit each.
@@ -120,12 +221,64 @@ func seededDiskPaths(trap uintptr) int {
 	case diskRenameat, diskRenameat2, diskLinkat:
 		return 1<<2 | 1<<4
 	case diskSymlinkat:
-		return 1<<1 | 1<<3
+		return 1 << 3
 	}
 	if trap >= diskSetxattr && trap < diskSetxattr+12 && (trap-diskSetxattr)%3 != 2 {
 		return 1 << 1
 	}
 	return 0
+}
+
+// seededLast says what a system call does if the last name of a path is a symbolic link.
+type seededLast int
+
+const (
+	seededFollow      seededLast = iota
+	seededFollowSlash            // it follows the link only if a slash comes after it
+	seededFollowName             // it follows the link only if no slash comes after it
+	seededKeep                   // it makes, renames or removes the name itself
+)
+
+// seededDiskLast returns that for the path in an argument.
+func seededDiskLast(call *[7]uintptr, argument int) seededLast {
+	const linkFollows, watchNoFollow = 0x400, 0x2000000
+	follows := true
+	switch call[0] {
+	case diskMkdirat, diskMknodat, diskUnlinkat, diskRenameat, diskRenameat2, diskSymlinkat:
+		return seededKeep
+	case diskLinkat:
+		if argument == 4 {
+			return seededKeep
+		}
+		follows = call[5]&linkFollows != 0
+	case diskOpenat:
+		follows = call[3]&openNoFollow == 0
+		switch {
+		case call[3]&openCreate == 0:
+		case follows && call[3]&openExclusive == 0:
+			return seededFollowName
+		default:
+			return seededKeep
+		}
+	case diskStatx:
+		follows = call[3]&seededNoFollow == 0
+	case diskFstatat, diskUtimensat, diskFaccessat2, diskFchmodat2:
+		follows = call[4]&seededNoFollow == 0
+	case diskFchownat:
+		follows = call[5]&seededNoFollow == 0
+	case diskWatch:
+		follows = call[3]&watchNoFollow == 0
+	case diskReadlink, diskSetxattr + 1, diskSetxattr + 4, diskSetxattr + 7, diskRemovexattr + 1:
+		follows = false
+	}
+	if follows {
+		return seededFollow
+	}
+	return seededFollowSlash
+}
+
+func seededDiskIsSync(trap uintptr) bool {
+	return trap == diskFsync || trap == diskFdatasync || trap == diskMsync || trap == diskSync || trap == diskSyncfs
 }
 
 // seededDiskReads reports whether a system call reads from a descriptor.
@@ -150,13 +303,35 @@ func seededDiskTarget(call *[7]uintptr) uintptr {
 
 // seededDiskChanges reports whether a system call changes files, or prints something.
 func seededDiskChanges(call *[7]uintptr) bool {
-	const creates, truncates, unnamed = 0o100, 0o1000, 0o20000000
 	switch call[0] {
 	case diskOpenat:
-		return call[3]&(creates|truncates|unnamed) != 0
+		return call[3]&(openCreate|openTruncate|openUnnamed) != 0
 	case diskMkdirat, diskMknodat, diskUnlinkat, diskRenameat, diskRenameat2, diskLinkat, diskSymlinkat, diskTruncate,
-		diskFtruncate, diskFchmod, diskFchmodat, diskFchmodat2, diskUtimensat, diskFchownat:
+		diskFtruncate, diskFchmod, diskFchmodat, diskFchmodat2, diskUtimensat, diskFchownat,
+		diskSetxattr, diskSetxattr + 1, diskSetxattr + 2, diskRemovexattr, diskRemovexattr + 1, diskRemovexattr + 2:
 		return true
 	}
 	return seededDiskTarget(call) != 0
+}
+
+// seededDiskModifies reports whether a system call changes files, or opens one so that it can be changed.
+func seededDiskModifies(call *[7]uintptr) bool {
+	return seededDiskChanges(call) || call[0] == diskOpenat && call[3]&openAccess != 0
+}
+
+// seededFlagsOf returns the flags with which a descriptor is open, and 0 if it is not.
+func seededFlagsOf(fd uintptr) uintptr {
+	const getFlags = 3
+	flags, errno := seededSystemCall(diskFcntl, fd, getFlags, 0, 0)
+	if errno != 0 {
+		return 0
+	}
+	return flags
+}
+
+// seededPositionOf returns the offset at which a descriptor reads and writes.
+func seededPositionOf(fd uintptr) uintptr {
+	const current = 1
+	at, _ := seededSystemCall(diskLseek, fd, 0, current, 0)
+	return at
 }

@@ -1,94 +1,279 @@
 // Added to package runtime by windtunnel: the paths of a program that has a disk of its own. The disk is a folder of
 // the machine that the program takes for its root.
+//
+// Each path is resolved here, one name at a time, as the kernel would do it after chroot. The kernel then gets a path
+// without links and without "..", which cannot lead out of the folder.
 
 package runtime
 
 import (
+	"internal/bytealg"
 	"internal/stringslite"
 	"unsafe"
 )
 
-// seededDiskLead makes the paths of a system call lead to where the disk has them.
-func seededDiskLead(call *[7]uintptr) (errno uintptr) {
-	const nameTooLong = 36
+const (
+	seededMaxPath  = 4096 // bytes, with the final zero
+	seededMaxLinks = 40
+)
+
+// seededDiskResolve replaces the paths of a system call by those that the disk has on the machine.
+func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	paths, buffer := seededDiskPaths(call[0]), 0
-	if paths == 0 {
-		return 0
+	if call[0] == diskSymlinkat {
+		if call[1], errno = seededDiskLinkTarget(call[1], &seededDisk.paths[1]); errno != 0 {
+			return errno
+		}
 	}
-	changes := seededDiskChanges(call)
 	for i := range call {
-		if paths&(1<<i) == 0 || call[i] == 0 {
+		if paths&(1<<i) == 0 {
 			continue
 		}
 		from := seededHere
-		if i > 1 || call[0] == diskSymlinkat { // where a link leads is kept as it is, unless it is absolute
+		if i > 1 && call[0] != diskWatch {
 			from = call[i-1]
 		}
-		path, ok := seededDiskPath(from, call[i], &seededDisk.paths[buffer], changes)
-		if !ok {
-			return nameTooLong
+		w := seededWalk{
+			path: &seededDisk.paths[buffer], last: seededDiskLast(call, i),
+			modifies: seededDiskModifies(call), opens: call[0] == diskOpenat,
 		}
-		call[i] = path
 		buffer++
+		if text := seededText(call[i]); text != "" {
+			call[i], errno = w.resolve(from, text)
+		} else if w.modifies { // the call is about the descriptor itself
+			errno = seededDiskCheckDescriptor(from)
+		}
+		if errno != 0 {
+			return errno
+		}
 	}
 	return 0
 }
 
-// seededDiskPath returns where the disk has a path, written to a buffer if it is another one. Absolute paths begin at
-// the disk's folder, and none leads out of it. What the disk lacks can be read from the machine's folders for programs
-// and settings. ok is false for a path that is too long.
-func seededDiskPath(from, path uintptr, buffer *[4096]byte, changes bool) (found uintptr, ok bool) {
-	m := seededDisk.memory
-	text, root := gostringnocopy((*byte)(unsafe.Pointer(path))), unsafe.String(&m.Root[0], m.RootLen)
-	if text == "" || seededIsBelow(text, root) || seededIsBelow(text, "/dev", "/proc", "/sys") {
-		return path, true
+// seededDiskLinkTarget returns what a new symbolic link contains. An absolute target begins with the disk's folder, so
+// that C code and other programs can follow it, too.
+func seededDiskLinkTarget(target uintptr, buffer *[seededMaxPath]byte) (stored, errno uintptr) {
+	text, root := seededText(target), seededDiskRoot()
+	if text == "" || text[0] != '/' || seededIsOfMachine(text) || seededIsBelow(text, root) {
+		return target, 0
 	}
-	n := copy(buffer[:], root)
-	if text[0] != '/' {
-		if from != seededHere || !seededClimbs(text) {
-			return path, true
-		}
-		length, errno := seededSystemCall(diskGetcwd, uintptr(unsafe.Pointer(buffer)), uintptr(len(buffer)), 0, 0)
-		if errno != 0 || !seededIsBelow(unsafe.String(&buffer[0], int(length)-1), root) {
-			return path, true
-		}
-		n = int(length) - 1
+	if len(root)+len(text) >= len(buffer) {
+		return 0, errNameTooLong
 	}
-	for at := 0; at < len(text); {
-		end := at
-		for end < len(text) && text[end] != '/' {
-			end++
-		}
-		switch part := text[at:end]; part {
-		case "", ".":
+	return seededTerminate(buffer[:], copy(buffer[:], root)+copy(buffer[len(root):], text)), 0
+}
+
+// seededWalk resolves one path.
+type seededWalk struct {
+	last     seededLast
+	modifies bool // the call may change what the path leads to
+	opens    bool
+
+	path      *[seededMaxPath]byte // the disk's folder until root, then what is resolved until end
+	root, end int
+	next      int // where the names that are left begin in seededDisk.pending
+}
+
+// resolve returns the path on the machine. A relative one begins at the folder that the descriptor from has open.
+func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
+	if errno := w.begin(from, text); errno != 0 {
+		return 0, errno
+	}
+	for links := 0; ; {
+		name := w.take()
+		switch name {
+		case "":
+			return w.finish("/.") // the call must not remove or rename the root, or a folder that "." stands for
+		case ".":
+			continue
 		case "..":
-			for n > len(root) {
-				n--
-				if buffer[n] == '/' {
-					break
-				}
+			if s, ok := seededDiskStatAt(seededHere, w.real(), false); !ok || s.mode()&typeMask != typeFolder {
+				return w.finish("/_") // the kernel knows the error
 			}
-		default:
-			if n+len(part)+3 > len(buffer) {
-				return 0, false
-			}
-			buffer[n] = '/'
-			n += 1 + copy(buffer[n+1:], part)
+			w.pop()
+			continue
 		}
-		at = end + 1
-	}
-	if text[len(text)-1] == '/' {
-		buffer[n] = '/'
-		n++
-	}
-	buffer[n] = 0
-	found = uintptr(unsafe.Pointer(buffer))
-	if !changes && seededIsBelow(text, "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64") {
-		if _, errno := seededSystemCall(diskFaccessat, seededHere, found, 0, 0); errno != 0 {
-			return path, true
+		if !w.push(name) {
+			return 0, errNameTooLong
+		}
+		target, errno := seededReadLink(seededHere, w.real())
+		isLast, slash := w.isLast(), w.next < len(seededDisk.pending)
+		follows := !isLast || w.last == seededFollow || w.last == seededFollowSlash && slash ||
+			w.last == seededFollowName && !slash
+		switch {
+		case errno == errNoEntry && !w.modifies && w.mayBorrow():
+			return w.borrow()
+		case isLast && (errno != 0 || !follows):
+			return w.finish(w.pending())
+		case errno == errInvalid: // it is no link
+			continue
+		case errno != 0:
+			return w.finish("/_")
+		case w.isOpaque(name, target):
+			return w.finishOpaque(target)
+		}
+		links++
+		if links > seededMaxLinks {
+			return 0, errLoop
+		}
+		w.pop()
+		if !w.insert(target) {
+			return 0, errNameTooLong
 		}
 	}
-	return found, true
+}
+
+func (w *seededWalk) begin(from uintptr, text string) (errno uintptr) {
+	w.root = copy(w.path[:], seededDiskRoot())
+	w.end, w.next = w.root, len(seededDisk.pending)
+	if text[0] != '/' {
+		folder, errno := seededPathOf(from)
+		if errno != 0 {
+			return errno
+		}
+		if folder[0] != '/' {
+			return errNoFolder
+		}
+		folder = seededDiskStrip(folder)
+		if folder != "/" && !w.push(folder[1:]) {
+			return errNameTooLong
+		}
+	}
+	if len(text) >= seededMaxPath || !w.insert(text) {
+		return errNameTooLong
+	}
+	return 0
+}
+
+// insert puts a path before the names that are left.
+func (w *seededWalk) insert(path string) (ok bool) {
+	if path[0] == '/' {
+		path, w.end = seededDiskStrip(path), w.root
+	}
+	if len(path) > w.next {
+		return false
+	}
+	w.next -= copy(seededDisk.pending[w.next-len(path):], path)
+	return true
+}
+
+func (w *seededWalk) pending() string { return seededString(seededDisk.pending[w.next:]) }
+
+// resolved returns the path so far, as the program sees it. It is empty for the root.
+func (w *seededWalk) resolved() string { return seededString(w.path[w.root:w.end]) }
+
+// take removes the next name from those that are left. It is empty if there is none.
+func (w *seededWalk) take() string {
+	text, start := w.pending(), 0
+	for start < len(text) && text[start] == '/' {
+		start++
+	}
+	end := start
+	for end < len(text) && text[end] != '/' {
+		end++
+	}
+	w.next += end
+	if w.resolved() == "/proc" && seededIsNodePid(text[start:end]) {
+		return seededString(seededDisk.pid)
+	}
+	return text[start:end]
+}
+
+func (w *seededWalk) isLast() bool {
+	for _, c := range seededDisk.pending[w.next:] {
+		if c != '/' {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *seededWalk) push(name string) (ok bool) { return w.add("/") && w.add(name) }
+
+func (w *seededWalk) add(text string) (ok bool) {
+	if w.end+len(text) >= len(w.path) {
+		return false
+	}
+	w.end += copy(w.path[w.end:], text)
+	return true
+}
+
+func (w *seededWalk) pop() {
+	for w.end > w.root {
+		w.end--
+		if w.path[w.end] == '/' {
+			return
+		}
+	}
+}
+
+// real returns the path so far, as the kernel needs it.
+func (w *seededWalk) real() uintptr {
+	if seededIsOfMachine(w.resolved()) {
+		return seededTerminate(w.path[w.root:], w.end-w.root)
+	}
+	return seededTerminate(w.path[:], w.end)
+}
+
+// finish adds an ending to the path. Of the machine's own files, only some devices may be written to.
+func (w *seededWalk) finish(ending string) (path, errno uintptr) {
+	if w.modifies && seededIsOfMachine(w.resolved()) && !(w.opens && seededIsWritableDevice(w.resolved())) {
+		return 0, errReadOnly
+	}
+	if !w.add(ending) {
+		return 0, errNameTooLong
+	}
+	return w.real(), 0
+}
+
+// mayBorrow reports whether the program may read from the machine what its disk lacks: programs and settings.
+func (w *seededWalk) mayBorrow() bool {
+	return w.resolved() == seededString(seededDisk.program) ||
+		seededIsBelow(w.resolved(), "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64")
+}
+
+// borrow leaves the rest of the path to the kernel. The call only reads.
+func (w *seededWalk) borrow() (path, errno uintptr) {
+	if w.resolved() == seededString(seededDisk.program) {
+		w.end = w.root
+		w.add(seededString(seededDisk.binary))
+	}
+	if !w.add(w.pending()) {
+		return 0, errNameTooLong
+	}
+	return seededTerminate(w.path[w.root:], w.end-w.root), 0
+}
+
+// isOpaque reports whether a link is one of those in /proc that lead to something that has no path on the disk: a pipe,
+// a file without a name, the program's binary or its output.
+func (w *seededWalk) isOpaque(name, target string) bool {
+	if !seededIsBelow(w.resolved(), "/proc") {
+		return false
+	}
+	if target[0] != '/' {
+		return bytealg.IndexByteString(target, ':') >= 0
+	}
+	s, _ := seededDiskStatAt(seededHere, w.real(), true)
+	return name == "exe" || stringslite.HasSuffix(target, " (deleted)") || s.isOutput()
+}
+
+// finishOpaque leaves an opaque link to the kernel. The program may open its own descriptors again, and change those
+// that are on its disk.
+func (w *seededWalk) finishOpaque(target string) (path, errno uintptr) {
+	if w.pending() != "" {
+		return 0, errNoFolder
+	}
+	rest, isOwn := stringslite.CutPrefix(w.resolved()[len("/proc/"):], seededString(seededDisk.pid))
+	isOwn = isOwn && stringslite.HasPrefix(rest, "/fd/")
+	if w.modifies && !(isOwn && (w.opens || seededIsBelow(target, seededDiskRoot()))) {
+		return 0, errReadOnly
+	}
+	return w.real(), 0
+}
+
+// seededIsOfMachine reports whether a path is one that the disk does not replace.
+func seededIsOfMachine(path string) bool {
+	return seededIsBelow(path, "/dev", "/proc", "/sys") && !seededIsBelow(path, "/dev/shm")
 }
 
 // seededIsBelow reports whether a path is one of some folders, or below one.
@@ -101,13 +286,60 @@ func seededIsBelow(path string, folders ...string) bool {
 	return false
 }
 
-// seededClimbs reports whether a path has a part "..".
-func seededClimbs(path string) bool {
-	for i := 0; i+1 < len(path); i++ {
-		if path[i] == '.' && path[i+1] == '.' && (i == 0 || path[i-1] == '/') &&
-			(i+2 == len(path) || path[i+2] == '/') {
-			return true
-		}
+// seededIsNodePid reports whether a name is the number that a node takes for that of its process.
+func seededIsNodePid(name string) bool {
+	var digits [20]byte
+	return seededNode != nil && name == seededString(itoa(digits[:], seededNode.Pid))
+}
+
+func seededDiskRoot() string {
+	return seededString(seededDisk.memory.Root[:seededDisk.memory.RootLen])
+}
+
+// seededDiskStrip returns a path of the machine as the program sees it.
+func seededDiskStrip(path string) string {
+	root := seededDiskRoot()
+	switch {
+	case path == root:
+		return "/"
+	case seededIsBelow(path, root):
+		return path[len(root):]
 	}
-	return false
+	return path
+}
+
+// seededPathOf returns what a descriptor has open on the machine, until the next call of seededReadLink.
+func seededPathOf(fd uintptr) (path string, errno uintptr) {
+	var name [48]byte
+	var digits [20]byte
+	n := copy(name[:], "/proc/self/cwd")
+	if int32(fd) != int32(seededHereNumber) {
+		n = copy(name[:], "/proc/self/fd/")
+		n += copy(name[n:], itoa(digits[:], uint64(uint32(fd))))
+	}
+	if path, errno = seededReadLink(seededHere, seededTerminate(name[:], n)); errno == errNoEntry {
+		errno = errBadDescriptor
+	}
+	return path, errno
+}
+
+// seededReadLink returns the target of a symbolic link, which is valid until the next call.
+func seededReadLink(from, path uintptr) (target string, errno uintptr) {
+	buffer := &seededDisk.link
+	n, errno := seededSystemCall(diskReadlink, from, path, uintptr(unsafe.Pointer(buffer)), seededMaxPath)
+	if errno != 0 {
+		return "", errno
+	}
+	return seededString(buffer[:n]), 0
+}
+
+// seededText returns the C string at an address, which may be 0.
+func seededText(address uintptr) string { return gostringnocopy((*byte)(unsafe.Pointer(address))) }
+
+func seededString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// seededTerminate makes a C string of the first n bytes of a buffer, and returns its address.
+func seededTerminate(buffer []byte, n int) uintptr {
+	buffer[n] = 0
+	return uintptr(unsafe.Pointer(&buffer[0]))
 }

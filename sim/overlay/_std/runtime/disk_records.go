@@ -86,9 +86,8 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 		r.resized(s)
 		seededDiskTouch(call[1], 0)
 		if trap == diskFallocate && call[2]&zeroes != 0 {
-			r = seededDiskRecord{Kind: shm.Changed, File: s[1], Offset: uint64(call[3]), Length: uint64(call[4])}
-			r.add("", "", nil, 0)
-			seededDiskAwait()
+			r = seededDiskRecord{File: s[1], Offset: uint64(call[3])}
+			r.changed(call[1], call[4])
 		}
 	case diskTruncate:
 		s, _ := seededDiskStatAt(seededHere, call[1], true)
@@ -105,13 +104,13 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 		s, _ := seededDiskStatAt(call[3], call[4], false)
 		name := ""
 		r.Kind, r.File = shm.Linked, s[1]
-		r.Folder, name = seededDiskName(call[3], call[4])
+		r.Folder, name = seededDiskName(call[3], call[4], true)
 		r.add(name, "", nil, 0)
 	case diskRenameat, diskRenameat2:
 		var name, second string
 		r.Kind = shm.Renamed
-		r.Folder, name = seededDiskName(call[1], call[2])
-		r.Target, second = seededDiskName(call[3], call[4])
+		r.Folder, name = seededDiskName(call[1], call[2], true)
+		r.Target, second = seededDiskName(call[3], call[4], true)
 		if trap == diskRenameat2 {
 			r.Mode = uint64(call[5])
 		}
@@ -119,51 +118,80 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 	case diskUnlinkat:
 		name := ""
 		r.Kind = shm.Removed
-		r.Folder, name = seededDiskName(call[1], call[2])
+		r.Folder, name = seededDiskName(call[1], call[2], true)
 		r.add(name, "", nil, 0)
 	case diskFchmod, diskFchmodat, diskFchmodat2, diskUtimensat:
 		r.set(call)
 	case diskMmap:
 		seededDiskMap(call, result)
+	case diskMremap:
+		seededDiskRemap(call, result)
+	case diskSetxattr, diskSetxattr + 1, diskSetxattr + 2, diskRemovexattr, diskRemovexattr + 1, diskRemovexattr + 2:
+		r.attribute(call)
 	default:
 		return seededDiskShow(call, result)
 	}
 	return result
 }
 
+// seededDiskIsPositioned reports whether a write names its offset.
+func seededDiskIsPositioned(call *[7]uintptr) bool {
+	return (call[0] == diskPwrite || call[0] == diskPwritev || call[0] == diskPwritev2) && int64(call[4]) != -1
+}
+
+// seededDiskAppends reports whether a write goes to the end of the file.
+func seededDiskAppends(call *[7]uintptr, fd uintptr) bool {
+	const writeAppends = 0x10
+	return seededFlagsOf(fd)&openAppend != 0 || call[0] == diskPwritev2 && call[6]&writeAppends != 0
+}
+
 // write records a write.
 func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
-	const getFlags, appends, syncs, current, writeSyncs = 3, 0o2000, 0o10000, 1, 2 | 4
 	fd := call[1]
 	s, ok := seededDiskStat(fd)
 	if !ok || !s.isFile() || n == 0 {
 		return
 	}
-	flags, _ := seededSystemCall(diskFcntl, fd, getFlags, 0, 0)
-	positioned := call[0] != diskWrite && call[0] != diskWritev && int64(call[4]) != -1
 	switch {
-	case positioned && flags&appends != 0:
+	case !seededDiskIsPositioned(call):
+		r.Offset = uint64(seededPositionOf(fd) - n)
+	case seededDiskAppends(call, fd):
 		r.Offset = s.size() - uint64(n)
-	case positioned:
-		r.Offset = uint64(call[4])
 	default:
-		end, _ := seededSystemCall(diskLseek, fd, 0, current, 0)
-		r.Offset = uint64(end - n)
+		r.Offset = uint64(call[4])
 	}
 	r.Kind, r.File = shm.Written, s[1]
+	sync := seededDiskRecord{File: r.File, Offset: r.Offset, Length: uint64(n)}
 	seededDiskTouch(fd, 0)
 	switch {
 	case n > seededDiskCopied:
-		r.changed(n)
+		r.changed(fd, n)
 	case call[0] == diskWrite || call[0] == diskPwrite:
 		r.add("", "", &seededDiskPart{call[2], n}, 1)
 	default:
 		r.addVectors((*seededDiskPart)(unsafe.Pointer(call[2])), n)
 	}
-	if flags&syncs != 0 || call[0] == diskPwritev2 && call[6]&writeSyncs != 0 {
-		sync := seededDiskRecord{Kind: shm.Synced, File: s[1], Length: 1<<63 - 1, Mode: shm.SyncData}
-		sync.add("", "", nil, 0)
+	sync.syncedWrite(call, fd)
+}
+
+// syncedWrite records that what a call has written is synced, if its flags or those of the descriptor ask for that.
+// Other parts of the file are not.
+func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
+	const writeSyncsData, writeSyncsAll = 2, 4
+	flags, own := seededFlagsOf(fd), uintptr(0)
+	if call[0] == diskPwritev2 {
+		own = call[6]
 	}
+	switch {
+	case flags&openSyncAll != 0 || own&writeSyncsAll != 0:
+		r.Mode = shm.SyncAll
+	case flags&openSyncData != 0 || own&writeSyncsData != 0:
+		r.Mode = shm.SyncData
+	default:
+		return
+	}
+	r.Kind = shm.Synced
+	r.add("", "", nil, 0)
 }
 
 // addVectors records the first n bytes of several parts, each by itself: the last one may have been written in part.
@@ -178,16 +206,15 @@ func (r *seededDiskRecord) addVectors(parts *seededDiskPart, n uintptr) {
 	}
 }
 
-// changed has the host read n bytes from the file.
-func (r *seededDiskRecord) changed(n uintptr) {
-	r.Kind, r.Length = shm.Changed, uint64(n)
+// changed has the host read n bytes from the file that a descriptor has open.
+func (r *seededDiskRecord) changed(fd, n uintptr) {
+	r.Kind, r.Length, r.Open = shm.Changed, uint64(n), uint64(fd)
 	r.add("", "", nil, 0)
 	seededDiskAwait()
 }
 
 // copied records what the system has copied from another file.
 func (r *seededDiskRecord) copied(call *[7]uintptr, n uintptr) {
-	const current = 1
 	fd, offset := call[3], call[4]
 	if call[0] == diskSendfile {
 		fd, offset = call[1], 0
@@ -196,13 +223,15 @@ func (r *seededDiskRecord) copied(call *[7]uintptr, n uintptr) {
 	if !ok || !s.isFile() || n == 0 {
 		return
 	}
-	end, _ := seededSystemCall(diskLseek, fd, 0, current, 0)
+	end := seededPositionOf(fd)
 	if offset != 0 {
 		end = *(*uintptr)(unsafe.Pointer(offset))
 	}
 	r.File, r.Offset = s[1], uint64(end-n)
 	seededDiskTouch(fd, 0)
-	r.changed(n)
+	r.changed(fd, n)
+	sync := seededDiskRecord{File: r.File, Offset: r.Offset, Length: r.Length}
+	sync.syncedWrite(call, fd)
 }
 
 func (r *seededDiskRecord) resized(s seededDiskStatus) {
@@ -214,21 +243,21 @@ func (r *seededDiskRecord) resized(s seededDiskStatus) {
 
 // opened records a file that may be new.
 func (r *seededDiskRecord) opened(call *[7]uintptr, fd uintptr) {
-	const creates, truncates, unnamed = 0o100, 0o1000, 0o20000000
 	s, ok := seededDiskStat(fd)
-	if !ok || !s.isFile() || call[3]&(creates|truncates|unnamed) == 0 {
+	if !ok || !s.isFile() || call[3]&(openCreate|openTruncate|openUnnamed) == 0 {
 		return
 	}
-	if s.size() == 0 {
+	isNew := call[3]&openCreate != 0 && seededDisk.creates
+	if isNew || call[3]&(openTruncate|openUnnamed) != 0 {
 		seededDiskTouch(fd, 0)
 	}
 	name := ""
 	r.Kind, r.File, r.Mode = shm.Opened, s[1], s.mode()
-	if call[3]&unnamed == 0 {
-		r.Folder, name = seededDiskName(call[1], call[2])
+	if call[3]&openUnnamed == 0 {
+		r.Folder, name = seededDiskName(call[1], call[2], isNew)
 	}
 	r.add(name, "", nil, 0)
-	if call[3]&truncates != 0 {
+	if call[3]&openTruncate != 0 {
 		*r = seededDiskRecord{}
 		r.resized(s)
 	}
@@ -240,23 +269,46 @@ func (r *seededDiskRecord) made(folder, path uintptr, target *seededDiskPart, pa
 	if !s.isOurs() {
 		return
 	}
+	seededDiskTouch(folder, path)
 	name := ""
 	r.Kind, r.File, r.Mode = shm.Opened, s[1], s.mode()
-	r.Folder, name = seededDiskName(folder, path)
+	r.Folder, name = seededDiskName(folder, path, true)
 	r.add(name, "", target, parts)
 }
 
 // set records the permissions and the time of a file.
 func (r *seededDiskRecord) set(call *[7]uintptr) {
-	const noFollow = 0x100
-	var s seededDiskStatus
-	if call[0] == diskFchmod || call[2] == 0 {
-		s, _ = seededDiskStat(call[1])
-	} else {
-		s, _ = seededDiskStatAt(call[1], call[2], call[0] == diskFchmodat || call[4]&noFollow == 0)
+	const now = 1<<30 - 1 // UTIME_NOW
+	path := call[2]
+	if call[0] == diskFchmod || seededText(path) == "" {
+		path = 0
 	}
-	if s.isOurs() {
-		r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
-		r.add("", "", nil, 0)
+	s := seededDiskStatEither(call[1], path, call[0] == diskFchmod || seededDiskLast(call, 2) == seededFollow)
+	if !s.isOurs() {
+		return
 	}
+	r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
+	if call[0] == diskUtimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == now) {
+		seededDiskTouch(call[1], path)
+		r.Offset = uint64(getg().m.curg.bubble.now)
+	}
+	r.add("", "", nil, 0)
+}
+
+// attribute records that an extended attribute was set or removed.
+func (r *seededDiskRecord) attribute(call *[7]uintptr) {
+	from, path := seededHere, call[1]
+	if seededDiskPaths(call[0]) == 0 {
+		from, path = call[1], 0
+	}
+	s := seededDiskStatEither(from, path, seededDiskLast(call, 1) == seededFollow)
+	if !s.isOurs() {
+		return
+	}
+	r.Kind, r.File = shm.AttributeRemoved, s[1]
+	var value seededDiskPart
+	if call[0] < diskRemovexattr {
+		r.Kind, value = shm.AttributeSet, seededDiskPart{call[3], call[4]}
+	}
+	r.add(seededText(call[2]), "", &value, 1)
 }

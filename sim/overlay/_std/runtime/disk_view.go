@@ -3,8 +3,9 @@
 package runtime
 
 import (
+	"internal/bytealg"
 	"internal/goarch"
-	"internal/stringslite"
+	shm "internal/goos"
 	"unsafe"
 )
 
@@ -16,12 +17,19 @@ func (s *seededDiskStatus) size() uint64     { return s[6] }
 func (s *seededDiskStatus) modified() uint64 { return s[11]*1e9 + s[12] }
 
 // isOurs reports whether the disk has the file.
-func (s *seededDiskStatus) isOurs() bool {
-	prints := &seededDisk.prints
-	return s[0] == seededDisk.memory.Device && s[1] != prints[0] && s[1] != prints[1] && s[1] != prints[2]
+func (s *seededDiskStatus) isOurs() bool { return s[0] == seededDisk.memory.Device && !s.isOutput() }
+
+// isOutput reports whether it is one of the standard streams with which the process began.
+func (s *seededDiskStatus) isOutput() bool {
+	for _, stream := range &seededDisk.streams {
+		if s[0] == stream[0] && s[1] == stream[1] {
+			return true
+		}
+	}
+	return false
 }
 
-func (s *seededDiskStatus) isFile() bool { return s.isOurs() && s.mode()&0xf000 == 0x8000 }
+func (s *seededDiskStatus) isFile() bool { return s.isOurs() && s.mode()&typeMask == typeFile }
 
 func seededDiskStat(fd uintptr) (s seededDiskStatus, ok bool) {
 	_, errno := seededSystemCall(diskFstat, fd, uintptr(unsafe.Pointer(&s)), 0, 0)
@@ -29,7 +37,7 @@ func seededDiskStat(fd uintptr) (s seededDiskStatus, ok bool) {
 }
 
 func seededDiskStatAt(folder, path uintptr, follows bool) (s seededDiskStatus, ok bool) {
-	flags := uintptr(0x100)
+	flags := uintptr(seededNoFollow)
 	if follows {
 		flags = 0
 	}
@@ -37,13 +45,23 @@ func seededDiskStatAt(folder, path uintptr, follows bool) (s seededDiskStatus, o
 	return s, errno == 0
 }
 
+// seededDiskStatEither returns the status of a path or, for 0, of the descriptor.
+func seededDiskStatEither(fd, path uintptr, follows bool) (s seededDiskStatus) {
+	if path == 0 {
+		s, _ = seededDiskStat(fd)
+	} else {
+		s, _ = seededDiskStatAt(fd, path, follows)
+	}
+	return s
+}
+
 func seededDiskIsFile(fd uintptr) bool {
 	s, ok := seededDiskStat(fd)
 	return ok && s.isFile()
 }
 
-// seededDiskName returns the folder of a path and the last name, after the folder was changed.
-func seededDiskName(from, path uintptr) (folder uint64, name string) {
+// seededDiskName returns the folder of a path and the last name. A folder that has changed gets the program's time.
+func seededDiskName(from, path uintptr, changed bool) (folder uint64, name string) {
 	text := gostringnocopy((*byte)(unsafe.Pointer(path)))
 	end := len(text)
 	for end > 1 && text[end-1] == '/' {
@@ -62,7 +80,9 @@ func seededDiskName(from, path uintptr) (folder uint64, name string) {
 	if !s.isOurs() {
 		return 0, text[start:end]
 	}
-	seededDiskTouch(from, uintptr(unsafe.Pointer(buffer)))
+	if changed {
+		seededDiskTouch(from, uintptr(unsafe.Pointer(buffer)))
+	}
 	return s[1], text[start:end]
 }
 
@@ -70,7 +90,11 @@ func seededDiskName(from, path uintptr) (folder uint64, name string) {
 func seededDiskTouch(from, path uintptr) {
 	now := getg().m.curg.bubble.now
 	times := [4]int64{now / 1e9, now % 1e9, now / 1e9, now % 1e9}
-	seededSystemCall(diskUtimensat, from, path, uintptr(unsafe.Pointer(&times)), 0)
+	flags := uintptr(0)
+	if path != 0 {
+		flags = seededNoFollow // the path is resolved
+	}
+	seededSystemCall(diskUtimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
 }
 
 // seededDiskShow changes what a system call says about the disk to what it says in each run, and returns its result.
@@ -79,13 +103,21 @@ func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	case diskGetdents:
 		seededDiskSort(unsafe.Pointer(call[2]), result)
 	case diskGetcwd:
-		return seededDiskStrip(call[1], result)
+		buffer := unsafe.Slice((*byte)(unsafe.Pointer(call[1])), result)
+		n := copy(buffer, seededDiskStrip(seededString(buffer[:result-1])))
+		buffer[n] = 0
+		return uintptr(n + 1)
 	case diskReadlink:
-		return seededDiskStrip(call[3], result)
+		buffer := unsafe.Slice((*byte)(unsafe.Pointer(call[3])), call[4])
+		return uintptr(copy(buffer, seededDiskShowLink(call[1], call[2])))
 	case diskFstat:
 		seededDiskTimes((*seededDiskStatus)(unsafe.Pointer(call[2])))
 	case diskFstatat:
-		seededDiskTimes((*seededDiskStatus)(unsafe.Pointer(call[3])))
+		s := (*seededDiskStatus)(unsafe.Pointer(call[3]))
+		seededDiskTimes(s)
+		if s.isOurs() && s.mode()&typeMask == typeLink {
+			s[6] = uint64(len(seededDiskShowLink(call[1], call[2])))
+		}
 	case diskStatfs, diskFstatfs:
 		const size, blocks, free, available, files, freeFiles = 1, 2, 3, 4, 5, 6
 		s := (*[15]uint64)(unsafe.Pointer(call[2]))
@@ -107,21 +139,47 @@ func seededDiskTimes(s *seededDiskStatus) {
 	}
 }
 
-// seededDiskStrip removes the disk's folder from the beginning of a path of n bytes, and returns how many are left.
-func seededDiskStrip(address, n uintptr) uintptr {
-	m := seededDisk.memory
-	root := uintptr(m.RootLen)
-	text := unsafe.String((*byte)(unsafe.Pointer(address)), int(n))
-	if !stringslite.HasPrefix(text, unsafe.String(&m.Root[0], int(root))) {
-		return n
+// seededDiskShowLink returns the target of a symbolic link as the program sees it.
+func seededDiskShowLink(from, path uintptr) string {
+	target, _ := seededReadLink(from, path)
+	if len(seededDisk.program) > 0 && target == seededString(seededDisk.binary) {
+		return seededString(seededDisk.program)
 	}
-	left, start := n-root, uintptr(0)
-	if left == 0 || text[root] == 0 { // the folder itself, perhaps with the zero that getcwd adds
-		start = 1
+	return seededDiskStrip(target)
+}
+
+// seededDiskNameProcess finds the names of this process in /proc, and gives its binary a path on the disk.
+func seededDiskNameProcess() {
+	free := seededDisk.texts[:]
+	keep := func(parts ...string) (kept []byte) {
+		n := 0
+		for _, part := range parts {
+			n += copy(free[n:], part)
+		}
+		kept, free = free[:n], free[n:]
+		return kept
 	}
-	memmove(unsafe.Pointer(address+start), unsafe.Pointer(address+root), left)
-	*(*byte)(unsafe.Pointer(address)) = '/'
-	return start + left
+	read := func(link string) string {
+		buffer := seededDisk.paths[0][:]
+		target, _ := seededReadLink(seededHere, seededTerminate(buffer, copy(buffer, link)))
+		return target
+	}
+	seededDisk.pid = keep(read("/proc/self"))
+	seededDisk.binary = keep(read("/proc/self/exe"))
+	if !seededFirstModel() {
+		name := gostringnocopy(argv_index(argv, 0))
+		seededDisk.program = keep(shm.ProgramFolder, "/", name[bytealg.LastIndexByteString(name, '/')+1:])
+	}
+}
+
+// seededDiskBinary returns the path on the machine of a program that this one starts, which may be itself.
+//
+//go:linkname seededDiskBinary
+func seededDiskBinary(name string) string {
+	if name != "" && name == seededString(seededDisk.program) {
+		return seededString(seededDisk.binary)
+	}
+	return name
 }
 
 // seededDiskSort puts the names that getdents64 returned in order. A folder whose names need several calls has them in

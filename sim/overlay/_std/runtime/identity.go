@@ -16,6 +16,7 @@ type seededG struct {
 	exempt   bool   // never delayed, and its points are no events; also those that it starts
 	runner   bool   // it starts the tests, and is never delayed
 	included bool   // no longer exempt: a function of the test runs, which package reflect has called
+	nested   bool   // it runs in a synctest.Test of the test; also those that it starts
 
 	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
 	// rank, seededYielded, or the virtual time until which timers fire first.
@@ -26,8 +27,13 @@ type seededG struct {
 // seededTimer is what the scheduler knows of a timer.
 type seededTimer struct {
 	id    uint32 // 0: it was made before the first test
-	fired uint32
+	fired uint32 // how often; with seededNestedTimer
 }
+
+// seededNestedTimer marks a timer that a synctest.Test of the test has made.
+const seededNestedTimer = 1 << 31
+
+func (t seededTimer) isNested() bool { return t.fired&seededNestedTimer != 0 }
 
 // seededID returns the number of something that another thing of the same test made.
 func seededID(maker, n uint32) uint32 {
@@ -51,13 +57,14 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		*number++
 		gp.seeded.name(seededTagged(uint32(seededHash(0, uint64(function), uint64(*number))>>32) | 1))
 	case starter == nil:
-		gp.seeded.name(seededID(b.seeded.firing.id, b.seeded.firing.fired))
+		gp.seeded.name(seededID(b.seeded.firing.id, b.seeded.firing.fired&^seededNestedTimer))
+		gp.seeded.nested = b.seeded.firing.isNested()
 	default:
 		starter.seeded.children++
 		gp.seeded.name(seededID(starter.seeded.id, starter.seeded.children))
 	}
 	if starter != nil {
-		gp.seeded.exempt = starter.seeded.exempt
+		gp.seeded.exempt, gp.seeded.nested = starter.seeded.exempt, starter.seeded.nested
 	}
 	if rank := seededKind(gp, 0); rank != 0 {
 		gp.seeded.rank = uint32(rank)
@@ -87,7 +94,11 @@ func seededNewTimer() seededTimer {
 		return seededTimer{}
 	}
 	gp.seeded.timers++
-	return seededTimer{id: seededID(gp.seeded.id, ^gp.seeded.timers)}
+	t := seededTimer{id: seededID(gp.seeded.id, ^gp.seeded.timers)}
+	if gp.seeded.nested {
+		t.fired = seededNestedTimer
+	}
+	return t
 }
 
 // seededFire is called before the function of a timer, which may start a goroutine.

@@ -177,15 +177,10 @@ func seededPid() int {
 // seededHostname returns the name of the node's machine, and nothing in a process that is no node.
 //
 //go:linkname seededHostname
+//go:nosplit
 func seededHostname() string {
 	if seededNode == nil {
 		return ""
 	}
 	return unsafe.String(&seededNode.Name[0], seededNode.NameLen)
-}
-
-// seededWallTime is the time of time.Now. The wall clock of a node may be wrong, the monotonic one is not.
-func seededWallTime(b *synctestBubble) (sec int64, nsec int32, mono int64) {
-	wall := b.now + seededNode.Skew
-	return wall / 1e9, int32(wall % 1e9), b.now
 }

@@ -11,9 +11,12 @@ import (
 
 const seededMaxPoints = 1000 // after so many, another goroutine may run
 
-// seededProcs replaces GOMAXPROCS. In an ordinary run, a negative number changes nothing. Here package sim/ops uses two
-// of them to exempt its own goroutines from delays.
+// seededProcs replaces GOMAXPROCS. In an ordinary run, a negative number changes nothing. Here package sim/ops uses
+// some as commands; see shm.Exempt.
 func seededProcs(n int) int {
+	if n == shm.Steps {
+		return int(seeded.run.Steps)
+	}
 	if n == shm.Exempt || n == shm.Include {
 		gp := getg()
 		gp.seeded.exempt, gp.seeded.included = n == shm.Exempt, n == shm.Include

@@ -136,7 +136,7 @@ func seededPick(b *synctestBubble) *g {
 		}
 		lock(&b.mu)
 		next := b.timers.wakeTime()
-		fires := next > 0 && next <= first.seeded.place
+		fires := next > 0 && next <= first.seeded.place && (b.seeded.exact == 0 || next <= b.now)
 		if fires {
 			b.now = max(b.now, next)
 		}

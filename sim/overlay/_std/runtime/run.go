@@ -40,12 +40,14 @@ const (
 type seededBubble struct {
 	random    uint64
 	runnable  gQueue
-	exact     int         // the number of nested synctest.Test, in which time passes only while all goroutines wait
-	firing    seededTimer // the timer whose function runs
-	earlier   [256]uint32 // the number of goroutines from before the first test, by the hash of their function
-	began     int64       // when the first test did
-	others    int         // goroutines that were alive when the latest test began
-	exhausted bool        // the test has used up its steps
+	exact     int           // the number of nested synctest.Test, in which time passes only while all goroutines wait
+	shift     int64         // ns by which their wall clock differs
+	turn      chan struct{} // closed when they have ended; nil: nobody waits for that
+	firing    seededTimer   // the timer whose function runs
+	earlier   [256]uint32   // the number of goroutines from before the first test, by the hash of their function
+	began     int64         // when the first test did
+	others    int           // goroutines that were alive when the latest test began
+	exhausted bool          // the test has used up its steps
 }
 
 // seededInit reads the run from the file descriptor that the environment names.
@@ -60,6 +62,7 @@ func seededInit() {
 	}
 	seeded.run.Results = shm.Results{} // a debugger may start the test again
 	seededNodeInit()
+	seededDiskInit()
 	seeded.on, seeded.watchdogOn = true, true
 	seeded.random = seeded.run.Seed * 0x9e3779b97f4a7c15
 	for _, reason := range [...]waitReason{
@@ -88,6 +91,14 @@ func seededDescriptor(name string) (fd int32, ok bool) {
 	return 0, false
 }
 
+// seededSystemCall makes a system call of which the scheduler does not learn.
+//
+//go:nosplit
+func seededSystemCall(number, a, b, c, d uintptr) (result, errno uintptr) {
+	result, _, errno = seededKernelCall(&[7]uintptr{number, a, b, c, d})
+	return result, errno
+}
+
 // seededMap maps memory that is shared with the process that started this one.
 func seededMap(fd int32, size uintptr) unsafe.Pointer {
 	const shared = 1
@@ -105,7 +116,6 @@ var seededInitDone func()
 // seededMain initialises all packages and runs the main function. It is the first goroutine of the bubble, and does not
 // return.
 func seededMain() {
-	seededDiskInit()
 	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
 	for m := &firstmoduledata; m != nil; m = m.next {
 		doInit(m.inittasks)
@@ -215,6 +225,11 @@ func seededNote(line string) {
 
 //go:linkname seededOn
 func seededOn() bool { return seeded.on }
+
+// seededFirstModel reports whether the run replays a failure that was recorded under the first model of the machine.
+//
+//go:linkname seededFirstModel
+func seededFirstModel() bool { return seeded.run.Flags&shm.FlagFirstModel != 0 }
 
 // seededAllowsOutside reports whether the program may reach other processes. It asks when it is about to do so.
 //

@@ -3,7 +3,6 @@
 package runtime
 
 import (
-	"internal/goarch"
 	"internal/runtime/atomic"
 	"unsafe"
 )
@@ -50,9 +49,8 @@ func seededWatch(now int64) bool {
 // seededClock returns the time of one of the system's clocks in ns: 0 is the real time, and 2 is the processor time
 // that the process has used.
 func seededClock(clock uintptr) int64 {
-	const clockGettime = 228*goarch.IsAmd64 + 113*goarch.IsArm64
 	var t timespec
-	seededSystemCall(clockGettime, clock, uintptr(unsafe.Pointer(&t)), 0, 0)
+	seededSystemCall(seededGetClock, clock, uintptr(unsafe.Pointer(&t)), 0, 0)
 	return t.tv_sec*1e9 + t.tv_nsec
 }
 

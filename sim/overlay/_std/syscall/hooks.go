@@ -79,9 +79,35 @@ func seededMachineCall(trap, a1 uintptr) (r1 uintptr, err Errno, done bool) {
 		return 0, ENOSYS, true
 	case trap == SYS_SOCKET && seededRefusesSocket():
 		return ^uintptr(0), EPERM, true
+	case trap == SYS_UNAME:
+		r1, _, errno := seededKernelCall(&[7]uintptr{trap, a1})
+		if errno == 0 {
+			seededNameMachine((*Utsname)(unsafe.Pointer(a1)))
+		}
+		return r1, Errno(errno), true
 	case trap == SYS_SYSINFO:
 		*(*Sysinfo_t)(unsafe.Pointer(a1)) = seededMachine
 		return 0, 0, true
 	}
 	return 0, 0, false
 }
+
+//go:linkname seededHostname runtime.seededHostname
+//go:nosplit
+func seededHostname() string
+
+//go:nosplit
+//go:norace
+func seededNameMachine(u *Utsname) {
+	name := seededHostname()
+	for i := range &u.Nodename {
+		u.Nodename[i] = 0
+		if i < len(name) {
+			u.Nodename[i] = int8(name[i])
+		}
+	}
+}
+
+//go:linkname seededClockCall runtime.seededClockCall
+//go:nosplit
+func seededClockCall(trap, a1, a2 uintptr) (done bool)

@@ -20,6 +20,27 @@ func seededBegin() uint64
 //go:linkname seededEnd runtime.seededEnd
 func seededEnd()
 
+//go:linkname seededFirstModel runtime.seededFirstModel
+func seededFirstModel() bool
+
+//go:linkname seededPid runtime.seededPid
+func seededPid() int
+
+// seededMaxParallel is how many subtests run at a time, as with go test on a machine with as many cores.
+const seededMaxParallel = 16
+
+// seededParallel reports whether t.Parallel has an effect. The subtests of a node take turns: it has one cluster at a
+// time.
+func seededParallel(t *T) bool {
+	if t.level == 1 || seededPid() != 0 || seededFirstModel() {
+		return false
+	}
+	t.tstate.mu.Lock()
+	t.tstate.maxParallel = max(t.tstate.maxParallel, seededMaxParallel)
+	t.tstate.mu.Unlock()
+	return true
+}
+
 // seededBefore is called before each top-level test. It returns how many goroutines there are, and the largest of their
 // numbers.
 func seededBefore() (others int, last uint64) {

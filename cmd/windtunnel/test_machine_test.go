@@ -1,0 +1,14 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestClustersHaveMachinesOfTheirOwn(t *testing.T) {
+	inClusterModule(t)
+	code, out := testCommandLine(t, "test", "./machine", "--seed", "1", "--seeds", "2", "--for", "20m")
+	require.Zero(t, code, out)
+	require.Contains(t, out, "1 of 1 tests repeat exactly")
+}

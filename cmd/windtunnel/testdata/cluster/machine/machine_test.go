@@ -1,0 +1,27 @@
+package machine
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+func look() {
+	var u syscall.Utsname
+	fmt.Println(syscall.Uname(&u), u.Nodename[:3])
+	_, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", os.Getpid()))
+	fmt.Println(err, os.WriteFile("/var/run/own.pid", nil, 0o644))
+	time.Sleep(time.Second)
+}
+
+func TestMachineIsItsOwn(t *testing.T) {
+	n := cluster.New(t).StartFunc("ab", look)
+	code, output := n.Wait(), n.Output()
+	if want := "<nil> [97 98 0]\n<nil> <nil>\n"; output != want || code != 0 {
+		t.Fatalf("exit code %d and %q, want %q", code, output, want)
+	}
+}

@@ -1,0 +1,92 @@
+package nodedisk
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// maxLinks is how many symbolic links a path may pass, as on Linux.
+const maxLinks = 40
+
+var errTooManyLinks = errors.New("too many levels of symbolic links")
+
+// resolve returns a name as the node's programs would resolve it: from the root of the disk on, and without symbolic
+// links or "..". So whatever links a program has made, the name leads to the disk's folder.
+func (d *Disk) resolve(name string) (string, error) {
+	resolved, pending := "/", name
+	for links := 0; pending != ""; {
+		var part string
+		part, pending, _ = strings.Cut(pending, "/")
+		next := path.Join(resolved, part)
+		target, err := os.Readlink(filepath.Join(d.Folder, next))
+		if err != nil { // it is no link, or does not exist
+			resolved = next
+			continue
+		}
+		links++
+		if links > maxLinks {
+			return "", &fs.PathError{Op: "open", Path: name, Err: errTooManyLinks}
+		}
+		if path.IsAbs(target) {
+			resolved = "/"
+		}
+		pending = strings.TrimPrefix(target, d.Folder+"/") + "/" + pending
+	}
+	return resolved, nil
+}
+
+// MakeStandardFolders adds the folders that every Linux has and that servers write to. Call it before the first
+// Prepare.
+func (d *Disk) MakeStandardFolders() error {
+	err := d.makeFolders("/dev/shm", "/home", "/mnt", shm.ProgramFolder, "/run/lock", "/srv",
+		"/var/cache", "/var/lib", "/var/log", "/var/tmp")
+	if err != nil {
+		return err
+	}
+	link := filepath.Join(d.Folder, "var", "run")
+	if err := os.Symlink("../run", link); err != nil {
+		return err
+	}
+	return errors.Join(setModified(link, shm.Epoch), setModified(filepath.Dir(link), shm.Epoch))
+}
+
+// makeFolders makes those of some folders that are missing, as old as the run. No real time may be seen.
+func (d *Disk) makeFolders(names ...string) error {
+	for _, name := range names {
+		if _, err := os.Lstat(filepath.Join(d.Folder, name)); err == nil {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Join(d.Folder, name), 0o755); err != nil {
+			return err
+		}
+		if err := d.touch(name, time.Unix(0, shm.Epoch)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// touch sets the time of a file with a resolved name, and of all folders above it.
+func (d *Disk) touch(name string, now time.Time) error {
+	for ; ; name = path.Dir(name) {
+		if err := setModified(filepath.Join(d.Folder, name), now.UnixNano()); err != nil || name == "/" {
+			return err
+		}
+	}
+}
+
+// ReadFile returns the content of a file, as programs see it. The name begins at the node's root.
+func (d *Disk) ReadFile(name string) ([]byte, error) {
+	name, err := d.resolve(name)
+	if err != nil {
+		return nil, err
+	}
+	return os.ReadFile(filepath.Join(d.Folder, name))
+}

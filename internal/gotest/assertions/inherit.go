@@ -1,0 +1,18 @@
+package assertions
+
+import (
+	"fmt"
+	"os/exec"
+)
+
+// Inherit is Env for a process that cannot open the descriptors of this one, as that of a node: it gets its own.
+func (l *Log) Inherit(command *exec.Cmd) {
+	if l == nil {
+		return
+	}
+	for _, file := range l.files {
+		command.ExtraFiles = append(command.ExtraFiles, file.File)
+		descriptor := len(command.ExtraFiles) + 2
+		command.Env = append(command.Env, fmt.Sprintf("%s=/proc/self/fd/%d", file.library.variable, descriptor))
+	}
+}

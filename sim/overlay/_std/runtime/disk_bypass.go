@@ -1,0 +1,73 @@
+// Added to package runtime by windtunnel: system calls on the disk that do not pass syscall.Syscall.
+
+package runtime
+
+import (
+	"internal/abi"
+	"internal/stringslite"
+	"unsafe"
+)
+
+// seededDiskRaw makes a call of syscall.RawSyscall if it names, syncs or could leave the disk. Others are left to the
+// caller: reads and writes, and all in a signal handler, between fork and exec, or on behalf of syscall.Syscall.
+//
+//go:linkname seededDiskRaw
+//go:nosplit
+func seededDiskRaw(call *[7]uintptr) (result, errno uintptr, done bool) {
+	gp := getg()
+	if gp != gp.m.curg || gp.m.locks != 0 || gp.syscallsp != 0 {
+		return 0, 0, false
+	}
+	systemstack(func() {
+		seededDiskModernise(call)
+		done = seededDiskPaths(call[0]) != 0 || seededDiskIsSync(call[0]) || seededDiskRefuses(call) != 0
+	})
+	if !done {
+		return 0, 0, false
+	}
+	if result, errno, done = seededDiskBefore(call); done {
+		return result, errno, true
+	}
+	result, _, errno = seededKernelCall(call)
+	return seededDiskAfter(call, result, errno), errno, true
+}
+
+// seededDiskEnter is called before each system call that may block, with the address of its caller. It notices Sync of
+// golang.org/x/sys/unix, which enters the kernel from assembly code of its own.
+//
+//go:nosplit
+func seededDiskEnter(pc uintptr) {
+	if !seededHasDisk() {
+		return
+	}
+	syncs := false
+	systemstack(func() { syncs = seededDiskTakeSync(pc) })
+	if syncs {
+		seededDiskSync(&[7]uintptr{diskSync})
+	}
+}
+
+// seededDiskTakeSync reports whether unix.SyscallNoError is about to sync, and makes it ask for something harmless.
+func seededDiskTakeSync(pc uintptr) bool {
+	if f := findfunc(pc); !f.valid() || f.funcID != abi.FuncIDWrapper && f.flag&abi.FuncFlagAsm == 0 {
+		return false
+	}
+	const maxDepth = 6
+	var stack unwinder
+	stack.init(getg().m.curg, unwindSilentErrors)
+	for range maxDepth {
+		if !stack.valid() {
+			break
+		}
+		if stringslite.HasSuffix(funcname(stack.frame.fn), "golang.org/x/sys/unix.SyscallNoError") {
+			trap := (*uintptr)(unsafe.Pointer(stack.frame.argp))
+			if *trap != diskSync {
+				break
+			}
+			*trap = diskGetpid
+			return true
+		}
+		stack.next()
+	}
+	return false
+}
