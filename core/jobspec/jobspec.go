@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/bounds"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -141,17 +142,14 @@ func checkSettings(spec *protocol.JobSpec) error {
 	return windowsError(spec.Windows.Validate())
 }
 
-// windowsError extracts the field from an error of package stats: "…: windows: maximum age is 1s, must be …".
+// windowsError names the field of a window setting as a job file does.
 func windowsError(err error) error {
-	if err == nil {
-		return nil
+	var wrong *bounds.Error
+	if !errors.As(err, &wrong) {
+		return err
 	}
-	_, text, _ := strings.Cut(err.Error(), "windows: ")
-	field, rest, found := strings.Cut(text, " is ")
-	if !found {
-		return errorAt("windows", "%v", err)
-	}
-	return errorAt("windows."+strings.ReplaceAll(field, " ", "_"), "%s", strings.Replace(rest, ", must", ": must", 1))
+	key := "windows." + strings.ReplaceAll(wrong.Field, " ", "_")
+	return errorAt(key, "%s: must be %s to %s", wrong.Value, wrong.Min, wrong.Max)
 }
 
 func checkWorkflow(at string, w *protocol.WorkflowSpec) error {

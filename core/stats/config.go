@@ -1,9 +1,11 @@
 package stats
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/internal/bounds"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -45,23 +47,16 @@ const FewestHeld = 16
 
 // Validate returns an error that names the first field out of bounds.
 func (c Config) Validate() error {
-	for _, f := range [...]struct {
-		field           string
-		value, min, max time.Duration
-	}{
-		{"size", c.Size, 50 * time.Millisecond, time.Minute},
-		{"drift tolerance", c.DriftTolerance, 0, 10 * time.Second},
-		{"closing tolerance", c.ClosingTolerance, 0, time.Minute},
-		{"maximum age", c.MaximumAge, c.DriftTolerance + c.ClosingTolerance, 10 * time.Minute},
-		{"live within", c.LiveWithin, time.Millisecond, time.Minute},
-	} {
-		if f.value < f.min || f.value > f.max {
-			return fmt.Errorf("%w: windows: %s is %v, must be %v to %v",
-				ErrInvalid, f.field, f.value, f.min, f.max)
-		}
-	}
-	if c.Held < FewestHeld || c.Held > 1<<16 {
-		return fmt.Errorf("%w: windows: held is %d, must be %d to %d", ErrInvalid, c.Held, FewestHeld, 1<<16)
+	err := cmp.Or(
+		bounds.Check("size", c.Size, 50*time.Millisecond, time.Minute),
+		bounds.Check("drift tolerance", c.DriftTolerance, 0, 10*time.Second),
+		bounds.Check("closing tolerance", c.ClosingTolerance, 0, time.Minute),
+		bounds.Check("maximum age", c.MaximumAge, c.DriftTolerance+c.ClosingTolerance, 10*time.Minute),
+		bounds.Check("live within", c.LiveWithin, time.Millisecond, time.Minute),
+		bounds.Check("held", c.Held, FewestHeld, 1<<16),
+	)
+	if err != nil {
+		return fmt.Errorf("%w: windows: %w", ErrInvalid, err)
 	}
 	return nil
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// LocalDatacenter is the only one of a job that runs on this machine and names none. Tables leave it out.
+const LocalDatacenter = "local"
+
 // State returns a job's state in one line, with its place in the queue.
 func State(s protocol.JobStatus) string {
 	place := ""

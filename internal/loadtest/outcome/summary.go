@@ -385,7 +385,11 @@ func (e *Ending) problems(b *strings.Builder) {
 		add("the deadline was extended by %v", e.Result.Extended)
 	}
 	for _, l := range e.Result.Lost {
-		add("worker %s in %s was lost at %s%s; %s; %s", l.Worker, l.Stream.Datacenter,
+		worker := l.Worker
+		if l.Stream.Datacenter != LocalDatacenter {
+			worker += " in " + l.Stream.Datacenter
+		}
+		add("worker %s was lost at %s%s; %s; %s", worker,
 			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), successor(l.Next))
 	}
 	if e.Result.State.Terminal() && e.nothingSucceeded() {

@@ -8,7 +8,6 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
-	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
@@ -20,7 +19,6 @@ type commandIO struct {
 	step   string       // what follows the title in a step of a search
 	page   *web.Page    // shows the job in a browser; nil: nobody asked for it
 	site   *web.Server  // of the page
-	local  bool         // the job runs on this machine, and names no datacenter
 }
 
 // NewIO returns what the Run methods of this package take.
@@ -36,11 +34,7 @@ func (c *commandIO) muted() *commandIO {
 
 // sayf prints sentences and tables about a job, so that they fit a terminal.
 func (c *commandIO) sayf(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	if c.local {
-		text = outcome.WithoutLocal(text)
-	}
-	c.Printf("%s", live.Fold(text, live.Width(c.Terminal)))
+	c.Printf("%s", live.Fold(fmt.Sprintf(format, args...), live.Width(c.Terminal)))
 }
 
 // foldProblems makes error messages fit a terminal, too.

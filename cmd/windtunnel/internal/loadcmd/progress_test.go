@@ -54,16 +54,6 @@ func TestLinesOfALargeJobFitEightyColumns(t *testing.T) {
 	}
 }
 
-func TestAJobOnOneMachineWaitsForNoDatacenter(t *testing.T) {
-	var out bytes.Buffer
-	local := NewIO(&console.Console{Out: &out})
-	local.local = true
-	newProgress(local, "j1", nil).update(protocol.JobStatus{
-		Job: "j1", State: protocol.JobRunning, Message: "datacenter local has no workers",
-	}, time.Now())
-	require.Equal(t, "job j1 RUNNING: this machine has no workers\n", out.String())
-}
-
 func TestAStepOfASearchDoesNotMuteTheSearch(t *testing.T) {
 	var out bytes.Buffer
 	c := NewIO(&console.Console{Out: &out})

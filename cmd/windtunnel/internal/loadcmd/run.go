@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -273,7 +272,6 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds jobf
 	if r.Gate == "" && len(spec.Datacenters) == 0 {
 		spec.Datacenters = localDatacenters(thresholds)
 	}
-	c.local = r.Gate == "" && slices.Equal(spec.Datacenters, []string{outcome.LocalDatacenter})
 	p, err := r.openPlace(c, &spec)
 	if err != nil {
 		return end, err

@@ -209,9 +209,6 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, w watchConfig) (end e
 		case <-c.StopNow.Done():
 		}
 	}
-	if c.local {
-		result.Message = outcome.WithoutLocal(result.Message)
-	}
 	end.Result, end.Status, end.Started = &result, s.Books().Status, view.accepted()
 	end.Course, end.Windtunnel, end.WarmUp, end.Plan = recorder, version.String(), w.Thresholds.WarmUp, w.Plan
 	end.Judge(w.Thresholds)
