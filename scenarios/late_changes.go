@@ -34,6 +34,7 @@ func changeDuringFailover() *Scenario {
 }
 
 func (s *Stage) raiseRate(env core.Env, c *client.Client) {
+	const raised = 24
 	session, err := s.submit(env, c, s.job("j", 10, 14*time.Second))
 	if err != nil {
 		env.Log().Info("not submitted", "error", err)
@@ -41,19 +42,34 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 	}
 	s.audit.WillChange(session.Job())
 	s.sleep(env, check.Draw(s.Run, "time until the change", time.Second, 2*time.Second, 3*time.Second))
-	response, err := c.Change(env.Context(), protocol.Change{Job: session.Job(), Rate: load.PerSecond(24)})
+	response, err := c.Change(env.Context(), protocol.Change{Job: session.Job(), Rate: load.PerSecond(raised)})
 	if err != nil {
 		env.Log().Info("not changed", "error", err)
 	}
 	s.audit.Changed(session.Job(), response)
-	if result, ok := s.await(env, session, longEnough); ok && len(result.Lost) == 0 {
-		// No fault delays a worker, so only a burst of past arrivals is sent this late.
-		if lag := result.Measures.SendLag.Max(); lag > time.Second/2 {
-			s.Run.Unreachable("a late change caused a burst", "a request was sent %v after its time", lag)
-		}
-		if result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 {
-			s.Run.Reached("a worker learned late of a change")
-		}
+	s.watchForBursts(env, raised, 10*time.Second)
+	result, ok := s.await(env, session, longEnough)
+	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 {
+		s.Run.Reached("a worker learned late of a change")
 	}
 	s.waitForRemoval(env)
+}
+
+// watchForBursts fails the run if the target gets more requests than a rate allows, with half a second to spare.
+func (s *Stage) watchForBursts(env core.Env, perSecond float64, duration time.Duration) {
+	const interval = 250 * time.Millisecond
+	received := func() (sum uint64) {
+		for _, e := range s.Truth.Streams() {
+			sum += e.Released
+		}
+		return sum
+	}
+	for range duration / interval {
+		before, began := received(), s.World.Now()
+		s.sleep(env, interval)
+		got, took := received()-before, s.World.Now()-began
+		if float64(got) > perSecond*(took+time.Second/2).Seconds() {
+			s.Run.Unreachable("a late change caused a burst", "%d requests in %v, at %v/s", got, took, perSecond)
+		}
+	}
 }

@@ -21,8 +21,8 @@
 // # When the load is changed
 //
 // A change is added to the plans of workflows, for a moment that is a heartbeat ahead. It reaches the managers with
-// every Open, Adopt and NextOpened, so it is repeated as these are. A worker that learns of it late skips the arrivals that
-// it has missed, or waits for the new plan. Its entries say which changes it follows; if it is lost before, the
+// every Open, Adopt and NextOpened, so it is repeated as these are. A worker that learns of it late skips the arrivals
+// that it has missed, or waits for the new plan. Its entries say which changes it follows; if it is lost before, the
 // accounting allows for the earlier plan, and its successor leaves out the numbers that it may have used.
 //
 // # When the gate dies
