@@ -54,7 +54,7 @@ func reportPicture(ctx context.Context) ([]byte, error) {
 	if output, err := test.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, output)
 	}
-	return screenshot(ctx, page, frame{page: 1180, width: 1180, height: 868, zoom: 1.5})
+	return screenshot(ctx, page, frame{page: 1180, width: 1180, height: 816, zoom: 1.5})
 }
 
 // frame is the top left part of a page that a screenshot shows, in CSS pixels.

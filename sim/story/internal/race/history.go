@@ -62,10 +62,6 @@ func Callers(events []trace.Event, operations []trace.Operation) map[int]string 
 }
 
 func (r run) callers(operations []trace.Operation) map[int]string {
-	nodeOf := func(lane string) string {
-		node, _, _ := strings.Cut(lane, "/")
-		return node
-	}
 	names := map[int]string{}
 	for _, op := range operations {
 		lane := ""

@@ -52,7 +52,7 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 			s.addStep(step, len(o.Trace))
 		}
 	} else {
-		s.addRelated(o.Failure.Message, r.Anchor)
+		s.addRelated(o.Failure, r.Anchor)
 	}
 	s.chosen[r.Anchor] = true
 	// An invariant that no task broke has timed out, and whatever ran then is a coincidence.

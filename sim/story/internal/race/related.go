@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -16,14 +17,15 @@ const (
 )
 
 // addRelated chooses the facts before the anchor that share most with the failure's message. A shared word counts the
-// more the fewer facts have it. Of facts that differ only in numbers, the best one counts, and of equals the latest.
-func (s selection) addRelated(message string, anchor int) {
+// more the fewer facts have it, and half on another node than that of the failure. Of facts that differ only in
+// numbers, the best one counts, and of equals the latest.
+func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	type candidate struct {
 		event  int
 		shared []string
 		score  float64
 	}
-	wanted := words(message)
+	wanted := words(failure.Message)
 	var candidates []candidate
 	frequency := map[string]int{}
 	for i, e := range s.events[:anchor] {
@@ -39,6 +41,9 @@ func (s selection) addRelated(message string, anchor int) {
 	for i := range candidates {
 		for _, word := range candidates[i].shared {
 			candidates[i].score += math.Log1p(float64(len(candidates)) / float64(frequency[word]))
+		}
+		if failure.Who != "" && nodeOf(s.events[candidates[i].event].Lane) != nodeOf(failure.Who) {
+			candidates[i].score /= 2
 		}
 	}
 	candidates = slices.DeleteFunc(candidates, func(c candidate) bool {

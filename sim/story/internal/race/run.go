@@ -2,6 +2,7 @@ package race
 
 import (
 	"sort"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -71,6 +72,12 @@ func (r run) factsOf(step int) (facts []int) {
 		}
 	}
 	return facts
+}
+
+// nodeOf returns the node of a lane such as "g1/push".
+func nodeOf(lane string) string {
+	node, _, _ := strings.Cut(lane, "/")
+	return node
 }
 
 func isFact(e trace.Event) bool { return e.Kind == trace.Note || e.Kind == trace.Log }

@@ -72,6 +72,6 @@ function tellVerdict(app) {
 function stepOperation(app, by) {
   const { history: h } = app;
   if (!h || h.count === 0) return;
-  const at = app.op >= 0 ? h.all.indexOf(app.op) + by : by > 0 ? 0 : h.count - 1;
-  app.showOperation(h.all[Math.max(0, Math.min(h.count - 1, at))]);
+  const at = app.op >= 0 ? h.all.indexOf(app.op) + by : by > 0 ? 0 : h.all.length - 1;
+  app.showOperation(h.all[Math.max(0, Math.min(h.all.length - 1, at))]);
 }
