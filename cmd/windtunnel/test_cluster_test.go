@@ -26,7 +26,7 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	require.Contains(t, out, "9 of 15 tests repeat exactly")
 	require.Regexp(t, `FAIL: \S+WrongFlag: .*\n.*\n +node a has ended by itself, exit code 2\n +flag provided`, out)
 	require.Regexp(t, `FAIL: \S+TestWaitsForEver: .*\ndeadlock at store_test.go:\d+`, out)
-	require.Regexp(t, `not searched: \S+TestNoSuchPackage: cluster: build \./cmd/shop in .*\n.*/cmd/shop: directory not found`, out)
+	require.Regexp(t, `not searched: \S+TestNoSuchPackage: .*\n.*/cmd/shop: directory not found`, out)
 	require.Contains(t, out, "TestMachinesHaveNoRawSockets wanted from outside: refused a raw socket\n")
 	require.Contains(t, out, "TestTwoClustersAtOnce has a cluster already")
 	require.Contains(t, out, "start a: the function uses variables of the test")

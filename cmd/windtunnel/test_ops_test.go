@@ -55,3 +55,15 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "repeat it: go test -run ")
 }
+
+// Goroutines that poll take steps in all later runs of a process. That is no failure, and does not hide one.
+func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	enterModule(t, "testdata/ops")
+	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "2", "--for", "20m", "--shrink", "0")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Regexp(t, `\na call never returns in TestHangs\n(  .*\n)*  .*Drain\(\) never returns`, out)
+	require.NotContains(t, out, "TestCorrect")
+}

@@ -103,6 +103,7 @@ type checker struct {
 	// spoiled reports that goroutines of a run were given up, which may have locks that all values of the type share.
 	spoiled bool
 	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
+	budget  stepBudget
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 

@@ -74,6 +74,9 @@ func (c *checker) newRun(p program.Program) *run {
 
 // play runs f, which makes the calls, in a bubble.
 func (r *run) play(f func()) outcome {
+	if !r.c.allowsRun() {
+		return outcome{end: endless, results: make([]result, len(r.calls))}
+	}
 	end, left := r.c.inBubble(func() {
 		before := goroutinesStarted()
 		f()

@@ -49,6 +49,9 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	if w.Seeded {
 		limit = maxSeededGoroutines
 	}
+	if !w.Repeats && !w.Specify { // one program that is known to fail has all the steps that it needs
+		c.budget = c.newBudget()
+	}
 	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit && !c.spoiled && !c.refused {
 		p, ok := c.next(w, done.Programs)
 		if !ok {
@@ -111,7 +114,9 @@ const firstRuns = 10
 const minRuns = 3
 
 // playProgram runs a program until a run is a finding.
-func (c *checker) playProgram(p program.Program, w program.Work, out program.Reporter) (found *program.Finding, runs int) {
+func (c *checker) playProgram(
+	p program.Program, w program.Work, out program.Reporter,
+) (found *program.Finding, runs int) {
 	started := time.Now()
 	more := func() bool {
 		return (w.Runs == 0 || runs < w.Runs) && (w.Each == 0 || runs < minRuns || time.Since(started) < w.Each) &&
@@ -131,7 +136,7 @@ func (c *checker) playProgram(p program.Program, w program.Work, out program.Rep
 	out.Report(program.ConcurrentWord, true)
 	concurrent := time.Now()
 	judge := func(o outcome) *program.Finding {
-		kind := s.judge(o)
+		kind := s.judgeInBudget(o)
 		if kind == "" {
 			return nil
 		}

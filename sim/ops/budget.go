@@ -1,0 +1,47 @@
+package ops
+
+import (
+	"runtime"
+
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// budgetSteps is a second or two of real time.
+const budgetSteps = 2_000_000
+
+// stepBudget bounds the work under the seeded scheduler. There all runs share one clock, so a goroutine that a run has
+// left polling takes steps in every later run, and their cost grows without limit. The zero value has no bound.
+type stepBudget struct {
+	until int  // the step after which no run begins
+	spent bool // a run was left out
+}
+
+// newBudget returns a budget that begins now.
+func (c *checker) newBudget() stepBudget {
+	if !c.seeded {
+		return stepBudget{}
+	}
+	return stepBudget{until: runtime.GOMAXPROCS(shm.Steps) + budgetSteps}
+}
+
+// allowsRun reports whether another run may begin. Once one may not, the process plays no further program.
+func (c *checker) allowsRun() bool {
+	if c.budget.until > 0 && runtime.GOMAXPROCS(shm.Steps) > c.budget.until {
+		c.budget.spent, c.spoiled = true, true
+	}
+	return !c.budget.spent
+}
+
+// judgeInBudget judges an outcome with a budget of its own for further sequential runs. If that ends first, only a hung
+// call is a finding: it has returned in every sequential order, and what polls beside it has used up the budget.
+func (s *specification) judgeInBudget(o outcome) program.Kind {
+	c, outer := s.c, s.c.budget
+	defer func() { c.budget = outer }()
+	c.budget = c.newBudget()
+	kind := s.judge(o)
+	if c.budget.spent && kind != program.Hang {
+		return ""
+	}
+	return kind
+}
