@@ -75,7 +75,7 @@ func (t Test) nodeFailure(f *explore.Failure, ended control.Ended) {
 	node := "node " + ended.Node
 	f.Who, f.At = ended.Node, ended.At
 	switch {
-	case strings.Contains(ended.Output, "SIGQUIT: quit"): // the host has stopped it
+	case strings.Contains(ended.Output, quitSignal): // the host has stopped it
 		t.stacks(f, waitsOutside, node+" waits for something outside of the cluster:", ended.Output)
 		return
 	case t.crash(f, ended.Output):

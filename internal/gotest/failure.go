@@ -28,11 +28,9 @@ var (
 const (
 	noEnd       = "the test does not end" // the key of a run that was ended from outside
 	raceWarning = "WARNING: DATA RACE"
-	// What the scheduler prints before the stacks of all goroutines.
-	endless    = "windtunnel: the test has not ended after "
+	quitSignal  = "SIGQUIT: quit" // the Go runtime prints it before the stacks of all goroutines
+	// leftBehind marks where the stacks of overlay.Result.Left begin. The test may have printed others before.
 	leftBehind = "windtunnel: goroutines that the test has left behind:"
-	// busy is in the message of the scheduler that precedes the stack of a goroutine that it cannot interrupt.
-	busy = "without a synchronisation operation that the scheduler can see"
 )
 
 // Details are the records that come with some failures. At most one is set.
@@ -70,8 +68,8 @@ func (t Test) failure(r overlay.Result) (*explore.Failure, Details) {
 
 func (t Test) ordinaryFailure(f *explore.Failure, r overlay.Result, output string) {
 	switch {
-	case strings.Contains(output, busy):
-		report := following(output, busy)
+	case r.Spinning:
+		report := following(output, quitSignal)
 		f.Key, f.Message, f.Blocked = noEnd, "a goroutine never waits for another one", true
 		if function, line, ok := t.firstFrame(stackFrame, report); ok {
 			f.Function, f.Message = function, f.Message+"; it runs at "+line
@@ -80,8 +78,8 @@ func (t Test) ordinaryFailure(f *explore.Failure, r overlay.Result, output strin
 			stack, _, _ = strings.Cut(stack, "\n\n")
 			f.Stack = clip("goroutine "+stack, 30)
 		}
-	case strings.Contains(output, endless):
-		t.stacks(f, outOfSteps, "the test does not end; its goroutines:", following(output, endless))
+	case r.Exhausted:
+		t.stacks(f, outOfSteps, "the test does not end; its goroutines:", output)
 	case r.TimedOut:
 		f.Key, f.Message, f.Blocked = noEnd, cmp.Or(lastLines(output, 10), "it prints nothing"), true
 	case strings.Contains(output, raceWarning):

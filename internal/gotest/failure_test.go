@@ -23,9 +23,9 @@ func stored(key string) *explore.Failure {
 
 // These are outputs of go1.26, shortened.
 var failingOutputs = map[string]struct {
-	output   string
-	timedOut bool
-	want     explore.Failure
+	output string
+	ended  overlay.Result // without the output
+	want   explore.Failure
 }{
 	"assertion of a subtest": {
 		output: "--- FAIL: TestX (0.00s)\n    x_test.go:9: a log line\n    --- FAIL: TestX/sub (0.00s)\n" +
@@ -71,10 +71,11 @@ var failingOutputs = map[string]struct {
 		},
 	},
 	"no end": {
-		output: "working\n", timedOut: true,
+		output: "working\n", ended: overlay.Result{TimedOut: true},
 		want: explore.Failure{Key: "the test does not end", Message: "working", Blocked: true},
 	},
 	"no end, with timers": {
+		ended: overlay.Result{Exhausted: true},
 		output: "windtunnel: the test has not ended after 1000000 steps\n\ngoroutine 8 [chan receive (durable)]:\n" +
 			"example.com/m/queue.TestX(0x1)\n\t/m/queue/x_test.go:7 +0x1\ntesting.tRunner(0x1, 0x2)\n" +
 			"\t/go/src/testing/testing.go:1 +0x1\n",
@@ -84,6 +85,7 @@ var failingOutputs = map[string]struct {
 		},
 	},
 	"busy loop": {
+		ended: overlay.Result{Spinning: true},
 		output: "windtunnel: goroutine 7 has run for 20 s without a synchronisation operation that the scheduler " +
 			"can see; its stack follows\nSIGQUIT: quit\nPC=0x1 m=0 sigcode=0\n\n" +
 			"goroutine 7 gp=0x1 m=0 mp=0x2 [running]:\n" +
@@ -111,7 +113,8 @@ var failingOutputs = map[string]struct {
 func TestFailuresAreNamedAfterTheirPlace(t *testing.T) {
 	for name, c := range failingOutputs {
 		t.Run(name, func(t *testing.T) {
-			failure, _ := sample().failure(overlay.Result{Output: []byte(c.output), TimedOut: c.timedOut})
+			c.ended.Output = []byte(c.output)
+			failure, _ := sample().failure(c.ended)
 			got := *failure
 			c.want.Kind = stored(c.want.Key).Kind // a file has the same symptom as its run
 			if name == "busy loop" {
