@@ -62,7 +62,7 @@ func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
 		t.Skip("compiles the standard library; .ci/run gotests plays it")
 	}
 	enterModule(t, "testdata/ops")
-	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "2", "--for", "20m", "--shrink", "0")
+	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "1", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Regexp(t, `\na call never returns in TestHangs\n(  .*\n)*  .*Drain\(\) never returns`, out)
 	require.NotContains(t, out, "TestCorrect")

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
-// budgetSteps is a second or two of real time.
-const budgetSteps = 2_000_000
+// budgetSteps is about a second of CPU time.
+const budgetSteps = 1_000_000
 
 // stepBudget bounds the work under the seeded scheduler. There all runs share one clock, so a goroutine that a run has
 // left polling takes steps in every later run, and their cost grows without limit. The zero value has no bound.
