@@ -83,6 +83,7 @@ const (
 	AllSynced                   // the same for all files
 	AttributeSet                // the extended attribute with the first name has the data as its value
 	AttributeRemoved            // the extended attribute with the first name
+	Borrowed                    // the host copies the file of the machine whose path is the first name
 )
 
 // The modes of a record of a sync.

@@ -75,7 +75,8 @@ func TestNothingOutsideTheDiskChanges(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(outside, "settings"), []byte("of the machine"), 0o644))
 	require.NoError(t, unix.Mount(outside, "/etc", "", unix.MS_BIND, ""))
 	before := stamps(t, outside)
-	args, want := []string{"escape", outside}, "device: EPERM\nroot: EPERM\nnull: ok\nprinted\n"
+	args := []string{"escape", outside}
+	want := "of the machine and the node\ndevice: EPERM\nroot: EPERM\nnull: ok\nprinted\n"
 	const withScopes = 6
 	version, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
 	if errno == 0 && version >= withScopes {

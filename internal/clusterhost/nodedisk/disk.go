@@ -179,9 +179,12 @@ func (d *Disk) read() error {
 		if r, records, err = cutRecord(records); err != nil {
 			break
 		}
-		if r.Kind == shm.Changed {
+		switch r.Kind {
+		case shm.Changed:
 			err = d.readFile(r)
-		} else {
+		case shm.Borrowed:
+			err = d.copyBorrowed(r)
+		default:
 			d.state.apply(r)
 		}
 	}

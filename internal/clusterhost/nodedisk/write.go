@@ -14,6 +14,19 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	if err := d.read(); err != nil {
 		return err
 	}
+	return d.writeFile(name, data, now)
+}
+
+// copyBorrowed puts a copy of a file of the machine on the disk, for a program that is about to write to it.
+func (d *Disk) copyBorrowed(r record) error {
+	data, err := os.ReadFile(r.name)
+	if err != nil {
+		return nil //nolint:nilerr // the program's own call fails
+	}
+	return d.writeFile(r.name, data, time.Unix(0, int64(r.Time)))
+}
+
+func (d *Disk) writeFile(name string, data []byte, now time.Time) error {
 	name, err := d.resolve(name)
 	if err != nil {
 		return err

@@ -122,6 +122,9 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 // seededDiskBegin does what is to be done before a system call. syncs says that seededDiskSync takes its place.
 func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 	seededDiskModernise(call)
+	if call[0] == diskOpenat {
+		seededDiskCopyBorrowed(call)
+	}
 	errno = seededDiskRefuses(call)
 	if errno == 0 {
 		errno = seededDiskResolve(call)
@@ -190,6 +193,13 @@ func seededDiskPowerCut() {
 	exit(seededDiskCut)
 }
 
+// seededDiskHas reports whether faults of the disk affect a descriptor. Files of the machine, such as the log of
+// assertions, may be on the same device.
+func seededDiskHas(fd uintptr) bool {
+	path, _ := seededPathOf(fd)
+	return seededIsBelow(path, seededDiskRoot())
+}
+
 // seededDiskFails returns the error of a call that the disk fails.
 func seededDiskFails(fd uintptr) (errno uintptr) {
 	m := seededDisk.memory
@@ -197,7 +207,7 @@ func seededDiskFails(fd uintptr) (errno uintptr) {
 		return 0
 	}
 	seededDisk.draws++
-	if seededHash(seeded.run.Seed, m.Operations, seededDisk.draws)%1000 >= m.Failing {
+	if seededHash(seeded.run.Seed, m.Operations, seededDisk.draws)%1000 >= m.Failing || !seededDiskHas(fd) {
 		return 0
 	}
 	m.Failed++
@@ -211,6 +221,9 @@ func seededDiskDenies(call *[7]uintptr, fd uintptr) (errno uintptr) {
 		return 0
 	}
 	if s, ok := seededDiskStat(fd); !ok || !s.isFile() || seededDiskWriteEnd(call, fd, s.size()) <= s.size() {
+		return 0
+	}
+	if !seededDiskHas(fd) {
 		return 0
 	}
 	m.Denied++

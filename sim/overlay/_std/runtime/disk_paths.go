@@ -8,6 +8,7 @@ package runtime
 
 import (
 	"internal/bytealg"
+	shm "internal/goos"
 	"internal/stringslite"
 	"unsafe"
 )
@@ -48,6 +49,27 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 		}
 	}
 	return 0
+}
+
+// seededDiskCopyBorrowed is called before an open. If the program can read a file from the machine and is about to
+// write to it, the host puts a copy on the disk.
+func seededDiskCopyBorrowed(call *[7]uintptr) {
+	if call[3]&openAccess == 0 || call[3]&(openCreate|openUnnamed) != 0 {
+		return
+	}
+	read := [7]uintptr{diskOpenat, call[1], call[2], call[3] & openNoFollow}
+	if seededDiskResolve(&read) != 0 {
+		return
+	}
+	path := seededText(read[2])
+	if !seededIsBorrowable(path) || seededIsBelow(path, seededDiskRoot()) {
+		return
+	}
+	if s, ok := seededDiskStatAt(seededHere, read[2], true); ok && s.mode()&typeMask == typeFile {
+		r := seededDiskRecord{Kind: shm.Borrowed}
+		r.add(path, "", nil, 0)
+		seededDiskAwait()
+	}
 }
 
 // seededDiskLinkTarget returns what a new symbolic link contains. An absolute target begins with the disk's folder, so
@@ -126,20 +148,20 @@ func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 func (w *seededWalk) begin(from uintptr, text string) (errno uintptr) {
 	w.root = copy(w.path[:], seededDiskRoot())
 	w.end, w.next = w.root, len(seededDisk.pending)
-	if text[0] != '/' {
-		folder, errno := seededPathOf(from)
-		if errno != 0 {
-			return errno
-		}
-		if folder[0] != '/' {
-			return errNoFolder
-		}
-		folder = seededDiskStrip(folder)
-		if folder != "/" && !w.push(folder[1:]) {
-			return errNameTooLong
-		}
-	}
 	if len(text) >= seededMaxPath || !w.insert(text) {
+		return errNameTooLong
+	}
+	if text[0] == '/' {
+		return 0
+	}
+	// The names of the folder are resolved, too: it may be one of the machine, where the disk has a link.
+	folder, errno := seededPathOf(from)
+	switch {
+	case errno != 0:
+		return errno
+	case folder[0] != '/':
+		return errNoFolder
+	case !w.insert("/") || !w.insert(folder):
 		return errNameTooLong
 	}
 	return 0
@@ -228,8 +250,11 @@ func (w *seededWalk) finish(ending string) (path, errno uintptr) {
 
 // mayBorrow reports whether the program may read from the machine what its disk lacks: programs and settings.
 func (w *seededWalk) mayBorrow() bool {
-	return w.resolved() == seededString(seededDisk.program) ||
-		seededIsBelow(w.resolved(), "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64")
+	return w.resolved() == seededString(seededDisk.program) || seededIsBorrowable(w.resolved())
+}
+
+func seededIsBorrowable(path string) bool {
+	return seededIsBelow(path, "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64")
 }
 
 // borrow leaves the rest of the path to the kernel. The call only reads.

@@ -15,13 +15,13 @@ func look() {
 	fmt.Println(syscall.Uname(&u), u.Nodename[:3])
 	_, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", os.Getpid()))
 	fmt.Println(err, os.WriteFile("/var/run/own.pid", nil, 0o644))
-	time.Sleep(time.Second)
+	time.Sleep(time.Hour)
 }
 
 func TestMachineIsItsOwn(t *testing.T) {
 	n := cluster.New(t).StartFunc("ab", look)
-	code, output := n.Wait(), n.Output()
-	if want := "<nil> [97 98 0]\n<nil> <nil>\n"; output != want || code != 0 {
-		t.Fatalf("exit code %d and %q, want %q", code, output, want)
+	time.Sleep(time.Second)
+	if got, want := n.Output(), "<nil> [97 98 0]\n<nil> <nil>\n"; got != want {
+		t.Fatalf("the node prints %q, want %q", got, want)
 	}
 }

@@ -23,6 +23,12 @@ func escape(outside string) {
 	check(os.WriteFile("/own", nil, 0o644))
 	root, file := open("/", os.O_RDONLY), open("/etc/settings", os.O_RDONLY)
 	borrowed := open("/etc/folder", os.O_RDONLY)
+	changeDescriptor(fd(file))
+	changeDescriptor(fd(borrowed))
+	report(unix.Chmod(fmt.Sprint("/proc/self/fd/", fd(file)), 0o600))
+	must(open("/etc/settings", os.O_WRONLY|os.O_APPEND).WriteString(" and the node"))
+	fmt.Println(string(must(os.ReadFile("/etc/settings"))))
+	check(os.Remove("/etc/settings"))
 	for _, folder := range []string{
 		"/etc", "/usr/../etc", outside, up + outside, "/relative", "/absolute", "/through", "/device",
 		"/dev/.." + outside, "/proc/self/root" + outside, "/proc/self/cwd/" + up + outside,
@@ -33,8 +39,10 @@ func escape(outside string) {
 	changePath(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", fd(file)))
 	changePath(fd(root), up+outside+"/settings")
 	changePath(fd(borrowed), "../settings")
-	changeDescriptor(fd(file))
-	changeDescriptor(fd(borrowed))
+	changePath(must(unix.Open("/relative", unix.O_PATH|unix.O_NOFOLLOW, 0)), "settings")
+	unix.Rmdir("/etc/folder")
+	check(os.Symlink(up+outside, "/etc/folder"))
+	changePath(fd(borrowed), "settings")
 	report(unix.Rmdir("/"))
 	report(unix.Rename("/", "/moved"))
 	check(borrowed.Chdir())
