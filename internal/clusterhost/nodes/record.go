@@ -199,7 +199,13 @@ func (r *record) complete(all *overlay.Result) {
 	if r.end == 0 {
 		r.finished()
 	}
+	later := slices.Clone(r.events[r.eventsAtEnd:])
 	r.events = r.events[:r.eventsAtEnd]
+	for _, e := range later {
+		if e.Kind == trace.Log && e.At <= sinceEpoch(r.end) { // an unfinished line is recorded when its process ends
+			r.add(epoch+int64(e.At), e.Lane, e.Kind, 0, e.Text)
+		}
+	}
 	r.addFaults()
 	end := r.end
 	for _, e := range r.events {

@@ -96,20 +96,23 @@ func nodeLookup(name string) IP {
 }
 
 // nodeNames has the names of the machines that this one has looked up, or that have connected to it. It has no lock,
-// which would be a point of the schedule: only one goroutine runs at a time.
-var nodeNames []nodeName
-
-type nodeName struct {
-	address uint64
-	name    string
+// which would be a point of the schedule: only one goroutine runs at a time. It allocates nothing, which the race
+// detector would take for a write.
+var nodeNames struct {
+	count int
+	all   [1024]struct {
+		address uint64
+		size    int
+		name    [shm.MaxName]byte
+	}
 }
-
-const nodeMaxNames = 4096
 
 //go:norace
 func nodeRemember(name string) {
-	if address := shm.AddressOf(name); len(nodeNames) < nodeMaxNames && nodeNameOf(address) == "" {
-		nodeNames = append(nodeNames, nodeName{address, name})
+	if address := shm.AddressOf(name); nodeNames.count < len(nodeNames.all) && nodeNameOf(address) == "" {
+		known := &nodeNames.all[nodeNames.count]
+		known.address, known.size = address, copy(known.name[:], name)
+		nodeNames.count++
 	}
 }
 
@@ -120,9 +123,9 @@ func nodeNameOf(address uint64) string {
 	if address == uint64(seededAddress()) {
 		return seededHostname()
 	}
-	for _, known := range nodeNames {
-		if known.address == address {
-			return known.name
+	for i := range nodeNames.count {
+		if known := &nodeNames.all[i]; known.address == address {
+			return string(known.name[:known.size])
 		}
 	}
 	return ""
