@@ -15,7 +15,7 @@ import (
 // The Byzantine manager's node, its datacenter and its incarnation as a worker.
 const (
 	byzantineName        = "x1"
-	byzantineDatacenter  = "dc-x"
+	byzantineDatacenter  = topo.Rogue
 	byzantineIncarnation = 4711
 )
 

@@ -4,8 +4,6 @@ import "slices"
 
 // All returns every scenario.
 func All() []*Scenario {
-	last := everything()
-	last.Invariants = InvariantNames()
 	return slices.Concat(
 		windows(),
 		clocks(),
@@ -37,7 +35,7 @@ func All() []*Scenario {
 		shutdown(),
 		concurrentOperations(),
 		partitions(),
-		[]*Scenario{last},
+		generated(),
 	)
 }
 

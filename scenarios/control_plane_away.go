@@ -42,7 +42,7 @@ func managersWithoutAGate() *Scenario {
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
 		})),
 		Invariants: []string{
-			invariant.Measured, invariant.Conservation, invariant.NoStrayLoad, invariant.NoDoubleBooking,
+			invariant.Reference, invariant.Conservation, invariant.NoStrayLoad, invariant.NoDoubleBooking,
 		},
 		Sometimes: []string{"a restarted gate continued a job", "a successor was opened", "a job was COMPLETED"},
 		Body: measuredWithoutControl(func(s *Stage, env core.Env, away time.Duration) {
@@ -58,7 +58,7 @@ func managersWithoutALedger() *Scenario {
 			"count as lost: everything that they measured counts",
 		Shape: briefWithoutGate(threeGates(1)),
 		Invariants: []string{
-			invariant.Measured, invariant.SingleOwner, invariant.Conservation, invariant.NoDoubleBooking,
+			invariant.Reference, invariant.SingleOwner, invariant.Conservation, invariant.NoDoubleBooking,
 		},
 		Sometimes: []string{"a restarted gate continued a job", "a job was COMPLETED"},
 		Body:      measuredWithoutControl((*Stage).failLedger),
@@ -74,7 +74,7 @@ func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Dur
 				s.Run.Errorf("not submitted: %v", err)
 				return
 			}
-			s.audit.ExpectMeasured(session.Job())
+			s.audit.Model.ExpectMeasured(session.Job())
 			s.awaitLoad(env, c, session.Job())
 			s.sleep(env, time.Second)
 			s.disturb(env, func() {
@@ -95,7 +95,7 @@ func jobEndsWithAFullDisk() *Scenario {
 		Shape: onSlowDisk(Shape{
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 		}),
-		Invariants: []string{invariant.Liveness, invariant.Measured, invariant.Conservation, invariant.TerminalState},
+		Invariants: []string{invariant.Liveness, invariant.Reference, invariant.Conservation, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -107,7 +107,7 @@ func jobEndsWithAFullDisk() *Scenario {
 					return
 				}
 				s.audit.ExpectCompleted(session.Job())
-				s.audit.ExpectMeasured(session.Job())
+				s.audit.Model.ExpectMeasured(session.Job())
 				s.awaitLoad(env, c, session.Job())
 				s.disturb(env, func() {
 					s.failLedger(env, check.Draw(s.Run, "the disk is full for", 12*time.Second, 4*time.Second,

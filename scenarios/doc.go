@@ -9,6 +9,8 @@
 // simulated World, or this machine over TCP. Every second run takes some rare branches of core (core.Env.Rare). Below:
 //
 //	internal/invariant  what must hold, one file each, and the coverage states; all are on in every run
+//	internal/model      the reference model: what a user must observe; every run is compared with it
+//	internal/generate   draws jobs and policies from all features, for the generated scenarios
 //	internal/harness    boots gates, managers, workers and clients
 //	internal/topo       the names of the nodes
 //

@@ -33,6 +33,7 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 		require.NoError(t, os.WriteFile(document, []byte(want), 0o644))
 		return
 	}
+	assert.LessOrEqual(t, len(strings.Fields(want)), 5000, "words")
 	have, err := os.ReadFile(document)
 	require.NoError(t, err)
 	was, is := strings.Split(string(have), "\n"), strings.Split(want, "\n")
@@ -45,11 +46,10 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 func TestScenariosDocumentNamesEverything(t *testing.T) {
 	all := scenarios.All()
 	text := scenarios.Document(all, nil)
+	unwrapped := strings.Join(strings.Fields(text), " ")
 	for _, s := range all {
 		assert.Contains(t, text, "### "+s.ID+"\n")
-		for _, name := range append(s.Sometimes, s.Invariants...) {
-			assert.Contains(t, strings.Join(strings.Fields(text), " "), name, s.ID)
-		}
+		assert.Contains(t, unwrapped, s.Line[1:], s.ID)
 	}
 	for line := range strings.Lines(text) {
 		assert.LessOrEqual(t, len(line), 180, line)

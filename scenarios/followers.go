@@ -118,7 +118,7 @@ func joinsInTheMiddle() *Scenario {
 					s.Run.Reached("a client joined after the end")
 				}
 				session := s.attach(c, job, 0)
-				s.audit.Witness(session, spec)
+				s.audit.Witness(c, session, spec)
 				s.await(env, session, longEnough)
 			})
 			s.Client(2, func(env core.Env, c *client.Client) {
@@ -164,7 +164,7 @@ func twoPlaces() *Scenario {
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					session := s.attach(c, s.waitForJobID(env, &id), 0)
-					s.audit.Witness(session, spec)
+					s.audit.Witness(c, session, spec)
 					takes := check.Draw(s.Run, topo.Client(i)+" takes", 0, 300*time.Millisecond)
 					s.subscribe(session, "slow", client.Callbacks{
 						Windows: func([]stats.Window) { s.sleep(env, takes) },

@@ -177,7 +177,7 @@ func TestAnHourLeavesNoResidue(t *testing.T) {
 // playAlone runs the hour without invariants, since the memory that they use grows with the run.
 func (h hour) playAlone(r *check.Run) {
 	sc := h.scenario()
-	s := newSimulatedStage(r, sc.Shape, r.World(sim.Config{UnwindCrashed: true}), nil)
+	s := newSimulatedStage(r, sc, r.World(sim.Config{UnwindCrashed: true}))
 	s.configure()
 	s.audit.Forget()
 	s.cluster.Boot()

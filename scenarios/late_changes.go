@@ -27,7 +27,7 @@ func changeDuringFailover() *Scenario {
 			targetCrashes(f, topo.Manager(0))
 			f.Intensity = 2
 		},
-		Invariants: []string{invariant.AsChanged, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a manager adopted attempts", "a worker learned late of a change"},
 		Body:       func(s *Stage) { s.Client(0, s.raiseRate) },
 	}
@@ -40,13 +40,12 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 		env.Log().Info("not submitted", "error", err)
 		return
 	}
-	s.audit.WillChange(session.Job())
+	s.audit.Model.ExpectChangesArrive(session.Job())
 	s.sleep(env, check.Draw(s.Run, "time until the change", time.Second, 2*time.Second, 3*time.Second))
-	response, err := c.Change(env.Context(), protocol.Change{Job: session.Job(), Rate: load.PerSecond(raised)})
+	_, err = s.audit.Model.Change(env.Context(), c, protocol.Change{Job: session.Job(), Rate: load.PerSecond(raised)})
 	if err != nil {
 		env.Log().Info("not changed", "error", err)
 	}
-	s.audit.Changed(session.Job(), response)
 	s.watchForBursts(env, raised, 10*time.Second)
 	result, ok := s.await(env, session, longEnough)
 	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 {

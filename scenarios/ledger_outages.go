@@ -26,6 +26,7 @@ func ledgerOutages() []*Scenario {
 
 // failLedger has every write to the ledger fail for a while. That of several gates does not answer.
 func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
+	s.audit.Model.LedgerFails()
 	if s.Shape.Gates > 0 {
 		s.World.Node(topo.Ledger).Pause()
 		s.sleep(env, lasts)
@@ -192,7 +193,7 @@ func gatesForgetCancel() *Scenario {
 					ctx, stop := env.WithTimeout(env.Context(), 500*time.Millisecond)
 					defer stop()
 					_, _ = s.audit.Cancelled(session.Job(), func() (protocol.Cancelling, error) {
-						return c.Cancel(ctx, session.Job(), "by the script")
+						return s.audit.Model.Cancel(ctx, c, session.Job(), "by the script")
 					})
 				})
 				result, ok := s.await(env, session, longEnough)

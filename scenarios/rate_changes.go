@@ -33,7 +33,7 @@ func rateChanges() *Scenario {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Worker(0, 0), topo.Worker(0, 1))
 			f.Intensity = 3
 		},
-		Invariants: []string{invariant.AsChanged, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",
 			"a manager adopted attempts", "all changes were confirmed",
@@ -55,7 +55,7 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 		env.Log().Info("not submitted", "error", err)
 		return
 	}
-	s.audit.WillChange(session.Job())
+	s.audit.Model.ExpectChangesArrive(session.Job())
 	confirmed := true
 	for _, change := range []protocol.Change{
 		{Workflow: "wf", Rate: load.PerSecond(5)}, {Action: load.Pause}, {Action: load.Resume},
@@ -72,9 +72,8 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 			s.World.Partition([]string{topo.Worker(0, 0)}, []string{topo.Manager(0)})
 		}
 		ctx, cancel := env.WithTimeout(env.Context(), 4*time.Second)
-		answer, err := c.Change(ctx, change)
+		_, err := s.audit.Model.Change(ctx, c, change)
 		cancel()
-		s.audit.Changed(change.Job, answer)
 		confirmed = confirmed && err == nil
 		if missed {
 			s.sleep(env, shortDead+shortGrace)

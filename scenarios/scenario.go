@@ -70,7 +70,7 @@ func (sc *Scenario) Play(r *check.Run) {
 		config.Rare = ""
 	}
 	world := r.World(config)
-	s := newSimulatedStage(r, sc.Shape, world, sc.Faults)
+	s := newSimulatedStage(r, sc, world)
 	sc.start(s)
 	if len(sc.Faults) > 0 {
 		if err := world.Inject(sc.faults(s)); err != nil {
@@ -117,6 +117,9 @@ func (sc *Scenario) faults(s *Stage) sim.Faults {
 	}
 	if sc.Aim != nil {
 		sc.Aim(&f)
+	}
+	if s.aim != nil {
+		s.aim(&f)
 	}
 	return f
 }

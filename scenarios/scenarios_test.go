@@ -1,9 +1,10 @@
 package scenarios_test
 
 import (
+	"flag"
+	"maps"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -11,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// TestScenarios spends 10 s on all scenarios, or longer if 4 runs of each need it. A whole suite must also reach
-// every coverage state that its scenarios name, be affected by every kind of fault, and take every rare branch. If
-// it does not, the absence of failures means little.
+// TestScenarios runs every scenario a few times. A whole suite must also reach every coverage state that its scenarios
+// name, be affected by every kind of fault, and take every rare branch. If it does not, the absence of failures means
+// little.
 func TestScenarios(t *testing.T) {
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
@@ -22,8 +23,39 @@ func TestScenarios(t *testing.T) {
 		})
 	}
 	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
-	o := simtest.Options{For: 10 * time.Second, AtLeast: 4, Further: 1024, Rare: scenarios.RareBranches()}
+	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches()}
+	if !isSet("sim.seeds") {
+		o.TwinEvery = -1 // a third of so few runs; TestMoreSeeds and longer searches check that runs are deterministic
+	}
 	simtest.Budget(t, o, suite)
+}
+
+// moreSeeds has the scenarios that need more schedules than TestScenarios gives them. The generated ones draw another
+// cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
+// testdata/mutants/SCORE.md.
+var moreSeeds = map[string]int{
+	"generated-calm": 400, "generated-worker-loss": 160, "generated-gate-away": 120, "everything": 100,
+
+	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
+	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 24, "late-datacenter": 32,
+}
+
+func TestMoreSeeds(t *testing.T) {
+	if isSet("sim.replay") {
+		t.Skip("TestScenarios replays the failures of all scenarios")
+	}
+	for _, s := range scenarios.All() {
+		if seeds := moreSeeds[s.ID]; seeds > 0 {
+			t.Run(s.ID, func(t *testing.T) {
+				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds}, s.Play)
+			})
+		}
+	}
+}
+
+func isSet(name string) (set bool) {
+	flag.Visit(func(f *flag.Flag) { set = set || f.Name == name })
+	return set
 }
 
 func TestEveryScenarioSaysWhatItIs(t *testing.T) {
@@ -38,6 +70,7 @@ func TestEveryScenarioSaysWhatItIs(t *testing.T) {
 		assert.Subset(t, known, s.Invariants, s.ID)
 		leantOn = append(leantOn, s.Invariants...)
 	}
+	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
 	assert.Len(t, unique, len(ids), "two scenarios of one id")
 	assert.Subset(t, leantOn, known, "an invariant that no scenario was made for")

@@ -29,6 +29,9 @@ type Stage struct {
 	Truth   *Truth
 	audit   *invariant.Audit
 	cluster *harness.Cluster
+
+	generated *generatedRun       // of a generated scenario
+	aim       func(f *sim.Faults) // as Scenario.Aim, for a shape that was drawn
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -53,11 +56,12 @@ func newStage(r *check.Run, shape Shape, host Host) *Stage {
 	return &Stage{Run: r, Shape: shape, Host: host, Truth: audit.Truth, audit: audit}
 }
 
-// newSimulatedStage returns a Stage in a World, which will have some kinds of faults.
-func newSimulatedStage(r *check.Run, shape Shape, world *sim.World, faults []sim.FaultKind) *Stage {
-	s := newStage(r, shape, nil)
+// newSimulatedStage returns the Stage of a scenario in a World.
+func newSimulatedStage(r *check.Run, sc *Scenario, world *sim.World) *Stage {
+	s := newStage(r, sc.Shape, nil)
 	s.Host, s.World = harness.Simulated{World: world, Certificates: &s.Shape.Certificates}, world
-	s.audit.Watch(world, faults)
+	s.audit.Watch(world, sc.Faults)
+	s.audit.Model.Watch(world, sc.OverTCP())
 	return s
 }
 
@@ -150,7 +154,7 @@ func (s *Stage) submit(env core.Env, c *client.Client, spec protocol.JobSpec) (*
 		return nil, err
 	}
 	session := c.Follow(job)
-	s.audit.Witness(session, spec)
+	s.audit.Witness(c, session, spec)
 	return session, nil
 }
 

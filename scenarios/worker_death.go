@@ -330,7 +330,7 @@ func workerDies() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
 		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
 		Invariants: []string{
-			invariant.Conservation, invariant.Causes, invariant.Capacity, invariant.NoStrayLoad, invariant.Liveness,
+			invariant.Conservation, invariant.Reference, invariant.Capacity, invariant.NoStrayLoad, invariant.Liveness,
 		},
 		Sometimes: []string{"a stream was closed", "a worker was thought dead", "a job was COMPLETED"},
 		Body:      twoRounds,

@@ -20,6 +20,9 @@ type StoredJob struct {
 	Stored   time.Time    // when its state was written last, by the job's clock
 	Totals   stats.Counts // what was applied until then
 	Bytes    int          // of its records
+
+	// Status is that of the job when it is restored, without its counts and what it plans.
+	Status *protocol.JobStatus
 }
 
 // Inspect reads every job of a ledger as a gate would at its start, and changes nothing. It returns the jobs that it
@@ -48,6 +51,6 @@ func inspect(found *store.Found) (StoredJob, error) {
 	}
 	return StoredJob{
 		ID: found.ID, Name: found.Plan.Spec.Name, State: j.View().Base.State, Stored: found.StoredAt().Wall(),
-		Totals: j.Accounting().Totals.Counts(), Bytes: found.Bytes,
+		Totals: j.Accounting().Totals.Counts(), Bytes: found.Bytes, Status: &j.View().Base,
 	}, nil
 }

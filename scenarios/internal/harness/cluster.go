@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 )
@@ -120,7 +121,7 @@ func (c *Cluster) bootGate() {
 			return
 		}
 		disk.Faults = memory.Faults{Latency: c.Disk.Latency} // a gate that cannot write at its first start ends
-		config.Ledger = disk.Open(env)
+		config.Ledger = c.Audit.Model.Stored(disk.Open(env))
 		c.serve(env, topo.Gate, func() (Role, error) {
 			defer func() { disk.Faults = *c.Disk }()
 			return gate.New(env, config)
@@ -141,7 +142,7 @@ func (c *Cluster) bootGates() {
 				c.Audit.Run.Errorf("%s: %v", name, err)
 				return
 			}
-			config.Ledger = shared
+			config.Ledger = c.Audit.Model.Stored(shared)
 			c.serve(env, name, func() (Role, error) { return gate.New(env, config) })
 		})
 	}
@@ -166,6 +167,7 @@ func (c *Cluster) RunManager(env core.Env, dc int, node string) {
 	config.Listen, config.Gate = c.Host.Address(node), c.gateAddresses(0)
 	config.Retention = invariant.Retention
 	c.Manager(dc, &config)
+	c.Audit.Model.RecordManager(&config)
 	if c.Audit.Shape.Standbys > 0 {
 		c.Audit.RecordGateTimeout(cmp.Or(config.GateTimeout, 30*time.Second))
 	}
@@ -182,7 +184,7 @@ func (c *Cluster) RunWorker(env core.Env, dc int, node, name string) {
 	}
 	// Entries and marks that were lost are resent well before the worker drops them.
 	config.Retention, config.Resend = invariant.Retention, invariant.Retention/4
-	tap := c.Audit.NewTap(node)
+	tap, reliable := c.Audit.NewTap(node), map[load.Engine]bool{}
 	for _, e := range c.Engines {
 		engine, err := load.NewScripted(load.ScriptedConfig{Script: e.Script, Tap: tap})
 		if err != nil {
@@ -190,9 +192,15 @@ func (c *Cluster) RunWorker(env core.Env, dc int, node, name string) {
 			return
 		}
 		config.Engines = append(config.Engines, worker.Engine{Name: e.Name, Engine: engine})
+		reliable[engine] = e.Script.HangAt == 0 && e.Script.PanicAt == 0
 	}
 	c.Worker(&config)
 	tap.Configured(&config)
+	for i, e := range config.Engines {
+		config.Engines[i].Engine = c.Audit.Model.Observed(model.Engine{
+			Name: e.Name, Engine: e.Engine, Node: node, Config: &config, Reliable: reliable[e.Engine],
+		})
+	}
 	c.serve(env, node, func() (Role, error) { return worker.New(env, config) })
 }
 
@@ -206,7 +214,7 @@ func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Clien
 		return nil, err
 	}
 	c.record(name, made)
-	c.Audit.RecordClient(made, name)
+	c.Audit.RecordClient(made, name, &config)
 	env.Go("client", func() {
 		if err := made.Run(); err != nil {
 			env.Log().Error("client ended", "error", err)
@@ -217,6 +225,7 @@ func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Clien
 
 // serve makes a role and runs it until the node stops.
 func (c *Cluster) serve(env core.Env, node string, newRole func() (Role, error)) {
+	c.Audit.Model.Booted(node, env)
 	r, err := newRole()
 	if err == nil {
 		c.record(node, r)

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -151,7 +152,8 @@ func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
 		return fmt.Errorf("job %s has priority %d, %s submitted %d", j.job, q.Priority, s.client, s.spec.Priority)
 	case len(s.spec.Datacenters) > 0 && !slices.Equal(q.Datacenters, s.spec.Datacenters):
 		return fmt.Errorf("job %s runs in %v, %s submitted %v", j.job, q.Datacenters, s.client, s.spec.Datacenters)
-	case c.audit.Shape.Certificates && q.Owner != s.client:
+	case c.audit.Shape.Certificates && c.audit.Gate.Policy == nil && q.Owner != s.client,
+		q.Owner != cmp.Or(c.audit.Model.Team(j.job), q.Owner):
 		return fmt.Errorf("job %s belongs to %q, %s submitted it", j.job, q.Owner, s.client)
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -24,8 +25,8 @@ import (
 
 // The names of the invariants, which scenarios list as those that they check. They are the keys of failures.
 const (
+	Reference         = model.Name
 	Conservation      = "conservation"
-	Measured          = "what is measured counts"
 	Once              = "once"
 	NoPushUnderReject = "no push under REJECT"
 	WholeSnapshots    = "whole snapshots"
@@ -41,7 +42,6 @@ const (
 	NoDoubleBooking   = "no double booking"
 	OneKeyOneJob      = "one key, one job"
 	Quantiles         = "honest quantiles"
-	Causes            = "causes add up"
 	NoResidue         = "no residue"
 	Liveness          = "liveness"
 	OneOutcome        = "one outcome"
@@ -50,7 +50,6 @@ const (
 	Together          = "together"
 	Bounded           = "bounded"
 	AsSubmitted       = "as submitted"
-	AsChanged         = "as changed"
 	JobRegistry       = "job registry"
 	SingleOwner       = "single owner"
 )
@@ -60,6 +59,7 @@ type Audit struct {
 	Run   *check.Run
 	World *sim.World // nil over TCP
 	Truth *Truth
+	Model *model.Model
 	Shape topo.Shape
 	Gate  gate.Config
 
@@ -69,6 +69,9 @@ type Audit struct {
 	// Disturbed is until when nodes are down or unreachable for reasons other than injected faults.
 	Disturbed time.Duration
 
+	// Unattended says that the gate cancels jobs which no client follows.
+	Unattended bool
+
 	leaders leaders
 
 	mu             sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
@@ -76,14 +79,12 @@ type Audit struct {
 	witnesses      []*witness
 	plans          orderedMap[workflowKey, load.Plan] // of the workflows of the witnesses' jobs
 	policies       map[string]protocol.LostPolicy     // of the same jobs
-	undisturbed    []string                           // jobs whose workers and managers run on, see expectMeasured
 	silence        time.Duration                      // maximum of dead + grace over the workers
 	kept           time.Duration                      // maximum retention of the workers
 	gateTimeout    time.Duration                      // maximum of the managers with standbys
 	reads          *wholeSnapshots
 	registry       *jobRegistry
 	submissions    submissions
-	changes        asChanged
 	pressures      orderedMap[string, reading] // by datacenter
 	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
 	lives          *liveness
@@ -97,10 +98,12 @@ const Retention = 2 * time.Second
 func NewAudit(r *check.Run) *Audit {
 	config := gate.DefaultConfig()
 	config.Retention, config.KeyMemory, config.QueueWait = Retention, Retention, time.Minute
-	return &Audit{
+	a := &Audit{
 		Run: r, Truth: newTruth(), Gate: config, maxNoticeDelay: NoticeDelay,
 		clients: map[*client.Client]string{}, policies: map[string]protocol.LostPolicy{},
 	}
+	a.Model = model.New(&a.Shape, &a.Gate)
+	return a
 }
 
 // Watch tells the audit its World, and the kinds of faults that are injected there.
@@ -119,7 +122,6 @@ func (a *Audit) All() []check.Invariant {
 	return []check.Invariant{
 		a.Truth,
 		newConservation(a),
-		newMeasured(a),
 		newOnce(),
 		newWholeSnapshots(a),
 		newLateEntries(a),
@@ -127,7 +129,6 @@ func (a *Audit) All() []check.Invariant {
 		newCapacity(a),
 		newNoDoubleBooking(),
 		newHonestQuantiles(a),
-		newCausesAddUp(a),
 		newNoPushUnderReject(a),
 		newCallbackIsolation(a),
 		newDuplicatesAreSeen(),
@@ -142,18 +143,18 @@ func (a *Audit) All() []check.Invariant {
 		newTogether(a),
 		newBounded(a),
 		newAsSubmitted(a),
-		newAsChanged(a),
 		newJobRegistry(a),
 		newNoResidue(a),
 		newLiveness(a),
 		&a.leaders,
+		a.Model,
 	}
 }
 
 // Hold has the run check all invariants, as they apply to its gates, and record its coverage states.
 func (a *Audit) Hold() {
 	for _, invariant := range a.All() {
-		if invariant.Name() == SingleOwner {
+		if invariant.Name() == SingleOwner || invariant.Name() == Reference {
 			a.Run.Hold(invariant) // it sees all gates as they are
 			continue
 		}
@@ -168,14 +169,15 @@ func (a *Audit) Hold() {
 		}
 		a.Run.Hold(invariant)
 	}
-	a.Run.Hold(newCoverage(a.Run))
+	a.Run.Hold(newCoverage(a.Run, a.Model))
 }
 
 // Forget drops what the audit has recorded, for a long run that holds no invariants.
 func (a *Audit) Forget() {
 	*a.Truth = *newTruth()
 	a.witnesses, a.plans = nil, orderedMap[workflowKey, load.Plan]{}
-	a.submissions, a.undisturbed = submissions{}, nil
+	a.submissions = submissions{}
+	a.Model.Forget()
 	clear(a.clients)
 	_ = a.All() // replaces those that the audit refers to, with their data
 }
@@ -190,7 +192,8 @@ type Term struct {
 func (a *Audit) Leader() Term { return Term{a.leaders.node, a.leaders.token} }
 
 // RecordClient records the node of a client.
-func (a *Audit) RecordClient(c *client.Client, node string) {
+func (a *Audit) RecordClient(c *client.Client, node string, config *client.Config) {
+	a.Model.RecordClient(c, node, config)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.clients[c] = node

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -15,6 +16,7 @@ import (
 // checks nothing.
 type coverage struct {
 	run      *check.Run
+	model    *model.Model
 	failed   string // the job whose push failed last
 	taken    orderedMap[windowTaker, bool]
 	terminal orderedMap[string, bool]
@@ -25,8 +27,8 @@ type coverage struct {
 	gates    gateCoverage
 }
 
-func newCoverage(r *check.Run) *coverage {
-	return &coverage{run: r, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
+func newCoverage(r *check.Run, m *model.Model) *coverage {
+	return &coverage{run: r, model: m, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
 }
 
 type windowTaker struct{ job, taker string }
@@ -37,7 +39,11 @@ func shareOf(s stats.Stream) shareKey { return shareKey{s.Job, s.Workflow, s.Dat
 func (v *coverage) Name() string { return "coverage" }
 
 // End implements check.Invariant.
-func (v *coverage) End() error { return nil }
+func (v *coverage) End() error {
+	state := v.model.Coverage()
+	v.when(state != "", state)
+	return nil
+}
 
 // Observe implements check.Invariant.
 func (v *coverage) Observe(o check.Observation) error {

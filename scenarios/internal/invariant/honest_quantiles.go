@@ -91,8 +91,9 @@ func (c *honestQuantiles) Observe(o check.Observation) error {
 // end compares an attempt that has ended with its plan. If it leaves a remainder, it accounts for fewer arrivals.
 func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	planned, n := c.streams.get(f.Stream).planned, f.Cumulative.NotSent
-	if plan, known := c.audit.plan(f.Stream); known && plan.Uncounted() || c.audit.mayChange(f.Stream.Job) {
-		planned = f.Cumulative.Planned() // users start as many iterations as the target allows; see also asChanged
+	plan := c.audit.Model.PlanOf(f.Stream)
+	if plan.Uncounted() || c.audit.Model.MayChange(f.Stream.Job) {
+		planned = f.Cumulative.Planned() // users start as many iterations as the target allows; see also the model
 		if f.Rest {
 			planned++
 		}
@@ -103,10 +104,10 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	}
 	allowed := [stats.Reasons]bool{stats.NotStarted: true}
 	switch f.State {
-	case protocol.EndCompleted: // what a change adds before its worker learns of it is left out
-		allowed[stats.Cancelled] = c.audit.mayChange(f.Stream.Job)
+	case protocol.EndCompleted: // what a change adds before its worker learns of it, and iterations that have no time
+		allowed[stats.Cancelled] = plan.Closed || c.audit.Model.MayChange(f.Stream.Job)
 	case protocol.EndCutOff, protocol.EndLeft:
-		if !f.Rest {
+		if !f.Rest && !plan.Closed && !c.audit.Model.MayChange(f.Stream.Job) { // those last until their time is over
 			return fmt.Errorf("%v is over as %v, and left nothing", f.Stream, f.State)
 		}
 		c.audit.Run.Reached("a worker stopped itself")

@@ -149,7 +149,7 @@ func answer(op *check.Operation, output any, err error) {
 		op.Return(output)
 	case errors.Is(err, rpc.NotFound):
 		op.Return(notFound{})
-	case errors.Is(err, rpc.Conflict):
+	case errors.Is(err, rpc.Conflict), errors.Is(err, rpc.NotPermitted):
 		op.Refuse()
 	}
 }
@@ -175,7 +175,7 @@ func (a *Audit) Register(env core.Env, c *client.Client, spec protocol.JobSpec) 
 	defer a.registry.submitting(spec.Name)()
 	a.submitting(spec.Name)
 	op := a.registry.call(spec.Name, submit{})
-	job, err := c.Submit(env.Context(), spec.Name, spec)
+	job, err := a.Model.Submit(env.Context(), c, spec)
 	if err == nil {
 		a.registry.bind(job.Job, spec.Name)
 		a.submitted(c, job.Job, spec)
@@ -197,7 +197,7 @@ func (c *jobRegistry) submitted(key string, op *check.Operation, job string, err
 // Status queries a job's status, and records that in the history of its key.
 func (a *Audit) Status(env core.Env, c *client.Client, job string) (protocol.JobStatus, error) {
 	op := a.registry.call(a.registry.keyOf(job), getStatus{job})
-	status, err := c.Status(env.Context(), job)
+	status, err := a.Model.Status(env.Context(), c, job)
 	answer(op, status.State, err)
 	if err != nil {
 		op.Refuse() // a read without an answer has no effect
@@ -211,7 +211,7 @@ func (a *Audit) List(env core.Env, c *client.Client, jobs map[string]string) err
 	for _, key := range slices.Sorted(maps.Keys(jobs)) {
 		calls[jobs[key]] = a.registry.call(key, getListed{jobs[key]})
 	}
-	list, err := c.List(env.Context(), 0)
+	list, err := a.Model.List(env.Context(), c, 0)
 	states := map[string]protocol.JobState{}
 	for _, listed := range list.Jobs {
 		states[listed.Job] = listed.State
@@ -235,7 +235,7 @@ func (a *Audit) List(env core.Env, c *client.Client, jobs map[string]string) err
 
 // Cancel cancels a job, and records that in the history of its key.
 func (a *Audit) Cancel(env core.Env, c *client.Client, job, why string) (protocol.Cancelling, error) {
-	return a.Cancelled(job, func() (protocol.Cancelling, error) { return c.Cancel(env.Context(), job, why) })
+	return a.Cancelled(job, func() (protocol.Cancelling, error) { return a.Model.Cancel(env.Context(), c, job, why) })
 }
 
 // Cancelled cancels a job with call, and records that in the history of its key.

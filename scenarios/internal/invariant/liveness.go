@@ -105,6 +105,7 @@ func (c *liveness) Observe(o check.Observation) error {
 	case fact.Restored:
 		j := c.jobs.get(f.Job)
 		j.gate, j.gone, j.delayed, j.terminal = life{o.Node, o.Incarnation}, 0, c.delayed(o.Node), f.State.Terminal()
+		j.progress = true // the ledger may lack the last extension
 	case fact.Applied:
 		j := c.jobs.get(f.Stream.Job)
 		j.progress = j.progress || f.Delta.Planned() > 0

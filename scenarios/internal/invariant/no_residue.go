@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -169,6 +170,9 @@ func (c *noResidue) checkRemoved(k *keeping, now time.Duration) error {
 		return nil
 	}
 	undelayed := now - (c.delayed(k.key.node) - k.since.delayed)
+	if k.key.node == topo.Gate && undelayed < c.writable()+drifted(c.retention+removalTime) {
+		return nil // it keeps a job until the ledger has its end, and then its removal
+	}
 	if undelayed < k.due || k.workers && !k.forgotten && c.awaitsWorkers(k.since.at, undelayed) {
 		return nil
 	}

@@ -121,7 +121,7 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 // overdue reports whether a job's deadline has passed while its gate could not end it. Then its managers do.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
 	passed, gates := at-j.since.at, c.taken(j.since, j.gate.node, at) // gates: without the gate's delays
-	return passed >= j.deadline*20/21 && gates < drifted(j.deadline)
+	return passed >= j.deadline*20/21 && (gates < drifted(j.deadline) || c.audit.Shape.Durable())
 }
 
 // lose records an attempt that is closed before its final entry was applied.
@@ -145,7 +145,7 @@ func (c *oneOutcome) move(f fact.State) error {
 	switch {
 	case j.cancelled && f.To.Terminal() && f.To != protocol.JobCancelled:
 		return fmt.Errorf("job %s became %v after its cancel was accepted", f.Job, f.To)
-	case !j.cancelled && f.To == protocol.JobCancelled && !*c.leaving.get(j.gate):
+	case !j.cancelled && f.To == protocol.JobCancelled && !*c.leaving.get(j.gate) && !c.audit.Unattended:
 		return fmt.Errorf("job %s became CANCELLED, and no cancel was accepted", f.Job)
 	case j.fails && f.To.Terminal() && f.To != protocol.JobFailed && f.To != protocol.JobCancelled:
 		return fmt.Errorf("job %s became %v after it lost a worker, but its policy is to fail", f.Job, f.To)
@@ -162,7 +162,7 @@ func (c *oneOutcome) take(f fact.CancelTaken, o check.Observation) error {
 		return fmt.Errorf("a cancel of job %s comes too late, it says, and the job is %v", f.Job, j.state)
 	case f.Accepted && j.state.Terminal() && !cancelled:
 		return fmt.Errorf("a cancel of job %s was accepted when it was %v", f.Job, j.state)
-	case f.Accepted && f.Again && !cancelled:
+	case f.Accepted && f.Again && !cancelled && !c.audit.Unattended:
 		return fmt.Errorf("a cancel of job %s was accepted again, and never before", f.Job)
 	}
 	if f.Accepted && !cancelled {
@@ -223,7 +223,7 @@ func (c *oneOutcome) Scan() error {
 		if !j.cancelled || j.state.Terminal() || !c.isRunning(j.gate) {
 			continue
 		}
-		elapsed := now - j.at - (c.delayed(j.gate.node) - j.delays[j.gate.node])
+		elapsed := now - max(j.at, c.writable()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
 		if elapsed > drifted(cancelWait)+c.slack() {
 			return fmt.Errorf("job %s is %v, %v after its cancel was accepted", j.job, j.state, elapsed)
 		}

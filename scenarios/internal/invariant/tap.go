@@ -106,3 +106,6 @@ func (t *Tap) Configured(c *worker.Config) {
 	t.silence = c.Dead + c.Grace
 	t.audit.recordWorker(c)
 }
+
+// Taken implements load.NumberTap.
+func (t *Tap) Taken(s stats.Stream, number uint64) { t.audit.Model.Taken(s, number) }

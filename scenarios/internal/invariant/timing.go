@@ -17,6 +17,7 @@ type timing struct {
 	now       func() time.Duration
 	isRunning func(life) bool
 	faultsEnd func() time.Duration // when the last fault of the run ends
+	writable  func() time.Duration // since when the ledger can be written again, after outages by the script
 	slowed    func() bool          // whether links were slow: their last packets arrive long after the last fault
 }
 
@@ -45,6 +46,12 @@ func (a *Audit) timing() timing {
 			return node != nil && node.Up() && node.Incarnation() == l.incarnation && node.HasTasks()
 		},
 		faultsEnd: func() time.Duration { return max(a.World.FaultsEnd(), a.Disturbed) },
+		writable: func() time.Duration {
+			if !a.Model.LedgerFailed() {
+				return 0
+			}
+			return a.Disturbed
+		},
 		slowed: func() bool {
 			return slices.ContainsFunc(a.World.FaultCounts(), func(f sim.FaultCount) bool {
 				return f.Kind == sim.FaultSlowLink && f.Injected > 0

@@ -18,15 +18,19 @@ type witness struct {
 
 	mu      sync.Mutex             //simvet:allow leaf lock: nothing waits or yields under it
 	windows map[int64]stats.Window // the newest revision that arrived complete
-	// unexplained is the first status with requests that have no cause; nil when there was none.
-	unexplained *protocol.JobStatus
 }
 
 // Witness makes a session a witness. Call it as soon as the job is followed: it subscribes, to receive complete
 // windows.
-func (a *Audit) Witness(session *client.Session, spec protocol.JobSpec) {
+func (a *Audit) Witness(c *client.Client, session *client.Session, spec protocol.JobSpec) {
 	w := &witness{session: session, spec: spec, windows: map[int64]stats.Window{}}
-	_, err := session.Subscribe("witness", client.Callbacks{Windows: w.take, Status: w.takeStatus})
+	callbacks := a.Model.Follow(c, session)
+	record := callbacks.Windows
+	callbacks.Windows = func(windows []stats.Window) {
+		record(windows)
+		w.take(windows)
+	}
+	_, err := session.Subscribe("witness", callbacks)
 	if err != nil {
 		a.Run.Errorf("witness: %v", err)
 		return
@@ -46,7 +50,7 @@ func (a *Audit) plan(stream stats.Stream) (load.Plan, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	plan := a.plans.find(workflowKey{stream.Job, stream.Workflow})
-	if plan != nil && a.changes.jobs.find(stream.Job) == nil {
+	if plan != nil && !a.Model.MayChange(stream.Job) {
 		return *plan, true
 	}
 	return load.Plan{}, false
@@ -75,24 +79,6 @@ func (w *witness) take(windows []stats.Window) {
 			w.windows[v.K] = v
 		}
 	}
-}
-
-func (w *witness) takeStatus(s protocol.JobStatus) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.unexplained == nil && s.Causes.Missing(s.Totals) > 0 {
-		w.unexplained = &s
-	}
-}
-
-// unexplainedStatus returns the first status whose counts have no cause, if there was one.
-func (w *witness) unexplainedStatus() (s protocol.JobStatus, ok bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.unexplained == nil {
-		return s, false
-	}
-	return *w.unexplained, true
 }
 
 // window returns the last complete revision of a window.

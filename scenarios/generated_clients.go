@@ -1,0 +1,191 @@
+package scenarios
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// generatedRun is what the clients of a generated scenario share.
+type generatedRun struct {
+	jobs    *generate.Jobs
+	policy  *generate.Policy // nil: the gate has none
+	actions []action
+	known   []knownJob
+	// durations and margins are as in generate.NewJobs.
+	durations, margins []time.Duration
+	// unattended makes the gate cancel jobs that no client follows, and clients leave some alone.
+	unattended bool
+	// faults injects those of the script; it may be nil.
+	faults func(env core.Env)
+}
+
+// knownJob is a job that some client has submitted.
+type knownJob struct {
+	id    string
+	spec  protocol.JobSpec
+	owner int
+}
+
+// action is something that clients do with their jobs, or with those of others.
+type action string
+
+const (
+	askStatus action = "status"
+	listJobs  action = "list"
+	setRate   action = "rate"
+	pauseLoad action = "pause"
+	cancelJob action = "cancel"
+	resubmit  action = "resubmit"
+	follow    action = "follow"
+	readKept  action = "kept results"
+)
+
+// generatedClient is one client of a generated scenario.
+type generatedClient struct {
+	*Stage
+	*generatedRun
+	env      core.Env
+	client   *client.Client
+	index    int
+	followed map[string]bool
+}
+
+// play submits a few jobs, one after another or together, acts on them while they run, and waits for all.
+func (a *generatedClient) play() {
+	users := core.NewGroup(a.env, a.env.Context())
+	if a.index == 0 && a.faults != nil {
+		users.Go("faults", func(context.Context) error {
+			a.faults(a.env)
+			return nil
+		})
+	}
+	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), 1, 2, 3) {
+		spec := a.jobs.Job("j-" + number(a.index) + "-" + number(n))
+		job, err := a.audit.Register(a.env, a.client, spec)
+		if err != nil {
+			a.reachRefusal(err)
+			continue
+		}
+		known := knownJob{job.Job, spec, a.index}
+		a.known = append(a.known, known)
+		if a.unattended && check.Draw(a.Run, spec.Name+" is left alone", false, true) {
+			users.Go("absent/"+job.Job, func(context.Context) error { return a.leaveAlone(known) })
+			continue
+		}
+		session := a.client.Follow(job)
+		a.followed[job.Job] = true
+		a.audit.Witness(a.client, session, spec)
+		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session) })
+		a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
+	}
+	_ = users.Wait()
+	if a.audit.Ran(lateWorkerName) {
+		a.Run.Reached("a late worker ran load")
+	}
+	a.waitForRemoval(a.env)
+}
+
+func (a *generatedClient) reachRefusal(err error) {
+	switch {
+	case errors.Is(err, rpc.NotPermitted):
+		a.Run.Reached("a request was not permitted")
+	case errors.Is(err, rpc.Busy):
+		a.Run.Reached("a submission was refused for now")
+	case errors.Is(err, rpc.Invalid):
+		a.Run.Reached("an invalid request was refused")
+	}
+}
+
+// leaveAlone only asks for the status of a job, which does not count as following it.
+func (a *generatedClient) leaveAlone(job knownJob) error {
+	for {
+		a.sleep(a.env, time.Second)
+		if status, err := a.audit.Status(a.env, a.client, job.id); err != nil || status.State.Terminal() {
+			return nil //nolint:nilerr // the model judges it
+		}
+	}
+}
+
+// use acts a few times while a job runs, and asks for it after its end.
+func (a *generatedClient) use(own knownJob, session *client.Session) error {
+	const ms = time.Millisecond
+	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
+		label := own.spec.Name + " action " + number(n)
+		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms))
+		job := own
+		if len(a.known) > 1 && check.Draw(a.Run, label+" is about another job", false, false, true) {
+			job = a.known[a.env.Rand().IntN(len(a.known))]
+		}
+		a.act(check.Draw(a.Run, label, a.actions...), job, label)
+		a.audit.Model.CheckSoFar(session)
+	}
+	a.await(a.env, session, longEnough)
+	a.act(listJobs, own, own.spec.Name)
+	a.sleep(a.env, check.Draw(a.Run, own.spec.Name+" is asked for after", 0, 1500*ms, 6500*ms))
+	a.act(askStatus, own, "")
+	return nil
+}
+
+// act does something with a job. The model judges the response.
+func (a *generatedClient) act(what action, job knownJob, label string) {
+	ctx, model := a.env.Context(), a.audit.Model
+	var err error
+	switch what {
+	case askStatus:
+		_, err = a.audit.Status(a.env, a.client, job.id)
+	case listJobs:
+		_, err = model.List(ctx, a.client, check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
+	case setRate, pauseLoad:
+		err = a.change(what, job, label)
+	case cancelJob:
+		if check.Draw(a.Run, label+" cancels", false, true) {
+			_, err = a.audit.Cancel(a.env, a.client, job.id, label)
+		}
+	case resubmit:
+		// A key belongs to a team, and after its job's end it may name another one.
+		if job.owner == a.index && a.followed[job.id] && !a.audit.Ended(job.id) && (a.policy == nil || a.index != 1) {
+			job.spec.Criteria = label
+			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.Run, label+" is another job", false, true)
+			_, err = a.audit.Register(a.env, a.client, job.spec)
+		}
+	case follow:
+		if !a.followed[job.id] && !a.audit.Ended(job.id) && !a.unattended {
+			a.followed[job.id] = true
+			a.audit.Witness(a.client, a.attach(a.client, job.id, 0), job.spec)
+			a.Run.Reached("a job was followed from elsewhere")
+		}
+	case readKept:
+		if file := check.Draw(a.Run, label+" reads", "", "", "", "", "k1", "k1", "k3", "k3", "k4"); file != "" {
+			_, err = model.KeptFile(ctx, a.client, file)
+			break
+		}
+		_, err = model.Kept(ctx, a.client, check.Draw(a.Run, label+" of", "", "daily"),
+			check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
+	}
+	a.reachRefusal(err)
+}
+
+// change sets the rate of a job, or pauses or resumes it.
+func (a *generatedClient) change(what action, job knownJob, label string) error {
+	change := protocol.Change{Job: job.id, Workflow: check.Draw(a.Run, label+" changes", "a", "a", "", "b")}
+	if what == setRate {
+		change.Rate = load.PerSecond(check.Draw(a.Run, label+" to", uint64(12), 30, 60, 120))
+	} else {
+		change.Action = check.Draw(a.Run, label+" does", load.Pause, load.Resume)
+	}
+	_, err := a.audit.Model.Change(a.env.Context(), a.client, change)
+	if err == nil {
+		a.Run.Reached("a change was confirmed")
+	}
+	return err //nolint:wrapcheck // the caller only looks at its kind
+}

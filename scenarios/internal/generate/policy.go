@@ -1,0 +1,94 @@
+package generate
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Policy is a gate.Policy of two teams. The first two clients begin in the first one.
+type Policy struct {
+	// Moved puts the second client into the other team.
+	Moved bool
+
+	teams    [2]gate.Rights
+	operator bool // the third client is one
+}
+
+// NewPolicy draws the rights of the teams.
+func NewPolicy(r *check.Run) *Policy {
+	p := &Policy{operator: check.Draw(r, "c3 is an operator", false, true)}
+	for i, name := range []string{"red", "blue"} {
+		team := &p.teams[i]
+		team.Group, team.MaxPriority = name, check.Draw(r, name+" has priorities to", uint32(protocol.MaxPriority), 5)
+		team.Jobs, team.Rate = Budget(r, name)
+		team.Datacenters = check.Draw(r, name+" may use", nil, nil, nil, []string{topo.Datacenter(0)})
+		if check.Draw(r, name+" has allowed targets", false, true) {
+			team.Check = restrict
+		}
+	}
+	return p
+}
+
+// Budget draws the number of jobs and the rate that a client or team may have.
+func Budget(r *check.Run, of string) (jobs, rate uint32) {
+	return check.Draw(r, of+" has jobs", uint32(0), 0, 1, 2), check.Draw(r, of+" has a rate of", uint32(0), 48, 64, 100)
+}
+
+// restrict refuses a job that names the forbidden host, and keeps any other from reaching it.
+func restrict(spec *protocol.JobSpec) error {
+	for i := range spec.Workflows {
+		t := &spec.Workflows[i].Target
+		if strings.Contains(t.URL, Forbidden) {
+			return errors.New("its target is not allowed")
+		}
+		t.Allowed = []string{"shop"}
+	}
+	return nil
+}
+
+// Rights implements gate.Policy.
+func (p *Policy) Rights(client string) gate.Rights {
+	if client == topo.Client(0) || client == topo.Client(1) && !p.Moved {
+		return p.teams[0]
+	}
+	rights := p.teams[1]
+	rights.All = p.operator && client == topo.Client(2)
+	return rights
+}
+
+// GroupRights is the optional method of a gate.Policy.
+func (p *Policy) GroupRights(group string) (rights gate.Rights, known bool) {
+	i := slices.IndexFunc(p.teams[:], func(r gate.Rights) bool { return r.Group == group })
+	return p.teams[max(i, 0)], i >= 0
+}
+
+// Results are the gate.Results of jobs that ended before the run: of each client, with two names.
+type Results struct{}
+
+// List implements gate.Results.
+func (Results) List() []protocol.KeptResult {
+	return []protocol.KeptResult{
+		{Job: "k1", Name: "daily", Owner: topo.Client(2), Team: "blue"},
+		{Job: "k2", Name: "weekly", Owner: topo.Client(0), Team: "red"},
+		{Job: "k3", Name: "daily", Owner: topo.Client(1), Team: "red"},
+		{Job: "k4", Name: "daily", Owner: topo.Client(0), Team: "red"},
+	}
+}
+
+// Read implements gate.Results. The file of the last job needs two messages.
+func (r Results) Read(job string) (file []byte, owner string, ok bool) {
+	for i, kept := range r.List() {
+		if kept.Job == job {
+			return bytes.Repeat([]byte(job+" "), 1+i/3*core.DefaultMessageLimit/11), kept.Owner, true
+		}
+	}
+	return nil, "", false
+}

@@ -1,0 +1,208 @@
+package model
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// rightsOf returns what a client may do now.
+func (m *Model) rightsOf(client string) gate.Rights {
+	switch {
+	case !m.shape.Certificates:
+		return gate.Rights{MaxPriority: protocol.MaxPriority}
+	case m.gate.Policy != nil:
+		return m.gate.Policy.Rights(client)
+	}
+	return gate.Rights{
+		Group: client, MaxPriority: protocol.MaxPriority, Jobs: m.gate.ClientJobs, Rate: m.gate.ClientRate,
+	}
+}
+
+// mayUse reports whether a caller may do something with a job that needs a level of sharing.
+func (m *Model) mayUse(c *call, j *job, needed gate.Sharing) bool {
+	return m.mayAccess(c, j.submitted.by.name, j.submitted.rights.Group, needed)
+}
+
+func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool {
+	return !m.shape.Certificates || c.by.name == owner || m.gate.SharedJobs >= needed || c.rights.All ||
+		m.gate.Policy != nil && c.rights.Group == team
+}
+
+// checkAccess requires that exactly those clients see, cancel and change a job who may.
+func (m *Model) checkAccess(j *job) (err error) {
+	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
+		if may := m.mayUse(c, j, needed); !c.moved && !j.submitted.moved && (succeeded && !may || refused && may) {
+			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %v",
+				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began, c.err)
+		}
+	}
+	for _, q := range j.queries {
+		check("query", &q.call, gate.ShareLook, q.err == nil, errors.Is(q.err, rpc.NotPermitted))
+	}
+	for _, c := range j.cancels {
+		check("cancel", &c.call, gate.ShareCancel, c.err == nil, errors.Is(c.err, rpc.NotPermitted))
+	}
+	for _, c := range j.changes {
+		refused := errors.Is(c.err, rpc.NotPermitted) && c.request.Action != load.SetRate // else see checkChange
+		check("change", &c.call, gate.ShareCancel, c.err == nil, refused)
+	}
+	for _, f := range j.followers {
+		f.moved = m.rightsOf(f.by.name).Group != f.rights.Group
+		check("session", &f.call, gate.ShareLook, len(f.statuses) > 0, false)
+	}
+	return err
+}
+
+// checkSubmissions requires that the gate accepts the submissions that it should, and refuses the others.
+func (m *Model) checkSubmissions() error {
+	for _, s := range m.submissions {
+		if s.moved {
+			continue
+		}
+		if err := m.checkSubmission(s); err != nil {
+			return in(fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began), err)
+		}
+	}
+	return nil
+}
+
+func (m *Model) checkSubmission(s *submission) error {
+	var earlier []*submission // with its key
+	for _, other := range m.submissions {
+		if other != s && other.key == s.key && other.began <= s.ended {
+			earlier = append(earlier, other)
+		}
+	}
+	want := refusal(s)
+	switch {
+	case want == nil && (errors.Is(s.err, rpc.Invalid) || errors.Is(s.err, rpc.NotPermitted)),
+		len(earlier) == 0 && errors.Is(s.err, rpc.Conflict):
+		return fmt.Errorf("nothing speaks against it, and it is refused: %w", s.err)
+	case want != nil && (s.err == nil || m.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
+		return fmt.Errorf("its error is %v, must be %w", s.err, want)
+	case s.err == nil && s.response.Known:
+		if len(earlier) == 0 && m.isCalm() {
+			return errors.New("its key is new, and is said to be known")
+		}
+		return sameJob(s, m.byID[s.response.Job].submitted)
+	case s.err == nil:
+		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
+	case m.isCalm() && errors.Is(s.err, rpc.Busy) && m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs:
+		lastTry := call{began: m.before(s.ended, reaction), ended: s.ended}
+		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {
+			return fmt.Errorf("it is within its budget, and is refused: %w", s.err)
+		}
+	}
+	return nil
+}
+
+// refusal returns why a job must be refused, whatever else runs, or nil.
+func refusal(s *submission) error {
+	spec, r := clone(&s.spec), &s.rights
+	switch {
+	case jobspec.Validate(&spec) != nil:
+		return rpc.Invalid
+	case spec.Priority > r.MaxPriority, r.Check != nil && r.Check(&spec) != nil,
+		r.Rate > 0 && highestRate(&spec, nil) > float64(r.Rate),
+		r.Datacenters != nil && slices.ContainsFunc(spec.Datacenters, func(name string) bool {
+			return !slices.Contains(r.Datacenters, name)
+		}):
+		return rpc.NotPermitted
+	}
+	return nil
+}
+
+// sameJob requires that two submissions of one job have one specification, but for how they judge its result.
+func sameJob(a, b *submission) error {
+	one, other := a.spec, b.spec
+	one.Criteria, other.Criteria = "", ""
+	if !bytes.Equal(wire.Marshal(&one), wire.Marshal(&other)) {
+		return fmt.Errorf("it names job %s, which has another specification", a.response.Job)
+	}
+	return nil
+}
+
+// highestRate returns how many arrivals a second a job may have with some changes, if all of it runs at once.
+func highestRate(spec *protocol.JobSpec, changes []protocol.WorkflowChange) (sum float64) {
+	for _, w := range spec.Workflows {
+		p := &w.Plan
+		if p.Closed {
+			sum += float64(p.Users()) / p.Pause.Seconds()
+			continue
+		}
+		rate := perSecond(p.Rate)
+		for _, s := range p.Stages {
+			rate = max(rate, perSecond(load.Rate{Count: max(s.From, s.To), Per: p.Rate.Per}))
+		}
+		for _, c := range protocol.ChangesOf(changes, w.Name) {
+			if c.Action == load.SetRate {
+				rate = max(rate, perSecond(c.Rate))
+			}
+		}
+		part, of := p.Weight()
+		sum += rate * float64(part) / float64(of)
+	}
+	return sum
+}
+
+func perSecond(r load.Rate) float64 { return float64(r.Count) / r.Per.Seconds() }
+
+// rounding is less than any difference between rates that matters.
+const rounding = 1e-6
+
+// checkBudget requires that what was granted in a call, a rate for a job and a number of new jobs, was within a budget,
+// beside the other jobs of the team that certainly had not ended.
+func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64, jobs uint32) error {
+	for _, j := range m.known() {
+		ends, _ := m.lifetime(j)
+		if j != granted && !j.submitted.moved && j.submitted.rights.Group == r.Group && !m.faults.gateRestarted &&
+			j.submitted.ended < c.began && c.ended < ends {
+			rate += highestRate(&j.spec, j.confirmed(c.began))
+			jobs += min(jobs, 1)
+		}
+	}
+	if r.Jobs > 0 && jobs > r.Jobs || r.Rate > 0 && rate > float64(r.Rate)+rounding {
+		return fmt.Errorf("%s has %d jobs and %.1f arrivals a second with it, and a budget of %d and %d",
+			r.Group, jobs, rate, r.Jobs, r.Rate)
+	}
+	return nil
+}
+
+// mayExceed is like checkBudget for what was refused: it reports whether that may have exceeded the budget.
+func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, jobs uint32) bool {
+	for _, j := range m.known() {
+		_, ended := m.lifetime(j)
+		if j != refused && (j.submitted.moved || j.submitted.rights.Group == r.Group) &&
+			j.submitted.began <= c.ended && c.began <= ended {
+			rate += highestRate(&j.spec, j.confirmed(never))
+			jobs += min(jobs, 1)
+		}
+	}
+	return r.Jobs > 0 && jobs > r.Jobs || r.Rate > 0 && rate > float64(r.Rate)-rounding
+}
+
+// lifetime returns the earliest and the latest time at which a job may have ended.
+func (m *Model) lifetime(j *job) (earliest, latest time.Duration) {
+	if !m.hasSteadyClock() {
+		return 0, never
+	}
+	earliest, latest = j.submitted.began, j.end().at
+	for _, s := range j.statuses() {
+		earliest = max(earliest, j.submitted.began+shortest(s.value.Elapsed))
+		if m.isCalm() && s.value.State.Terminal() {
+			earliest = j.submitted.began + s.value.Elapsed
+			return earliest, min(latest, j.submitted.ended+s.value.Elapsed)
+		}
+	}
+	return earliest, latest
+}

@@ -1,0 +1,222 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// user is a client's process.
+type user struct {
+	name       string
+	unattended time.Duration // as in client.Config
+}
+
+// RecordClient records the node and the configuration of a client.
+func (m *Model) RecordClient(c *client.Client, node string, config *client.Config) {
+	m.locked(func() { m.clients[c] = &user{node, config.CancelUnattended} })
+}
+
+// call is one call of a client, with its retries. It is recorded when it begins.
+type call struct {
+	by           *user
+	rights       gate.Rights // of the client when it began
+	moved        bool        // the client has changed its team since
+	began, ended time.Duration
+	err          error
+}
+
+var errOpen = errors.New("no response yet")
+
+// do makes a call. record adds it to the model, and is called under the lock.
+func do[T any](m *Model, c *client.Client, of *call, response *T, record func(), f func() (T, error)) (T, error) {
+	m.locked(func() {
+		by := cmp.Or(m.clients[c], &user{})
+		*of = call{by: by, rights: m.rightsOf(by.name), began: m.now(), ended: never, err: errOpen}
+		record()
+	})
+	out, err := f()
+	m.locked(func() {
+		*response, of.err, of.ended = out, err, m.now()
+		of.moved = m.rightsOf(of.by.name).Group != of.rights.Group
+	})
+	return out, err
+}
+
+type submission struct {
+	call
+	key      string
+	spec     protocol.JobSpec
+	response protocol.Submitted
+}
+
+// Submit submits a job, with its name as the key.
+func (m *Model) Submit(ctx context.Context, c *client.Client, spec protocol.JobSpec) (protocol.Submitted, error) {
+	s := &submission{key: spec.Name, spec: clone(&spec)}
+	response, err := do(m, c, &s.call, &s.response, func() { m.submissions = append(m.submissions, s) },
+		func() (protocol.Submitted, error) { return c.Submit(ctx, s.key, spec) })
+	if err == nil {
+		m.locked(func() { m.accept(s) })
+	}
+	return response, err
+}
+
+// accept records the specification of a job, and that it began with the first submission that may have made it.
+func (m *Model) accept(s *submission) {
+	j := m.job(s.response.Job)
+	if j.submitted != nil {
+		return
+	}
+	first := *s
+	for _, other := range m.submissions {
+		if other.key == s.key && s.response.Known {
+			first.began = min(first.began, other.began)
+		}
+	}
+	j.submitted, j.spec = &first, clone(&s.spec)
+	if s.rights.Check != nil {
+		_ = s.rights.Check(&j.spec) // it may add restrictions; checkSubmissions sees to its error
+	}
+}
+
+func clone(spec *protocol.JobSpec) (out protocol.JobSpec) {
+	_ = wire.Unmarshal(wire.Marshal(spec), &out) // what was just encoded can be decoded
+	return out
+}
+
+// Team returns the group for which a job was submitted; it is empty if that is not known.
+func (m *Model) Team(job string) (team string) {
+	m.locked(func() {
+		if s := m.job(job).submitted; s != nil && !s.moved {
+			team = s.rights.Group
+		}
+	})
+	return team
+}
+
+type query struct {
+	call
+	status protocol.JobStatus
+}
+
+// Status asks for the status of a job.
+func (m *Model) Status(ctx context.Context, c *client.Client, job string) (protocol.JobStatus, error) {
+	q := &query{}
+	return do(m, c, &q.call, &q.status, func() { m.job(job).queries = append(m.job(job).queries, q) },
+		func() (protocol.JobStatus, error) { return c.Status(ctx, job) })
+}
+
+type cancellation struct {
+	call
+	reason   string
+	response protocol.Cancelling
+}
+
+// Cancel cancels a job.
+func (m *Model) Cancel(ctx context.Context, c *client.Client, job, reason string) (protocol.Cancelling, error) {
+	x := &cancellation{reason: reason}
+	return do(m, c, &x.call, &x.response, func() { m.job(job).cancels = append(m.job(job).cancels, x) },
+		func() (protocol.Cancelling, error) { return c.Cancel(ctx, job, reason) })
+}
+
+type change struct {
+	call
+	request  protocol.Change
+	response protocol.Changed
+}
+
+// Change changes the load of a job.
+func (m *Model) Change(ctx context.Context, c *client.Client, request protocol.Change) (protocol.Changed, error) {
+	x, job := &change{request: request}, request.Job
+	return do(m, c, &x.call, &x.response, func() { m.job(job).changes = append(m.job(job).changes, x) },
+		func() (protocol.Changed, error) { return c.Change(ctx, request) })
+}
+
+// MayChange reports whether a job's plans may differ from those that were submitted.
+func (m *Model) MayChange(job string) (may bool) {
+	m.locked(func() { may = len(m.job(job).changes) > 0 })
+	return may
+}
+
+// ExpectMeasured requires that the result of a job has every request: its script disturbs no worker or manager.
+func (m *Model) ExpectMeasured(job string) { m.locked(func() { m.job(job).undisturbed = true }) }
+
+// ExpectChangesArrive requires that all workers follow all changes of a job: its script makes them early enough.
+func (m *Model) ExpectChangesArrive(job string) { m.locked(func() { m.job(job).changesArrive = true }) }
+
+// told is something that a client was told, and when.
+type told[T any] struct {
+	value T
+	at    time.Duration
+}
+
+// follower is a session, and what one subscription to it has received.
+type follower struct {
+	call
+	session   *client.Session
+	statuses  []told[protocol.JobStatus]
+	workflows []told[protocol.WorkflowResult]
+	results   []told[protocol.JobResult]
+	windows   []told[[]stats.Window]
+}
+
+// Follow records a session. The caller must subscribe the callbacks to it.
+func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbacks {
+	f := &follower{session: session}
+	m.locked(func() {
+		by, j := cmp.Or(m.clients[c], &user{}), m.job(session.Job())
+		f.call = call{by: by, rights: m.rightsOf(by.name), began: m.now()}
+		j.followers = append(j.followers, f)
+	})
+	return client.Callbacks{
+		Status: into(m, &f.statuses), Result: into(m, &f.workflows), Final: into(m, &f.results),
+		Windows: into(m, &f.windows),
+	}
+}
+
+func into[T any](m *Model, list *[]told[T]) func(T) {
+	return func(value T) { m.locked(func() { *list = append(*list, told[T]{value, m.now()}) }) }
+}
+
+// statuses returns all statuses of a job that clients were told.
+func (j *job) statuses() (all []told[*protocol.JobStatus]) {
+	for _, f := range j.followers {
+		for i := range f.statuses {
+			all = append(all, told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at})
+		}
+	}
+	for _, q := range j.queries {
+		if q.err == nil {
+			all = append(all, told[*protocol.JobStatus]{&q.status, q.ended})
+		}
+	}
+	return all
+}
+
+// end returns the terminal status of a job as it was told first; its value is nil if no client was told any.
+func (j *job) end() told[*protocol.JobStatus] {
+	first := told[*protocol.JobStatus]{at: never}
+	for _, s := range j.statuses() {
+		if s.value.State.Terminal() && s.at < first.at {
+			first = s
+		}
+	}
+	return first
+}
+
+// results returns all revisions of a job's result that clients were told.
+func (j *job) results() (all []told[*protocol.JobResult]) {
+	for _, f := range j.followers {
+		for i := range f.results {
+			all = append(all, told[*protocol.JobResult]{&f.results[i].value, f.results[i].at})
+		}
+	}
+	return all
+}

@@ -1,0 +1,182 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// confirmed returns the changes of a job that were confirmed before a time.
+func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
+	for _, c := range j.changes {
+		if c.err == nil && c.ended < before {
+			all = append(all, c.response.Workflows...)
+		}
+	}
+	return all
+}
+
+// mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after its time.
+func (m *Model) mayBeLate(j *job) bool {
+	return slices.ContainsFunc(j.changes, func(c *change) bool {
+		return m.took(c.began, c.began+m.gate.Heartbeat) < reaction
+	})
+}
+
+// checkChanges requires that a job has every change that was confirmed, once, and none that nobody requested.
+func (m *Model) checkChanges(j *job) error {
+	for _, c := range j.changes {
+		if err := m.checkChange(j, c); err != nil {
+			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), err)
+		}
+	}
+	end := j.end().value
+	if end == nil {
+		return nil
+	}
+	for _, c := range j.confirmed(never) {
+		if !slices.Contains(end.Changes, c) {
+			return fmt.Errorf("the gate has confirmed %+v, and states %+v", c, end.Changes)
+		}
+	}
+	for i, made := range end.Changes {
+		requested := slices.ContainsFunc(j.changes, func(c *change) bool {
+			refused := errors.Is(c.err, rpc.Invalid) || errors.Is(c.err, rpc.NotPermitted) ||
+				errors.Is(c.err, rpc.Conflict)
+			return c.asks(made) && !(refused && m.isCalm())
+		})
+		twice := slices.ContainsFunc(end.Changes[:i], func(other protocol.WorkflowChange) bool {
+			return other.Key == made.Key && other.Workflow == made.Workflow
+		})
+		if twice || !requested {
+			return fmt.Errorf("%+v was made twice, or without a request", made)
+		}
+	}
+	return nil
+}
+
+// asks reports whether a change may be the result of a request.
+func (c *change) asks(made protocol.WorkflowChange) bool {
+	return made.Change.Action == c.request.Action && made.Change.Rate == c.request.Rate &&
+		cmp.Or(c.request.Key, made.Key) == made.Key
+}
+
+// targets returns the workflows that a request is about: the one that it names, with those that share its rate, or all.
+func (j *job) targets(request *protocol.Change) (all []*protocol.WorkflowSpec) {
+	shares := func(w *protocol.WorkflowSpec) bool { return w != nil && len(w.Plan.Shares) > 0 }
+	for i := range j.spec.Workflows {
+		w := &j.spec.Workflows[i]
+		if cmp.Or(request.Workflow, w.Name) == w.Name || shares(w) && shares(j.workflow(request.Workflow)) {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+func (m *Model) checkChange(j *job, c *change) error {
+	if c.err != nil {
+		return m.checkRefusedChange(j, c)
+	}
+	targets, before := j.targets(&c.request), j.confirmed(c.began)
+	for _, made := range c.response.Workflows {
+		if !c.asks(made) || !slices.Contains(targets, j.workflow(made.Workflow)) {
+			return fmt.Errorf("it is confirmed as %+v", made)
+		}
+		if origin, _ := span(j.of(made.Workflow, "")); m.isCalm() && origin != never {
+			at := origin + made.Change.At - m.gate.Heartbeat // it takes effect a heartbeat later
+			if at < c.began || at > c.ended && m.took(m.before(origin, reaction), origin) < at-c.ended-reaction {
+				return fmt.Errorf("it takes effect after %v of a plan that began at +%v", made.Change.At, origin)
+			}
+		}
+	}
+	for _, w := range targets {
+		made := protocol.ChangesOf(c.response.Workflows, w.Name)
+		if m.isSteady(j, w, c) && (len(made) > 0) != applies(c, w, before) {
+			return fmt.Errorf("workflow %s has the changes %v, and gets %v", w.Name,
+				protocol.ChangesOf(before, w.Name), made)
+		}
+	}
+	rate := highestRate(&j.spec, slices.Concat(before, c.response.Workflows))
+	if rate <= highestRate(&j.spec, j.others(c))+rounding || j.submitted.moved {
+		return nil
+	}
+	return m.checkBudget(&c.call, &j.submitted.rights, j, rate, 0)
+}
+
+// others returns the changes that other requests than one may have made.
+func (j *job) others(than *change) (all []protocol.WorkflowChange) {
+	for _, c := range j.changes {
+		if c != than && c.began <= than.ended && c.err != nil && !errors.Is(c.err, rpc.NotPermitted) {
+			all = append(all, j.requested(c)...)
+		} else if c != than && c.began <= than.ended {
+			all = append(all, c.response.Workflows...)
+		}
+	}
+	return all
+}
+
+// requested returns the most that a request can change.
+func (j *job) requested(c *change) (all []protocol.WorkflowChange) {
+	for _, w := range j.targets(&c.request) {
+		all = append(all, protocol.WorkflowChange{
+			Workflow: w.Name, Change: load.Change{Action: c.request.Action, Rate: c.request.Rate},
+		})
+	}
+	return all
+}
+
+// applies reports whether a request changes a workflow that has some changes: a pause does unless it is paused.
+func applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChange) bool {
+	paused := load.Plan{Changes: protocol.ChangesOf(before, w.Name)}.Paused()
+	return c.request.Action == load.SetRate || paused == (c.request.Action == load.Resume)
+}
+
+// isSteady reports whether a workflow certainly ran on all of its workers during a request and until that took effect,
+// and no other request was under way.
+func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
+	attempts := j.of(w.Name, "")
+	return m.isCalm() && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
+		!slices.ContainsFunc(j.changes, func(other *change) bool {
+			return other != c && other.began <= c.ended && other.ended >= c.began
+		}) &&
+		!slices.ContainsFunc(attempts, func(a *attempt) bool {
+			from := m.before(a.began, reaction)
+			elapsed := c.ended - from + m.gate.Heartbeat
+			plan := a.Plan
+			plan.Changes = protocol.ChangesOf(j.confirmed(c.began), w.Name)
+			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed)
+		})
+}
+
+// checkRefusedChange requires a reason for a refusal.
+func (m *Model) checkRefusedChange(j *job, c *change) error {
+	targets, before := j.targets(&c.request), j.confirmed(c.began)
+	if !m.isCalm() || c.moved || j.submitted.moved || !m.mayUse(&c.call, j, gate.ShareCancel) {
+		return nil
+	}
+	if errors.Is(c.err, rpc.NotPermitted) {
+		rate := highestRate(&j.spec, slices.Concat(j.others(c), j.requested(c)))
+		if !m.mayExceed(&c.call, &j.submitted.rights, j, rate, 0) {
+			return fmt.Errorf("it is within its budget, and is refused: %w", c.err)
+		}
+		return nil
+	}
+	for _, w := range targets {
+		limited := w.Plan.Closed || w.Target.Iteration != nil && w.Target.Iteration.Rows.Once
+		if !m.isSteady(j, w, c) || !applies(c, w, before) || limited && c.request.Action != load.Pause ||
+			c.request.Action == load.SetRate && c.request.Workflow == "" && len(targets) > 1 {
+			return nil
+		}
+	}
+	if len(targets) == 0 {
+		return nil
+	}
+	return fmt.Errorf("nothing speaks against it, and it is refused: %w", c.err)
+}

@@ -1,0 +1,18 @@
+// Package model is the reference model of the load tester: what a user must observe, given what was submitted and which
+// faults happened.
+//
+// It knows nothing of how the roles work, and reads no fact that they note. Its inputs are what clients requested and
+// were told (calls.go), what the target received (target.go), what was written to the ledger (ledger.go), and the
+// faults (faults.go). At the end of a run, it compares them:
+//
+//	requests.go   the target received what was submitted: content, numbers and times, also after a change
+//	result.go     every field of a result follows from the specification and from what the target received
+//	loss.go       what a lost worker may have sent is bounded tightly, and another one continues
+//	status.go     the same for statuses; list.go has lists of jobs and of kept results
+//	admission.go  who may submit and see what, and budgets; change.go has changes of the load
+//	ending.go     a job that could complete does, and nothing ends too early
+//	pace.go       nothing starts, stops, ends or is forgotten too late
+//
+// Most rules hold under all faults. Those about exact times and complete outcomes need a run in which the model knows
+// all that happened, and say which faults they tolerate. A run over TCP has no times.
+package model

@@ -1,0 +1,215 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// cancelledBefore returns the first cancel of a job that began before a time and was not refused, or nil.
+func (j *job) cancelledBefore(at time.Duration) *cancellation {
+	for _, c := range j.cancels {
+		if c.began <= at && !errors.Is(c.err, rpc.NotPermitted) {
+			return c
+		}
+	}
+	return nil
+}
+
+// checkEnding checks how a job has ended.
+func (m *Model) checkEnding(j *job) error {
+	end := j.end()
+	if end.value == nil {
+		return nil
+	}
+	err := cmp.Or(m.checkNotEarly(j, end.value), m.checkDelivered(j, end.value))
+	if err == nil && m.isCalm() {
+		err = m.checkCalmEnding(j, end.value)
+	}
+	return in(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
+		end.value.Waited, end.value.Message), err)
+}
+
+func (m *Model) resultWait(j *job) time.Duration { return cmp.Or(j.spec.ResultWait, m.gate.ResultWait) }
+func (m *Model) stuck(j *job) time.Duration      { return cmp.Or(j.spec.Stuck, m.gate.Stuck) }
+
+// checkNotEarly requires that a job does not give up a datacenter before one of its limits is reached.
+func (m *Model) checkNotEarly(j *job, end *protocol.JobStatus) error {
+	if end.State != protocol.JobTimeout && end.State != protocol.JobPartial {
+		return nil
+	}
+	ran := end.Elapsed - end.Waited
+	for _, r := range j.results() {
+		for i, w := range r.value.Workflows {
+			spec := &j.spec.Workflows[i]
+			sent := func(datacenter string) bool { return len(j.of(w.Workflow, datacenter)) > 0 }
+			limit := min(end.Deadline-end.Deadline/10, spec.Plan.Duration+m.resultWait(j),
+				m.stuck(j)+spec.Target.Timeout)
+			if slices.ContainsFunc(w.Missing, sent) && ran < limit {
+				return fmt.Errorf("workflow %s was given up in %v, which has %v", w.Workflow, w.Missing, limit)
+			}
+		}
+	}
+	if wait := min(m.maxWait(j, true), m.maxWait(j, false)); end.State == protocol.JobTimeout && ran == 0 {
+		return between("its wait", end.Waited, wait, never)
+	}
+	return nil
+}
+
+// The time that the cluster needs to deliver all results, once a gate can write again or has been restarted.
+const (
+	afterOutage  = 7 * time.Second
+	afterRestart = 20 * time.Second
+)
+
+// checkDelivered requires that a job whose load has all been sent completes with all of it, however long and often its
+// gate was away: that time does not count.
+func (m *Model) checkDelivered(j *job, end *protocol.JobStatus) error {
+	if m.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
+		return nil
+	}
+	for _, w := range j.spec.Workflows {
+		for _, datacenter := range j.spec.Datacenters {
+			cores := uint32(0)
+			for _, a := range j.of(w.Name, datacenter) {
+				if a.err == nil && a.ended != never {
+					cores += a.Plan.Shares[len(a.Plan.Shares)-1].Width
+				}
+			}
+			if cores != w.Cores {
+				return nil
+			}
+		}
+	}
+	origin, ended := span(j.attempts)
+	left, needed := min(m.deadline(j)-(ended-origin), m.resultWait(j), m.stuck(j)), afterOutage
+	if m.faults.gateRestarted {
+		needed = afterRestart
+	}
+	if left < needed+m.openingDelay(j, origin) || end.State == protocol.JobCompleted {
+		return nil
+	}
+	return errors.New("the target has received all of it, and only its gate was away")
+}
+
+// openingDelay returns how much of a job's deadline may have passed before its load began.
+func (m *Model) openingDelay(j *job, origin time.Duration) time.Duration {
+	return max(origin-j.submitted.began-j.end().value.Waited, 0)
+}
+
+// checkCalmEnding requires that each workflow ends as its engines have, unless the job was cancelled or its time is up.
+func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
+	if end.State == protocol.JobCancelled {
+		return m.checkCancelled(j, end)
+	}
+	if m.isTimeUp(j, end) {
+		return nil
+	}
+	for i, w := range end.Workflows {
+		want := m.outcome(j, &j.spec.Workflows[i], end)
+		if want != protocol.WorkflowUnknown && w.State != want {
+			return fmt.Errorf("workflow %s is %v, must be %v", w.Name, w.State, want)
+		}
+	}
+	if end.State == protocol.JobCompleted && (end.Message != "" || len(end.Degraded) > 0) {
+		return fmt.Errorf("nothing went wrong, and it has lost %q", end.Degraded)
+	}
+	for _, r := range j.results() {
+		if end.State == protocol.JobCompleted && !r.value.Books.Balanced() || r.value.Duplicates+r.value.Conflicts > 0 {
+			return fmt.Errorf("nothing went wrong, and it has %d duplicates, %d conflicts and the sum %+v",
+				r.value.Duplicates, r.value.Conflicts, r.value.Books.Sum)
+		}
+	}
+	return nil
+}
+
+// outcome returns the state in which a workflow must end in a calm run, if it has enough time; none if that is open.
+func (m *Model) outcome(j *job, w *protocol.WorkflowSpec, end *protocol.JobStatus) protocol.WorkflowState {
+	for _, other := range end.Workflows {
+		if slices.Contains(w.After, other.Name) && other.State != protocol.WorkflowCompleted {
+			return protocol.WorkflowSkipped
+		}
+	}
+	_, missing := w.Target.FillProvided(func(name string) (load.Value, bool) {
+		workflow, name, _ := strings.Cut(name, ".")
+		v, ok := m.provided(j, workflow, name, nil)
+		return v, j.workflow(workflow) != nil && (ok || jobspec.CountedValue(name))
+	})
+	if missing != "" {
+		return protocol.WorkflowFailed
+	}
+	datacenters, _ := m.datacentersOf(j)
+	failed := 0
+	for _, datacenter := range datacenters {
+		attempts := j.of(w.Name, datacenter)
+		if j.submitted.moved || m.resultWait(j) < w.Target.Timeout+2*reaction ||
+			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {
+			return protocol.WorkflowUnknown
+		}
+		if slices.ContainsFunc(attempts, func(a *attempt) bool { return errors.Is(a.err, load.ErrBroken) }) {
+			failed++
+		}
+	}
+	switch failed {
+	case 0:
+		return protocol.WorkflowCompleted
+	case len(datacenters):
+		return protocol.WorkflowFailed
+	}
+	return protocol.WorkflowPartial
+}
+
+// isTimeUp reports whether a job has waited or run for as long as it may. It gets all extensions while it sends.
+func (m *Model) isTimeUp(j *job, end *protocol.JobStatus) bool {
+	all := m.deadlines(j)
+	deadline := all[len(all)-1]
+	if len(j.changes) > 0 || slices.ContainsFunc(j.attempts, func(a *attempt) bool { return !a.isBusy() }) {
+		deadline = end.Deadline
+	}
+	return end.Waited >= m.maxWait(j, m.lacksRoom(j)) || end.Elapsed-end.Waited >= deadline-deadline/10
+}
+
+// isBusy reports whether an attempt has shown progress all the time.
+func (a *attempt) isBusy() bool {
+	last := a.began
+	for _, x := range a.arrivals {
+		if x.at-last > time.Second {
+			return false
+		}
+		last = x.at
+	}
+	return a.reliable && len(a.arrivals) > 0
+}
+
+// lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
+func (m *Model) lacksRoom(j *job) bool {
+	return jobspec.Cores(j.spec.Workflows, (*protocol.WorkflowSpec).OwnCores) > m.cores() ||
+		slices.ContainsFunc(j.spec.Datacenters, func(name string) bool {
+			return !slices.Contains(m.datacenters(), name)
+		})
+}
+
+// cores returns those of a datacenter.
+func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) }
+
+// checkCancelled requires that a cancelled job has the reason of a cancel, or has been without a client for its limit.
+func (m *Model) checkCancelled(j *job, end *protocol.JobStatus) error {
+	for _, c := range j.cancels {
+		if c.err == nil && c.response.Accepted && strings.Contains(end.Message, c.reason) {
+			return nil
+		}
+	}
+	if limit := j.submitted.by.unattended; limit > 0 && end.Elapsed >= limit &&
+		!slices.ContainsFunc(j.followers, func(f *follower) bool { return f.by == j.submitted.by }) {
+		return nil
+	}
+	return errors.New("no client has cancelled it for that reason")
+}

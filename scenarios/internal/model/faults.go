@@ -1,0 +1,176 @@
+package model
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// faults is what went wrong in a run, as far as the model knows.
+type faults struct {
+	declared bool // the script does nothing to the cluster that the model is not told
+	pressure bool // a manager has an external source of backpressure
+	outages  int  // of the ledger
+	boots    []boot
+	epoch    stats.Time    // of the gate's wall clock when the run began
+	silence  time.Duration // for which a worker may run load without a response, at most
+	delays   []delay
+	down     map[string]bool // nodes, at the last sample
+
+	// What follows from these at the end of the run.
+	gateRestarted, wallMoved bool
+	kind                     runKind
+}
+
+// runKind is the faults of a run, by what they leave intact.
+type runKind uint8
+
+const (
+	anyFaults      runKind = iota // also a run over TCP, or with rare branches, which delay almost anything
+	calm                          // no fault at all
+	workersCrashed                // and nothing else
+	gateAway                      // a gate could not write its ledger, or crashed with one, and nothing else
+)
+
+type boot struct {
+	node string
+	at   time.Duration
+}
+
+// delay is for how long all nodes together were paused or their tasks late, until a time.
+type delay struct{ at, sum time.Duration }
+
+// Watch tells the model its World. declared means that the script injects no faults by itself.
+func (m *Model) Watch(world *sim.World, declared bool) {
+	m.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
+	world.Every(256, m.sample)
+}
+
+// Declare promises that the script tells the model of every fault that it injects, other than crashes.
+func (m *Model) Declare() { m.faults.declared = true }
+
+// LedgerFails records an outage of the ledger.
+func (m *Model) LedgerFails() { m.locked(func() { m.faults.outages++ }) }
+
+// LedgerFailed reports whether the ledger has had an outage.
+func (m *Model) LedgerFailed() (failed bool) {
+	m.locked(func() { failed = m.faults.outages > 0 })
+	return failed
+}
+
+// Booted records that a process of a gate, manager or worker begins.
+func (m *Model) Booted(node string, env core.Env) {
+	m.locked(func() {
+		if node == topo.Gate && m.faults.epoch == 0 {
+			m.faults.epoch = stats.At(env.Wall()).Add(-m.now())
+		}
+		m.faults.boots = append(m.faults.boots, boot{node, m.now()})
+	})
+}
+
+// RecordManager records the configuration of a manager.
+func (m *Model) RecordManager(c *manager.Config) {
+	m.locked(func() {
+		m.faults.pressure = m.faults.pressure || c.ExtraFill != nil
+		m.faults.silence = max(m.faults.silence, c.Dead+c.Grace)
+	})
+}
+
+// sample looks at the nodes. It also does after the last step: when the model compares, all are down.
+func (m *Model) sample() {
+	if !m.faults.declared {
+		return
+	}
+	d := delay{at: m.now()}
+	for _, node := range m.world.Nodes() {
+		d.sum += node.Delayed()
+		m.faults.down[node.Name()] = !node.Up()
+	}
+	m.faults.delays = append(m.faults.delays, d)
+}
+
+// took returns the time from one moment to another without the delays of all nodes. It errs on the short side.
+func (m *Model) took(from, to time.Duration) time.Duration {
+	all, before := m.faults.delays, time.Duration(0)
+	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from })
+	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > to })
+	if first > 0 {
+		before = all[first-1].sum
+	}
+	return to - from - max(all[last].sum-before, 0)
+}
+
+// settleFaults decides which kind of run it was.
+func (m *Model) settleFaults() {
+	f := &m.faults
+	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, m.world == nil
+	if m.world == nil {
+		return
+	}
+	other := !f.declared || f.pressure ||
+		slices.ContainsFunc(m.jobs, func(j *job) bool { return j.submitted == nil || !j.isObserved() }) ||
+		slices.ContainsFunc(m.world.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
+	for _, c := range m.world.FaultCounts() {
+		wall := c.Kind == sim.FaultWallSkew || c.Kind == sim.FaultWallDrift || c.Kind == sim.FaultWallJump
+		f.wallMoved = f.wallMoved || wall && c.Injected > 0
+		other = other || c.Injected > 0 && c.Kind != sim.FaultCrash && c.Kind != sim.FaultCrashForGood
+	}
+	crashed, booted := map[byte]bool{}, map[string]bool{}
+	for _, b := range f.boots {
+		crashed[b.node[0]] = crashed[b.node[0]] || f.down[b.node] || booted[b.node]
+		booted[b.node] = true
+	}
+	nodes := len(booted)
+	f.gateRestarted = f.gateRestarted || crashed['g']
+	away := crashed['g'] || f.outages > 0
+	switch {
+	case other || crashed['m'] || nodes != 1+m.shape.Datacenters*(1+m.shape.Workers):
+	case away && !crashed['w'] && m.shape.Disk:
+		f.kind = gateAway
+	case !away && crashed['w']:
+		f.kind = workersCrashed
+	case !away:
+		f.kind = calm
+	}
+}
+
+// Coverage returns, once the run has ended, the coverage state that says which rules have applied; or "".
+func (m *Model) Coverage() string {
+	return [...]string{calm: CalmRun, workersCrashed: WorkersCrashed, gateAway: GateAway}[m.faults.kind]
+}
+
+// The coverage states of runs in which the model knew all faults.
+const (
+	CalmRun        = "nothing failed"
+	WorkersCrashed = "only workers crashed"
+	GateAway       = "only the gate was away"
+)
+
+func (m *Model) isCalm() bool { return m.faults.kind == calm }
+
+// hasSteadyClock reports whether the clock of every job has followed the time, but for its drift. After a restart, it
+// continues by the gate's wall clock.
+func (m *Model) hasSteadyClock() bool {
+	return m.world != nil && !(m.faults.gateRestarted && m.faults.wallMoved)
+}
+
+// bootedIn reports whether a node has begun a process after one time and until another.
+func (m *Model) bootedIn(node string, after, until time.Duration) bool {
+	return slices.ContainsFunc(m.faults.boots, func(b boot) bool {
+		return b.node == node && b.at > after && b.at <= until
+	})
+}
+
+// longest and shortest return what a duration may be on a steady clock that drifts.
+func longest(d time.Duration) time.Duration  { return d + d/18 + time.Millisecond }
+func shortest(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
+
+// reaction is how long a calm cluster takes at most to pass something on through all roles, with a write to the ledger
+// at each step. Delays of nodes are added to it.
+const reaction = 700 * time.Millisecond

@@ -1,0 +1,167 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// storage passes a gate's calls on to its ledger, and has a copy of what that holds.
+type storage struct {
+	ledger.Ledger
+	model   *Model
+	records map[string][]byte
+	ofJob   map[string]int // number of records
+}
+
+// Stored returns a ledger that tells the model what one process of a gate writes to another one.
+func (m *Model) Stored(l ledger.Ledger) ledger.Ledger {
+	s := &storage{Ledger: l, model: m}
+	if shared, is := l.(ledger.Shared); is {
+		return &sharedStorage{s, shared}
+	}
+	return s
+}
+
+type sharedStorage struct {
+	*storage
+	leases
+}
+
+// leases is what a ledger.Shared adds.
+type leases interface {
+	Lease(ctx context.Context, c ledger.Candidate, length time.Duration) (ledger.Candidate, error)
+	Release(ctx context.Context, c ledger.Candidate) error
+}
+
+// Read implements ledger.Ledger.
+func (s *storage) Read(ctx context.Context, f func(string, []byte) error) error {
+	s.records, s.ofJob = map[string][]byte{}, map[string]int{}
+	return s.Ledger.Read(ctx, func(key string, value []byte) error { //nolint:wrapcheck // the gate must get it as it is
+		s.apply(ledger.Change{Key: key, Value: bytes.Clone(value)})
+		return f(key, value)
+	})
+}
+
+// Commit implements ledger.Ledger.
+func (s *storage) Commit(ctx context.Context, token uint64, changes []ledger.Change) error {
+	if err := s.Ledger.Commit(ctx, token, changes); err != nil {
+		return err //nolint:wrapcheck // the gate must get it as it is
+	}
+	s.model.locked(func() {
+		var jobs []string
+		for _, c := range changes {
+			s.apply(c)
+			if id := jobOf(c.Key); id != "" && !slices.Contains(jobs, id) {
+				jobs = append(jobs, id)
+			}
+		}
+		s.model.ledger = s
+		for _, id := range jobs {
+			s.model.broken = cmp.Or(s.model.broken, in("job "+id+" in the ledger", s.check(id, changes)))
+		}
+	})
+	return nil
+}
+
+// jobOf returns the job of a record, or "".
+func jobOf(key string) string {
+	rest, is := strings.CutPrefix(key, "job/")
+	if !is {
+		return ""
+	}
+	id, _, _ := strings.Cut(rest, "/")
+	return id
+}
+
+func (s *storage) apply(c ledger.Change) {
+	if _, had := s.records[c.Key]; had {
+		s.ofJob[jobOf(c.Key)]--
+		delete(s.records, c.Key)
+	}
+	if !c.Delete {
+		s.ofJob[jobOf(c.Key)]++
+		s.records[c.Key] = c.Value
+	}
+}
+
+// check requires that a checkpoint restores the job of the status that was stored last with it, and that nothing stays
+// of a job that is removed.
+func (s *storage) check(id string, changes []ledger.Change) error {
+	prefix := "job/" + id
+	if s.records[prefix+"/state"] == nil {
+		return equal("the number of records after its removal", s.ofJob[id], 0)
+	}
+	var stored *protocol.JobStatus
+	for _, c := range slices.Backward(changes) {
+		var push protocol.Push
+		if stored == nil && strings.HasPrefix(c.Key, prefix+"/push/") && wire.UnmarshalStored(c.Value, &push) == nil {
+			stored = push.Status
+		}
+	}
+	jobs, err := gate.Inspect(&checkpoint{records: s.records, keys: []string{prefix + "/plan", prefix + "/state"}})
+	if err != nil || stored == nil {
+		return err //nolint:wrapcheck // it names the job
+	}
+	got := jobs[0].Status
+	if _, ok := jobs[0].Totals.Sub(stored.Totals); !ok || !hasPrefix(got.Degraded, listed(stored.Degraded)) {
+		return fmt.Errorf("it is restored with (%v) and %q, and was stored with (%v) and %q",
+			jobs[0].Totals, got.Degraded, stored.Totals, stored.Degraded)
+	}
+	if stored.State.Terminal() {
+		err = cmp.Or(equal("its duration", got.Elapsed, stored.Elapsed), equal("its wait", got.Waited, stored.Waited))
+	}
+	return in("when it is restored", cmp.Or(err, equal("its state", got.State, stored.State),
+		equal("its message", got.Message, stored.Message), equal("its deadline", got.Deadline, stored.Deadline),
+		equal("the version of its values", got.Context, stored.Context),
+		sameList("the list of workflows", got.Workflows, stored.Workflows),
+		sameList("the list of changes", got.Changes, stored.Changes)))
+}
+
+// checkpoint is a ledger of some records that can only be read.
+type checkpoint struct {
+	ledger.Ledger
+	records map[string][]byte
+	keys    []string
+}
+
+// Read implements ledger.Ledger.
+func (c *checkpoint) Read(_ context.Context, f func(string, []byte) error) error {
+	for _, key := range c.keys {
+		if err := f(key, c.records[key]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkRemoved requires that the ledger has nothing of a job, and no key, long after their time.
+func (m *Model) checkRemoved(j *job) error {
+	_, ended := m.lifetime(j)
+	if !m.isCalm() || m.ledger == nil || ended == never {
+		return nil
+	}
+	since := m.took(ended, m.now())
+	if since > m.keptAtMost() && m.ledger.ofJob[j.id] > 0 {
+		return fmt.Errorf("the ledger has %d records of it %v after its end", m.ledger.ofJob[j.id], m.now()-ended)
+	}
+	if since < max(m.keptAtMost(), m.gate.KeyMemory)+2*time.Second {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(m.ledger.records)) {
+		if strings.HasPrefix(key, "key/") && bytes.Contains(m.ledger.records[key], []byte(j.id)) {
+			return fmt.Errorf("the ledger has %q %v after its end", key, m.now()-ended)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+type listing struct {
+	call
+	limit uint32
+	list  protocol.JobList
+}
+
+// List lists the newest jobs.
+func (m *Model) List(ctx context.Context, c *client.Client, limit uint32) (protocol.JobList, error) {
+	l := &listing{limit: limit}
+	return do(m, c, &l.call, &l.list, func() { m.lists = append(m.lists, l) },
+		func() (protocol.JobList, error) { return c.List(ctx, limit) })
+}
+
+func (m *Model) checkLists() error {
+	for _, l := range m.lists {
+		if l.err == nil && !l.moved {
+			if err := cmp.Or(m.checkList(l), m.checkListedAll(l)); err != nil {
+				return in(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), err)
+			}
+		}
+	}
+	return nil
+}
+
+// checkList requires that a list has the newest jobs first, and only those that its client may see.
+func (m *Model) checkList(l *listing) error {
+	if n := uint32(len(l.list.Jobs)); l.limit > 0 && n > l.limit || l.list.Older > 0 && n != l.limit {
+		return fmt.Errorf("it has %d jobs and leaves out %d, with a limit of %d", n, l.list.Older, l.limit)
+	}
+	var newer *job
+	for _, listed := range l.list.Jobs {
+		j := m.byID[listed.Job]
+		if j == nil || j.submitted == nil {
+			continue
+		}
+		if newer != nil && newer.submitted.ended < j.submitted.began {
+			return fmt.Errorf("job %s comes before job %s, which is newer", newer.id, j.id)
+		}
+		newer = j
+		if err := m.checkListed(j, l, &listed); err != nil {
+			return in("job "+j.id, err)
+		}
+	}
+	return nil
+}
+
+func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) error {
+	if !j.submitted.moved && !m.mayUse(&l.call, j, gate.ShareLook) {
+		return fmt.Errorf("it belongs to %s", j.submitted.by.name)
+	}
+	received, owner := sum(j.attempts).InRequests().Counts, ""
+	if m.shape.Certificates {
+		owner = j.submitted.by.name
+	}
+	err := cmp.Or(equal("its name", listed.Name, j.spec.Name), equal("its owner", listed.Owner, owner))
+	if !slices.ContainsFunc(j.spec.Workflows, func(w protocol.WorkflowSpec) bool { return w.HasIterations() }) {
+		err = cmp.Or(err, between("what it has sent", listed.Sent, 0, received.Sent()),
+			between("what has failed", listed.Failed, 0, received.Errors()))
+	}
+	if _, requests := j.planned(nil); len(j.changes) == 0 {
+		err = cmp.Or(err, equal("what it plans", listed.Planned, requests))
+	}
+	if m.hasSteadyClock() {
+		err = cmp.Or(err, between("its age", listed.Age, shortest(l.began-j.submitted.ended),
+			longest(l.ended-j.submitted.began)))
+	}
+	if listed.State > protocol.JobQueued {
+		err = cmp.Or(err, equal("the time until it starts", listed.StartsIn, 0))
+	}
+	for _, s := range j.statuses() {
+		if s.at >= l.began {
+			continue
+		}
+		counts, _, _ := s.value.InRequests()
+		err = cmp.Or(err, between("what it has sent", listed.Sent, counts.Sent(), math.MaxUint64),
+			between("what has failed", listed.Failed, counts.Errors(), listed.Sent))
+		if s.value.State.Terminal() {
+			err = cmp.Or(err, equal("its state", listed.State, s.value.State), equal("its place", listed.Place, 0),
+				equal("its message", listed.Message, s.value.Message))
+		}
+	}
+	return err
+}
+
+// checkListedAll requires that a list has, or counts as older, every job that its client may see, and no other.
+func (m *Model) checkListedAll(l *listing) error {
+	if !m.isCalm() {
+		return nil
+	}
+	certain, possible := 0, 0
+	for _, j := range m.known() {
+		from, until := m.lifetime(j)
+		if j.submitted.began > l.ended || !j.submitted.moved && !m.mayUse(&l.call, j, gate.ShareLook) {
+			continue
+		}
+		if until == never || m.took(until, max(until, l.began)) < m.keptAtMost() {
+			possible++
+		}
+		if j.submitted.moved || j.submitted.ended >= l.began || l.ended >= from+m.gate.Retention {
+			continue
+		}
+		certain++
+		listed := slices.ContainsFunc(l.list.Jobs, func(x protocol.ListedJob) bool { return x.Job == j.id })
+		n := len(l.list.Jobs)
+		if !listed && (l.list.Older == 0 || m.job(l.list.Jobs[n-1].Job).submitted.ended < j.submitted.began) {
+			return fmt.Errorf("it lacks job %s", j.id)
+		}
+	}
+	return between("the number of jobs, with older ones,", len(l.list.Jobs)+int(l.list.Older), certain, possible)
+}
+
+type keptListing struct {
+	call
+	request protocol.KeptRequest
+	list    protocol.KeptList
+	job     string // whose file was requested instead
+	file    []byte
+}
+
+// Kept lists the results that a gate has kept.
+func (m *Model) Kept(ctx context.Context, c *client.Client, name string, limit uint32) (protocol.KeptList, error) {
+	k := &keptListing{request: protocol.KeptRequest{Name: name, Limit: limit}}
+	return do(m, c, &k.call, &k.list, func() { m.kept = append(m.kept, k) },
+		func() (protocol.KeptList, error) { return c.Kept(ctx, name, limit) })
+}
+
+// KeptFile reads a result that a gate has kept.
+func (m *Model) KeptFile(ctx context.Context, c *client.Client, job string) ([]byte, error) {
+	k := &keptListing{job: job}
+	return do(m, c, &k.call, &k.file, func() { m.kept = append(m.kept, k) },
+		func() ([]byte, error) { return c.KeptFile(ctx, job) })
+}
+
+// checkKept requires that clients get the kept results that they may see. These do not change during a run.
+func (m *Model) checkKept() error {
+	for _, k := range m.kept {
+		if k.moved || k.err != nil && !errors.Is(k.err, rpc.NotPermitted) {
+			continue
+		}
+		var want protocol.KeptList
+		permitted := false
+		for _, r := range m.gate.Results.List() {
+			may := m.mayAccess(&k.call, r.Owner, r.Team, gate.ShareLook)
+			permitted = permitted || may && r.Job == k.job
+			switch {
+			case !may || cmp.Or(k.request.Name, r.Name) != r.Name:
+			case k.request.Limit == 0 || len(want.Results) < int(k.request.Limit):
+				want.Results = append(want.Results, r)
+			default:
+				want.Older++
+			}
+		}
+		err := cmp.Or(k.err, sameList("the list", k.list.Results, want.Results),
+			equal("the number of older ones", k.list.Older, want.Older))
+		if k.job != "" {
+			file, _, _ := m.gate.Results.Read(k.job)
+			err = cmp.Or(equal("whether its file is handed out", k.err == nil, permitted),
+				equal("whether its file is whole", bytes.Equal(k.file, file), permitted))
+		}
+		if err != nil {
+			return in(fmt.Sprintf("the kept results that %s asked for at +%v", k.by.name, k.began), err)
+		}
+	}
+	return nil
+}

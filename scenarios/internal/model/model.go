@@ -1,0 +1,183 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Name is the key of the model's failures.
+const Name = "reference model"
+
+// never is the time of what has not happened.
+const never = time.Duration(math.MaxInt64 / 2)
+
+// Model records one run. Its methods are safe for concurrent use.
+type Model struct {
+	shape *topo.Shape
+	gate  *gate.Config
+	world *sim.World // nil over TCP
+
+	mu          sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	clients     map[*client.Client]*user
+	jobs        []*job // in the order in which they were first named
+	byID        map[string]*job
+	submissions []*submission
+	lists       []*listing
+	kept        []*keptListing
+	running     map[stats.Stream]*attempt
+	ledger      *storage // of the gate that has written last
+	faults      faults
+	broken      error // found before the end
+}
+
+// New returns the model of a run. It reads shape and config only once nodes boot.
+func New(shape *topo.Shape, config *gate.Config) *Model {
+	return &Model{
+		shape: shape, gate: config,
+		clients: map[*client.Client]*user{}, byID: map[string]*job{}, running: map[stats.Stream]*attempt{},
+	}
+}
+
+// Forget drops what the model has recorded of jobs, for a long run that it does not check.
+func (m *Model) Forget() {
+	m.locked(func() {
+		m.jobs, m.submissions, m.lists, m.faults.delays = nil, nil, nil, nil
+		clear(m.byID)
+		clear(m.running)
+		clear(m.clients)
+	})
+}
+
+// job is all that is known of one job.
+type job struct {
+	id        string
+	submitted *submission      // the first one that named it; nil if no client was told of the job
+	spec      protocol.JobSpec // as it is to run
+	attempts  []*attempt       // in the order in which they began
+	followers []*follower
+	queries   []*query
+	cancels   []*cancellation
+	changes   []*change
+
+	// What its script promises.
+	undisturbed   bool // no worker or manager fails
+	changesArrive bool // all workers learn of all changes
+}
+
+// job returns the record of a job. The caller must hold the lock.
+func (m *Model) job(id string) *job {
+	j := m.byID[id]
+	if j == nil {
+		j = &job{id: id}
+		m.byID[id], m.jobs = j, append(m.jobs, j)
+	}
+	return j
+}
+
+func (j *job) workflow(name string) *protocol.WorkflowSpec {
+	for i := range j.spec.Workflows {
+		if j.spec.Workflows[i].Name == name {
+			return &j.spec.Workflows[i]
+		}
+	}
+	return nil
+}
+
+// locked calls f, holding the lock.
+func (m *Model) locked(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f()
+}
+
+func (m *Model) now() time.Duration {
+	if m.world == nil {
+		return 0
+	}
+	return m.world.Now()
+}
+
+// Name implements check.Invariant.
+func (m *Model) Name() string { return Name }
+
+// Observe implements check.Invariant. The model reads no facts: it only reports early what it has found in the ledger.
+func (m *Model) Observe(check.Observation) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.broken
+}
+
+// End implements check.Invariant. It compares the run with the model.
+func (m *Model) End() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.broken != nil {
+		return m.broken
+	}
+	m.settleFaults()
+	rules := []func(*job) error{
+		m.checkRequests, m.checkResults, m.checkLosses, m.checkStatuses, m.checkAccess, m.checkChanges,
+		m.checkEnding, m.checkPace, m.checkRemoved,
+	}
+	for _, j := range m.known() {
+		for _, rule := range rules {
+			if err := rule(j); err != nil {
+				return fmt.Errorf("job %s (%s): %w", j.id, j.spec.Name, err)
+			}
+		}
+	}
+	return cmp.Or(m.checkSubmissions(), m.checkLists(), m.checkKept())
+}
+
+// known returns the jobs whose specification is known.
+func (m *Model) known() []*job {
+	return slices.DeleteFunc(slices.Clone(m.jobs), func(j *job) bool { return j.submitted == nil })
+}
+
+// equal returns an error if a value that was observed is not the one that the model expects.
+func equal[T comparable](what string, got, want T) error {
+	if got != want {
+		return fmt.Errorf("%s is %v, must be %v", what, got, want)
+	}
+	return nil
+}
+
+// between is equal for a range.
+func between[T cmp.Ordered](what string, got, lowest, highest T) error {
+	if got < lowest || got > highest {
+		return fmt.Errorf("%s is %v, must be %v to %v", what, got, lowest, highest)
+	}
+	return nil
+}
+
+// sameList is equal for lists.
+func sameList[T comparable](what string, got, want []T) error {
+	if !slices.Equal(got, want) {
+		return fmt.Errorf("%s is %v, must be %v", what, got, want)
+	}
+	return nil
+}
+
+func hasPrefix[T comparable](list, prefix []T) bool {
+	return len(prefix) <= len(list) && slices.Equal(list[:len(prefix)], prefix)
+}
+
+// in says where an error, if any, was found.
+func in(where string, err error) error {
+	if err != nil {
+		return fmt.Errorf("%s: %w", where, err)
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/worker"
+)
+
+// checkPace requires that in a calm run nothing takes longer than it must.
+func (m *Model) checkPace(j *job) error {
+	end := j.end().value
+	if !m.isCalm() || end == nil {
+		return nil
+	}
+	return cmp.Or(m.checkStarts(j), m.checkExclusive(j), m.checkStops(j, end), m.checkWaited(j, end),
+		m.checkEnds(j, end), m.checkRetention(j))
+}
+
+// queuePoll is how long a start may take to notice that its turn has come.
+const queuePoll = time.Second
+
+// checkStarts requires that a workflow starts once it can: when those before it have ended, and all jobs fit together.
+func (m *Model) checkStarts(j *job) error {
+	ended, _ := m.lifetime(j)
+	if c := j.cancelledBefore(ended); c != nil {
+		ended = c.began
+	}
+	for i, w := range j.spec.Workflows {
+		ready := j.submitted.ended
+		for _, name := range w.After {
+			_, last := span(j.of(name, ""))
+			ready = max(ready, last)
+		}
+		began, _ := span(j.of(w.Name, ""))
+		if began == never && (len(w.After) > 0 || m.lacksRoom(j)) ||
+			j.end().value.Workflows[i].State == protocol.WorkflowSkipped {
+			continue
+		}
+		began = min(began, ended)
+		if from := m.before(began, queuePoll+2*reaction); from > ready && m.fitsBeside(j, from, began) {
+			return fmt.Errorf("workflow %s could start at +%v, and had not at +%v", w.Name, from, began)
+		}
+	}
+	return nil
+}
+
+// fitsBeside reports whether a job and all others of some time have enough cores, and need no target for themselves.
+func (m *Model) fitsBeside(j *job, from, until time.Duration) bool {
+	cores, others := uint32(0), 0
+	for _, other := range m.known() {
+		_, ended := m.lifetime(other)
+		if _, last := span(other.attempts); other.submitted.began > until || max(ended, last) < from {
+			continue
+		}
+		if other != j && excludes(j, other) || slices.ContainsFunc(other.attempts, hangs) {
+			return false
+		}
+		others++
+		for _, w := range other.spec.Workflows {
+			cores += w.Cores
+		}
+	}
+	return cores <= m.cores() || others == 1
+}
+
+func hangs(a *attempt) bool { return !a.reliable }
+
+// excludes reports whether two jobs have a target in common, and do not both share it.
+func excludes(a, b *job) bool {
+	other := b.hosts()
+	return !(a.spec.ShareTarget && b.spec.ShareTarget) &&
+		slices.ContainsFunc(a.hosts(), func(host string) bool { return slices.Contains(other, host) })
+}
+
+// hosts returns the targets of a job's requests, in one spelling.
+func (j *job) hosts() (all []string) {
+	for i := range j.spec.Workflows {
+		for _, request := range j.spec.Workflows[i].Target.Requests() {
+			if u, err := load.ParseURL(request.URL); err == nil {
+				port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+				all = append(all, u.Scheme+" "+strings.ToLower(u.Hostname())+" "+port)
+			}
+		}
+	}
+	return all
+}
+
+// checkExclusive requires that no job sends to a target between the first and the last request of one that excludes it.
+func (m *Model) checkExclusive(j *job) error {
+	first, _ := span(j.attempts)
+	for _, other := range m.known() {
+		origin, _ := span(other.attempts)
+		for _, a := range other.attempts {
+			if other != j && origin <= first && first < a.last && a.last < other.end().at && excludes(j, other) {
+				return fmt.Errorf("it began at +%v, and job %s sent to its target until +%v", first, other.id, a.last)
+			}
+		}
+	}
+	return nil
+}
+
+// checkStops requires that load stops after a cancel, at the deadline, and at the end of its job.
+func (m *Model) checkStops(j *job, end *protocol.JobStatus) error {
+	_, stop := m.lifetime(j)
+	stop = min(stop, j.submitted.ended+end.Waited+end.Deadline)
+	for _, c := range j.cancels {
+		if c.err == nil && c.response.Accepted {
+			stop = min(stop, c.ended)
+		}
+	}
+	for _, a := range j.attempts {
+		if a.last > stop && m.took(stop, a.last) > reaction {
+			return fmt.Errorf("%v sends at +%v, and had to stop at +%v", a.Stream, a.last, stop)
+		}
+	}
+	return nil
+}
+
+// checkWaited requires that the time which counts for a job's deadline is that in which some of its load ran.
+func (m *Model) checkWaited(j *job, end *protocol.JobStatus) error {
+	earliest, latest := m.lifetime(j)
+	var ran, until time.Duration
+	for _, a := range j.attempts { // in the order in which they began
+		ran += max(min(a.ended, earliest)-max(a.began, until), 0)
+		until = max(until, min(a.ended, earliest))
+	}
+	delays := latest - j.submitted.began - m.took(j.submitted.began, latest)
+	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows))
+	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
+}
+
+// checkEnds requires that a job ends when its load has, or when the first of its limits is reached, and that clients
+// learn of it.
+func (m *Model) checkEnds(j *job, end *protocol.JobStatus) error {
+	earliest, latest := m.lifetime(j)
+	due := min(j.submitted.ended+end.Waited+end.Deadline,
+		j.submitted.ended+end.Elapsed-end.Waited+m.maxWait(j, m.lacksRoom(j))+queuePoll)
+	_, stopped := span(j.attempts)
+	if end.State == protocol.JobCompleted {
+		due = min(due, stopped)
+	}
+	for _, c := range j.cancels {
+		if c.err == nil && c.response.Accepted { // it waits for the measurements
+			due = min(max(c.ended, stopped), c.ended+m.gate.CancelWait)
+		}
+	}
+	if limit := j.submitted.by.unattended; limit > 0 && len(j.followers) == 0 {
+		due = min(due, j.submitted.ended+limit+time.Second+worker.DefaultConfig().Drain)
+	}
+	if end.State == protocol.JobCancelled {
+		due = max(due, min(stopped, due+m.gate.CancelWait))
+	} else if len(j.spec.Workflows) == 1 && len(j.changes) == 0 {
+		due = min(due, m.givenUpAt(j, &j.spec.Workflows[0]))
+	}
+	if earliest > due && m.took(due, earliest) > 2*reaction {
+		return fmt.Errorf("it ended %v at +%v, must at +%v", end.State, earliest, due)
+	}
+	for _, f := range j.followers {
+		if f.by == j.submitted.by && len(f.results) > 0 && m.took(max(latest, f.began), f.results[0].at) > reaction {
+			return fmt.Errorf("it ended at +%v, and %s learned that at +%v", latest, f.by.name, f.results[0].at)
+		}
+	}
+	return nil
+}
+
+// givenUpAt returns when a workflow is decided although some engines hang: after the result wait, or when it is stuck.
+func (m *Model) givenUpAt(j *job, w *protocol.WorkflowSpec) time.Duration {
+	origin, _ := span(j.attempts)
+	if origin == never {
+		return never
+	}
+	planEnds := origin + w.Plan.Duration + w.Target.Timeout
+	at := planEnds + m.stuck(j) + w.Target.Timeout + reaction
+	if slices.ContainsFunc(j.attempts, func(a *attempt) bool {
+		return !slices.ContainsFunc(j.of(w.Name, a.Stream.Datacenter), hangs)
+	}) {
+		at = min(at, planEnds+m.resultWait(j))
+	}
+	return at
+}
+
+// keptAtMost returns for how long after its end a calm gate knows a job.
+func (m *Model) keptAtMost() time.Duration { return m.gate.Retention + m.gate.PushTimeout/2 + reaction }
+
+// checkRetention requires that the gate knows a job for its retention, and not for longer.
+func (m *Model) checkRetention(j *job) error {
+	earliest, latest := m.lifetime(j)
+	for _, q := range j.queries {
+		if errors.Is(q.err, rpc.NotFound) && q.ended < earliest+m.gate.Retention {
+			return fmt.Errorf("it ended at +%v, and is forgotten at +%v", earliest, q.ended)
+		}
+		if q.err == nil && q.began > latest && m.took(latest, q.began) > m.keptAtMost() {
+			return fmt.Errorf("it ended at +%v, and is still kept at +%v", latest, q.began)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,213 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// checkRequests compares what the target received of a job with what was submitted.
+func (m *Model) checkRequests(j *job) error {
+	for _, a := range j.attempts {
+		w := j.workflow(a.Stream.Workflow)
+		if w == nil {
+			return fmt.Errorf("the target received %v, of a workflow that was not submitted", a.Stream)
+		}
+		err := cmp.Or(a.limits, equal("its engine", a.engine, w.Engine), m.checkContent(j, w, a), m.checkPlan(j, w, a))
+		if err != nil {
+			return in(a.Stream.String(), err)
+		}
+	}
+	for i := range j.spec.Workflows {
+		w := &j.spec.Workflows[i]
+		if err := cmp.Or(j.checkNumbers(w), m.checkTimes(j, w)); err != nil {
+			return in("workflow "+w.Name, err)
+		}
+	}
+	return nil
+}
+
+// checkContent compares the requests of an attempt with those of its workflow, with the values that earlier workflows
+// have provided. All attempts of a workflow send the same.
+func (m *Model) checkContent(j *job, w *protocol.WorkflowSpec, a *attempt) error {
+	got, known := wire.Marshal(&a.Target), true
+	if first := j.of(w.Name, "")[0]; first != a {
+		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
+			return fmt.Errorf("it sends %s, and %v sends %s", describe(&a.Target), first.Stream,
+				describe(&first.Target))
+		}
+		return nil
+	}
+	want, missing := w.Target.FillProvided(func(name string) (load.Value, bool) {
+		workflow, name, _ := strings.Cut(name, ".")
+		if j.workflow(workflow) == nil {
+			return load.Value{}, false
+		}
+		if jobspec.CountedValue(name) {
+			value, told := j.counted(workflow, name)
+			known = known && told
+			return value, true
+		}
+		return m.provided(j, workflow, name, got)
+	})
+	switch {
+	case missing != "":
+		return fmt.Errorf("it sends %s, but nothing was provided for ${%s}", describe(&a.Target), missing)
+	case known && !bytes.Equal(got, wire.Marshal(&want)):
+		return fmt.Errorf("it sends %s, must send %s", describe(&a.Target), describe(&want))
+	}
+	return nil
+}
+
+// counted returns the number of requests that a workflow provides under a name. told is false if no client was told.
+func (j *job) counted(workflow, name string) (v load.Value, told bool) {
+	for _, f := range j.followers {
+		for _, r := range f.workflows {
+			if r.value.Workflow == workflow {
+				c := r.value.InRequests().Counts
+				n := map[string]uint64{"sent": c.Sent(), "ok": c.OK, "failed": c.Failed}[name]
+				return load.Value{Value: strconv.FormatUint(n, 10), JSON: true}, true
+			}
+		}
+	}
+	return v, false
+}
+
+// provided returns the value that a workflow provides under a name: that of the first datacenter, and there of the
+// first shard, that has one. After a fault, which may have lost that one, it is any of them that is in sent.
+func (m *Model) provided(j *job, workflow, name string, sent []byte) (v load.Value, ok bool) {
+	attempts := j.of(workflow, "")
+	slices.SortFunc(attempts, func(a, b *attempt) int { return a.Stream.Compare(b.Stream) })
+	for _, a := range attempts {
+		for _, p := range a.provided {
+			if p.Name == name && (!ok || !m.isCalm() && bytes.Contains(sent, []byte(p.Value))) {
+				v, ok = p, true
+			}
+		}
+	}
+	return v, ok
+}
+
+func describe(t *load.Target) string {
+	text := fmt.Sprintf("%s %s %v %q", t.Method, t.URL, t.Headers, t.Body)
+	if t.Iteration != nil {
+		text += fmt.Sprintf(" with the values %v", t.Iteration.Values)
+	}
+	return fmt.Sprintf("%s (%d bytes with all settings)", text, len(wire.Marshal(t)))
+}
+
+// checkPlan requires that an attempt has its workflow's plan, split equally over the datacenters and there by cores,
+// and follows the changes that clients were told of, in their order.
+func (m *Model) checkPlan(j *job, w *protocol.WorkflowSpec, a *attempt) error {
+	whole, own := a.Plan, len(w.Plan.Shares)
+	if len(whole.Shares) != own+2 {
+		return fmt.Errorf("its plan is split %d times, must be %d", len(whole.Shares), own+2)
+	}
+	share, shard := whole.Shares[own], whole.Shares[own+1]
+	whole.Shares, whole.Changes = whole.Shares[:own], nil
+	if !bytes.Equal(wire.Marshal(&whole), wire.Marshal(&w.Plan)) {
+		return fmt.Errorf("its plan is %+v, must be %+v", whole, w.Plan)
+	}
+	datacenters, sure := m.datacentersOf(j)
+	at := slices.Index(datacenters, a.Stream.Datacenter)
+	if at < 0 {
+		return fmt.Errorf("it runs outside of %v", datacenters)
+	}
+	if want := (load.Share{First: uint32(at), Width: 1, Of: uint32(len(datacenters))}); sure && share != want {
+		return equal("the share of its datacenter", share, want)
+	}
+	if end := j.end().value; end != nil {
+		if stated := protocol.ChangesOf(end.Changes, w.Name); !hasPrefix(stated, a.followed) {
+			return fmt.Errorf("it follows the changes %v, and clients are told of %v", a.followed, stated)
+		}
+	}
+	if a.Stream.Attempt == 1 && a.From != 0 {
+		return fmt.Errorf("it leaves out the first %v of its plan", a.From)
+	}
+	return cmp.Or(equal("the sum of the cores of its datacenter's shards", shard.Of, w.Cores),
+		between("the cores of its shard", shard.Width, 1, m.shape.Cores))
+}
+
+// datacentersOf returns where a job runs. sure is false if some of them may not have been registered at its gate.
+func (m *Model) datacentersOf(j *job) (names []string, sure bool) {
+	if len(j.spec.Datacenters) > 0 {
+		return j.spec.Datacenters, true
+	}
+	allowed := j.submitted.rights.Datacenters
+	return slices.DeleteFunc(m.datacenters(), func(name string) bool {
+		return allowed != nil && !j.submitted.moved && !slices.Contains(allowed, name)
+	}), m.isCalm() && !j.submitted.moved
+}
+
+// checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes.
+func (j *job) checkNumbers(w *protocol.WorkflowSpec) error {
+	sentBy := map[uint64]*attempt{}
+	for _, a := range j.of(w.Name, "") {
+		for _, x := range a.arrivals {
+			if earlier := sentBy[x.number]; earlier != nil {
+				return fmt.Errorf("%v sends arrival %d, which %v has sent", a.Stream, x.number, earlier.Stream)
+			}
+			sentBy[x.number] = a
+		}
+	}
+	return nil
+}
+
+// engineStep is how late a scripted engine may send.
+const engineStep = 60 * time.Millisecond
+
+// changeNotice is how long after its time a scripted engine may notice the first change: it does at its next arrival.
+const changeNotice = 2 * time.Second
+
+// checkTimes requires that all attempts of a workflow keep one schedule, successors too, and that each arrival is sent
+// when the plan with its changes has it: never in a pause, for example. A workflow that ran to its end has sent all.
+func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) error {
+	attempts, end := j.of(w.Name, ""), j.end().value
+	if kind := m.faults.kind; kind != calm && kind != workersCrashed || len(attempts) == 0 || end == nil {
+		return nil
+	}
+	plan := w.Plan
+	plan.Changes = protocol.ChangesOf(end.Changes, w.Name)
+	origin, _ := span(attempts)
+	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), m.isCalm() && !plan.Closed
+	for _, a := range attempts {
+		if m.took(origin, a.origin()) > reaction {
+			return fmt.Errorf("%v is %v behind the others", a.Stream, a.origin()-origin)
+		}
+		complete = complete && a.err == nil && a.ended != never
+		for _, x := range a.arrivals {
+			n := x.number - plan.Number(0)
+			if a.Ahead > 0 || m.mayBeLate(j) {
+				break // its numbers are shifted, or its worker was delayed
+			}
+			if n >= total {
+				return fmt.Errorf("%v sends arrival %d, and the plan has %d", a.Stream, n, total)
+			}
+			due := a.origin() + plan.At(n)
+			if x.at < due || m.took(due, x.at) > engineStep && !isAfterChange(&plan, plan.At(n)) {
+				return fmt.Errorf("%v sends arrival %d at +%v, must at +%v", a.Stream, n, x.at, due)
+			}
+			sent[n] = true
+		}
+	}
+	for n := uint64(0); complete && len(sent) > 0 && n < total; n++ {
+		if !sent[n] && !isAfterChange(&plan, plan.At(n)) {
+			return fmt.Errorf("arrival %d of %d, due after %v, was never sent", n, total, plan.At(n))
+		}
+	}
+	return nil
+}
+
+// isAfterChange reports whether an engine may not have noticed a change yet at an elapsed time.
+func isAfterChange(plan *load.Plan, elapsed time.Duration) bool {
+	return plan.Changed() && elapsed >= plan.Changes[0].At && elapsed < plan.Changes[0].At+changeNotice
+}

@@ -1,0 +1,333 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+)
+
+// checkResults checks every result of a job, and of its workflows, that a client was told.
+func (m *Model) checkResults(j *job) error {
+	for _, r := range j.results() {
+		if err := m.checkResult(j, r.value); err != nil {
+			return in(fmt.Sprintf("result %d", r.value.Revision), err)
+		}
+	}
+	for _, f := range j.followers {
+		for i := range f.workflows {
+			r := &f.workflows[i].value
+			if err := m.checkWorkflow(j, r); err != nil {
+				return in(fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow), err)
+			}
+		}
+		if err := cmp.Or(checkSession(f), m.checkWindows(j, f)); err != nil {
+			return in("the session of "+f.by.name, err)
+		}
+	}
+	return nil
+}
+
+func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
+	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
+		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
+		equal("the number of workflows", len(r.Workflows), len(j.spec.Workflows)),
+		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r))
+	if end := j.end().value; end != nil {
+		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
+			equal("its duration", r.Elapsed, end.Elapsed),
+			equal("its extension", r.Extended, end.Deadline-m.deadline(j)))
+	}
+	if err != nil {
+		return err
+	}
+	var totals, requests stats.Counts
+	for i := range r.Workflows {
+		w := &r.Workflows[i]
+		err := cmp.Or(equal("its name", w.Workflow, j.spec.Workflows[i].Name), m.checkWorkflow(j, w),
+			j.checkWhole(r, w))
+		if err != nil {
+			return in("workflow "+w.Workflow, err)
+		}
+		totals, _ = totals.Add(w.Totals)
+		requests, _ = requests.Add(w.InRequests().Counts)
+	}
+	err = cmp.Or(equal("the sum of its workflows", totals, r.Books.Sum.Applied),
+		equal("the sum of its workflows' requests", seen(requests), seen(r.InRequests().Counts)))
+	if !j.isObserved() || err != nil {
+		return err
+	}
+	received := sum(j.attempts)
+	if j.undisturbed || m.isCalm() && r.Books.Sum.Open == 0 {
+		err = equal("what it counts", seen(totals), seen(received.Counts))
+	}
+	if seen(totals) != seen(received.Counts) {
+		return err // some requests were lost, or are in no revision yet
+	}
+	return cmp.Or(sameCauses(r.Causes, received.Causes),
+		sameTimes("latency", &r.Measures.Latency, &received.Measures.Latency),
+		sameTimes("service time", &r.Measures.Service, &received.Measures.Service),
+		sameTimes("send lag", &r.Measures.SendLag, &received.Measures.SendLag))
+}
+
+// checkBooks checks the accounting of a result: each arrival of the plan, with its changes, is in it once.
+func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
+	total, planned := &r.Books.Sum, uint64(0)
+	for _, l := range r.Books.Lines {
+		planned += l.Planned
+		accounted := l.Applied.Planned() + l.Refused.Planned() + l.WorkerLost + l.NotRun + l.Unknown + l.Missing
+		if err := equal("what is accounted for", accounted, l.Planned+l.Excess); err != nil {
+			return in(fmt.Sprintf("shard %d of %s in %s", l.Shard, l.Workflow, l.Datacenter), err)
+		}
+		ran := slices.ContainsFunc(j.of(l.Workflow, l.Datacenter), func(a *attempt) bool {
+			return a.Stream.Shard == l.Shard
+		})
+		if len(j.changes) == 0 && (l.Excess > 0 && j.isObserved() || l.NotRun > 0 && ran) {
+			return fmt.Errorf("shard %d of %s in %s has %d arrivals in excess, and %d that were not run",
+				l.Shard, l.Workflow, l.Datacenter, l.Excess, l.NotRun)
+		}
+		if m.isCalm() && !ran && l.Missing > 0 {
+			return fmt.Errorf("%d arrivals of %s are missing in %s, where it never ran", l.Missing, l.Workflow,
+				l.Datacenter)
+		}
+	}
+	err := cmp.Or(equal("what its shards plan", planned, total.Planned),
+		equal("what it plans", r.Planned, total.Planned))
+	end := j.end().value
+	if err != nil || end == nil && len(j.changes) > 0 {
+		return err
+	}
+	var changes []protocol.WorkflowChange
+	if end != nil {
+		changes = end.Changes
+	}
+	want, _ := j.planned(changes)
+	switch {
+	case want == 0:
+		return nil // it depends on the target
+	case len(changes) == 0 || m.isCalm() && total.Open == 0:
+		return equal("what it plans", r.Planned, want)
+	case r.State == protocol.JobCompleted && j.changesArrive:
+		err = equal("what is missing or was not run", total.Missing+total.NotRun, 0)
+	}
+	return cmp.Or(err, between("what it plans", r.Planned, want, math.MaxUint64)) // a worker may have missed a pause
+}
+
+// planned returns how many arrivals a job has with some changes, and how many requests if all succeed. Both are 0 if
+// that depends on the target.
+func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uint64) {
+	for _, w := range j.spec.Workflows {
+		w.Plan.Changes = protocol.ChangesOf(changes, w.Name)
+		n, known := w.Requests()
+		if !known {
+			return 0, 0
+		}
+		arrivals, requests = arrivals+w.Plan.Arrivals(), requests+n
+	}
+	return arrivals, requests
+}
+
+// checkState requires that the state of a job is what the ends of its workflows make it.
+func (j *job) checkState(r *protocol.JobResult) error {
+	ends := map[protocol.EndState]int{}
+	for i := range r.Workflows {
+		ends[r.Workflows[i].State]++
+	}
+	want := []protocol.JobState{protocol.JobFailed}
+	switch {
+	case r.State == protocol.JobCancelled,
+		r.State == protocol.JobFailed && j.spec.LostWorkers == protocol.LostFail && len(r.Lost) > 0:
+		want[0] = r.State
+	case ends[protocol.EndCompleted] == len(r.Workflows):
+		return equal("its state", r.State, protocol.JobCompleted)
+	case ends[protocol.EndCompleted]+ends[protocol.EndStopped] > 0:
+		want[0] = protocol.JobPartial
+	case ends[protocol.EndFailed] == 0:
+		want = append(want, protocol.JobTimeout)
+	}
+	if !slices.Contains(want, r.State) {
+		return fmt.Errorf("it is %v, must be one of %v: its workflows ended %v", r.State, want, ends)
+	}
+	if r.Message == "" {
+		return fmt.Errorf("it is %v, and does not say why", r.State)
+	}
+	return nil
+}
+
+// checkWorkflow checks the result of a workflow by itself.
+func (m *Model) checkWorkflow(j *job, r *protocol.WorkflowResult) error {
+	var names, missing []string
+	var totals stats.Counts
+	for _, d := range r.Datacenters {
+		names = append(names, d.Datacenter)
+		totals, _ = totals.Add(d.Totals)
+		if !d.Whole && r.State != protocol.EndSkipped {
+			missing = append(missing, d.Datacenter)
+		}
+		if r.State == protocol.EndCompleted &&
+			(!d.Whole || d.State == protocol.EndFailed || d.State == protocol.EndLost) {
+			return fmt.Errorf("it is COMPLETED, and its datacenter is %+v", d)
+		}
+		if d.Datacenter == topo.Rogue {
+			continue
+		}
+		received := sum(j.of(r.Workflow, d.Datacenter))
+		requests, _ := r.RequestsIn(d.Datacenter)
+		err := cmp.Or(atMost("it", d.Totals, received.Counts), explained(r.CausesIn(d.Datacenter), d.Totals))
+		if err == nil && seen(d.Totals) == seen(received.Counts) {
+			err = cmp.Or(sameCauses(r.CausesIn(d.Datacenter), received.Causes),
+				equal("what it counts in requests", seen(requests), seen(received.InRequests().Counts)))
+		}
+		if err != nil {
+			return in(d.Datacenter, err)
+		}
+	}
+	err := cmp.Or(equal("its job", r.Job, j.id), sameList("the list of missing datacenters", r.Missing, missing),
+		equal("the sum of its datacenters", totals, r.Totals), explained(r.Causes, r.Totals))
+	if want, sure := m.datacentersOf(j); sure {
+		err = cmp.Or(err, sameList("the list of datacenters", names, want))
+	}
+	received := sum(j.of(r.Workflow, ""))
+	if err != nil || !j.isObserved() || seen(r.Totals) != seen(received.Counts) {
+		return err
+	}
+	requests, want := r.InRequests(), received.InRequests()
+	return cmp.Or(sameCauses(r.Causes, received.Causes), sameTimes("latency", &r.Latency, &received.Measures.Latency),
+		sameTimes("latency of requests", &requests.Measures.Latency, &want.Measures.Latency),
+		sameSteps(r.Steps, received.Steps))
+}
+
+// checkWhole requires that a whole datacenter without a lost attempt has counted all that it sent, and has the state
+// in which its engines ended.
+func (j *job) checkWhole(job *protocol.JobResult, r *protocol.WorkflowResult) error {
+	for _, d := range r.Datacenters {
+		lost := slices.ContainsFunc(job.Lost, func(l protocol.LostStream) bool {
+			return l.Stream.Workflow == r.Workflow && l.Stream.Datacenter == d.Datacenter
+		})
+		if !d.Whole || lost || d.Datacenter == topo.Rogue {
+			continue
+		}
+		attempts := j.of(r.Workflow, d.Datacenter)
+		if err := equal("what it counts", seen(d.Totals), seen(sum(attempts).Counts)); err != nil {
+			return in(d.Datacenter+", which is whole", err)
+		}
+		if !slices.ContainsFunc(attempts, func(a *attempt) bool { return a.err != nil }) &&
+			d.State == protocol.EndFailed {
+			return fmt.Errorf("%s has failed with %q, and none of its engines has", d.Datacenter, d.Error)
+		}
+	}
+	return nil
+}
+
+// checkSession requires that a session has kept the newest of what it has passed on.
+func checkSession(f *follower) error {
+	books := f.session.Books()
+	for _, r := range f.workflows {
+		if kept := books.Result[r.value.Workflow].Revision; kept < r.value.Revision {
+			return fmt.Errorf("it has revision %d of workflow %s, after %d", kept, r.value.Workflow, r.value.Revision)
+		}
+	}
+	for _, r := range f.results {
+		if books.Final == nil || books.Final.Revision < r.value.Revision {
+			return fmt.Errorf("it lacks revision %d of the result", r.value.Revision)
+		}
+	}
+	if n := len(f.statuses); n > 0 && books.Status.Elapsed < f.statuses[n-1].value.Elapsed {
+		return fmt.Errorf("it has the status after %v, not that after %v", books.Status.Elapsed,
+			f.statuses[n-1].value.Elapsed)
+	}
+	return nil
+}
+
+// checkWindows requires that a request is counted in the window of the time in which it ended.
+func (m *Model) checkWindows(j *job, f *follower) error {
+	if !m.isCalm() {
+		return nil
+	}
+	config := cmp.Or(j.spec.Windows, m.gate.Windows)
+	for _, push := range f.windows {
+		for _, w := range push.value {
+			from := config.Start(w.K).Sub(m.faults.epoch)
+			for _, p := range w.Parts {
+				origin, ended := span(j.of(p.Workflow, p.Datacenter))
+				if p.Tally.Counts.Sent() > 0 &&
+					(from+config.Size < origin || m.took(min(ended, from), from) > reaction) {
+					return fmt.Errorf("the window at +%v has requests of %s in %s, which ran from +%v to +%v",
+						from, p.Workflow, p.Datacenter, origin, ended)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// CheckSoFar compares what a session makes of a job that has not ended with what it has received.
+func (m *Model) CheckSoFar(session *client.Session) {
+	books, r := session.Books(), session.ResultSoFar()
+	if books.Final != nil || m.world == nil {
+		return
+	}
+	status, windowed := &books.Status, books.Windowed()
+	err := cmp.Or(equal("its state", r.State, status.State),
+		equal("what it counts", r.Books.Sum.Applied, status.Totals),
+		equal("what it plans", r.Planned, status.Planned), equal("its duration", r.Elapsed, status.Elapsed),
+		equal("what is unknown", r.Books.Sum.Unknown, status.Planned-min(status.Planned, status.Totals.Planned())),
+		equal("the number of workflows", len(r.Workflows), len(status.Workflows)),
+		equal("whether it is balanced", r.Books.Balanced(), false))
+	if len(books.Gaps) == 0 && len(books.Windows()) < 200 { // the session sums older ones
+		var totals stats.Counts
+		for i := range r.Workflows {
+			totals, _ = totals.Add(r.Workflows[i].Totals)
+		}
+		err = cmp.Or(err, equal("the number of its latencies", r.Measures.Latency.Count(), windowed.Measured()))
+		if len(books.Result) == 0 && len(r.Workflows) > 0 {
+			err = cmp.Or(err, equal("the sum of its workflows", totals, windowed))
+		}
+	}
+	m.locked(func() { m.broken = cmp.Or(m.broken, in("the result so far of job "+session.Job(), err)) })
+}
+
+// explained returns an error if a request in counts has no cause.
+func explained(causes stats.Causes, counts stats.Counts) error {
+	if n := causes.Missing(counts); n > 0 {
+		return fmt.Errorf("it counts (%v), but %d of these requests have no cause in %v", counts, n, causes)
+	}
+	return nil
+}
+
+// sameCauses compares causes without their examples, in an order that does not depend on that of their arrival.
+func sameCauses(got, want stats.Causes) error {
+	inOrder := func(causes stats.Causes) stats.Causes {
+		out := slices.Clone(causes)
+		for i := range out {
+			out[i].Example = ""
+		}
+		slices.SortFunc(out, func(a, b stats.Cause) int {
+			return cmp.Or(cmp.Compare(a.Outcome, b.Outcome), cmp.Compare(a.Status, b.Status),
+				cmp.Compare(a.Name, b.Name))
+		})
+		return out
+	}
+	return sameList("the list of causes", inOrder(got), inOrder(want))
+}
+
+func sameTimes(what string, got, want *stats.Sketch) error {
+	return cmp.Or(equal("the number of samples of its "+what, got.Count(), want.Count()),
+		equal("its highest "+what, got.Max(), want.Max()), equal("its mean "+what, got.Mean(), want.Mean()))
+}
+
+func sameSteps(got, want stats.Steps) error {
+	counts := func(steps stats.Steps) (all []string) {
+		for i := range steps {
+			all = append(all, fmt.Sprintf("%s (%v)", steps[i].Name, steps[i].Counts))
+		}
+		slices.Sort(all)
+		return all
+	}
+	return sameList("the list of steps", counts(got), counts(want))
+}

@@ -1,0 +1,186 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// checkStatuses checks every status of a job that a client was told.
+func (m *Model) checkStatuses(j *job) error {
+	received := sum(j.attempts)
+	for _, s := range j.statuses() {
+		err := cmp.Or(m.checkStatus(j, s.value), m.checkClock(j, s.value, s.at), j.checkCounts(s.value, received))
+		if err != nil {
+			return in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), err)
+		}
+	}
+	for _, f := range j.followers {
+		for i := 1; i < len(f.statuses); i++ {
+			if err := checkProgress(&f.statuses[i-1].value, &f.statuses[i].value); err != nil {
+				return in(fmt.Sprintf("its status at +%v", f.statuses[i].at), err)
+			}
+		}
+	}
+	for _, q := range j.queries {
+		if q.err == nil {
+			if err := m.checkQuery(j, q); err != nil {
+				return in(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err)
+			}
+		}
+	}
+	return nil
+}
+
+// checkStatus compares a status with the specification.
+func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
+	arrivals, requests := j.planned(s.Changes)
+	err := cmp.Or(equal("its job", s.Job, j.id), equal("what it plans", s.Planned, arrivals),
+		equal("what it plans in requests", s.PlannedRequests, requests),
+		equal("the number of workflows", len(s.Workflows), len(j.spec.Workflows)))
+	if err != nil {
+		return err
+	}
+	completed, waiting, iterations := uint64(0), false, false
+	for i, w := range s.Workflows {
+		if w.Name != j.spec.Workflows[i].Name || s.State.Terminal() && !w.State.Ended() {
+			return fmt.Errorf("its workflow %s is %+v", j.spec.Workflows[i].Name, w)
+		}
+		if w.State == protocol.WorkflowCompleted {
+			completed++
+		}
+		waiting = waiting || w.State < protocol.WorkflowRunning
+		iterations = iterations || j.spec.Workflows[i].HasIterations()
+	}
+	if s.Place > 0 && !waiting {
+		return fmt.Errorf("it is at place %d of the queue, and no workflow waits", s.Place)
+	}
+	if !slices.Contains(m.deadlines(j), s.Deadline) {
+		return fmt.Errorf("its deadline is %v, must be one of %v", s.Deadline, m.deadlines(j))
+	}
+	if s.MaxWait != m.maxWait(j, true) {
+		err = equal("its longest wait", s.MaxWait, m.maxWait(j, false))
+	}
+	return cmp.Or(err, equal("the version of its values", s.Context, completed),
+		equal("whether it counts requests apart", s.Requests != nil, iterations))
+}
+
+// deadline returns the deadline of a job before any extension.
+func (m *Model) deadline(j *job) time.Duration {
+	d := jobspec.LoadDuration(j.spec.Workflows) + m.gate.DeadlineSlack
+	for _, w := range j.spec.Workflows {
+		if w.Target.Iteration != nil {
+			for _, step := range w.Target.Iteration.Steps {
+				d += step.Spread.Max(step.Pause)
+			}
+		}
+	}
+	return cmp.Or(j.spec.Deadline, d)
+}
+
+// deadlines returns the deadline of a job after each number of extensions.
+func (m *Model) deadlines(j *job) []time.Duration {
+	all, by := []time.Duration{m.deadline(j)}, cmp.Or(j.spec.Extension, 30*time.Second)
+	for n := range j.spec.Extensions {
+		all = append(all, all[n]+max(by>>n, time.Second))
+	}
+	return all
+}
+
+// maxWait returns how long a job may wait in the queue. missing means: for what its datacenters do not have.
+func (m *Model) maxWait(j *job, missing bool) time.Duration {
+	if missing {
+		return cmp.Or(j.spec.QueueWait, min(m.deadline(j), 5*time.Minute))
+	}
+	return cmp.Or(j.spec.QueueWait, m.gate.QueueWait)
+}
+
+// checkClock checks the times in a status that was told at some time. A deadline is extended only when it is near.
+func (m *Model) checkClock(j *job, s *protocol.JobStatus, at time.Duration) error {
+	if !m.hasSteadyClock() {
+		return nil
+	}
+	err := cmp.Or(between("its age", s.Elapsed, 0, longest(at-j.submitted.began)),
+		between("its wait", s.Waited, 0, s.Elapsed))
+	if n := slices.Index(m.deadlines(j), s.Deadline); n > 0 {
+		near := m.deadlines(j)[n-1] - 2*m.gate.Heartbeat
+		err = cmp.Or(err, between("the time of its load, with this deadline,", s.Elapsed-s.Waited, near, never))
+	}
+	return err
+}
+
+// checkCounts requires that a status counts only what the target has received, each with its cause.
+func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
+	err := explained(s.Causes, s.Totals)
+	if j.isObserved() {
+		err = cmp.Or(err, atMost("it", s.Totals, received.Counts))
+	}
+	return err
+}
+
+// checkProgress requires that a later status takes back nothing of an earlier one, also across restarts of the gate.
+func checkProgress(earlier, s *protocol.JobStatus) error {
+	for i, w := range earlier.Workflows {
+		if now := s.Workflows[i]; now.State < w.State || w.State.Ended() && now != w {
+			return fmt.Errorf("its workflow is %+v, and was %+v", now, w)
+		}
+	}
+	if !hasPrefix(s.Changes, earlier.Changes) {
+		return fmt.Errorf("it has the changes %v, and had %v", s.Changes, earlier.Changes)
+	}
+	if !hasPrefix(s.Degraded, listed(earlier.Degraded)) {
+		return fmt.Errorf("it has lost %q, and had lost %q", s.Degraded, earlier.Degraded)
+	}
+	if earlier.State.Terminal() {
+		return cmp.Or(equal("its message", s.Message, earlier.Message),
+			equal("its duration", s.Elapsed, earlier.Elapsed),
+			equal("its wait", s.Waited, earlier.Waited))
+	}
+	return cmp.Or(between("its age", s.Elapsed, earlier.Elapsed, never),
+		between("its version", s.Version, earlier.Version, math.MaxUint64),
+		between("its deadline", s.Deadline, earlier.Deadline, never))
+}
+
+// listed returns the first lines about what a job has lost. The last line of a long list only counts the rest.
+func listed(degraded []string) []string { return degraded[:min(len(degraded), 90)] }
+
+// checkQuery requires that a status which was asked for is no older than the question.
+func (m *Model) checkQuery(j *job, q *query) error {
+	s := &q.status
+	if !j.submitted.response.Known && s.Criteria != j.spec.Criteria {
+		return equal("its criteria", s.Criteria, j.spec.Criteria)
+	}
+	for _, earlier := range j.statuses() {
+		if earlier.at < q.began {
+			if err := checkProgress(earlier.value, s); err != nil {
+				return err
+			}
+		}
+	}
+	if !m.hasSteadyClock() || s.State.Terminal() {
+		return nil
+	}
+	err := between("its age", s.Elapsed, shortest(q.began-j.submitted.ended), never)
+	if !m.isCalm() || err != nil {
+		return err
+	}
+	if s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
+		err = between("its place", int(s.Place), 1, math.MaxInt)
+	}
+	ended := uint64(0) // so long ago that the gate has counted them
+	for _, a := range j.attempts {
+		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, m.gate.Windows).Size + reaction
+		for _, x := range a.arrivals {
+			if x.at < q.began && m.took(x.at, q.began) > lag {
+				ended++
+			}
+		}
+	}
+	return cmp.Or(err, between("the number of arrivals that it counts", s.Totals.Planned(), ended, math.MaxUint64))
+}

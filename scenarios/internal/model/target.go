@@ -1,0 +1,213 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// attempt is what the target received from one run of an engine.
+type attempt struct {
+	load.Assignment
+	node, worker, engine string
+	reliable             bool // the engine sends what is due, unless it returns an error
+	began, ended         time.Duration
+	err                  error
+	arrivals             []arrival // of an open plan
+	last                 time.Duration
+	followed             []load.Change
+	provided             []load.Value
+	tally                stats.Tally
+	limits               error // if it was not given those of its worker
+}
+
+// arrival is a request, or an iteration. Its number determines its row of data and its generated values.
+type arrival struct {
+	number uint64
+	at     time.Duration
+}
+
+// origin returns when the attempt's plan began.
+func (a *attempt) origin() time.Duration { return a.began - a.From }
+
+// Engine is an engine of a worker as the model has to know it.
+type Engine struct {
+	Name     string
+	Engine   load.Engine
+	Node     string
+	Config   *worker.Config
+	Reliable bool // it never hangs, and ends early only with an error
+}
+
+// Observed returns an engine that runs another one, and tells the model what it sends. It also counts the steps of
+// iterations, which a scripted engine ignores: all of them take the time of the iteration, and the first one that
+// fails is the last.
+func (m *Model) Observed(e Engine) load.Engine { return &observed{m, e} }
+
+type observed struct {
+	model *Model
+	of    Engine
+}
+
+// Run implements load.Engine.
+func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment, to load.Recorder) error {
+	m, e := o.model, &o.of
+	a := &attempt{
+		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
+		began: m.now() - env.Now().Sub(given.Start), ended: never,
+	}
+	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
+	if given.Drain != 0 || !m.tookRareBranch("worker/no-drain") {
+		a.limits = cmp.Or(a.limits, equal("the time to drain", given.Drain, e.Config.Drain))
+	}
+	m.locked(func() {
+		j := m.job(given.Stream.Job)
+		j.attempts, m.running[given.Stream] = append(j.attempts, a), a
+	})
+	given.Provided = func(v load.Value) {
+		v.Value = given.Stream.Workflow + "-" + v.Value + "_" // no value is a part of another one
+		m.locked(func() { a.provided = append(a.provided, v) })
+		a.Provided(v)
+	}
+	given.Changes = func(next uint64) []load.Change {
+		changes := a.Changes(next)
+		m.locked(func() { a.followed = changes })
+		return changes
+	}
+	requests, counts := to.(load.RequestRecorder)
+	if !counts {
+		return fmt.Errorf("a recorder of type %T does not count requests", to)
+	}
+	err := e.Engine.Run(ctx, env, given, &recorder{requests, m, a})
+	m.locked(func() { a.ended, a.err = m.now(), err })
+	return err
+}
+
+// tookRareBranch reports whether nodes take a rare branch in this run, or may: over TCP that is not known.
+func (m *Model) tookRareBranch(point string) bool {
+	return m.world == nil || slices.Contains(m.world.RareBranches(), sim.RareBranch{Point: point, Taken: true})
+}
+
+// Taken records the number of an arrival that is due.
+func (m *Model) Taken(s stats.Stream, number uint64) {
+	m.locked(func() {
+		if a := m.running[s]; a != nil {
+			a.arrivals = append(a.arrivals, arrival{number, m.now()})
+		}
+	})
+}
+
+// PlanOf returns the plan that an attempt was started with.
+func (m *Model) PlanOf(s stats.Stream) (plan load.Plan) {
+	m.locked(func() {
+		if a := m.running[s]; a != nil {
+			plan = a.Plan
+		}
+	})
+	return plan
+}
+
+// recorder counts what an engine records, and passes it on.
+type recorder struct {
+	load.RequestRecorder
+	model   *Model
+	attempt *attempt
+}
+
+// Released implements load.Recorder.
+func (r *recorder) Released(n int) {
+	r.model.locked(func() { r.attempt.last = r.model.now() })
+	r.RequestRecorder.Released(n)
+}
+
+// NotStarted implements load.Recorder.
+func (r *recorder) NotStarted(n int) {
+	r.model.locked(func() { r.attempt.tally.NotSent(stats.NotStarted, uint64(n)) })
+	r.RequestRecorder.NotStarted(n)
+}
+
+// Done implements load.Recorder.
+func (r *recorder) Done(s load.Sample) {
+	var steps []load.Step
+	if i := r.attempt.Target.Iteration; i != nil && s.Outcome != stats.NotSent {
+		steps = i.Steps
+	}
+	if s.Outcome != stats.OK {
+		steps = steps[:min(len(steps), 1)]
+	}
+	r.model.locked(func() {
+		for i := range steps {
+			r.attempt.tally.Step(steps[i].Name, s.Measured())
+			r.attempt.tally.Request(s.Measured())
+		}
+		r.attempt.tally.Sent(s.Measured())
+	})
+	for i := range steps {
+		r.Step(steps[i].Name, s)
+		r.Request(s)
+	}
+	r.RequestRecorder.Done(s)
+}
+
+// of returns the attempts of a workflow in a datacenter. An empty name stands for all.
+func (j *job) of(workflow, datacenter string) (attempts []*attempt) {
+	for _, a := range j.attempts {
+		if cmp.Or(workflow, a.Stream.Workflow) == a.Stream.Workflow &&
+			cmp.Or(datacenter, a.Stream.Datacenter) == a.Stream.Datacenter {
+			attempts = append(attempts, a)
+		}
+	}
+	return attempts
+}
+
+// sum returns what some attempts have measured.
+func sum(attempts []*attempt) *stats.Tally {
+	all := &stats.Tally{}
+	for _, a := range attempts {
+		all.Merge(&a.tally)
+	}
+	return all
+}
+
+// span returns when the plan of some attempts began, and when the last one ended: never and 0 if there are none.
+func span(attempts []*attempt) (origin, ended time.Duration) {
+	origin = never
+	for _, a := range attempts {
+		origin, ended = min(origin, a.origin()), max(ended, a.ended)
+	}
+	return origin, ended
+}
+
+// seen returns the part of counts that an engine records when a request ends.
+func seen(c stats.Counts) stats.Counts {
+	c.NotSent, c.Started = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}, 0
+	return c
+}
+
+// atMost returns an error if something is counted that the target has not received.
+func atMost(what string, got, received stats.Counts) error {
+	if _, ok := seen(received).Sub(seen(got)); !ok {
+		return fmt.Errorf("%s counts (%v), and the target has seen (%v)", what, got, received)
+	}
+	return nil
+}
+
+// isObserved reports whether the model sees the load of all of a job's datacenters.
+func (j *job) isObserved() bool { return !slices.Contains(j.spec.Datacenters, topo.Rogue) }
+
+// datacenters lists those of the cluster.
+func (m *Model) datacenters() (names []string) {
+	for dc := range m.shape.Datacenters {
+		names = append(names, topo.Datacenter(dc))
+	}
+	return names
+}
