@@ -40,6 +40,11 @@ func TestOverlayPassesVet(t *testing.T) {
 	}
 	toolchain, err := FindToolchain(t.Context(), ".")
 	require.NoError(t, err)
+	toolchain, err = toolchain.outsideModuleCache(t.TempDir())
+	require.NoError(t, err)
+	t.Setenv("PATH", filepath.Join(toolchain.Root, "bin"))
+	t.Setenv("GOROOT", toolchain.Root)
+	t.Setenv("GOTOOLCHAIN", "local")
 	library := filepath.Join(toolchain.Root, "src")
 	files, err := patched(os.DirFS(library), release(toolchain.Version))
 	require.NoError(t, err)
@@ -56,7 +61,7 @@ func TestOverlayPassesVet(t *testing.T) {
 	for _, arch := range []string{"amd64", "arm64"} {
 		t.Run(arch, func(t *testing.T) {
 			loaded, err := packages.Load(&packages.Config{
-				Context: t.Context(), Mode: packages.LoadAllSyntax, Overlay: replaced,
+				Context: t.Context(), Dir: library, Mode: packages.LoadAllSyntax, Overlay: replaced,
 				Env: append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0"),
 			}, changed...)
 			require.NoError(t, err)
@@ -67,7 +72,8 @@ func TestOverlayPassesVet(t *testing.T) {
 				require.NoError(t, action.Err)
 				for _, finding := range action.Diagnostics {
 					place := action.Package.Fset.Position(finding.Pos)
-					if replaced[place.Filename] != nil {
+					// Analyzers read assembly files without their patches.
+					if replaced[place.Filename] != nil && strings.HasSuffix(place.Filename, ".go") {
 						t.Errorf("%s: %s", strings.TrimPrefix(place.String(), library+"/"), finding.Message)
 					}
 				}
