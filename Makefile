@@ -15,7 +15,7 @@ RATES     ?= 5
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night generate ci clusters
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night generate ci clusters
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -29,7 +29,10 @@ race: ## the packages that run real goroutines, under the race detector
 lint: ## the pinned linter
 	.ci/run lint
 
-pictures: ## the report, the live pages and the terminal view in out/pictures, by Chromium: two widths, light and dark
+pictures: ## the five pictures of the manual; needs Chromium
+	go run ./internal/pictures
+
+screenshots: ## the load tester's views in out/pictures, by Chromium: two widths, light and dark
 	go test -count=1 ./internal/loadtest/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
 
 bench: ## the figures of docs/reference/performance.md
@@ -45,7 +48,7 @@ one-hash: ## one seed of three raft servers with power cuts gives one hash: RUNS
 fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
 	FUZZ_RUNS=$(FUZZ_RUNS) .ci/run fuzz
 
-mutants: ## put every known bug back; which are caught, after how many schedules by each strategy
+mutants: ## reintroduce every mutant; which are caught, after how many schedules by each strategy
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE)
 
 mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
@@ -54,7 +57,6 @@ mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
 score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out/score.jsonl, remove it to measure afresh
 	mkdir -p out
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE) -resume out/score.jsonl -score testdata/mutants/SCORE.md
-	go generate ./internal/campaign
 
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh
@@ -66,7 +68,7 @@ mutants-shrink: ## how small the failures of the scenarios' mutants become; for 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback
 	go test -count=1 -parallel=8 -run '^TestScenariosOverTCP$$' ./scenarios -tcp=all
 
-deployed: ## the binary on simulated machines: every failure of every role, takeovers, upgrades from the released versions
+deployed: ## the binary on simulated machines: every failure of every role, failovers, upgrades from the released versions
 	.ci/run deployed
 
 chaos: ## five teams share simulated machines to which anything may happen, for LASTS (5m) a run; a search of MINUTES (30)
@@ -77,6 +79,12 @@ takeovers: ## how long results stand still when a gate, manager or worker dies, 
 
 guide: ## every command and file of the guides in docs/, in empty modules
 	.ci/run guide
+
+demo: ## the demo finds, shrinks and replays all nine faults
+	.ci/run demo
+
+paths: ## generated sequences of file operations on a node and on the real kernel give the same results
+	go test -count=1 -timeout=1h ./internal/clusterhost/nodedisk -programs -run PathsResolve -sequences 10000
 
 rates: ## run --find-rate finds the capacity of a target that is known, RATES (5) times, and the limit of the load generator
 	go test -count=1 -v -timeout=30m -run '^Test(TheHighestRateOfATargetIsFound|TheLoadGeneratorIsNamedAsTheLimit)$$' ./cmd/windtunnel -findrate $(RATES)

@@ -1,30 +1,44 @@
 package windtunnel_test
 
 import (
+	"flag"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// The README's test is in a file of its own, which fails on purpose: it has a bug to find.
-const readmeExample = "sim/simtest/testdata/deposits"
+var runDemo = flag.Bool("demo", false, "run the README's first command, which compiles programs")
 
-func TestReadmeShowsATestThatFindsItsBug(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
+func readme(t *testing.T) string {
+	text, err := os.ReadFile("README.md")
 	require.NoError(t, err)
-	file, err := os.ReadFile(readmeExample + "/deposits_test.go")
-	require.NoError(t, err)
-	_, test, ok := strings.Cut(string(file), "func TestDepositsAreNotLost")
-	require.True(t, ok)
-	require.Contains(t, string(readme), strings.TrimSpace(test), "README.md does not show the test as it is")
+	return string(text)
+}
 
-	out, err := exec.Command("go", "test", "./"+readmeExample, "-sim.out="+t.TempDir()).CombinedOutput()
-	require.Error(t, err, "the bug was not found")
-	for _, line := range []string{"expected: 20", "actual  : 10", "strategy random", "-sim.replay="} {
-		require.Contains(t, string(out), line)
-		require.Contains(t, string(readme), line, "README.md does not show what is printed")
+func TestReadmeIsShort(t *testing.T) {
+	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "words: move details to docs")
+}
+
+// Numbers and job ids change with every edit of the gate, so only the text around them is compared.
+func TestReadmeShowsWhatItsFirstCommandPrints(t *testing.T) {
+	if !*runDemo {
+		t.Skip("compiles programs; .ci/run demo runs it")
+	}
+	blocks := strings.Split(readme(t), "```\n")
+	command, _, _ := strings.Cut(blocks[1], "#")
+	words := strings.Fields(command)
+	printed, err := exec.Command(words[0], words[1:]...).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+
+	varying := regexp.MustCompile(`\bj\w{7}\b|\d+| +`)
+	output := varying.ReplaceAllString(string(printed), "")
+	for line := range strings.Lines(blocks[3]) {
+		if line = varying.ReplaceAllString(line, ""); line != "...\n" {
+			require.Contains(t, output, line)
+		}
 	}
 }
