@@ -33,7 +33,7 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 		{[]string{"rnu"}, "; see `windtunnel --help`"},
 		{[]string{"run", "a.yaml", "--detach", "b.yaml"}, "unexpected argument b.yaml; see `windtunnel run --help`\n"},
 		{[]string{"run", "a.yaml", "-X", "PUT"}, "described by a.yaml: leave out"},
-		{[]string{"run", "--stages", "10/s:1s", "load_run.go"}, "described by load_run.go: leave out"},
+		{[]string{"run", "--stages", "10/s:1s", "main.go"}, "described by main.go: leave out"},
 		{[]string{"run", "127.0.0.1:8080/a", "--rate", "10/s"}, "write http://127.0.0.1:8080/a"},
 		{[]string{"run", url, "--duration", "1s"}, "unknown flag --duration: write --for 30s"},
 		{[]string{"run", url, "-c", "10"}, "unknown flag -c: write --users 20"},

@@ -103,4 +103,7 @@ func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
 	require.NotContains(t, out, "raft.TestEntriesAreKept:")
 	require.Regexp(t,
 		`(?s)--- FAIL: \S+raft\.TestEntriesAreKeptWithoutSync: .* of /var/lib/raft/raft\.db at \d+ are lost`, out)
+	require.NotContains(t, out, "raft.TestReadsAreLinearizable:")
+	require.Regexp(t, `--- FAIL: \S+raft\.TestReadsBy\w+: broken invariant.*\nthe register is linearizable\n`, out)
+	require.Regexp(t, `also in TestReadsBy\w+`, out)
 }
