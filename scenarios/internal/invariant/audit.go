@@ -169,7 +169,7 @@ func (a *Audit) Hold() {
 		}
 		a.Run.Hold(invariant)
 	}
-	a.Run.Hold(newCoverage(a.Run, a.Model))
+	a.Run.Hold(newCoverage(a))
 }
 
 // Forget drops what the audit has recorded, for a long run that holds no invariants.

@@ -27,8 +27,9 @@ type coverage struct {
 	gates    gateCoverage
 }
 
-func newCoverage(r *check.Run, m *model.Model) *coverage {
-	return &coverage{run: r, model: m, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
+func newCoverage(a *Audit) *coverage {
+	r := a.Run
+	return &coverage{run: r, model: a.Model, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
 }
 
 type windowTaker struct{ job, taker string }
