@@ -70,6 +70,8 @@ func (c *noResidue) Observe(o check.Observation) error {
 		if f.To.Terminal() {
 			c.expectRemoval(o, f.Job, c.retention+removalTime)
 		}
+	case fact.Extended:
+		c.extend(f)
 	case fact.Assigned:
 		c.expectEnd(o, f.Stream.Job)
 	case fact.Adopted:
@@ -96,6 +98,16 @@ func (c *noResidue) Observe(o check.Observation) error {
 		c.expectRemoval(o, sessionOf(f), removalTime).forgotten = true
 	}
 	return nil
+}
+
+// extend lets nodes keep a job, and its attempts, for as much longer as its deadline is extended.
+func (c *noResidue) extend(f fact.Extended) {
+	c.jobs.get(f.Job).Deadline += f.By
+	for _, k := range c.left {
+		if !k.forgotten && (k.key.what == f.Job || strings.HasPrefix(k.key.what, f.Job+"/")) {
+			k.due += drifted(f.By)
+		}
+	}
 }
 
 // nodeLeft records that a node has shut down. It keeps nothing any more, without noting that it forgot anything.
