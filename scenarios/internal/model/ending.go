@@ -146,11 +146,11 @@ func (m *Model) outcome(j *job, w *protocol.WorkflowSpec, end *protocol.JobStatu
 	if missing != "" {
 		return protocol.WorkflowFailed
 	}
-	datacenters, _ := m.datacentersOf(j)
+	datacenters, sure := m.datacentersOf(j)
 	failed := 0
 	for _, datacenter := range datacenters {
 		attempts := j.of(w.Name, datacenter)
-		if j.submitted.moved || m.resultWait(j) < w.Target.Timeout+2*reaction ||
+		if !sure || m.resultWait(j) < w.Target.Timeout+2*reaction ||
 			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {
 			return protocol.WorkflowUnknown
 		}

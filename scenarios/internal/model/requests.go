@@ -145,8 +145,11 @@ func (m *Model) datacentersOf(j *job) (names []string, sure bool) {
 	allowed := j.submitted.rights.Datacenters
 	return slices.DeleteFunc(m.datacenters(), func(name string) bool {
 		return allowed != nil && !j.submitted.moved && !slices.Contains(allowed, name)
-	}), m.isCalm() && !j.submitted.moved
+	}), m.isCalm() && !j.submitted.moved && j.submitted.began > registered
 }
+
+// registered is by when all managers of a calm cluster have registered, also those that came before their gate.
+const registered = 3 * time.Second
 
 // checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes.
 func (j *job) checkNumbers(w *protocol.WorkflowSpec) error {
