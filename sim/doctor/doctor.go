@@ -47,25 +47,26 @@ func Diagnose(ctx context.Context, c Case) (*Diagnosis, error) {
 		return nil, err
 	}
 	d := &Diagnosis{Divergence: explore.Divergence{Scenario: c.Name, Seed: c.Seed, Event: -1}}
-	if err := c.locate(ctx, r, d); err != nil {
+	step, err := c.locate(ctx, r, d)
+	if err != nil {
 		return nil, err
 	}
 	d.Evidence = r.evidence()
-	d.setCause(c.findSuspects(r, d.Stack), c.foreignGoroutines(d))
+	d.setCause(c.findSuspects(r, d.Stack), c.foreignGoroutines(d, step))
 	return d, nil
 }
 
 // setCause sets the cause and its place from what was found near the stack, the most convincing first.
-func (d *Diagnosis) setCause(near []suspect, foreign []string) {
-	for _, s := range foreign {
-		d.addEvidence("while it ran, a goroutine was there that is no task: %s", s)
+func (d *Diagnosis) setCause(near []suspect, foreign []foreignGoroutine) {
+	for _, g := range foreign {
+		d.addEvidence("while it ran, a goroutine was there that is no task: started by %s at %s", g.function, g.place)
 	}
 	switch {
 	case len(foreign) > 0 && (len(near) == 0 || near[0].cause == simvet.Goroutine):
 		d.Cause = simvet.Goroutine // it was observed, not only found in the source
-		d.Place = foreign[0][strings.LastIndexByte(foreign[0], ' ')+1:]
+		d.Place = foreign[0].place
 	case len(near) > 0:
-		d.Cause, d.Place, d.What = near[0].cause, near[0].place, near[0].what()
+		d.Cause, d.Place, d.What = near[0].cause, near[0].place, near[0].what
 	}
 	for _, s := range near[:min(len(near), 4)] {
 		d.addEvidence("%s: %s", s.place, s.message)

@@ -19,21 +19,12 @@ import (
 type suspect struct {
 	cause   simvet.Cause
 	place   string // file:line
+	what    string // what the code uses; empty if that is not known
 	message string
 	flows   bool // its value may have reached the event
 	reads   bool // it concerns a variable that is only read there
 	depth   int  // see source.depths
 	lines   int  // distance from the line on the stack; negative after it
-}
-
-// what names what the code uses, without the advice of the message.
-func (s suspect) what() string {
-	what, _, advice := strings.Cut(s.message, ": use ")
-	if !advice {
-		return ""
-	}
-	what, _, _ = strings.Cut(what, " that ")
-	return strings.TrimPrefix(what, "import ")
 }
 
 // findSuspects returns the suspects, nearest first. It includes only those that the pattern of the runs allows.
@@ -239,7 +230,8 @@ func (s *source) suspects(finding simvet.Finding, stack []check.Place) []suspect
 	if finding.Cause() == "" {
 		return nil
 	}
-	name, imported, used := usedName(finding.Message)
+	name, imported := finding.Declared()
+	used := name != ""
 	var found []suspect
 	for f, depth := range s.depths(stack) {
 		lines := []int{finding.Position.Line}
@@ -254,7 +246,7 @@ func (s *source) suspects(finding simvet.Finding, stack []check.Place) []suspect
 				continue
 			}
 			found = append(found, suspect{
-				cause: finding.Cause(), message: finding.Message,
+				cause: finding.Cause(), what: finding.What(), message: finding.Message,
 				depth: depth, lines: nearest(f, line, stack),
 				place: shortPath(stack, f.file) + ":" + strconv.Itoa(line), flows: f.flows(line, stack),
 				reads: used && !imported && !slices.Contains(f.flow.changes[name], line),
@@ -282,18 +274,6 @@ func (f *function) contains(place check.Place) bool {
 
 func (f *function) containsAny(stack []check.Place) bool {
 	return slices.ContainsFunc(stack, f.contains)
-}
-
-// usedName returns the name by which code uses an import or package variable that a finding bans.
-func usedName(message string) (name string, imported, used bool) {
-	what, _, _ := strings.Cut(message, ": ")
-	if name, used = strings.CutPrefix(what, "package variable "); used {
-		return name, false, true
-	}
-	if path, is := strings.CutPrefix(what, "import "); is {
-		return path[strings.LastIndexByte(path, '/')+1:], true, true
-	}
-	return "", false, false
 }
 
 // nearest returns the distance between a line of a function and the function's line on the stack.

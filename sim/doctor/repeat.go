@@ -118,15 +118,16 @@ func (r *repeated) evidence() []string {
 		"allocated once, when it starts"}
 }
 
-// locate finds the first event that differs, and its stack.
-func (c Case) locate(ctx context.Context, r *repeated, d *Diagnosis) error {
+// locate finds the first event that differs, and its stack. It returns the step of that event, the later one if
+// the runs disagree.
+func (c Case) locate(ctx context.Context, r *repeated, d *Diagnosis) (step uint64, err error) {
 	v := &d.Divergence
 	a, b := r.first.Trace, r.differing.Trace
 	v.First, v.Second, v.Where = r.first.Hash, r.differing.Hash, "run again in this process"
 	if r.at < 0 {
 		theirs, err := c.runInOtherProcess(ctx, r)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		v.Where = "in another process"
 		if len(theirs) > 1 {
@@ -137,16 +138,21 @@ func (c Case) locate(ctx context.Context, r *repeated, d *Diagnosis) error {
 	}
 	v.Event, v.FirstEvent, v.SecondEvent = explore.FirstDifference(a, b)
 	if v.Event < 0 {
-		return nil
+		return step, nil
+	}
+	for _, own := range [][]trace.Event{events(a), events(b)} {
+		if v.Event < len(own) {
+			step = max(step, own[v.Event].Step)
+		}
 	}
 	// The runs are equal up to that event, so the stack of any of them applies to all.
 	for _, run := range [][]trace.Event{a, b, r.first.Trace} {
 		if own := events(run); v.Event < len(own) && len(own[v.Event].Stack) > 0 {
 			d.Stack = withoutRepeats(check.Places(own[v.Event].Stack))
-			return nil
+			return step, nil
 		}
 	}
-	return nil
+	return step, nil
 }
 
 // withoutRepeats removes repeated places: a task that schedules itself is on its own stack.

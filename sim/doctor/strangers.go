@@ -1,7 +1,7 @@
 package doctor
 
 import (
-	"fmt"
+	"cmp"
 	"maps"
 	"path/filepath"
 	"runtime"
@@ -14,33 +14,34 @@ import (
 // stepsBefore is the number of steps before the first difference in which the doctor looks for goroutines.
 const stepsBefore = 50
 
-// foreignGoroutines returns the goroutines that exist around the first difference, did not exist before the run, and
-// were started by code in the folders of the stack. Each description ends with the place of the go statement.
-func (c Case) foreignGoroutines(d *Diagnosis) []string {
+// foreignGoroutine is a goroutine that is no task.
+type foreignGoroutine struct {
+	function string // that started it
+	place    string // of the go statement, as file:line
+}
+
+// foreignGoroutines returns the goroutines that exist around the step of the first difference, did not exist before the
+// run, and were started by code in the folders of the stack.
+func (c Case) foreignGoroutines(d *Diagnosis, at uint64) []foreignGoroutine {
 	if len(d.Stack) == 0 {
 		return nil
 	}
-	at := max(stepOf(d.Divergence.FirstEvent), stepOf(d.Divergence.SecondEvent))
 	known := goroutines()
-	seen := make(map[string]struct{})
+	seen := make(map[foreignGoroutine]struct{})
 	look := func(w *sim.World) {
 		if step := w.Step(); step+stepsBefore < at || step > at {
 			return
 		}
 		for id, started := range goroutines() {
 			if _, old := known[id]; !old && ours(started.file, d) {
-				seen[fmt.Sprintf("started by %s at %s", started.function, started.short(d))] = struct{}{}
+				seen[foreignGoroutine{started.function, started.short(d)}] = struct{}{}
 			}
 		}
 	}
 	c.run(look)
-	return slices.Sorted(maps.Keys(seen))
-}
-
-func stepOf(event string) uint64 {
-	var step uint64
-	_, _ = fmt.Sscan(event, &step) // 0 if the run had ended
-	return step
+	return slices.SortedFunc(maps.Keys(seen), func(a, b foreignGoroutine) int {
+		return cmp.Or(cmp.Compare(a.function, b.function), cmp.Compare(a.place, b.place))
+	})
 }
 
 func ours(file string, d *Diagnosis) bool {

@@ -13,6 +13,7 @@ const (
 	outsideDirective = "//simvet:outside"
 
 	noOutsideReason = "a package outside of Worlds without a reason: write //simvet:outside and why"
+	noUse           = "an exception that excuses nothing: remove it"
 	noReason        = "an exception without its reason: write //simvet:allow and why"
 )
 
@@ -32,7 +33,7 @@ func checkedFiles(files []*ast.File) (selected []*ast.File, reports []report) {
 		}
 		outside = true
 		if strings.TrimSpace(strings.TrimPrefix(comment.Text, outsideDirective)) == "" {
-			reports = append(reports, report{comment.Pos(), noOutsideReason})
+			reports = append(reports, report{comment.Pos(), violation{message: noOutsideReason}})
 		}
 	}
 	selected = slices.Clone(files)
@@ -83,9 +84,9 @@ func applyExceptions(fset *token.FileSet, file *ast.File, reports []report) []re
 	for _, x := range exceptions {
 		switch {
 		case x.reason == "":
-			kept = append(kept, report{x.comment.Pos(), noReason})
+			kept = append(kept, report{x.comment.Pos(), violation{message: noReason}})
 		case !x.used:
-			kept = append(kept, report{x.comment.Pos(), "an exception that excuses nothing: remove it"})
+			kept = append(kept, report{x.comment.Pos(), violation{message: noUse}})
 		}
 	}
 	return kept

@@ -32,9 +32,11 @@ var Analyzer = &analysis.Analyzer{
 
 // A report is a finding before its position is resolved.
 type report struct {
-	pos     token.Pos
-	message string
+	pos token.Pos
+	violation
 }
+
+func (r report) finding(at token.Position) Finding { return Finding{at, r.message, r.violation} }
 
 // A checker is the check of one package.
 type checker struct {
@@ -66,8 +68,8 @@ func (v *checker) vet(all, selected []*ast.File) []report {
 	return reports
 }
 
-func (v *checker) report(at ast.Node, message string) {
-	v.reports = append(v.reports, report{at.Pos(), message})
+func (v *checker) report(at ast.Node, found violation) {
+	v.reports = append(v.reports, report{at.Pos(), found})
 }
 
 // symbolsAndSyntax visits every node of a file once.

@@ -26,8 +26,9 @@ func (v *checker) atomics(function *ast.FuncDecl) {
 		case *ast.CallExpr:
 			if operation, variable := v.atomicCall(n); operation == "Store" {
 				if v.loadedIn(n.Args[len(n.Args)-1], from) == variable {
-					v.report(n, "Store of what was made from a Load of "+variable+": use Add, CompareAndSwap or "+
-						"env.NewLocker: what others store in between is lost, and no schedule comes between the two")
+					v.report(n, newViolation("Store of what was made from a Load of "+variable,
+						"Add, CompareAndSwap or env.NewLocker",
+						"what others store in between is lost, and no schedule comes between the two"))
 				}
 			}
 		}

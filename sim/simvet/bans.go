@@ -1,32 +1,43 @@
 package simvet
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // A ban is a symbol or import whose results no seed reproduces.
 type ban struct {
 	symbol  string // as go doc names it; "path.*" is every function and variable of a package
 	instead string
-	why     string
+	why     reason
 }
 
-func (b ban) message(symbol string) string { return symbol + ": use " + b.instead + ": " + b.why }
+func (b ban) usedAs(symbol string) violation { return newViolation(symbol, b.instead, b.why) }
+
+func (b ban) importedAs(path string) violation {
+	v := b.usedAs("import " + path)
+	v.what, v.declared, v.imported = path, path[strings.LastIndexByte(path, '/')+1:], true
+	return v
+}
+
+const onceInstead = "core.Latch, or do it at boot"
 
 const (
-	reasonClock      = "the machine's clock is not the World's"
-	reasonTimers     = "timers of the machine fire outside the schedule"
-	reasonCancel     = "only a context of the Env ends at a moment that the schedule decides"
-	reasonScheduler  = "the Go scheduler decides who runs, not the schedule"
-	reasonRandomness = "the seed does not decide it"
-	reasonMachine    = "it reaches the machine, which differs from run to run"
-	reasonCollector  = "it depends on when the garbage collector runs"
-	reasonUnstable   = "its output is unstable on purpose"
-	reasonLock       = "a lock that the scheduler cannot see hangs the World"
-	reasonWait       = "a wait that the scheduler cannot see hangs the World"
-	onceInstead      = "core.Latch, or do it at boot"
-	reasonCoroutine  = "it starts a coroutine that is no task of the World"
-	reasonShared     = "it is shared by every World of the process"
-	reasonAddresses  = "addresses differ from run to run"
-	reasonOutput     = "output of a node belongs to that node, with its virtual time"
+	reasonClock      reason = "the machine's clock is not the World's"
+	reasonTimers     reason = "timers of the machine fire outside the schedule"
+	reasonCancel     reason = "only a context of the Env ends at a moment that the schedule decides"
+	reasonScheduler  reason = "the Go scheduler decides who runs, not the schedule"
+	reasonRandomness reason = "the seed does not decide it"
+	reasonMachine    reason = "it reaches the machine, which differs from run to run"
+	reasonCollector  reason = "it depends on when the garbage collector runs"
+	reasonUnstable   reason = "its output is unstable on purpose"
+	reasonLock       reason = "a lock that the scheduler cannot see hangs the World"
+	reasonWait       reason = "a wait that the scheduler cannot see hangs the World"
+	reasonCoroutine  reason = "it starts a coroutine that is no task of the World"
+	reasonShared     reason = "it is shared by every World of the process"
+	reasonAddresses  reason = "addresses differ from run to run"
+	reasonTypeIDs    reason = "its type ids depend on what the process encoded before"
+	reasonOutput     reason = "output of a node belongs to that node, with its virtual time"
 )
 
 // bannedSymbols returns the banned functions, methods, types and variables.
@@ -173,7 +184,7 @@ func bannedImports() []ban {
 		{"hash/maphash", "a hash with a fixed seed, such as hash/fnv", reasonRandomness},
 		{"unique", "plain values", reasonCollector},
 		{"weak", "plain pointers", reasonCollector},
-		{"encoding/gob", "core/wire", "its type ids depend on what the process encoded before"},
+		{"encoding/gob", "core/wire", reasonTypeIDs},
 		{"google.golang.org/protobuf/encoding/prototext", "core/wire", reasonUnstable},
 		{"google.golang.org/protobuf/encoding/protojson", "core/wire", reasonUnstable},
 		{"golang.org/x/sync/...", "core.Group", reasonScheduler},

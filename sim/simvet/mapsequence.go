@@ -7,7 +7,9 @@ import (
 	"strings"
 )
 
-const reasonMapOrder = "a map's order differs from run to run"
+const sortedKeys = "slices.Sorted(maps.Keys(m))"
+
+const reasonMapOrder reason = "a map's order differs from run to run"
 
 func isMapSequence(name string) bool {
 	return name == "maps.Keys" || name == "maps.Values" || name == "maps.All"
@@ -18,7 +20,7 @@ func (v *checker) mapSequence(id *ast.Ident, name string, stack []ast.Node) {
 	if v.consumedInOrder(stack) {
 		return
 	}
-	v.report(id, name+" outside slices.Sorted: use slices.Sorted(maps.Keys(m)): "+reasonMapOrder)
+	v.report(id, newViolation(name+" outside slices.Sorted", sortedKeys, reasonMapOrder))
 }
 
 // consumedInOrder accepts slices.Sorted and its variants, maps.Collect and maps.Insert, and slices.Collect into

@@ -18,6 +18,8 @@ import (
 type Finding struct {
 	Position token.Position
 	Message  string // "what: use what instead: why"
+
+	violation violation
 }
 
 func (f Finding) String() string { return fmt.Sprintf("%s: %s", f.Position, f.Message) }
@@ -141,7 +143,7 @@ func judge(p *packages.Package, config Config) []Finding {
 	for _, r := range reports {
 		position := p.Fset.Position(r.pos)
 		position.Filename = relative(config.Dir, position.Filename)
-		findings = append(findings, Finding{position, r.message})
+		findings = append(findings, r.finding(position))
 	}
 	return findings
 }
@@ -166,7 +168,7 @@ func testTasks(p *packages.Package) (reports []report) {
 		inTask := slices.ContainsFunc(tasks, func(task *ast.BlockStmt) bool {
 			return task.Pos() <= r.pos && r.pos < task.End()
 		})
-		if inTask && !strings.HasSuffix(r.message, reasonOutput) {
+		if inTask && r.why != reasonOutput {
 			reports = append(reports, r)
 		}
 	}

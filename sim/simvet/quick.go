@@ -1,7 +1,6 @@
 package simvet
 
 import (
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -40,7 +39,7 @@ func Quick(folder string) []Finding {
 	for _, r := range q.reports {
 		position := q.fset.Position(r.pos)
 		position.Filename = filepath.Base(position.Filename)
-		findings = append(findings, Finding{position, r.message})
+		findings = append(findings, r.finding(position))
 	}
 	return findings
 }
@@ -96,9 +95,9 @@ func (q *quick) drawnVariable(f quickFile, spec *ast.ValueSpec, i int, value ast
 		b, symbol, banned := f.banned(n)
 		if banned && (b.why == reasonRandomness || b.why == reasonClock) {
 			name := spec.Names[min(i, len(spec.Names)-1)]
-			q.drawn[name.Name] = report{name.Pos(), fmt.Sprintf("package variable %s: use %s: %s decides it when the "+
-				"process starts, before the seed, so the test is not deterministic: processes differ", name.Name,
-				b.instead, symbol)}
+			why := reason(symbol + " decides it when the process starts, before the seed, so the test is not " +
+				"deterministic: processes differ")
+			q.drawn[name.Name] = report{name.Pos(), variableViolation(name.Name, b.instead, why)}
 		}
 		return true
 	})
@@ -109,22 +108,22 @@ func (q *quick) tasks(f quickFile) {
 	exceptions := exceptionsIn(q.fset, f.File)
 	for _, task := range f.tasks() {
 		ast.Inspect(task, func(n ast.Node) bool {
-			message := ""
+			var found violation
 			switch n := n.(type) {
 			case *ast.Ident:
 				q.used[n.Name] = true
 			case *ast.GoStmt:
-				message = goMessage
+				found = goStatement()
 			default:
 				if b, symbol, banned := f.banned(n); banned {
-					message = b.message(symbol)
+					found = b.usedAs(symbol)
 				}
 			}
-			excused := message != "" && slices.ContainsFunc(exceptions, func(x *exception) bool {
+			excused := found != (violation{}) && slices.ContainsFunc(exceptions, func(x *exception) bool {
 				return x.line == q.fset.Position(n.Pos()).Line
 			})
-			if message != "" && !excused {
-				q.reports = append(q.reports, report{n.Pos(), message})
+			if found != (violation{}) && !excused {
+				q.reports = append(q.reports, report{n.Pos(), found})
 			}
 			return true
 		})

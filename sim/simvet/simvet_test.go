@@ -14,10 +14,29 @@ import (
 
 func TestEveryBanHasACause(t *testing.T) {
 	for _, b := range slices.Concat(bannedSymbols(), bannedImports()) {
-		finding := Finding{Message: b.message(b.symbol)}
+		finding := Finding{violation: b.usedAs(b.symbol)}
 		if !slices.Contains([]string{"runtime.Goexit", "runtime.ReadMemStats"}, b.symbol) {
 			require.NotEmpty(t, finding.Cause(), b.symbol)
 		}
+	}
+}
+
+func TestFindingsNameWhatTheyAreAbout(t *testing.T) {
+	b, _ := importBan("crypto/rand")
+	for _, c := range []struct {
+		violation  violation
+		what, name string
+		imported   bool
+	}{
+		{b.importedAs("crypto/rand"), "crypto/rand", "rand", true},
+		{variableViolation("seen", "a field", reasonShared), "package variable seen", "seen", false},
+		{goStatement(), "go statement", "", false},
+	} {
+		finding := Finding{violation: c.violation}
+		name, imported := finding.Declared()
+		require.Equal(t, c.what, finding.What())
+		require.Equal(t, c.name, name)
+		require.Equal(t, c.imported, imported)
 	}
 }
 
@@ -63,7 +82,7 @@ func TestPackagesJudgesTheHeldFilesOfAModule(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, held, 1)
 	require.Equal(t, "world.go", filepath.Base(held[0].Position.Filename))
-	require.Equal(t, "go statement: use env.Go: "+reasonScheduler, held[0].Message)
+	require.Equal(t, "go statement: use env.Go: "+string(reasonScheduler), held[0].Message)
 }
 
 func TestAPackageOutsideOfWorldsIsNotJudged(t *testing.T) {
@@ -162,9 +181,9 @@ func TestQuickFindsWhatTasksOfTestsDo(t *testing.T) {
 	require.Equal(t, []string{
 		"a_test.go:12:5: package variable machine: use env.Rand: math/rand/v2.Uint64 decides it when the process " +
 			"starts, before the seed, so the test is not deterministic: processes differ",
-		"a_test.go:18:2: time.Sleep: use env.Sleep: " + reasonTimers,
-		"a_test.go:19:2: " + goMessage,
-		"a_test.go:20:9: crypto/rand.Read: use env.Rand: " + reasonRandomness,
+		"a_test.go:18:2: time.Sleep: use env.Sleep: " + string(reasonTimers),
+		"a_test.go:19:2: " + goStatement().message,
+		"a_test.go:20:9: crypto/rand.Read: use env.Rand: " + string(reasonRandomness),
 	}, found)
 	require.Empty(t, Quick(t.TempDir()))
 }
@@ -186,9 +205,9 @@ func TestPackagesChecksTheTasksOfTests(t *testing.T) {
 		found = append(found, finding.String())
 	}
 	require.Equal(t, []string{
-		"m/a_test.go:18:7: time.Sleep: use env.Sleep: " + reasonTimers,
-		"m/a_test.go:19:2: " + goMessage,
-		"m/a_test.go:20:16: crypto/rand.Read: use env.Rand: " + reasonRandomness,
+		"m/a_test.go:18:7: time.Sleep: use env.Sleep: " + string(reasonTimers),
+		"m/a_test.go:19:2: " + goStatement().message,
+		"m/a_test.go:20:16: crypto/rand.Read: use env.Rand: " + string(reasonRandomness),
 	}, found)
 }
 

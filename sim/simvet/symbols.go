@@ -16,7 +16,7 @@ func (v *checker) imports(file *ast.File) {
 			continue // already reported by the type checker
 		}
 		if b, banned := importBan(path); banned {
-			v.report(spec, b.message("import "+path))
+			v.report(spec, b.importedAs(path))
 		}
 	}
 }
@@ -60,16 +60,16 @@ func (v *checker) symbol(id *ast.Ident, stack []ast.Node) {
 	if !banned || name == "(*sync.Mutex).Lock" && v.declaredHere(stack) {
 		return
 	}
-	v.report(id, b.message(name))
+	v.report(id, b.usedAs(name))
 }
 
 func (v *checker) builtin(id *ast.Ident, name string) {
 	switch name {
 	case "recover":
-		v.report(id, "recover: use nothing: the task wrapper catches a panic and keeps its stack; "+
-			"only that, a call of a user's callback and a decoder may recover")
+		v.report(id, newViolation("recover", "nothing", "the task wrapper catches a panic and keeps its stack; "+
+			"only that, a call of a user's callback and a decoder may recover"))
 	case "close":
-		v.report(id, "close of a channel: use core.Latch: "+reasonScheduler)
+		v.report(id, newViolation("close of a channel", "core.Latch", reasonScheduler))
 	}
 }
 

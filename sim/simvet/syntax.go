@@ -17,21 +17,21 @@ func (v *checker) syntax(n ast.Node, stack []ast.Node) {
 	}
 	switch n := n.(type) {
 	case *ast.GoStmt:
-		v.report(n, goMessage)
+		v.report(n, goStatement())
 	case *ast.SelectStmt:
-		v.report(n, "select: use a look at each in a written order, then Signal.Wait: "+reasonScheduler)
+		v.report(n, newViolation("select", "a look at each in a written order, then Signal.Wait", reasonScheduler))
 	case *ast.ChanType:
-		v.report(n, "channel: use core.Mailbox, core.Latch or env.NewSignal: "+reasonScheduler)
+		v.report(n, newViolation("channel", "core.Mailbox, core.Latch or env.NewSignal", reasonScheduler))
 	case *ast.SendStmt:
-		v.report(n, "send on a channel: use Mailbox.Put: "+reasonScheduler)
+		v.report(n, newViolation("send on a channel", "Mailbox.Put", reasonScheduler))
 	case *ast.UnaryExpr:
 		if n.Op == token.ARROW {
-			v.report(n, "receive from a channel: use Mailbox.Take or Signal.Wait: "+reasonScheduler)
+			v.report(n, newViolation("receive from a channel", "Mailbox.Take or Signal.Wait", reasonScheduler))
 		}
 	}
 }
 
-const goMessage = "go statement: use env.Go: " + reasonScheduler
+func goStatement() violation { return newViolation("go statement", "env.Go", reasonScheduler) }
 
 // isInSelectCase reports whether n is part of the communication of a select case.
 func isInSelectCase(n ast.Node, stack []ast.Node) bool {
@@ -66,7 +66,7 @@ func (v *checker) format(call *ast.CallExpr) {
 			continue
 		}
 		if pointerVerb.MatchString(strings.ReplaceAll(constant.StringVal(value), "%%", "")) {
-			v.report(arg, "%p in a format: use a name or an id: "+reasonAddresses)
+			v.report(arg, newViolation("%p in a format", "a name or an id", reasonAddresses))
 		}
 	}
 }
@@ -75,10 +75,13 @@ func (v *checker) format(call *ast.CallExpr) {
 func (v *checker) rangeOver(loop *ast.RangeStmt, stack []ast.Node) {
 	switch {
 	case hasTerm[*types.Chan](v.info.TypeOf(loop.X)):
-		v.report(loop, "range over a channel: use Mailbox.Take: "+reasonScheduler)
+		v.report(loop, newViolation("range over a channel", "Mailbox.Take", reasonScheduler))
 	case hasTerm[*types.Map](v.info.TypeOf(loop.X)):
 		if fault := v.orderFault(loop, enclosingBody(stack)); fault != "" {
-			v.report(loop, "range over a map that "+fault+": use slices.Sorted(maps.Keys(m)): "+reasonMapOrder)
+			const what = "range over a map"
+			found := newViolation(what+" that "+fault, sortedKeys, reasonMapOrder)
+			found.what = what
+			v.report(loop, found)
 		}
 	}
 }

@@ -19,11 +19,16 @@ func (v *checker) packageVariables(file *ast.File, written map[types.Object]bool
 				if name.Name == "_" || v.isSentinel(spec, i) || v.isTable(name, written) {
 					continue
 				}
-				v.report(name, "package variable "+name.Name+
-					": use a field, a constant or a function: "+reasonShared)
+				v.report(name, variableViolation(name.Name, "a field, a constant or a function", reasonShared))
 			}
 		}
 	}
+}
+
+func variableViolation(name, instead string, why reason) violation {
+	v := newViolation("package variable "+name, instead, why)
+	v.declared = name
+	return v
 }
 
 // isSentinel reports whether the i-th variable of spec is initialized with errors.New(...) or fmt.Errorf(...).
