@@ -10,10 +10,7 @@ import (
 // peer is a remote endpoint. Its Inbound is guarded by the inbox's lock, everything else by the endpoint's.
 type peer = peers.Peer[*conn]
 
-var (
-	errReplaced = errors.New("the peer has connected anew")
-	errCrowded  = errors.New("too many connections")
-)
+var errReplaced = errors.New("the peer has connected anew")
 
 // attach registers a connection and starts it, unless its peer has dialled a later one.
 func (e *endpoint) attach(c *conn, greeting peers.Greeting[*conn]) error {

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"syscall"
 	"time"
 
@@ -36,9 +35,6 @@ type TLS struct {
 	// ctx ends with the endpoint and after Config.HandshakeTimeout; the connection is closed after the call.
 	Serve map[string]func(ctx context.Context, socket net.Conn)
 }
-
-// NeedsCertificate is the reason that a node gets if it connects to one with TLS, and has no certificate.
-const NeedsCertificate = "connections to this node need a certificate"
 
 // protocolName is the name of this package's protocol in TLS (ALPN).
 const protocolName = "windtunnel"
@@ -98,14 +94,13 @@ func (e *refusedError) Unwrap() error { return e.cause }
 
 // Is matches core.ErrRefused. A node also refuses others because it has too many connections: that ends.
 func (e *refusedError) Is(target error) bool {
-	return target == core.ErrRefused && !strings.Contains(e.cause.Error(), errCrowded.Error())
+	return target == core.ErrRefused && !errors.Is(e.cause, errCrowded)
 }
 
 var (
-	errNeedsTLS = errors.New(NeedsCertificate)
-	errNoTLS    = errors.New("the node there ended the TLS handshake: it may run without a certificate, or be full")
-	errExpired  = errors.New("the certificate of the peer has ended")
-	errServed   = errors.New("another protocol was served") // not a failure
+	errNoTLS   = errors.New("the node there ended the TLS handshake: it may run without a certificate, or be full")
+	errExpired = errors.New("the certificate of the peer has ended")
+	errServed  = errors.New("another protocol was served") // not a failure
 )
 
 // secure performs the TLS handshake on a socket, whose deadline is set, and identifies the peer. Without TLS it returns
@@ -136,7 +131,7 @@ func (e *endpoint) secure(socket net.Conn, dialled bool) (net.Conn, identity, er
 	}
 	peer, err := t.Identify(state.PeerCertificates, dialled)
 	if err == nil && len(state.PeerCertificates) == 0 {
-		err = errNeedsTLS
+		err = ErrNeedsCertificate
 	}
 	if !dialled {
 		e.logConnect(socket, peer, err)
@@ -176,9 +171,9 @@ func (e *endpoint) handshakeError(socket net.Conn, err error, dialled bool) erro
 		answerForeign(socket, other)
 		return other
 	}
-	e.logConnect(socket, core.Peer{}, errNeedsTLS)
-	refuse(socket, errNeedsTLS)
-	return &refusedError{cause: errNeedsTLS}
+	e.logConnect(socket, core.Peer{}, ErrNeedsCertificate)
+	refuse(socket, ErrNeedsCertificate)
+	return &refusedError{cause: ErrNeedsCertificate}
 }
 
 // refuse sends the peer the reason for a refusal, and waits until it has probably been read: closing a socket with

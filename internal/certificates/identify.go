@@ -2,7 +2,6 @@ package certificates
 
 import (
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -75,7 +74,7 @@ const clockSkew = 10 * time.Minute
 // verify returns who a chain of certificates was issued to, if a trusted authority has issued it and it is valid now.
 func verify(chain, trusted []*x509.Certificate, now time.Time) (core.Peer, error) {
 	if len(chain) == 0 {
-		return core.Peer{}, errors.New(transport.NeedsCertificate)
+		return core.Peer{}, transport.ErrNeedsCertificate
 	}
 	leaf := chain[0]
 	peer, err := peerOf(leaf)

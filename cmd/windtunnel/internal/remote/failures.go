@@ -53,7 +53,7 @@ func GateFailure(gate core.Address, err error) error {
 		text = fmt.Sprintf("the gate at %s refused: %s", gate, remote.Detail)
 	case errors.As(err, &unreachable):
 		text = fmt.Sprintf("no gate at %s: %s", gate, unreachable.Reason)
-		if strings.Contains(unreachable.Reason, transport.NeedsCertificate) {
+		if errors.Is(unreachable, transport.ErrNeedsCertificate) {
 			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
 				"(docs/operating/security.md)", gate)
 		}
