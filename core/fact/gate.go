@@ -130,9 +130,10 @@ func (f Opened) AppendText(b []byte) []byte {
 
 // StreamClosed: the gate closed a stream after entry At.
 type StreamClosed struct {
-	Stream stats.Stream
-	At     uint64
-	Why    string
+	Stream     stats.Stream
+	At         uint64
+	Why        string
+	HandedOver bool // its worker stopped it so that another one runs the remainder
 }
 
 // AppendText implements core.Event.
@@ -180,8 +181,9 @@ func (f StatusRead) AppendText(b []byte) []byte {
 type NotApplied struct {
 	Stream stats.Stream
 	N      uint64
-	Why    string // "duplicate", "want 7", "closed", "malformed: ...", ...
-	Broken bool   // no entry of its stream will be accepted any more
+	Result stats.Result // why it was refused
+	Why    string       // the same as text, with details
+	Broken bool         // no entry of its stream will be accepted any more
 }
 
 // AppendText implements core.Event.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/handover"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -43,7 +44,7 @@ func (m *Manager) recordEnd(a *attempt, how *protocol.Running) {
 	case how.Rest:
 		a.stoppedAt, a.end, a.reason = m.env.Now(), how.State, how.Error
 		a.counted = &how.Counted
-		m.requestClose(a, "its worker stopped it: "+cmp.Or(how.Error, how.State.String()))
+		m.requestClose(a, handover.Reason(cmp.Or(how.Error, how.State.String())))
 	default:
 		a.reason = how.Error
 		m.finish(a, workerFinishes, how.State)

@@ -2,7 +2,6 @@ package invariant
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -144,7 +143,7 @@ func (c *conservation) end(f fact.LoadEnded) error {
 func (c *conservation) close(f fact.StreamClosed) error {
 	s := c.of(f.Stream)
 	s.closed = true
-	handedOver := strings.HasPrefix(f.Why, "its worker stopped it") && s.ended != nil && !s.broken
+	handedOver := f.HandedOver && s.ended != nil && !s.broken
 	if handedOver && s.dropped == "" && s.applied != s.ended.Cumulative {
 		return fmt.Errorf("%v was handed over with (%v), but only (%v) was applied", f.Stream,
 			s.ended.Cumulative, s.applied)

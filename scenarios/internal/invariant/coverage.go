@@ -1,8 +1,6 @@
 package invariant
 
 import (
-	"strings"
-
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -148,16 +146,16 @@ func (v *coverage) applied(f fact.Applied) {
 }
 
 func (v *coverage) notApplied(f fact.NotApplied) {
-	switch {
-	case f.Why == "duplicate":
+	switch f.Result {
+	case stats.Duplicate:
 		v.run.Reached("an entry came twice")
-	case f.Why == "gap":
+	case stats.Gap:
 		v.run.Reached("an entry came before its turn")
-	case strings.Contains(f.Why, "never opened"):
+	case stats.RefusedUnknown:
 		v.run.Reached("an entry of an unknown stream was refused")
-	case strings.Contains(f.Why, "'s, not "):
+	case stats.RefusedForeign:
 		v.run.Reached("an entry of a foreign worker was refused")
-	case strings.Contains(f.Why, "was closed at"):
+	case stats.RefusedClosed:
 		v.run.Reached("an entry came after its stream was closed")
 	default:
 		v.run.Reached("a malformed entry was refused")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/handover"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -133,7 +134,7 @@ func (a *Accounting) Close(
 	if err != nil || before.Closed {
 		return closing, false, err
 	}
-	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why})
+	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why, HandedOver: handover.IsReason(why)})
 	if !closing.Final {
 		i, _ := a.losses.search(stream)
 		a.losses = slices.Insert(a.losses, i, loss{stream: stream, at: now, why: why})

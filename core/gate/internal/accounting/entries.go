@@ -63,7 +63,7 @@ func (a *Accounting) noteReceipt(e *stats.Entry, r stats.Receipt) {
 		a.config.Log().Error("stream broken", "stream", e.Stream.String(), "entry", e.N, "error", r.Err)
 	}
 	a.config.Note(fact.NotApplied{
-		Stream: e.Stream, N: e.N, Why: why,
+		Stream: e.Stream, N: e.N, Result: r.Result, Why: why,
 		Broken: r.Result == stats.RefusedMalformed || r.Result == stats.RefusedBroken,
 	})
 }

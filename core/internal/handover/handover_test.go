@@ -1,0 +1,13 @@
+package handover
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestReasonIsThatOfReleasedManagers(t *testing.T) {
+	require.Equal(t, "its worker stopped it: left", Reason("left"))
+	require.True(t, IsReason(Reason("left")))
+	require.False(t, IsReason("its job had ended"))
+}
