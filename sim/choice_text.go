@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -46,7 +47,7 @@ func (l *link) describeChoice(s *choice.Stream, answer int, what string, p *pack
 	if !w.Keeping() {
 		return
 	}
-	lane := l.key.From + " → " + l.key.To
+	lane := eventtext.Link(l.key.From, l.key.To)
 	if p != nil {
 		what += ": " + p.describeContent()
 	}

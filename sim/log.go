@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 )
 
 // logHandler adds a node's log lines to the trace, in order with its events. The trace already has the node,
@@ -20,10 +22,7 @@ func (h *logHandler) Enabled(context.Context, slog.Level) bool {
 func (h *logHandler) Handle(ctx context.Context, record slog.Record) error {
 	h.env.checkAlive()
 	var line bytes.Buffer
-	var text slog.Handler = slog.NewTextHandler(&line, &slog.HandlerOptions{
-		Level:       slog.Level(-1 << 31),
-		ReplaceAttr: withoutTime,
-	})
+	text := eventtext.NewLogHandler(&line)
 	if h.attrs != nil {
 		text = h.attrs(text)
 	}
@@ -33,14 +32,6 @@ func (h *logHandler) Handle(ctx context.Context, record slog.Record) error {
 	w := h.env.world
 	w.trace.Log(w.step, w.now, h.env.lane(), w.event, string(bytes.TrimSpace(line.Bytes())))
 	return nil
-}
-
-// withoutTime removes the real time from a line: its virtual time is in the trace.
-func withoutTime(groups []string, a slog.Attr) slog.Attr {
-	if len(groups) == 0 && a.Key == slog.TimeKey {
-		return slog.Attr{}
-	}
-	return a
 }
 
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 )
 
 // nemesis holds the faults of one call of Inject: what the schedule drew, and what happened.
@@ -90,10 +92,10 @@ func (n *nemesis) begin(e *episode) {
 		n.world.net.traceFault(e.String())
 		return
 	}
-	n.world.net.traceFault("begins: " + e.String())
+	n.world.net.traceFault(eventtext.Fault(eventtext.Begins, e.String()))
 	n.apply(e)
 	n.world.net.after(e.end-n.world.now, func() {
-		n.world.net.traceFault("ends: " + e.String())
+		n.world.net.traceFault(eventtext.Fault(eventtext.Ends, e.String()))
 		if e.undo != nil {
 			e.undo()
 			e.undo = nil

@@ -3,6 +3,8 @@ package sim
 import (
 	"fmt"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 )
 
 // The network functions for a scenario's script. The nemesis does the same at random: see Faults.
@@ -42,7 +44,7 @@ func (w *World) Partition(a, b []string) {
 	w.partition(func(l Link) bool {
 		return slices.Contains(a, l.From) && slices.Contains(b, l.To) ||
 			slices.Contains(b, l.From) && slices.Contains(a, l.To)
-	}, fmt.Sprintf("partition %v | %v", a, b))
+	}, fmt.Sprintf("%v | %v", a, b))
 }
 
 // PartitionOneWay is Partition in one direction only, from the first nodes to the second.
@@ -50,17 +52,17 @@ func (w *World) PartitionOneWay(from, to []string) {
 	from, to = slices.Clone(from), slices.Clone(to)
 	w.partition(func(l Link) bool {
 		return slices.Contains(from, l.From) && slices.Contains(to, l.To)
-	}, fmt.Sprintf("partition %v > %v", from, to))
+	}, fmt.Sprintf("%v > %v", from, to))
 }
 
-func (w *World) partition(covers func(Link) bool, text string) {
-	w.net.traceFault(text)
+func (w *World) partition(covers func(Link) bool, sides string) {
+	w.net.traceFault(eventtext.Fault(eventtext.Partition, sides))
 	w.net.begin(&effect{covers: covers, block: true})
 }
 
 // Heal ends every partition, including those of the nemesis.
 func (w *World) Heal() {
-	w.net.traceFault("heal")
+	w.net.traceFault(string(eventtext.Heal))
 	for _, e := range slices.Clone(w.net.effects) {
 		if e.block {
 			w.net.end(e)
@@ -71,7 +73,7 @@ func (w *World) Heal() {
 // Hold keeps arriving packets at the far end of a link until Release. Unlike a partition it loses nothing,
 // and connections never break because of it. One Release ends every Hold of the link.
 func (w *World) Hold(key Link) {
-	w.net.traceFault("hold " + key.String())
+	w.net.traceFault(eventtext.Fault(eventtext.Hold, key.String()))
 	w.net.begin(&effect{held: key, covers: func(l Link) bool { return l == key }, hold: true})
 }
 
@@ -79,7 +81,7 @@ func (w *World) Hold(key Link) {
 func (w *World) Release(key Link) {
 	for _, e := range slices.Clone(w.net.effects) {
 		if e.held == key {
-			w.net.traceFault("release " + key.String())
+			w.net.traceFault(eventtext.Fault(eventtext.Release, key.String()))
 			w.net.end(e)
 		}
 	}

@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"strconv"
-
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -58,7 +57,7 @@ func (n *network) traceLink(key Link, what string) {
 }
 
 func (p *packet) describe() string {
-	return p.link.key.From + " → " + p.link.key.To + " " + p.describeContent()
+	return eventtext.Message(p.link.key.From, p.link.key.To, p.describeContent())
 }
 
 // describeContent describes the packet's content, without its destination.
@@ -66,5 +65,5 @@ func (p *packet) describeContent() string {
 	if describe := p.net.config.Describe; describe != nil {
 		return describe(core.Message{Class: p.class, Body: p.body})
 	}
-	return p.class.String() + ", " + strconv.Itoa(len(p.body)) + " bytes"
+	return eventtext.WithSize(p.class.String(), len(p.body))
 }

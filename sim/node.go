@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -75,7 +76,7 @@ func (n *Node) Paused() bool { return n.paused }
 // task of this node that calls Crash continues until its next call of its Env, which does not return.
 func (n *Node) Crash() {
 	if n.env != nil {
-		n.end("crash")
+		n.end(eventtext.Crash)
 		if n.disk != nil {
 			n.disk.crash()
 		}
@@ -83,9 +84,9 @@ func (n *Node) Crash() {
 }
 
 // exit ends the node like a program whose main function returns.
-func (n *Node) exit() { n.end("exit") }
+func (n *Node) exit() { n.end(eventtext.Exit) }
 
-func (n *Node) end(how string) {
+func (n *Node) end(how eventtext.Change) {
 	if n.env == nil {
 		return
 	}
@@ -126,7 +127,7 @@ func (n *Node) Restart() {
 		number: w.incarnations, steady: steadyClock{at: w.now, drift: n.steady},
 	}
 	n.env = e
-	n.traceChange("boot")
+	n.traceChange(eventtext.Boot)
 	if n.boot == nil {
 		e.returned = true
 		return
@@ -139,7 +140,7 @@ func (n *Node) Stop() {
 	if n.env == nil {
 		return
 	}
-	n.traceChange("stop")
+	n.traceChange(eventtext.Stop)
 	n.env.rootContext().end(context.Canceled, context.Canceled)
 }
 
@@ -149,7 +150,7 @@ func (n *Node) Pause() {
 	if n.env == nil || n.paused {
 		return
 	}
-	n.traceChange("pause")
+	n.traceChange(eventtext.Pause)
 	n.paused, n.pausedSince = true, n.world.now
 }
 
@@ -158,7 +159,7 @@ func (n *Node) Resume() {
 	if !n.paused {
 		return
 	}
-	n.traceChange("resume")
+	n.traceChange(eventtext.Resume)
 	n.paused = false
 	n.delayed += n.world.now - n.pausedSince
 	ready := n.ready
@@ -206,7 +207,7 @@ const (
 func (n *Node) SkewWall(offset time.Duration) {
 	offset = min(max(offset, -MaxSkew), MaxSkew)
 	n.wall.set(offset, n.wall.drift, n.world.now)
-	n.clockChanged("wall clock at true time %+v", offset)
+	n.clockChanged(eventtext.Clock{Sets: eventtext.WallOffset, Offset: offset})
 }
 
 // JumpWall moves the node's wall clock by d from its current time.
@@ -219,14 +220,14 @@ func (n *Node) DriftWall(ppm int64) {
 	ppm = min(max(ppm, -MaxDrift), MaxDrift)
 	now := n.world.now
 	n.wall.set(n.wall.read(now)-now, ppm, now)
-	n.clockChanged("wall clock fast by %d ppm", ppm)
+	n.clockChanged(eventtext.Clock{Sets: eventtext.WallDrift, PPM: ppm})
 }
 
 // DriftSteady makes the node's monotonic clock fast by ppm parts per million; slow if negative. The clock never jumps.
 func (n *Node) DriftSteady(ppm int64) {
 	ppm = min(max(ppm, -MaxDrift), MaxDrift)
 	n.steady = ppm
-	n.clockChanged("steady clock fast by %d ppm", ppm)
+	n.clockChanged(eventtext.Clock{Sets: eventtext.MonotonicDrift, PPM: ppm})
 	e := n.env
 	if e == nil {
 		return
@@ -250,12 +251,12 @@ func (n *Node) DriftSteady(ppm int64) {
 	}
 }
 
-func (n *Node) traceChange(what string) {
-	n.trace(trace.Node, what)
+func (n *Node) traceChange(what eventtext.Change) {
+	n.trace(trace.Node, string(what))
 }
 
-func (n *Node) clockChanged(format string, value any) {
-	n.trace(trace.Clock, fmt.Sprintf(format, value))
+func (n *Node) clockChanged(change eventtext.Clock) {
+	n.trace(trace.Clock, change.String())
 }
 
 func (n *Node) trace(kind trace.Kind, what string) {

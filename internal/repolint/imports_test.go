@@ -49,7 +49,7 @@ func importRules() []importRule {
 			of: []string{"transport/...", "sim/..."},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/control", "internal/group", "internal/peers",
-				"internal/findings", "internal/program", "internal/shm", "sim/...",
+				"internal/eventtext", "internal/findings", "internal/program", "internal/shm", "sim/...",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -122,6 +122,7 @@ func toolRules() []importRule {
 // worldless are the packages of the simulator that know no World.
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
+	"internal/eventtext",
 }
 
 const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -102,8 +103,10 @@ func (s Story) involved() []string {
 	}
 	nodes := map[string]bool{}
 	add := func(lane string) {
-		for name := range strings.SplitSeq(lane, " → ") {
-			nodes[nodeOf(name)] = true
+		from, to, isLink := eventtext.ParseLink(lane)
+		nodes[nodeOf(from)] = true
+		if isLink {
+			nodes[nodeOf(to)] = true
 		}
 	}
 	add(s.Outcome.Failure.Who)
@@ -135,8 +138,7 @@ func concerns(e trace.Event, nodes []string) bool {
 	if len(nodes) == 0 || e.Kind == trace.Fail || slices.Contains(nodes, nodeOf(e.Lane)) {
 		return true
 	}
-	from, rest, isMessage := strings.Cut(e.Text, " → ")
-	to, _, _ := strings.Cut(rest, " ")
+	from, to, isMessage := eventtext.ParseMessage(e.Text)
 	return e.Kind == trace.Drop && isMessage && (slices.Contains(nodes, from) || slices.Contains(nodes, to))
 }
 

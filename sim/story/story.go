@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -169,8 +170,9 @@ func (s Story) faults(b *strings.Builder) {
 		return
 	}
 	shown, total := tail(all, tailFaults, func(e trace.Event) bool {
-		return e.Kind == trace.Fault && !strings.HasPrefix(e.Text, "ends: ") || // "begins: ..." has the end time
-			e.Kind == trace.Clock || e.Kind == trace.Node && e.Text != "boot"
+		verb, _ := eventtext.ParseFault(e.Text)
+		return e.Kind == trace.Fault && verb != eventtext.Ends || // the beginning has the end time
+			e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
 	})
 	if total == 0 {
 		if s.Shrunk == 0 { // otherwise the story has already said so

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -86,7 +87,7 @@ func (s Story) summaryRows(r race.Race) []summaryRow {
 		e := s.Outcome.Trace[i]
 		row := summaryRow{' ', e.At, e.Step, e.Lane, e.Text}
 		if e.Kind == trace.Deliver || e.Kind == trace.Send {
-			row.text, _, _ = strings.Cut(e.Text, ", ") // details such as its size follow
+			row.text = eventtext.WithoutDetails(e.Text)
 		}
 		switch {
 		case e.Kind == trace.Fail:

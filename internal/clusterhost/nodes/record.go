@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -72,7 +73,7 @@ func (r *record) sent(from, to *node, f frame) uint64 {
 		return 0
 	}
 	r.latest[from] = max(r.latest[from], f.at)
-	return r.add(f.at, from.name, trace.Send, 0, from.name+" → "+to.name+" "+f.text())
+	return r.add(f.at, from.name, trace.Send, 0, eventtext.Message(from.name, to.name, f.text()))
 }
 
 // granted records that a node runs until a moment, and receives the frames that arrive before it.
@@ -111,7 +112,7 @@ func (r *record) booted(n *node) {
 	if r != nil {
 		r.down[n] = false
 		r.windows[n.name] = append(r.windows[n.name], window{r.c.step, r.c.passed(), r.c.passed()})
-		r.add(r.c.now, n.name, trace.Node, 0, "boot")
+		r.add(r.c.now, n.name, trace.Node, 0, string(eventtext.Boot))
 	}
 }
 
@@ -121,9 +122,9 @@ func (r *record) ended(n *node, byHost bool) {
 		return
 	}
 	r.down[n] = true
-	text := "crash"
+	text := string(eventtext.Crash)
 	if !byHost && !n.off {
-		text = fmt.Sprintf("exit %d", n.code)
+		text = eventtext.ExitWith(n.code)
 	}
 	r.add(max(r.c.now, r.latest[n]), n.name, trace.Node, 0, text)
 }
@@ -163,9 +164,11 @@ func (r *record) requested(request control.Request) {
 	add := func(lane string, kind trace.Kind, text string) { r.add(r.c.now, lane, kind, 0, text) }
 	switch request.Action {
 	case control.Heal:
-		add(world, trace.Fault, "heal")
-	case control.Pause, control.Resume:
-		add(request.Node, trace.Node, string(request.Action))
+		add(world, trace.Fault, string(eventtext.Heal))
+	case control.Pause:
+		add(request.Node, trace.Node, string(eventtext.Pause))
+	case control.Resume:
+		add(request.Node, trace.Node, string(eventtext.Resume))
 	case control.SetClock:
 		add(request.Node, trace.Fault, fmt.Sprintf("its wall clock is wrong by %v", request.By))
 	case control.BreakDisk:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -48,7 +49,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	switch {
 	case question.Kind == choice.Delay:
 		by := (r.c.maximum - r.c.minimum) * time.Duration(answer) / (latencyLevels - 1)
-		return strings.Replace(label, ">", " → ", 1), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
+		from, to, _ := strings.Cut(label, ">")
+		return eventtext.Link(from, to), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
 	case rest == "strict disk":
 		return subject, "its disk promises only what POSIX does"
 	case question.Kind == choice.Config:
@@ -107,9 +109,9 @@ func (r *record) addFaults() {
 			continue
 		}
 		text = strings.TrimPrefix(fault.Node+": "+text, ": ")
-		add(began, trace.Fault, "begins: "+text)
+		add(began, trace.Fault, eventtext.Fault(eventtext.Begins, text))
 		if end := min(began+int64(r.episodes[at].lasts), cmp.Or(r.episodes[at].calm, never)); end <= r.end {
-			add(end, trace.Fault, "ends: "+text)
+			add(end, trace.Fault, eventtext.Fault(eventtext.Ends, text))
 		}
 	}
 }

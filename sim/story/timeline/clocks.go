@@ -1,10 +1,9 @@
 package timeline
 
 import (
-	"fmt"
-	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -28,23 +27,21 @@ func (s *scene) findClocks() {
 			c.offset += (e.At - s.events[c.at].At) * time.Duration(c.wallPPM) / 1_000_000
 		}
 		c.at, c.node = i, node
-		if c.apply(e.Text) {
+		if change, ok := eventtext.ParseClock(e.Text); ok {
+			c.apply(change)
 			latest[node] = c
 			s.clocks = append(s.clocks, c)
 		}
 	}
 }
 
-// apply applies the text of a clock change. It returns false if it does not know the text.
-func (c *clock) apply(text string) bool {
-	if offset, ok := strings.CutPrefix(text, "wall clock at true time "); ok {
-		d, err := time.ParseDuration(offset)
-		c.offset = d
-		return err == nil
+func (c *clock) apply(change eventtext.Clock) {
+	switch change.Sets {
+	case eventtext.WallOffset:
+		c.offset = change.Offset
+	case eventtext.WallDrift:
+		c.wallPPM = change.PPM
+	case eventtext.MonotonicDrift:
+		c.steadyPPM = change.PPM
 	}
-	if _, err := fmt.Sscanf(text, "wall clock fast by %d ppm", &c.wallPPM); err == nil {
-		return true
-	}
-	_, err := fmt.Sscanf(text, "steady clock fast by %d ppm", &c.steadyPPM)
-	return err == nil
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -124,7 +125,7 @@ func choiceRow(events []trace.Event, p placed) row {
 		before := events[p.at-1]
 		e.At, e.Step = max(e.At, before.At), max(e.Step, before.Step)
 	}
-	if from, _, onLink := strings.Cut(c.Lane, " → "); onLink {
+	if from, _, onLink := eventtext.ParseLink(c.Lane); onLink {
 		e.Lane, e.Text = from, c.Lane+" "+c.Text
 	}
 	return row{e, p.choices}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -139,10 +140,9 @@ func (s *scene) findMessages() {
 	}
 }
 
-// receiver returns the lane of the node that a message is sent to, from a text such as "a → b ...".
+// receiver returns the lane of the node that a message is sent to.
 func (s *scene) receiver(text string, otherwise int) int {
-	_, rest, _ := strings.Cut(text, " → ")
-	to, _, _ := strings.Cut(rest, " ")
+	_, to, _ := eventtext.ParseMessage(text)
 	if _, known := s.nodeIndex[to]; !known {
 		return otherwise
 	}

@@ -2,8 +2,8 @@ package timeline
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -41,17 +41,17 @@ func (s *scene) nodeChanged(at, node int, text string) {
 	affects := func(kinds ...spanKind) func(span) bool {
 		return func(p span) bool { return slices.Contains(kinds, p.kind) && p.nodes[0] == node }
 	}
-	switch verb, _, _ := strings.Cut(text, " "); {
-	case text == "boot":
+	switch eventtext.ParseChange(text) {
+	case eventtext.Boot:
 		s.closeSpans(at, affects(down, stopping, paused))
-	case text == "crash", verb == "exit":
+	case eventtext.Crash, eventtext.Exit:
 		s.closeSpans(at, affects(stopping, paused))
 		s.openSpan(down, at, text, node)
-	case text == "stop":
+	case eventtext.Stop:
 		s.openSpan(stopping, at, text, node)
-	case text == "pause":
+	case eventtext.Pause:
 		s.openSpan(paused, at, text, node)
-	case text == "resume":
+	case eventtext.Resume:
 		s.closeSpans(at, affects(paused))
 	}
 }
@@ -61,20 +61,20 @@ func (s *scene) faultChanged(at int, text string) {
 	same := func(other string) func(span) bool {
 		return func(p span) bool { return p.kind == fault && p.text == other }
 	}
-	verb, what, _ := strings.Cut(text, " ")
+	verb, what := eventtext.ParseFault(text)
 	switch verb {
-	case "begins:":
+	case eventtext.Begins:
 		s.openSpan(fault, at, what, s.affectedNodes(what)...)
-	case "ends:":
+	case eventtext.Ends:
 		s.closeSpans(at, same(what))
-	case "partition", "hold":
+	case eventtext.Partition, eventtext.Hold:
 		s.openSpan(fault, at, text, s.affectedNodes(text)...)
-	case "heal":
+	case eventtext.Heal:
 		s.closeSpans(at, func(p span) bool {
-			return p.kind == fault && strings.Contains(p.text, "partition")
+			return p.kind == fault && eventtext.IsPartition(p.text)
 		})
-	case "release":
-		s.closeSpans(at, same("hold "+what))
+	case eventtext.Release:
+		s.closeSpans(at, same(eventtext.Fault(eventtext.Hold, what)))
 	}
 }
 
@@ -93,8 +93,7 @@ func (s *scene) closeSpans(at int, which func(span) bool) {
 // affectedNodes returns the nodes that a fault's text names. If it names none, the fault affects all nodes.
 func (s *scene) affectedNodes(text string) []int {
 	var nodes []int
-	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:|[]–>→", r) })
-	for _, word := range words {
+	for _, word := range eventtext.Names(text) {
 		if node, known := s.nodeIndex[word]; known && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}

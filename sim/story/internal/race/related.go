@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -83,7 +84,7 @@ func (s selection) addLastFact(event, anchor int, message []string) {
 // isRoutineLog reports whether an event is a line of log/slog's text format below the level of warnings. Such lines
 // have so many fields that they share something with any message.
 func isRoutineLog(e trace.Event) bool {
-	return e.Kind == trace.Log && (strings.HasPrefix(e.Text, "level=INFO") || strings.HasPrefix(e.Text, "level=DEBUG"))
+	return e.Kind == trace.Log && eventtext.IsBelowWarning(e.Text)
 }
 
 // words returns the words of a text, sorted and each once. Small numbers and short words are too common to mean much.
