@@ -37,7 +37,7 @@ import (
 )
 
 func clocks() {
-	_ = time.Now()                // want `time.Now: use env.Now \(steady\) or env.Wall: the machine's clock`
+	_ = time.Now()                // want `time.Now: use env.Now \(monotonic\) or env.Wall: the machine's clock`
 	_ = time.Since(time.Time{})   // want `time.Since: use env.Now and Instant.Sub`
 	_ = time.Until(time.Time{})   // want `time.Until: use env.Now and Instant.Sub`
 	time.Sleep(time.Second)       // want `time.Sleep: use env.Sleep`
