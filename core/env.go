@@ -37,7 +37,7 @@ type Env interface {
 	// Rare reports whether the program should take a rare branch at a point: keep a short queue, use a short
 	// timeout, send small pieces. The caller must work correctly in both cases. A point is named by its package
 	// and what is rare ("gate/short-push-log"), and is used at one place of the program only, so that the name
-	// identifies the place. The answer is the same for every node and every call of a run. A simulator that takes
+	// identifies the place. The result is the same for every node and every call of a run. A simulator that takes
 	// rare branches draws it at the first call; otherwise it is false. In production it is false and free. Rare
 	// is not an interleaving point.
 	Rare(point string) bool
@@ -47,7 +47,7 @@ type Env interface {
 	Log() *slog.Logger
 }
 
-// Instant is steady (monotonic) time: nanoseconds since this node booted. It may drift from real time but never
+// Instant is monotonic time: nanoseconds since this node booted. It may drift from real time but never
 // jumps and never goes backwards. It has no meaning for another node and is never sent to one.
 type Instant int64
 
@@ -71,15 +71,15 @@ const Forever = time.Duration(1<<63 - 1)
 
 // Clock is a node's source of time.
 type Clock interface {
-	// Now returns the steady time.
+	// Now returns the monotonic time.
 	Now() Instant
 	// Wall returns the node's time of day: UTC, without a monotonic clock reading. It may be wrong, drift, and
 	// jump forwards or backwards.
 	Wall() time.Time
-	// Sleep returns nil after d of steady time, or context.Cause(ctx) as soon as ctx ends. It is an interleaving
+	// Sleep returns nil after d of monotonic time, or context.Cause(ctx) as soon as ctx ends. It is an interleaving
 	// point even if d is zero or less.
 	Sleep(ctx context.Context, d time.Duration) error
-	// WithTimeout returns a child of parent that ends with context.DeadlineExceeded after d of steady time.
+	// WithTimeout returns a child of parent that ends with context.DeadlineExceeded after d of monotonic time.
 	WithTimeout(parent context.Context, d time.Duration) (context.Context, context.CancelFunc)
 }
 
@@ -87,7 +87,7 @@ type Clock interface {
 // several notifications before a Wait count as one.
 type Signal interface {
 	Notify()
-	// Wait returns nil when notified, ErrElapsed after d of steady time, or context.Cause(ctx) when ctx ends. A
+	// Wait returns nil when notified, ErrElapsed after d of monotonic time, or context.Cause(ctx) when ctx ends. A
 	// remembered notification takes precedence over both, so none is lost when they coincide. If d is zero or
 	// less, Wait does not block. Calling Wait while another task waits is a programming error and panics.
 	Wait(ctx context.Context, d time.Duration) error

@@ -31,7 +31,7 @@ type Endpoint interface {
 	// Body must not be changed afterwards.
 	Send(ctx context.Context, to Address, m Message) error
 	// Recv waits for a message and returns it with the sender's node name. It returns context.Cause(ctx) when ctx
-	// ends, or ErrClosed. Send an answer to Message.Sender, not to the name: if two processes have the same name,
+	// ends, or ErrClosed. Send a response to Message.Sender, not to the name: if two processes have the same name,
 	// it refers to the newer one, whose first connection to this endpoint was later. Only one task may receive at
 	// a time.
 	Recv(ctx context.Context) (from Address, m Message, err error)

@@ -56,7 +56,7 @@ type Config struct {
 
 // Observation is an event that was passed to Note, with its time and node.
 type Observation struct {
-	At    core.Instant // the node's steady time
+	At    core.Instant // the node's monotonic time
 	Node  string
 	Event core.Event
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The versions of the protocol that this code speaks. The hello itself, and the reject that answers it, are
+// The versions of the protocol that this code speaks. The hello itself, and the reject that responds to it, are
 // the same in every version: fields may be added at the end, and unknown ones are skipped.
 const (
 	versionLow  = 1
@@ -36,7 +36,7 @@ const (
 	helloFixed = len(helloMagic) + 2 + 2 + 8 + 4 + 4
 	dialSize   = 8
 
-	// helloEnd makes a server of a text protocol answer a hello immediately, so that the dialler can recognize
+	// helloEnd makes a server of a text protocol respond to a hello immediately, so that the dialler can recognize
 	// the protocol.
 	helloEnd = "\r\n\r\n"
 )

@@ -72,8 +72,8 @@ func foreign(first []byte) *foreignError {
 const notHTTP = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
 	"This port is for the nodes of a cluster. It does not speak HTTP.\n"
 
-// answerForeign answers an HTTP request with the reason why it fails. It reads the rest of the request, because
-// closing the socket with unread data could reset the connection before the client has read the answer.
+// answerForeign responds to an HTTP request with the reason why it fails. It reads the rest of the request, because
+// closing the socket with unread data could reset the connection before the client has read the response.
 func answerForeign(socket net.Conn, err error) {
 	var peer *foreignError
 	if !errors.As(err, &peer) || peer.Protocol != "HTTP" {

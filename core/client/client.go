@@ -106,7 +106,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 		submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
-			giveUp() // another try would have the same answer
+			giveUp() // another try would have the same response
 		}
 		return err
 	}, c.mayRetry)

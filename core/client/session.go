@@ -157,7 +157,7 @@ func firstOf(p *protocol.Push) uint64 {
 
 // subscribeLoop subscribes, and again whenever the gate has been silent for too long; that does not change a
 // subscription that still exists. After the result it does so less often, to receive revisions, until the gate has
-// forgotten the job. It returns when the gate does not know the job or no longer answers.
+// forgotten the job. It returns when the gate does not know the job or no longer responds.
 func (s *Session) subscribeLoop() {
 	c := s.client
 	var waited unanswered
@@ -226,14 +226,14 @@ func (u *unanswered) add(took, planned, limit time.Duration) (reached bool) {
 	return limit > 0 && time.Duration(*u) >= limit
 }
 
-// isAnswer reports whether an error is the gate's own answer, such as "busy". A gate that stands by has none.
+// isAnswer reports whether an error is the gate's own response, such as "busy". A gate that stands by has none.
 func isAnswer(err error) bool {
 	var answer *rpc.RemoteError
 	return errors.As(err, &answer) && answer.Code != rpc.StandBy
 }
 
-// confirmed checks which gate has answered. A session of a job that was submitted elsewhere learns its gate's boot
-// id from the first answer. It fails if the gate has not reached push number after yet: the session would ignore
+// confirmed checks which gate has responded. A session of a job that was submitted elsewhere learns its gate's boot
+// id from the first response. It fails if the gate has not reached push number after yet: the session would ignore
 // the pushes up to that number as known.
 func (s *Session) confirmed(answer protocol.Subscribed, after uint64) error {
 	s.mu.Lock()
@@ -262,7 +262,7 @@ func (s *Session) goBack(last uint64) {
 	s.last = min(s.last, last)
 }
 
-// hasMessageAfter reports whether the gate answered or pushed something after an instant.
+// hasMessageAfter reports whether the gate responded or pushed something after an instant.
 func (s *Session) hasMessageAfter(since core.Instant) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -319,7 +319,7 @@ func (s *Session) leave() {
 }
 
 // call makes one call to the gate. Of several gates it calls each once, until one leads. If none does, it returns the
-// answer of one that stands by rather than the failure to reach another.
+// response of one that stands by rather than the failure to reach another.
 func call[Resp any, P interface {
 	*Resp
 	wire.Message

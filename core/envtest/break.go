@@ -66,7 +66,7 @@ func (k *kit) sendOnce(env core.Env, e core.Endpoint, to core.Address, m core.Me
 	return 0
 }
 
-// finish sends the end message of each class until it is answered.
+// finish sends the end message of each class until it gets a response.
 func (k *kit) finish(env core.Env, e core.Endpoint, to core.Address, end int) {
 	k.Helper()
 	for range 1000 {
@@ -83,7 +83,7 @@ func (k *kit) finish(env core.Env, e core.Endpoint, to core.Address, end int) {
 	k.must(false, "the end was never answered")
 }
 
-// receiveTails counts the gaps of each class. Once it has the end messages of all classes, it answers every
+// receiveTails counts the gaps of each class. Once it has the end messages of all classes, it responds to every
 // message.
 func (k *kit) receiveTails(e core.Endpoint, end int, gaps *[core.ClassCount]int) {
 	var next [core.ClassCount]int

@@ -17,7 +17,7 @@ func messageChecks() []check {
 	}
 }
 
-// answerToFrom: b never learns an address of a, so it can answer only over the connection that a opened.
+// answerToFrom: b never learns an address of a, so it can respond only over the connection that a opened.
 func answerToFrom(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {

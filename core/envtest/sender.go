@@ -16,7 +16,7 @@ func senderChecks() []check {
 }
 
 // sameName returns a script with two nodes of the name "twin", and a server. The bodies begin after the server has
-// answered first the older and then the newer node of that name. The server's body receives the senders of their
+// responded first to the older and then the newer node of that name. The server's body receives the senders of their
 // first messages.
 func (k *kit) sameName(
 	server func(env core.Env, e core.Endpoint, older, newer core.Address),
@@ -116,7 +116,7 @@ func senderSurvivesReconnect(k *kit) []Node {
 		func(env core.Env, e core.Endpoint, older, _ core.Address) {
 			env.Go("server", func() {
 				for {
-					sender := k.receive(e, "after the cut") // repeated until it is answered
+					sender := k.receive(e, "after the cut") // repeated until it gets a response
 					k.must(sender == older, "after a reconnect the sender %s is %s", older, sender)
 					_ = e.Send(background(), sender, text("after the cut"))
 				}
@@ -132,7 +132,7 @@ func senderSurvivesReconnect(k *kit) []Node {
 		k.expect("to the name"))
 }
 
-// request sends a question until an answer with the same text arrives.
+// request sends a question until a response with the same text arrives.
 func (k *kit) request(env core.Env, e core.Endpoint, to core.Address, question string) {
 	k.Helper()
 	for range 1000 {

@@ -47,14 +47,14 @@ func (k *kit) exchange(each int, before func(p *party, n int), after func(p *par
 			env.Go("receiver", p.receive)
 			p.send(func(n int) { before(p, n) })
 			done[i].open()
-			done[1-i].wait(env) // it needs this node's answers
+			done[1-i].wait(env) // it needs this node's responses
 			after(p)
 		}})
 	}
 	return nodes
 }
 
-// send sends all messages, and then the end message of each class until it is answered.
+// send sends all messages, and then the end message of each class until it gets a response.
 func (p *party) send(before func(n int)) {
 	for n := range p.each {
 		before(n)
@@ -73,7 +73,7 @@ func (p *party) send(before func(n int)) {
 	p.must(false, "the end was never answered")
 }
 
-// receive takes the peer's messages, whose numbers must increase, and answers when it has all of them.
+// receive takes the peer's messages, whose numbers must increase, and responds when it has all of them.
 func (p *party) receive() {
 	for taken := 0; ; taken++ {
 		if taken%p.pause == 0 {
@@ -117,7 +117,7 @@ func reconnects(k *kit) []Node {
 }
 
 // untouched cuts a connection as soon as it is made, which the peer may notice late. Once the next connection has
-// carried a message and its answer, it must lose nothing, whatever happens to the first one.
+// carried a message and its response, it must lose nothing, whatever happens to the first one.
 func untouched(k *kit) []Node {
 	const cuts, each = 12, 40
 	return k.twoNodes(

@@ -16,7 +16,7 @@ import (
 )
 
 // submit accepts a submission, or recognises it by its key. The key, the job and its first status are stored in one
-// step, before the answer is sent.
+// step, before the response is sent.
 func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	spec, err := t.config.complete(in.Spec)
 	err = cmp.Or(err, job.CheckName("key", in.Key), checkUnattended(in.CancelUnattended))

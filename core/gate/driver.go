@@ -39,7 +39,7 @@ type driver struct {
 	savedPush uint64      // and of the last checkpoint
 }
 
-// promise is what a step has promised, and to whom the answer goes.
+// promise is what a step has promised, and to whom the response goes.
 type promise struct {
 	job.Promise
 	to asker
@@ -176,7 +176,7 @@ func (d *driver) keep(p promise) {
 	}
 }
 
-// call starts the task of a call, which ends when that is answered or the job is forgotten.
+// call starts the task of a call, which ends when that gets a response or the job is forgotten.
 func (d *driver) call(c job.Call) {
 	d.env.Go("job/"+d.ID+"/"+c.Name+"/"+c.Datacenter, func() {
 		for _, m := range c.Requests {

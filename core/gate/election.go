@@ -22,8 +22,8 @@ type election struct {
 	until    atomic.Int64                     // core.Instant at which the gate stops to lead unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
 	term     *term                            // may still read the ledger; nil while the gate stands by
-	failure  atomic.Pointer[error]            // of the last call of the ledger; nil: it was answered
-	answered core.Instant                     // when the last call that the ledger answered was sent
+	failure  atomic.Pointer[error]            // of the last call of the ledger; nil: it got a response
+	answered core.Instant                     // when the last call with a response of the ledger was sent
 }
 
 const (
@@ -81,7 +81,7 @@ func (e *election) renew() {
 		if e.failure.Load() == nil && e.env.Context().Err() == nil {
 			e.env.Log().Warn("the ledger does not respond: no gate can begin to lead", "error", err)
 		}
-		if sent.Sub(e.answered) >= e.length { // no gate can have renewed its lease, unless the ledger answers others
+		if sent.Sub(e.answered) >= e.length { // no gate can have renewed its lease, unless the ledger serves others
 			e.leader.Store(nil)
 		}
 	case holder == e.self:
@@ -141,7 +141,7 @@ func (e *election) lead(t *term) {
 	t.begin()
 }
 
-// standsBy returns the answer of a gate that does not lead.
+// standsBy returns the response of a gate that does not lead.
 func (e *election) standsBy() error {
 	if leader := e.leader.Load(); leader != nil {
 		return rpc.Errorf(rpc.StandBy, "the gate at %s leads", leader.Address)

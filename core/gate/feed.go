@@ -18,8 +18,8 @@ type feed struct {
 type subscription struct {
 	client core.Address
 	signal core.Signal
-	sent   uint64 // the last number that was answered
-	epoch  uint64 // raised when the client subscribes again: an older answer does not move the position
+	sent   uint64 // the last number that was acknowledged
+	epoch  uint64 // raised when the client subscribes again: an older response does not move the position
 }
 
 // allow lets the pushes up to a number be sent.

@@ -22,7 +22,7 @@ type handle struct {
 	*services
 	queue.Job
 	owner owner
-	clock stats.Clock     // wall time at acceptance, advanced by the steady clock
+	clock stats.Clock     // wall time at acceptance, advanced by the monotonic clock
 	life  context.Context // ends when the job is forgotten, and with it all the job's tasks
 	end   context.CancelFunc
 
@@ -47,7 +47,7 @@ type handle struct {
 	logBytes atomic.Int64 // of its pushes, as the budget counts them; set under the lock
 }
 
-// letter is an event, and who waits for its answer, if anybody does.
+// letter is an event, and who waits for its response, if anybody does.
 type letter struct {
 	event job.Event
 	from  asker
@@ -77,14 +77,14 @@ func (h *handle) send(event job.Event, from asker) bool {
 	return queued
 }
 
-// request queues an event whose answer a peer waits for, or refuses it when the queue is full.
+// request queues an event whose response a peer waits for, or refuses it when the queue is full.
 func (h *handle) request(event job.Event, r rpc.Responder) {
 	if !h.send(event, r) {
 		r.Fail(rpc.Errorf(rpc.Busy, "job %s has %d commands waiting", h.ID, h.events.Bound()))
 	}
 }
 
-// answer is the answer to a task of the gate.
+// answer is the response to a task of the gate.
 type answer struct {
 	done *core.Latch
 	body wire.Message
@@ -97,7 +97,7 @@ func (a *answer) Reply(m wire.Message) { a.body = m; a.done.Open() }
 // Fail implements asker.
 func (a *answer) Fail(err error) { a.err = err; a.done.Open() }
 
-// ask queues an event, however long that takes, and returns its answer.
+// ask queues an event, however long that takes, and returns its response.
 func (h *handle) ask(event job.Event) (wire.Message, error) {
 	a := &answer{done: core.NewLatch(h.env)}
 	for !h.send(event, a) {
@@ -153,7 +153,7 @@ func countEntries(e job.Entries) (n int) {
 	return n
 }
 
-// drain empties the queues of a job that is forgotten, and answers whoever waits.
+// drain empties the queues of a job that is forgotten, and responds to whoever waits.
 func (h *handle) drain() {
 	h.dropEntries()
 	for l, ok := h.events.TryTake(); ok; l, ok = h.events.TryTake() {

@@ -17,11 +17,11 @@ type Results interface {
 	Read(job string) (file []byte, owner string, ok bool)
 }
 
-// maxKeptPart is how much of a file one answer has, in bytes.
+// maxKeptPart is how much of a file one response has, in bytes.
 const maxKeptPart = core.DefaultMessageLimit / 4
 
-// kept answers requests for kept results. A gate that does not lead answers, too: it has the results of jobs that ended
-// while it did.
+// kept responds to requests for kept results. A gate that does not lead responds, too: it has the results of jobs that
+// ended while it did.
 type kept struct {
 	env    core.Env
 	config *Config

@@ -12,7 +12,7 @@ import (
 // leadership is which process leads a datacenter, and which ones did. It survives the gate if there is a ledger.
 type leadership struct {
 	store.Leader
-	earlier core.Instant // until then, managers that led before may answer workers
+	earlier core.Instant // until then, managers that led before may respond to workers
 	stored  bool         // all of this is in the ledger
 }
 
@@ -66,8 +66,8 @@ func (m *members) lostAfter(x *manager) core.Instant {
 // lostHeartbeats is more than the three after which a manager is absent: all of its jobs move to another one.
 const lostHeartbeats = 6
 
-// lead makes the sender of hello the leader. The one before it, whose last message arrived at lastMessage, may answer
-// its workers for some time, unless it ran in the same place: then its process is gone.
+// lead makes the sender of hello the leader. The one before it, whose last message arrived at lastMessage, may respond
+// to its workers for some time, unless it ran in the same place: then its process is gone.
 func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant) {
 	if l.Boot != 0 && l.Boot != hello.Boot {
 		l.Displaced = append(l.Displaced, l.Boot)

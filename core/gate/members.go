@@ -31,7 +31,7 @@ type members struct {
 type manager struct {
 	datacenter string
 	leadership
-	address     core.Address // where answers and calls to it go
+	address     core.Address // where responses and calls to it go
 	incarnation uint64
 	lastMessage core.Instant
 	heartbeat   time.Duration // interval of its heartbeats; 0 if it did not report one

@@ -27,7 +27,7 @@ func checkHello(in *protocol.ManagerHello) error {
 	return nil
 }
 
-// register answers a manager's hello, once the ledger has who leads: after a restart of the gate, the same manager
+// register responds to a manager's hello, once the ledger has who leads: after a restart of the gate, the same manager
 // must.
 func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Responder) {
 	if err := checkHello(in); err != nil {
@@ -58,7 +58,7 @@ func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Resp
 	}
 }
 
-// admitManager decides whether a manager leads. It returns the answer, and what has to be stored before that is sent.
+// admitManager decides whether a manager leads. It returns the response, and what has to be stored before that is sent.
 func (t *term) admitManager(
 	from core.Address, in *protocol.ManagerHello,
 ) (answer *protocol.GateHello, unstored []ledger.Change, err error) {

@@ -51,8 +51,8 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	}
 }
 
-// rejectUnknown answers entries of an unknown job, so that their worker stops sending them. If another gate may know
-// the job, they are not answered: their worker keeps them, and sends them again after a while.
+// rejectUnknown responds to entries of an unknown job, so that their worker stops sending them. If another gate may
+// know the job, they get no response: their worker keeps them, and sends them again after a while.
 func (t *term) rejectUnknown(to relayer, report accounting.Report) {
 	t.counters.entriesUnknown.Add(uint64(len(report.Entries)))
 	if t.unreadable[report.Entries[0].Stream.Job] != nil {

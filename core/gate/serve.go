@@ -11,7 +11,7 @@ import (
 // maxReason bounds the bytes of the reason for a cancel.
 const maxReason = 1024
 
-// findFor returns a job that a client wants to use. If it may not, or there is none, it is answered, and nil returned.
+// findFor returns a job that a client wants to use. If it may not, or there is none, it is refused, and nil returned.
 func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	d := t.find(id)
 	switch {
@@ -25,7 +25,7 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	return nil
 }
 
-// isPermitted reports whether a client may call a method about a job of an owner. If not, it is answered.
+// isPermitted reports whether a client may call a method about a job of an owner. If not, it is refused.
 func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 	needed := ShareLook
 	if method == protocol.MethodCancel || method == protocol.MethodChange {

@@ -60,8 +60,8 @@ var (
 	errLeaseEnded = errors.New("the gate's lease may have ended")
 )
 
-// callManager calls a datacenter's manager until it answers, even with a refusal, or again returns false. Each try goes
-// to the manager of that moment, with the request of that moment.
+// callManager calls a datacenter's manager until it responds, even with a refusal, or again returns false. Each try
+// goes to the manager of that moment, with the request of that moment.
 func (s *services) callManager(
 	ctx context.Context, datacenter, method string, request func() wire.Message, again func(failed int) bool,
 ) error {
@@ -78,21 +78,21 @@ func (s *services) callManager(
 	}, again)
 }
 
-// asker is who waits for an answer: a peer, or a task of the gate.
+// asker is who waits for a response: a peer, or a task of the gate.
 type asker interface {
 	Reply(wire.Message)
 	Fail(error)
 }
 
-// deny answers that there is no such job, once it is certain that no other gate leads.
+// deny responds that there is no such job, once it is certain that no other gate leads.
 func (s *services) deny(id string, to asker) {
 	if err := s.writer.Promise(nil, func() { to.Fail(rpc.Errorf(rpc.NotFound, "job %q", id)) }); err != nil {
 		to.Fail(err)
 	}
 }
 
-// relayer is a manager that has relayed entries. Its answer are marks, sent one way: if they are lost, the entries are
-// sent again, and answered again.
+// relayer is a manager that has relayed entries. Its responses are marks, sent one way: if they are lost, the entries
+// are sent again, and acknowledged again.
 type relayer struct {
 	*services
 	address core.Address // of its process; another one may have its name, too
@@ -108,7 +108,7 @@ func (r relayer) Reply(marks wire.Message) {
 // Fail sends nothing.
 func (relayer) Fail(error) {}
 
-// detailOf returns the text of an answer without its code.
+// detailOf returns the text of a response without its code.
 func detailOf(err error) string {
 	var answer *rpc.RemoteError
 	if errors.As(err, &answer) {

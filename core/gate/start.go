@@ -18,7 +18,7 @@ const (
 	// queuePollInterval is how long a start waits before it calls a datacenter without room again, unless something
 	// changes earlier.
 	queuePollInterval = time.Second
-	// maxUnanswered is how long a datacenter is called that does not answer although its manager is alive. Jobs behind
+	// maxUnanswered is how long a datacenter is called that does not respond although its manager is alive. Jobs behind
 	// this one may wait for that. After this time its address is probably wrong, or a firewall lets nobody call it.
 	maxUnanswered = time.Minute
 )
@@ -56,12 +56,12 @@ func (s *starter) run() {
 
 func (s *starter) isActive() bool { return s.view.Load().Stage == job.Active && s.life.Err() == nil }
 
-// requestSplit asks a datacenter's manager until it answers or refuses for good. A datacenter that is absent or has no
-// room is waited for until the job ends. One that does not answer is given up after Config.DispatchTries, or after
+// requestSplit asks a datacenter's manager until it responds or refuses for good. A datacenter that is absent or has no
+// room is waited for until the job ends. One that does not respond is given up after Config.DispatchTries, or after
 // maxUnanswered if its manager is alive.
 func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 	datacenter := share.Datacenter
-	var since core.Instant // when the first of the tries that were not answered began
+	var since core.Instant // when the first of the tries that got no response began
 	for tries := 0; s.awaitTurn(); {
 		request, err := s.ask(job.Turn{Share: share})
 		if err != nil {
@@ -148,9 +148,9 @@ func (s *starter) mayReturn(datacenter string) bool {
 	return !known && s.restoredAt > 0 && s.env.Now().Sub(s.restoredAt) < returnWithin
 }
 
-// mayAnswer reports whether a datacenter that has not answered dispatches since an instant, could not be reached or was
-// absent may still answer: its manager has sent a message while the dispatches were tried. It may have too little
-// processor time, or the network may have failed in one direction.
+// mayAnswer reports whether a datacenter that has not responded to dispatches since an instant, could not be reached or
+// was absent may still respond: its manager has sent a message while the dispatches were tried. It may have too little
+// CPU time, or the network may have failed in one direction.
 func (s *starter) mayAnswer(datacenter string, since core.Instant) bool {
 	x, known := s.managerOf(datacenter)
 	within, now := time.Duration(s.config.DispatchTries)*s.config.DispatchTimeout, s.env.Now()

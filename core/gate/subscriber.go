@@ -21,7 +21,7 @@ const (
 var errNothingTaken = errors.New("the client took none of the pushes")
 
 // subscriber is the task that sends one job's pushes to one client, in order, each batch after the previous one was
-// answered. It ends when its client does not answer: the log keeps what the client missed, and a new subscription
+// acknowledged. It ends when its client does not respond: the log keeps what the client missed, and a new subscription
 // starts a new subscriber.
 type subscriber struct {
 	h *handle
@@ -97,7 +97,7 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
 	return &batch, s.epoch
 }
 
-// send makes the call. A client that takes only a part answers so, and gets the rest again.
+// send makes the call. A client that takes only a part says so in its response, and gets the rest again.
 func (s subscriber) send(batch *pushlog.Batch, timeout time.Duration) (through uint64, err error) {
 	ctx, cancel := rpc.WithTimeout(s.h.env, s.h.life, timeout)
 	defer cancel()

@@ -281,5 +281,5 @@ func Extension(first time.Duration, granted uint32) time.Duration {
 }
 
 // CountedValue reports whether every completed workflow provides a value of this name: how many of its requests
-// were sent, were answered OK and failed.
+// were sent, succeeded and failed.
 func CountedValue(name string) bool { return name == "sent" || name == "ok" || name == "failed" }

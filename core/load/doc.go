@@ -13,7 +13,7 @@
 // A Closed plan has users who wait for their responses, which Crowd schedules. Everything else is an open model: users
 // arrive whether or not the target responds. Each arrival has a planned instant, from which its latency is measured.
 // How late the generator sent it is a separate measurement, the send lag. An arrival that would exceed
-// Assignment.MaxInFlight unanswered requests is counted as not started. It never waits: otherwise a stalled target
+// Assignment.MaxInFlight outstanding requests is counted as not started. It never waits: otherwise a stalled target
 // would slow the arrivals down and so hide its stall.
 //
 // Every arrival of a plan is accounted for exactly once:

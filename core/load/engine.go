@@ -41,7 +41,7 @@ type Assignment struct {
 	// Start is when the attempt starts, on this node's monotonic clock; it corresponds to the instant From of the
 	// plan. Arrivals that have become due since are released at once, and their lag is recorded.
 	Start core.Instant
-	// MaxInFlight bounds the requests that are sent and unanswered; an arrival that would exceed it is not started,
+	// MaxInFlight bounds the requests that are sent and outstanding; an arrival that would exceed it is not started,
 	// and never waits. 0 is DefaultMaxInFlight; at most MaxInFlight.
 	MaxInFlight int
 	// Drain is how long a stopped attempt waits for responses, at most MaxDrain. 0: it does not wait.

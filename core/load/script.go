@@ -13,7 +13,7 @@ import (
 type Script struct {
 	Latency time.Duration // minimum time of every response: 0 to 10 m
 	Tail    time.Duration // mean of an exponential tail that is added, limited to 20 means: 0 to 1 m
-	// Of 10,000 requests, drawn at random, Failed are answered with 500 and Unknown are never answered. The latter
+	// Of 10,000 requests, drawn at random, Failed get the status 500 and Unknown get no response. The latter
 	// end at the target's timeout, like every response that takes longer.
 	Failed, Unknown uint32
 	// Unsent is how many of 10,000 requests are not sent, as if the load generator had run out of files.

@@ -160,7 +160,7 @@ func (m *Manager) resume(x *member) {
 }
 
 // giveUpAwaited gives up attempts whose worker has not registered within the longest time a worker may go without
-// an answered heartbeat. Such a worker was last answered before this manager led.
+// an acknowledged heartbeat. Such a worker got its last response before this manager led.
 func (m *Manager) giveUpAwaited(now core.Instant) {
 	if m.untilGiveUpAwaited(now) > 0 {
 		return

@@ -27,7 +27,7 @@ func (m *Manager) change(s *share, changes []load.Change) {
 }
 
 // sendPlan repeats the request to run an attempt, which has the newest plan. An attempt that is being started gets it
-// after its worker's answer, and one whose worker has not registered yet when that does.
+// after its worker's response, and one whose worker has not registered yet when that does.
 func (m *Manager) sendPlan(a *attempt) {
 	if a.state == stateRunning && m.workerOf(a) != nil && !a.share.job.ended() {
 		m.run(a, runRequested)

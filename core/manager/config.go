@@ -132,16 +132,16 @@ func (c Config) Validate() error {
 
 func (c Config) relayBytes() int { return cmp.Or(c.RelayBytes, defaultRelayBytes) }
 
-// silence is how long a worker may run load without an answered heartbeat.
+// silence is how long a worker may run load without an acknowledged heartbeat.
 func (c Config) silence() time.Duration { return c.Dead + c.Grace }
 
-// certainStop returns the time, from the last answered heartbeat, after which a worker has certainly stopped, if it
-// may run for silence without an answer and its clock drifts less than the margin.
+// certainStop returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped, if it
+// may run for silence without a response and its clock drifts less than the margin.
 func (c Config) certainStop(silence time.Duration) time.Duration {
 	return silence + silence*time.Duration(c.Margin)/100
 }
 
-// giveUp returns the time after the last answered heartbeat at which a worker's attempts are given up.
+// giveUp returns the time after the last acknowledged heartbeat at which a worker's attempts are given up.
 func (c Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
 
 // gateTimeout returns GateTimeout or its default, and at least three heartbeats.
@@ -149,15 +149,15 @@ func (c Config) gateTimeout() time.Duration {
 	return max(cmp.Or(c.GateTimeout, defaultGateTimeout), 3*c.Heartbeat)
 }
 
-// answersWithoutGate returns how long workers that know several managers are answered although no gate answers this
-// one. They run load for silence after the last answer, so it stops at the gate timeout.
+// answersWithoutGate returns how long workers that know several managers get responses although no gate responds to
+// this one. They run load for silence after the last response, so it stops at the gate timeout.
 func (c Config) answersWithoutGate() time.Duration {
 	return max(c.gateTimeout()-c.silence(), 3*c.Heartbeat)
 }
 
-// followedWithoutGate returns how long a manager that leads next must expect workers to be answered by this one,
-// counted from the last answer of the gate. Workers that know one manager are answered until it is certain that no
-// gate answers, and stop then. That takes a call to the gate which fails, the wait after it, another call, and a
+// followedWithoutGate returns how long a manager that leads next must expect workers to get responses from this one,
+// counted from the last response from the gate. Workers that know one manager get responses until it is certain that no
+// gate responds, and stop then. That takes a call to the gate which fails, the wait after it, another call, and a
 // heartbeat.
 func (c Config) followedWithoutGate() time.Duration {
 	stopped := c.gateTimeout() + 3*max(c.RetryMost, c.Heartbeat) + c.Heartbeat

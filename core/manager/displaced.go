@@ -13,7 +13,7 @@ import (
 type former struct {
 	name        string
 	incarnation uint64
-	answeredAt  core.Instant // when this manager answered its last heartbeat, in its present term; otherwise 0
+	answeredAt  core.Instant // when this manager responded to its last heartbeat, in its present term; otherwise 0
 	displaced   bool
 }
 
@@ -61,8 +61,8 @@ func (m *Manager) refuseDisplaced(name string, incarnation uint64) error {
 	return rpc.Errorf(rpc.Conflict, "another worker of the name %s has registered", name)
 }
 
-// stoppedBy returns when an attempt's worker has certainly stopped it if its heartbeats are no longer answered. An
-// unknown worker was last answered by another manager, before this one led.
+// stoppedBy returns when an attempt's worker has certainly stopped it if its heartbeats are no longer acknowledged. An
+// unknown worker got its last response from another manager, before this one led.
 func (m *Manager) stoppedBy(a *attempt) core.Instant {
 	answered, isKnown := m.leadsSince, true
 	if x := m.workerOf(a); x != nil {

@@ -83,7 +83,7 @@ func (m *Manager) giveUpAttempt(a *attempt, end protocol.EndState, why string) {
 	m.requestClose(a, why)
 }
 
-// requestClose asks the gate to close an attempt until it answers; then the attempt has ended, or another one runs the
+// requestClose asks the gate to close an attempt until it responds; then the attempt has ended, or another one runs the
 // remainder. It also serves a finished attempt whose worker died with entries that the gate may lack: if the gate
 // has them all, the attempt's end does not change.
 func (m *Manager) requestClose(a *attempt, why string) {
@@ -126,15 +126,15 @@ func (m *Manager) closed(a *attempt, closed protocol.StreamClosed, why string) {
 	m.finish(a, attemptEnds, end)
 }
 
-// callUntilAnswered repeats a call until it is answered, by a result or a refusal, or the job is forgotten.
+// callUntilAnswered repeats a call until it gets a response (a result or a refusal), or the job is forgotten.
 func (m *Manager) callUntilAnswered(j *job, method string, call func(context.Context) error) error {
 	return m.callWhile(func() bool { return !j.forgotten() }, method, call)
 }
 
-// errUnwanted means that a call was not repeated, because nobody needs its answer any more.
+// errUnwanted means that a call was not repeated, because nobody needs its response any more.
 var errUnwanted = errors.New("the call is no longer needed")
 
-// callWhile repeats a call until it is answered, by a result or a refusal, or wanted returns false.
+// callWhile repeats a call until it gets a response (a result or a refusal), or wanted returns false.
 func (m *Manager) callWhile(wanted func() bool, method string, call func(context.Context) error) error {
 	err := m.repeatWhile(wanted, call)
 	if rpc.IsPermanent(err) {
@@ -156,14 +156,14 @@ func (m *Manager) repeatWhile(wanted func() bool, call func(context.Context) err
 	})
 }
 
-// attemptRefused forwards a worker's answer to a close to the gate, and returns the gate's answer.
+// attemptRefused forwards a worker's response to a close to the gate, and returns the gate's response.
 func (m *Manager) attemptRefused(ctx context.Context, _ core.Address,
 	in *protocol.Refused) (*protocol.Taken, error) {
 	taken, err := rpc.Call[protocol.Taken](ctx, m.node, m.gates.Current(), core.High,
 		protocol.MethodStreamRefused, in)
 	var answer *rpc.RemoteError
 	if errors.As(err, &answer) {
-		return nil, answer // the gate's answer to the worker, not a failure of this call
+		return nil, answer // the gate's response to the worker, not a failure of this call
 	}
 	return &taken, err
 }
@@ -193,8 +193,8 @@ func (m *Manager) jobEnd(_ core.Address, in *protocol.JobEnd, r rpc.Responder) {
 	})
 }
 
-// stopBeforeTerm stops the load of a job that has ended while this manager registers. The gate may be unable to answer
-// the registration for a long time, because of a full disk, and the load must not wait for that.
+// stopBeforeTerm stops the load of a job that has ended while this manager registers. The gate may be unable to respond
+// to the registration for a long time, because of a full disk, and the load must not wait for that.
 func (m *Manager) stopBeforeTerm(in *protocol.JobEnd) {
 	if j := m.job(in.Job); j != nil && in.Token >= j.token && !j.ended() {
 		j.cancelled = j.cancelled || in.State == protocol.JobCancelled
@@ -239,7 +239,7 @@ func (m *Manager) stopAttempts(j *job) {
 	}
 }
 
-// stopJob requests a worker to stop a job's load, until it answers, even if the job is forgotten meanwhile.
+// stopJob requests a worker to stop a job's load, until it responds, even if the job is forgotten meanwhile.
 func (m *Manager) stopJob(job string, token uint64, x *member) {
 	request := &protocol.Stop{Job: job, Token: token, Reason: protocol.EndStopped}
 	wanted := func() bool { return !x.removed.Load() }
@@ -285,7 +285,7 @@ func (m *Manager) forget(j *job) {
 }
 
 // queryEnds asks the workers that still run load of an ended job how that ended. They report it by themselves, but
-// a worker that nobody answered for its retention has stopped trying, and nothing else would free its cores.
+// a worker that got no response for its retention has stopped trying, and nothing else would free its cores.
 func (m *Manager) queryEnds(j *job) {
 	for a := range j.attempts() {
 		if a.state == stateRunning && m.workerOf(a) != nil {

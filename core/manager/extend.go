@@ -36,7 +36,7 @@ func (m *Manager) running(j *job) (workers []*member) {
 	return workers
 }
 
-// sendExtension sends a worker a job's deadline until it answers.
+// sendExtension sends a worker a job's deadline until it responds.
 func (m *Manager) sendExtension(j *job, x *member) {
 	to := x.address
 	wanted := func() bool { return !j.ended() && !x.removed.Load() }

@@ -17,8 +17,8 @@ import (
 type gateLink struct {
 	standing
 	registeredAt core.Instant
-	answeredAt   core.Instant // when the last answered call was sent; initially the boot
-	failed       int          // calls since the last answer
+	answeredAt   core.Instant // when the last acknowledged call was sent; initially the boot
+	failed       int          // calls since the last response
 }
 
 // gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the level changes.
@@ -57,7 +57,7 @@ func (m *Manager) gateLoop() {
 	}
 }
 
-// gateFailed handles a call that the gate did not answer, and stops all load after the gate timeout. A call that
+// gateFailed handles a call that the gate did not respond to, and stops all load after the gate timeout. A call that
 // was sent before the timeout proves nothing, because this process may have been paused or starved of CPU since;
 // only a call that was sent after it counts.
 func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {

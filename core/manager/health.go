@@ -84,7 +84,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 	})
 }
 
-// refuse returns why a worker's registration or heartbeat is not answered, or nil. A member that is refused because
+// refuse returns why a worker's registration or heartbeat is refused, or nil. A member that is refused because
 // this manager has no gate is alive all the same: what it has measured must count once the gate is back.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
@@ -96,7 +96,7 @@ func (m *Manager) refuse(worker string, incarnation uint64, several bool) error 
 	return m.refuseDisplaced(worker, incarnation)
 }
 
-// recordHeartbeat records a heartbeat in the same step that answers it.
+// recordHeartbeat records a heartbeat in the same step that responds to it.
 func (m *Manager) recordHeartbeat(x *member, from core.Address, wall int64, leaving bool) {
 	x.address, x.leaving = from, x.leaving || leaving
 	x.answeredAt = m.env.Now()
@@ -124,7 +124,7 @@ func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 	}
 }
 
-// reply returns the answer to a worker, nil for an unknown one.
+// reply returns the response to a worker, nil for an unknown one.
 func (m *Manager) reply(x *member) *protocol.ManagerReply {
 	return &protocol.ManagerReply{
 		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
@@ -237,7 +237,7 @@ func (m *Manager) updateGauge(g *backpressure.Gauge, name string, fill float64) 
 	}
 }
 
-// sendMarks sends a worker a message that needs no answer.
+// sendMarks sends a worker a message that needs no response.
 func (m *Manager) sendMarks(x *member, marks *protocol.Marks) {
 	if err := rpc.Notify(m.ctx, m.node, x.address, core.High, protocol.MethodWorkerMarks, marks); err != nil {
 		m.counters.marksUnsent.Add(1)

@@ -54,7 +54,7 @@ type share struct {
 	changes  atomic.Pointer[[]load.Change] // of its plan; they may grow while tasks start its attempts
 }
 
-// silence is how long a worker may run an attempt of the share without an answered heartbeat. A share keeps the
+// silence is how long a worker may run an attempt of the share without an acknowledged heartbeat. A share keeps the
 // value of its split, even under a manager with another configuration, because workers already use it.
 func (s *share) silence(c Config) time.Duration { return cmp.Or(s.split.Silence, c.silence()) }
 

@@ -39,7 +39,7 @@ type member struct {
 	removed     atomic.Bool    // it is no longer a member; read by tasks that call it
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
-	answeredAt  core.Instant   // when one was answered last; later ones were refused, for lack of a gate
+	answeredAt  core.Instant   // when one was last acknowledged; later ones were refused, for lack of a gate
 	stamp       atomic.Uint64  // of that heartbeat; sent back with requests, also by other tasks
 	health      health
 

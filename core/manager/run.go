@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// run starts a task that asks a worker to run an attempt, or how it ended, until the worker answers or the attempt is
+// run starts a task that asks a worker to run an attempt, or how it ended, until the worker responds or the attempt is
 // over. The worker may already be running it meanwhile.
 func (m *Manager) run(a *attempt, e attemptEvent) {
 	x := m.workerOf(a)
@@ -35,7 +35,7 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 }
 
 // request returns the request to run the attempt from now on. After its end, or that of its job, it has no time left:
-// its worker answers how the attempt ended, and sends nothing.
+// its worker responds with how the attempt ended, and sends nothing.
 func (a *attempt) request(now core.Instant) *protocol.Run {
 	r := &protocol.Run{
 		Stream: a.stream, Token: a.share.job.token, Incarnation: a.shard.Incarnation,
@@ -53,9 +53,9 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 	return r
 }
 
-// callRun repeats the request until it is answered, or the attempt is over. The end of its job is no reason to stop:
-// the worker may not know of the attempt, and would never report how it ended. callRun also returns the deadline that
-// the worker was given.
+// callRun repeats the request until it gets a response, or the attempt is over. The end of its job is no reason to
+// stop: the worker may not know of the attempt, and would never report how it ended. callRun also returns the deadline
+// that the worker was given.
 func (m *Manager) callRun(
 	a *attempt, x *member, to core.Address,
 ) (how protocol.Running, d core.Instant, err error) {
@@ -70,7 +70,7 @@ func (m *Manager) callRun(
 	return how, d, err
 }
 
-// runAnswered handles a worker's answer. A process that does not know the incarnation is a different one: its own
+// runAnswered handles a worker's response. A process that does not know the incarnation is a different one: its own
 // registration will show that.
 func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.Instant, err error) {
 	j, queried := a.share.job, a.state == stateQueried
@@ -92,7 +92,7 @@ func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.In
 		}
 		// A worker that refuses a query has accepted the attempt earlier, and has only forgotten it.
 		if !queried && (errors.Is(err, rpc.Conflict) || errors.Is(err, rpc.Invalid)) {
-			a.neverRan() // or its worker would have answered how it ended
+			a.neverRan() // or its worker would have reported how it ended
 		}
 		m.giveUpAttempt(a, end, why)
 	}

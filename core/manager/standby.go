@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// gateStandby handles the gate's answer that another manager leads. Until that changes, this one registers again at
+// gateStandby handles the gate's response that another manager leads. Until that changes, this one registers again at
 // every heartbeat.
 func (m *Manager) gateStandby(gate *gateLink, sent core.Instant) {
 	m.contact.Answered(m.env)
@@ -25,8 +25,8 @@ func (m *Manager) standBy() {
 	m.forgetAll()
 }
 
-// beginTerm prepares for leading. Workers that do not register may have been answered by earlier managers until
-// leadsSince. An older gate, which may replace a newer one, has no terms: every manager that it answers leads.
+// beginTerm prepares for leading. Workers that do not register may have got responses from earlier managers until
+// leadsSince. An older gate, which may replace a newer one, has no terms: every manager that it responds to leads.
 func (m *Manager) beginTerm(hello *protocol.GateHello) {
 	if m.standing.phase != standby && (hello.Term == 0 || m.term == hello.Term && m.gateBoot == hello.GateBoot) {
 		return
@@ -54,7 +54,7 @@ func (m *Manager) forgetAll() {
 		x.removed.Store(true)
 	}
 	for i := range m.former {
-		m.former[i].answeredAt = 0 // another manager may answer it from now on
+		m.former[i].answeredAt = 0 // another manager may respond to it from now on
 	}
 	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)
@@ -62,9 +62,9 @@ func (m *Manager) forgetAll() {
 	m.publish()
 }
 
-// refuseWorkers returns why the manager answers no workers, or nil. Workers that know several managers, for which
-// several is true, are not answered for long without a gate either: it may have another manager lead, which waits
-// until this one has certainly stopped answering.
+// refuseWorkers returns why the manager responds to no workers, or nil. Workers that know several managers, for which
+// several is true, get no responses for long without a gate either: it may have another manager lead, which waits
+// until this one has certainly stopped responding.
 func (m *Manager) refuseWorkers(several bool) error {
 	switch {
 	case m.standing.phase == standby:

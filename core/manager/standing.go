@@ -4,10 +4,10 @@ package manager
 type phase uint8
 
 const (
-	joining   phase = iota // no gate has answered its registration yet
+	joining   phase = iota // no gate has responded to its registration yet
 	standby                // another manager leads; this one registers again at every heartbeat
 	leading                // it is registered, and the gate has named the jobs of earlier managers
-	rejoining              // it leads and registers again; the answer may replace what it knows
+	rejoining              // it leads and registers again; the response may replace what it knows
 	replaced               // another manager has its jobs, and it stops; this may follow any phase
 )
 
@@ -15,7 +15,7 @@ const (
 // apply it to a copy of its own.
 type standing struct {
 	phase    phase
-	gateLost bool // no answer for the gate timeout, in whichever phase: load stops
+	gateLost bool // no response for the gate timeout, in whichever phase: load stops
 }
 
 // gateEvent is something that changes a standing.
@@ -50,5 +50,5 @@ func (s standing) after(e gateEvent) standing {
 // knowsJobs reports whether the gate has named the jobs that an earlier manager may have known.
 func (s standing) knowsJobs() bool { return s.phase == leading || s.phase == rejoining }
 
-// registered reports whether the manager leads, and no answer to a registration can replace what it knows.
+// registered reports whether the manager leads, and no response to a registration can replace what it knows.
 func (s standing) registered() bool { return s.phase == leading }

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// awaitAdoptions takes from a registration's answer the names of the jobs that an earlier manager may have known.
+// awaitAdoptions takes from a registration's response the names of the jobs that an earlier manager may have known.
 func (m *Manager) awaitAdoptions(jobs []string) {
 	m.expected = slices.DeleteFunc(slices.Clone(jobs), func(id string) bool {
 		j := m.job(id)

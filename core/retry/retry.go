@@ -1,7 +1,7 @@
 // Package retry is the former location of rpc.RetryPolicy.
 //
-// It remains for programs that import it: a Policy repeats calls until they are answered, and Settled reports whether
-// an error is an answer.
+// It remains for programs that import it: a Policy repeats calls until they get a response, and Settled reports whether
+// an error is a response.
 //
 // Deprecated: use package rpc.
 package retry

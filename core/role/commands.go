@@ -51,8 +51,8 @@ func (c *Commands) Do(f func()) bool {
 	return false
 }
 
-// Offer is like Do, but leaves a quarter of the queue free. It is for messages that need no answer and are sent again:
-// a flood of them must not keep out calls, such as the dispatch of a job.
+// Offer is like Do, but leaves a quarter of the queue free. It is for messages that need no response and are sent
+// again: a flood of them must not keep out calls, such as the dispatch of a job.
 func (c *Commands) Offer(f func()) bool {
 	if c.functions.Len() >= c.functions.Bound()-c.functions.Bound()/4 {
 		c.Refused.Add(1)
@@ -61,7 +61,7 @@ func (c *Commands) Offer(f func()) bool {
 	return c.Do(f)
 }
 
-// Answer queues f, which answers r, for the owner. When the queue is full, r fails with rpc.Busy.
+// Answer queues f, which responds to r, for the owner. When the queue is full, r fails with rpc.Busy.
 func (c *Commands) Answer(r rpc.Responder, f func()) {
 	if !c.Do(f) {
 		r.Fail(rpc.Errorf(rpc.Busy, "%s: %d commands wait", c.config.Owner, c.functions.Bound()))

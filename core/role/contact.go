@@ -15,16 +15,16 @@ import (
 // operator who starts a node with a wrong address can read the reason, and a network failure is logged once, not
 // every second. One task owns it; any goroutine may call Problem.
 type Contact struct {
-	problem *atomic.Pointer[string] // what was logged last; nil in it: the peer answers
+	problem *atomic.Pointer[string] // what was logged last; nil in it: the peer responds
 	peer    string                  // "gate", "manager"
 	address core.Address
 	calls
 }
 
-// calls are those since the last answer.
+// calls are those since the last response.
 type calls struct {
-	reached  bool         // the last call was answered
-	failures int          // failed calls since the last answer
+	reached  bool         // the last call got a response
+	failures int          // failed calls since the last response
 	lost     bool         // the failure was logged
 	refused  bool         // as a refusal by the peer
 	since    core.Instant // the first of these failures
@@ -33,7 +33,7 @@ type calls struct {
 }
 
 const (
-	// unanswered is how many calls in a row must get no answer before that is logged. Single calls may be lost.
+	// unanswered is how many calls in a row must get no response before that is logged. Single calls may be lost.
 	unanswered = 3
 	// A failure that lasts is logged again after a minute, and then at growing intervals.
 	firstReminder, lastReminder = time.Minute, time.Hour
@@ -46,7 +46,7 @@ func NewContact(peer string, address core.Address) Contact {
 	return c
 }
 
-// Problem returns why the peer cannot be reached, or nil if it answers. Single calls that fail are no problem.
+// Problem returns why the peer cannot be reached, or nil if it responds. Single calls that fail are no problem.
 func (c *Contact) Problem() error {
 	if text := c.problem.Load(); text != nil {
 		return errors.New(*text)
@@ -62,7 +62,7 @@ var ErrStopping = errors.New("it is shutting down")
 // Call records which of several peers is called next.
 func (c *Contact) Call(address core.Address) { c.address = address }
 
-// Answered records that a call was answered, and logs it if the calls before were not.
+// Answered records that a call got a response, and logs it if the calls before got none.
 func (c *Contact) Answered(env core.Env) {
 	if !c.reached {
 		text := fmt.Sprintf("connected to the %s at %s", c.peer, c.address)
@@ -76,7 +76,8 @@ func (c *Contact) Answered(env core.Env) {
 }
 
 // Failed records that a call failed. It logs the cause at once if the peer refused or no connection could be made,
-// and otherwise after several calls in a row without an answer. The first refusal is logged whatever was logged before.
+// and otherwise after several calls in a row without a response. The first refusal is logged whatever was logged
+// before.
 func (c *Contact) Failed(env core.Env, err error) {
 	now := env.Now()
 	c.failures++
@@ -112,7 +113,7 @@ func (c *Contact) describe(err error) string {
 	case errors.As(err, &unreachable):
 		return fmt.Sprintf("no %s at %s: %s; trying again", c.peer, c.address, unreachable.Reason)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
-		return fmt.Sprintf("no answer from the %s at %s; trying again", c.peer, c.address)
+		return fmt.Sprintf("no response from the %s at %s; trying again", c.peer, c.address)
 	}
-	return fmt.Sprintf("no answer from the %s at %s: %v; trying again", c.peer, c.address, err)
+	return fmt.Sprintf("no response from the %s at %s: %v; trying again", c.peer, c.address, err)
 }

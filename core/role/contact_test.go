@@ -23,7 +23,7 @@ func TestAPeerOutOfReachIsLoggedAtOnceThenSeldomAndWhenItIsBack(t *testing.T) {
 		To: "g:1", Definite: true, Cause: &core.UnreachableError{Address: "g:1", Reason: "connection refused"},
 	}
 	unreachable := `level=WARN msg="no gate at g:1: connection refused; trying again"`
-	noAnswer := `level=WARN msg="no answer from the gate at g:1; trying again"`
+	noResponse := `level=WARN msg="no response from the gate at g:1; trying again"`
 	connected := `level=INFO msg="connected to the gate at g:1"`
 	for _, c := range []struct {
 		name  string
@@ -37,7 +37,7 @@ func TestAPeerOutOfReachIsLoggedAtOnceThenSeldomAndWhenItIsBack(t *testing.T) {
 		{"two answers lost", []error{nil, context.DeadlineExceeded, context.DeadlineExceeded, nil},
 			[]string{connected}},
 		{"answers stop", append([]error{nil}, many(context.DeadlineExceeded, 9)...),
-			[]string{connected, noAnswer}},
+			[]string{connected, noResponse}},
 		{"for five minutes", many(refused, 300), []string{unreachable, unreachable, unreachable}},
 		{"a second time", []error{refused, nil, refused, nil}, []string{
 			unreachable, `level=INFO msg="connected to the gate at g:1, after 1s without"`,

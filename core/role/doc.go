@@ -2,7 +2,7 @@
 //
 //	commands.go      a queue of functions for the task that owns a role's state
 //	shutdown.go      the state of a node's shutdown
-//	registration.go  how long to wait for the answer to a registration
+//	registration.go  how long to wait for the response to a registration
 //	contact.go       logs when the peer that a role depends on cannot be reached
 //	counters.go      formats counters for the log
 //

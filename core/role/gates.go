@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Gates is a list of gates, of which one leads. It remembers which one answered last. It is safe for concurrent use.
+// Gates is a list of gates, of which one leads. It remembers which one responded last. It is safe for concurrent use.
 type Gates struct {
 	list    []core.Address
 	current atomic.Uint32
@@ -30,7 +30,7 @@ func (g *Gates) Len() int { return len(g.list) }
 // Current returns the gate to call.
 func (g *Gates) Current() core.Address { return g.list[g.current.Load()] }
 
-// Called takes the result of a call to a gate. If that gate did not answer, or stands by, the next one becomes the
+// Called takes the result of a call to a gate. If that gate did not respond, or stands by, the next one becomes the
 // current one, and Called returns true.
 func (g *Gates) Called(gate core.Address, err error) (moved bool) {
 	var answer *rpc.RemoteError

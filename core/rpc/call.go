@@ -16,7 +16,7 @@ func (n *Node) Call(ctx context.Context, to core.Address, class core.Class, meth
 	return n.call(ctx, to, class, method, payload{bytes: body})
 }
 
-// Notify sends a request that is not answered. A nil error does not mean that it was delivered. An error wraps
+// Notify sends a request that gets no response. A nil error does not mean that it was delivered. An error wraps
 // the endpoint's *core.SendError.
 func (n *Node) Notify(ctx context.Context, to core.Address, class core.Class, method string,
 	body []byte) error {
@@ -90,7 +90,7 @@ func (n *Node) sendWithin(ctx context.Context, left time.Duration, timed bool, t
 }
 
 // await waits for the outcome of a call. If ctx or the time ends first, it ends the call and returns the reason.
-// An answer that has arrived takes precedence over both.
+// A response that has arrived takes precedence over both.
 func (n *Node) await(ctx context.Context, c *call, deadline core.Instant) (outcome, error) {
 	for {
 		ended := c.signal.Wait(ctx, deadline.Sub(n.env.Now()))

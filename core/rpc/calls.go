@@ -10,7 +10,7 @@ import (
 // slotBits is the number of low bits of a call's id that hold its slot; the other bits hold the call's number.
 const slotBits = 16
 
-// calls holds the outgoing calls that wait for an answer. Slots and their signals are reused, so that a call
+// calls holds the outgoing calls that wait for a response. Slots and their signals are reused, so that a call
 // needs no memory of its own.
 type calls struct {
 	env   core.Env
@@ -99,7 +99,7 @@ func (cs *calls) answer(from, sender core.Address, f *frame) match {
 	return matched
 }
 
-// mayAnswer reports whether the node with the name from and the address sender may answer a call that was sent to
+// mayAnswer reports whether the node with the name from and the address sender may respond to a call that was sent to
 // the address to. If to is a "host:port", the name of the node there is not known in advance, so a matching call
 // id is enough.
 func mayAnswer(from, sender, to core.Address) bool {

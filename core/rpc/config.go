@@ -13,7 +13,7 @@ type Config struct {
 	// Further calls fail immediately with a definite error.
 	CallsOut int
 	// CallsIn is the maximum number of requests that are handled in tasks at the same time, 1 to 65,536; 0 means
-	// 4,096. Further requests are answered Busy immediately, and further notifications are dropped.
+	// 4,096. Further requests get the response Busy immediately, and further notifications are dropped.
 	CallsIn int
 	// Timeout is the time limit of a call whose context has no deadline from WithTimeout of this package, 1 ms to
 	// 1 h; 0 means 5 s.
@@ -24,7 +24,7 @@ type Config struct {
 
 // Permissions decides who may send what.
 type Permissions interface {
-	// Permit returns why a peer may not send requests and notifications of a method; they are then answered
+	// Permit returns why a peer may not send requests and notifications of a method; they then get the response
 	// NotPermitted.
 	Permit(peer core.Peer, method string) error
 }

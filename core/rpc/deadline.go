@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// deadlineKey is the context key of a deadline on the node's steady clock. The Deadline method of a context
+// deadlineKey is the context key of a deadline on the node's monotonic clock. The Deadline method of a context
 // returns a time of day, which may jump.
 type deadlineKey struct{}
 

@@ -7,15 +7,15 @@
 //
 // The terms:
 //
-//	Node       makes and answers calls over one endpoint; Serve is its only receiving task
+//	Node       makes and serves calls over one endpoint; Serve is its only receiving task
 //	call       a request whose sender waits for a reply; a notification is a request without a reply
-//	handler    answers a method: in a task of its own (Handle), or inside the receiving task (HandleInline)
-//	Responder  answers one request; an inline handler may keep it and answer later
+//	handler    serves a method: in a task of its own (Handle), or inside the receiving task (HandleInline)
+//	Responder  responds to one request; an inline handler may keep it and respond later
 //	Code       the reason for a refusal, in a RemoteError
 //
 // The error of a call says what is known about its effect. If it matches core.ErrDefinite, the request certainly
 // had no effect; if it matches core.ErrIndefinite, it may have had one. A *[RemoteError] in the chain is the
-// peer's own answer; without one the request was never sent, or was sent and never answered. A Node retries nothing,
+// peer's own response; without one the request was never sent, or was sent and got no response. A Node retries nothing,
 // because only the caller knows whether a repeated request is harmless. A caller that does uses a [RetryPolicy].
 //
 // A request carries the remaining time, not a time of day, so the clocks of two nodes need not agree. The callee
@@ -24,8 +24,8 @@
 // the deadline notifies the callee, best effort.
 //
 // A reply is matched to its call by the call's id, and also by the peer if the call was addressed to a node name.
-// Ids start at a random number for each Node, so neither a late reply nor one from before a restart answers
-// another call. An answer goes to the process that sent the request, even if another process has the same name;
+// Ids start at a random number for each Node, so neither a late reply nor one from before a restart completes
+// another call. A response goes to the process that sent the request, even if another process has the same name;
 // [Responder.Caller] is its address for calls in the other direction. Replies and cancellations have the class of
 // their request, so a cancellation does not overtake the request that it cancels.
 //
@@ -33,5 +33,5 @@
 // call or request that exceeds a bound is refused immediately, and counted in [Counters].
 //
 // Not guaranteed: that a request is handled at most once (a network that duplicates messages may deliver it again
-// after it was answered), or any order between requests that are handled in tasks of their own.
+// after it got a response), or any order between requests that are handled in tasks of their own.
 package rpc

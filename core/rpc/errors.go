@@ -52,7 +52,7 @@ type RemoteError struct {
 	RetryAfter time.Duration
 }
 
-// maxRetryAfter bounds RemoteError.RetryAfter, whatever a peer answers.
+// maxRetryAfter bounds RemoteError.RetryAfter, whatever a peer sends.
 const maxRetryAfter = time.Minute
 
 // Errorf returns a *RemoteError.

@@ -7,13 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Handler answers requests for one method, each in a task of its own. ctx ends at the caller's deadline, when the
+// Handler responds to requests for one method, each in a task of its own. ctx ends at the caller's deadline, when the
 // caller gives up, and when Serve ends. The handler owns body, and the Node owns the bytes that the handler
 // returns. What it returns for a notification is dropped.
 type Handler func(ctx context.Context, from core.Address, body []byte) ([]byte, error)
 
 // InlineHandler handles requests and notifications for one method inside the receiving task, in the order in
-// which they arrive. It must not wait. It answers through r, immediately or later from another task.
+// which they arrive. It must not wait. It responds through r, immediately or later from another task.
 type InlineHandler func(from core.Address, body []byte, r Responder)
 
 // method is a registered handler; either handle or inline is set.

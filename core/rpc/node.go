@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Node makes and answers calls over one endpoint, which nothing else may use after New. Register handlers before
+// Node makes and serves calls over one endpoint, which nothing else may use after New. Register handlers before
 // Serve starts; all other methods may be called by any task.
 type Node struct {
 	env      core.Env
@@ -17,7 +17,7 @@ type Node struct {
 	config   Config
 	methods  map[string]*method
 	serving  atomic.Bool
-	life     context.Context // ends with Serve, not earlier: a node that is shutting down still answers
+	life     context.Context // ends with Serve, not earlier: a node that is shutting down still responds
 	end      context.CancelFunc
 
 	calls      calls        // out

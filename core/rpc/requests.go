@@ -70,7 +70,7 @@ func (rs *requests) release(key requestKey, keyed bool) {
 }
 
 // cancel ends the context of a request's handler, because the caller no longer waits. An unknown request has
-// already been answered or refused.
+// already got a response or been refused.
 func (rs *requests) cancel(key requestKey) {
 	rs.mu.Lock()
 	in := rs.byKey[key]

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Responder answers one request, once; the caller drops a second answer as late. It is a value that may be kept,
+// Responder responds to one request, once; the caller drops a second response as late. It is a value that may be kept,
 // and used by any task. If it is never used, the caller waits until its deadline. The Responder of a notification
 // sends nothing.
 type Responder struct {
@@ -22,7 +22,7 @@ type Responder struct {
 	waited   bool
 }
 
-// Waited reports whether the caller waits for an answer. It is false for a notification.
+// Waited reports whether the caller waits for a response. It is false for a notification.
 func (r Responder) Waited() bool { return r.waited }
 
 // Caller returns the address of the process that sent the request, for calls in the other direction. It remains
@@ -48,7 +48,7 @@ func (r Responder) Answer(body []byte) { r.reply(payload{bytes: body}) }
 // Reply replies with a message.
 func (r Responder) Reply(m wire.Message) { r.reply(payload{message: m}) }
 
-// Fail answers with an error. If err is or wraps a Code or a *RemoteError, that code is sent; otherwise Deadline,
+// Fail responds with an error. If err is or wraps a Code or a *RemoteError, that code is sent; otherwise Deadline,
 // Cancelled or Internal.
 func (r Responder) Fail(err error) {
 	code, detail := refusalOf(err)
@@ -65,8 +65,8 @@ func (r Responder) refuseFor(wait time.Duration, code Code, detail string) {
 	r.send(frame{kind: refusal, id: r.id, code: code, detail: detail, timeout: wait})
 }
 
-// send does not use the request's context: an answer that is slightly late is still correct. It does not wait,
-// because a caller is answered over an existing connection only.
+// send does not use the request's context: a response that is slightly late is still correct. It does not wait,
+// because a caller gets its response over an existing connection only.
 func (r Responder) send(f frame) {
 	if !r.waited {
 		return

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// RetryPolicy configures how calls are repeated until they are answered. It bounds one call and the waits between
+// RetryPolicy configures how calls are repeated until they get a response. It bounds one call and the waits between
 // calls: the maximum wait doubles from First to Most, and each wait is drawn uniformly between zero and that maximum
 // (full jitter, after Marc Brooker's "Exponential Backoff And Jitter", AWS 2015), so that many callers that fail
 // together do not retry together. A caller that was refused with a RemoteError.RetryAfter waits at least that long.
@@ -31,9 +31,9 @@ func (p RetryPolicy) Wait(random *rand.Rand, failed int) time.Duration {
 	return time.Duration(random.Int64N(int64(min(maxWait, p.Most)) + 1))
 }
 
-// Call repeats a call until it is answered, and returns the last call's error: nil, or a refusal for which IsPermanent
-// is true. After every other failure it calls again with the number of failed calls; if that returns false, Call
-// returns the failure. When ctx ends during a wait, it returns the last failure.
+// Call repeats a call until it gets a response, and returns the last call's error: nil, or a refusal for which
+// IsPermanent is true. After every other failure it calls again with the number of failed calls; if that returns false,
+// Call returns the failure. When ctx ends during a wait, it returns the last failure.
 //
 // Repeat only calls that are harmless when they are handled twice: an error does not show whether a call that timed
 // out was handled.

@@ -38,7 +38,7 @@ func Notify(ctx context.Context, n *Node, to core.Address, class core.Class, met
 	return n.notify(ctx, to, class, method, payload{message: m})
 }
 
-// Handle is Node.Handle with messages. A request that cannot be decoded is answered Invalid, and counted as
+// Handle is Node.Handle with messages. A request that cannot be decoded gets the response Invalid, and is counted as
 // malformed. A nil response is sent as an empty message.
 func Handle[Req, Resp any, P message[Req], Q message[Resp]](n *Node, name string,
 	h func(ctx context.Context, from core.Address, req *Req) (*Resp, error)) {
@@ -56,7 +56,7 @@ func Handle[Req, Resp any, P message[Req], Q message[Resp]](n *Node, name string
 	}})
 }
 
-// HandleInline is Node.HandleInline with messages. A request that cannot be decoded is answered Invalid, and
+// HandleInline is Node.HandleInline with messages. A request that cannot be decoded gets the response Invalid, and is
 // counted as malformed.
 func HandleInline[Req any, P message[Req]](n *Node, name string,
 	h func(from core.Address, req *Req, r Responder)) {

@@ -28,7 +28,7 @@ type stream struct {
 	due       Due
 	refusals  uint64 // entries refused because it was closed
 	answered  bool
-	statement Counts // cumulative, of the worker's answer
+	statement Counts // cumulative, of the worker's response
 	changed   bool   // its slot changed since it was last taken
 }
 

@@ -40,7 +40,7 @@ func (p *PhaseTimes) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &p.Transfer)
 }
 
-// add counts a sample. Each answer has a transfer, however short.
+// add counts a sample. Each response has a transfer, however short.
 func (p *PhaseTimes) add(s *Sample) {
 	for _, phase := range [...]struct {
 		to   *Sketch

@@ -25,7 +25,7 @@ func (a *attempt) running() protocol.Running {
 	return how
 }
 
-// reportEnd reports to the manager how the attempt ended, until it is answered.
+// reportEnd reports to the manager how the attempt ended, until it gets a response.
 func (a *attempt) reportEnd() {
 	a.moveTo(stateReporting)
 	how := a.running()
@@ -63,7 +63,7 @@ func (a *attempt) reportCounts() {
 	})
 }
 
-// callUntilAnswered repeats a call to the manager until it is answered, by a result or a refusal, or the attempt is
+// callUntilAnswered repeats a call to the manager until it gets a response (a result or a refusal), or the attempt is
 // forgotten. After a reply the streams task runs done.
 func (a *attempt) callUntilAnswered(method string, request wire.Message, done func()) {
 	w := a.worker

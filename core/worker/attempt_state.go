@@ -18,7 +18,7 @@ const (
 )
 
 // moveTo is the only function that changes the state. A state that is behind the current one is ignored: a report may
-// be answered after it has become unnecessary.
+// get its response after it has become unnecessary.
 func (a *attempt) moveTo(next attemptState) { a.state = max(a.state, next) }
 
 // hasEnded reports whether the engine has ended and the last entry is cut.

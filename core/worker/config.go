@@ -20,7 +20,7 @@ type Config struct {
 	Engines  []Engine // the engines that it can run, each name once
 
 	Heartbeat   time.Duration // 10 ms to 1 min
-	Dead        time.Duration // load stops this time plus Grace after the last answered heartbeat: from 3 heartbeats
+	Dead        time.Duration // load stops this plus Grace after the last acknowledged heartbeat: from 3 heartbeats
 	Grace       time.Duration // 0 to 10 min
 	Drain       time.Duration // for replies in flight when an attempt is stopped: 0 to 1 min
 	Resend      time.Duration // time without progress before entries are sent again: 10 ms to 1 min
@@ -30,7 +30,7 @@ type Config struct {
 	Commands    int           // queue of commands for the worker's task: 16 to 65,536
 	CallTimeout time.Duration // for one reply of the manager: 10 ms to 1 min
 	RetryMost   time.Duration // maximum wait before a call is repeated: 1 ms to 1 min
-	MaxInFlight int           // unanswered requests of one attempt: 1 to 100,000
+	MaxInFlight int           // outstanding requests of one attempt: 1 to 100,000
 	// StopWithin bounds the shutdown: half of it for attempts to finish, the rest to hand them over. 0 to 10 min; 0
 	// stops at once.
 	StopWithin time.Duration

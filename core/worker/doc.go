@@ -5,7 +5,7 @@
 //	provided.go    the values that replies provided
 //	tombstones.go  remembers what has ended, and how
 //	report.go      cuts windows into entries, and sends these in batches
-//	attempt_end.go calls that are repeated until they are answered
+//	attempt_end.go calls that are repeated until they get a response
 //	heartbeat.go   registration and heartbeats; managers.go has the datacenter's managers, one of which leads
 //	leave.go       shutdown, on request or because another worker has its name
 //
@@ -14,14 +14,14 @@
 //	rpc             receives requests, and queues them for the streams task
 //	streams         owns the attempts and their outboxes; wakes when a window is over
 //	report          sends one report at a time, so that a slow connection delays no cut
-//	heartbeat       registers, and records when the last answered heartbeat was sent
+//	heartbeat       registers, and records when the last acknowledged heartbeat was sent
 //	leave           waits until shutdown is requested
 //	attempt/STREAM  the engine of one attempt; it uses a tally, a gate and a context
 //
 // A worker stops its load by itself when no manager has replied for dead + grace, because another worker may
-// have replaced it. It measures that time on its own monotonic clock, from the sending of the last answered heartbeat,
-// and checks it in the same step that releases a request. Load that was stopped this way never continues: its last
-// entry is not final, and once all entries are durable, or the stream is closed, another worker may run the
+// have replaced it. It measures that time on its own monotonic clock, from the sending of the last acknowledged
+// heartbeat, and checks it in the same step that releases a request. Load that was stopped this way never continues:
+// its last entry is not final, and once all entries are durable, or the stream is closed, another worker may run the
 // remainder. The worker keeps its measurements until the gate has them, the gate reports that it will never take
 // them, or their retention is over. A worker that restarts continues nothing.
 package worker

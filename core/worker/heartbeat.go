@@ -17,15 +17,15 @@ import (
 // connection is the heartbeat task's view of the worker's manager.
 type connection struct {
 	registered bool
-	broken     bool          // a heartbeat was not answered: reports may be lost, too
+	broken     bool          // a heartbeat got no response: reports may be lost, too
 	failed     int           // calls since the last reply
-	gateBoot   uint64        // of the gate for which the last manager that answered leads
+	gateBoot   uint64        // of the gate for which the last manager that responded leads
 	term       uint64        // in which it leads
 	interval   time.Duration // between heartbeats, as set by the manager
 	silence    time.Duration // as last logged
 }
 
-// heartbeatLoop registers at the manager and sends it heartbeats. Only an answered heartbeat renews the leases, and
+// heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases, and
 // it counts from when it was sent: the manager's own count starts no earlier.
 func (w *Worker) heartbeatLoop() {
 	c := connection{interval: w.config.Heartbeat}
@@ -130,7 +130,7 @@ func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 // whatever its manager's times are.
 const minHeartbeats = 3
 
-// renewLeases stops, in the same step in which the worker is answered again, the attempts whose leases expired
+// renewLeases stops, in the same step in which the worker gets a response again, the attempts whose leases expired
 // before: another worker may run them by now.
 func (w *Worker) renewLeases(sent core.Instant) {
 	if !w.leases.renew(w.env.Now(), sent) {

@@ -10,13 +10,13 @@ import (
 )
 
 // leases decide whether attempts may send. A manager that has received nothing from a worker for long enough has
-// another one run its attempts. So each attempt has a lease, which holds while heartbeats are answered and ends for
-// good when none was answered for the lease's silence. The manager sets the silence with each attempt, because it
+// another one run its attempts. So each attempt has a lease, which holds while heartbeats are acknowledged and ends for
+// good when none was acknowledged for the lease's silence. The manager sets the silence with each attempt, because it
 // waits for the same time.
 //
 // The heartbeat task renews leases, the streams task grants them, and engines check them from their own tasks.
 type leases struct {
-	answered atomic.Int64 // core.Instant at which the newest answered heartbeat was sent
+	answered atomic.Int64 // core.Instant at which the newest acknowledged heartbeat was sent
 
 	mu   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	held []*lease
@@ -30,7 +30,7 @@ type lease struct {
 // never is an instant so early that every silence since then is over.
 const never = core.Instant(-1 << 62)
 
-// silent returns the time since the newest answered heartbeat was sent.
+// silent returns the time since the newest acknowledged heartbeat was sent.
 func (l *leases) silent(now core.Instant) time.Duration {
 	return now.Sub(core.Instant(l.answered.Load()))
 }
@@ -60,7 +60,7 @@ func (l *leases) holds(x *lease, now core.Instant) bool {
 	return l.silent(now) < x.silence && !x.ended.Load()
 }
 
-// renew records an answered heartbeat. It reports whether the reply came too late for some leases, which it has
+// renew records an acknowledged heartbeat. It reports whether the reply came too late for some leases, which it has
 // then ended.
 func (l *leases) renew(now, sent core.Instant) (late bool) {
 	l.mu.Lock()

@@ -33,7 +33,7 @@ func (m *managers) describe() core.Address {
 // heard of that yet.
 var errOutdated = errors.New("another manager leads by now")
 
-// isOutdated reports whether the reply is of a manager that led before the last one that answered.
+// isOutdated reports whether the reply is of a manager that led before the last one that responded.
 func (c *connection) isOutdated(reply *protocol.ManagerReply) bool {
 	return reply.GateBoot == c.gateBoot && reply.Term < c.term
 }

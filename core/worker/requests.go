@@ -66,7 +66,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 }
 
 // leaseFor grants the lease of an attempt, unless the manager may have given the worker up since its request: the
-// worker was not answered for the silence, or the request was in transit for that long, counted from the newest
+// worker got no response for the silence, or the request was in transit for that long, counted from the newest
 // heartbeat that the manager had received when it sent the request.
 func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	now, silence := w.env.Now(), run.Silence

@@ -13,8 +13,8 @@ import (
 // that receives a noted fact in the step in which the system carries out the operation. Only the first call
 // counts.
 //
-// An operation without an answer then happened between its call and this moment. Otherwise it could have
-// happened at any time until the end of the history, or never. For an operation with an answer, the effect is
+// An operation without a response then happened between its call and this moment. Otherwise it could have
+// happened at any time until the end of the history, or never. For an operation with a response, the effect is
 // only a hint that speeds up the check: its call and return say what the client may expect, and they alone are
 // judged.
 //
@@ -30,7 +30,7 @@ func (op *Operation) TookEffect() {
 	}
 }
 
-// Resolve declares that the history is complete: an operation that has neither an answer nor an effect did not
+// Resolve declares that the history is complete: an operation that has neither a response nor an effect did not
 // happen, and never will. Call it after the World has run, and only if TookEffect was called for everything
 // that changes the system; operations that only read do not need it. A missing effect may make a legal history
 // illegal, but never the reverse.
@@ -45,8 +45,8 @@ func (h *History) Resolve() {
 }
 
 // checked returns the history in the form that porcupine expects, with effects as Metadata. An operation
-// without an answer ends with its effect, or after everything else, and has the output NoAnswer. contradicted
-// is an operation that took effect although its client got the answer that it did not happen.
+// without a response ends with its effect, or after everything else, and has the output NoAnswer. contradicted
+// is an operation that took effect although its client got the response that it did not happen.
 func (h *History) checked() (operations []porcupine.Operation, contradicted *trace.Operation) {
 	for _, op := range h.Operations() {
 		effect := op.Effect != (trace.Stamp{})
@@ -73,7 +73,7 @@ func (h *History) checked() (operations []porcupine.Operation, contradicted *tra
 }
 
 // NoAnswer is the output of an operation that never returned. A model's Step must accept it: the operation may
-// have happened, and nobody saw its answer.
+// have happened, and nobody saw its response.
 type NoAnswer struct{}
 
 // Effects returns an invariant for [Run.Hold] that never fails. It calls TookEffect for an operation in the

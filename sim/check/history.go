@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// History records the calls and answers of a system's clients in one total order: every call, return and
+// History records the calls and responses of a system's clients in one total order: every call, return and
 // observed effect gets the next position. Virtual time would not do: two events at the same instant would count
 // as concurrent, and a violation between them would be missed. Any goroutine may add to a History.
 type History struct {
@@ -17,7 +17,7 @@ type History struct {
 	calls []*Operation
 }
 
-// Operation is one call by one client, with its answer once there is one.
+// Operation is one call by one client, with its response once there is one.
 type Operation struct {
 	trace.Operation
 	history *History
@@ -45,7 +45,7 @@ func (h *History) Call(client int, input any) *Operation {
 	return op
 }
 
-// Return ends an operation with its answer. Only the first ending counts.
+// Return ends an operation with its response. Only the first ending counts.
 func (op *Operation) Return(output any) { op.finish(trace.Returned, output) }
 
 // Refuse ends an operation that certainly did not happen (a definite error). It is left out of the check. If it

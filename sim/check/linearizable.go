@@ -15,7 +15,7 @@ type Judgement = explore.Judgement
 
 // The judgements. Unknown is never reported as one of the others.
 const (
-	Ok      = explore.Linearizable    // some order of the operations explains every answer
+	Ok      = explore.Linearizable    // some order of the operations explains every response
 	Illegal = explore.NotLinearizable // no order does
 	Unknown = explore.Undecided       // the check ran out of time
 )

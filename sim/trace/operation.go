@@ -28,9 +28,9 @@ type Ending uint8
 // The endings.
 const (
 	Open     Ending = iota // it has not ended: it may have happened at any moment since the call, or never
-	Returned               // with an answer
+	Returned               // with a response
 	Refused                // it certainly did not happen, and its client was notified
-	Void                   // it was never answered, and is known not to have happened
+	Void                   // it got no response, and is known not to have happened
 )
 
 func (e Ending) String() string { return [...]string{"open", "returned", "refused", "void"}[e] }

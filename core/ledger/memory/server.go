@@ -33,7 +33,7 @@ const (
 	methodRelease = "ledger/release"
 )
 
-// pageSize is about how many bytes of records one answer has.
+// pageSize is about how many bytes of records one response has.
 const pageSize = 1 << 20
 
 // Run serves until the node stops. A restart gives the holder of the lease its whole length again, as etcd does when
@@ -122,7 +122,7 @@ type remote struct {
 	commits uint64
 }
 
-// callTimeout is how long a gate waits for an answer of the server.
+// callTimeout is how long a gate waits for a response from the server.
 const callTimeout = time.Second
 
 // Dial returns the ledger of a server. It listens on an address of the caller's node for the responses.

@@ -143,7 +143,7 @@ func (c *Client) do(call *Call, got *Answer) {
 	got.Explain()
 }
 
-// exchange sends the request and follows its redirects. It reports whether the last request was answered, and records
+// exchange sends the request and follows its redirects. It reports whether the last request got a response, and records
 // why not.
 func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 	deadline := time.Now().Add(call.Request.target.Timeout)

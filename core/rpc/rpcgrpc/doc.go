@@ -13,7 +13,7 @@
 //
 // What is different from grpc-go:
 //
-//   - There are no streams: their methods answer Unimplemented.
+//   - There are no streams: their methods respond with Unimplemented.
 //   - There are no interceptors, call options, response headers or trailers.
 //   - Give calls a context of rpc.WithTimeout, since that of package context uses the machine's clock.
 //   - A service must use the Env for time, locks and randomness, like all code in a World.

@@ -130,7 +130,7 @@ func (c Conn) NewStream(
 	return nil, errStreams
 }
 
-// codeOf is the code that grpc-go would give a call that had no answer of its service.
+// codeOf is the code that grpc-go would give a call that had no response from its service.
 func codeOf(err error) codes.Code {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, rpc.Deadline):

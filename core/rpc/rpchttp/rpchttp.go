@@ -15,10 +15,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// method is the name under which a node answers HTTP requests.
+// method is the name under which a node responds to HTTP requests.
 const method = "http.request"
 
-// Serve lets a handler answer the HTTP requests that reach a node. It must be called before the node serves. The
+// Serve lets a handler respond to the HTTP requests that reach a node. It must be called before the node serves. The
 // request's RemoteAddr is the client's node name.
 func Serve(node *rpc.Node, handler http.Handler) {
 	node.Handle(method, func(ctx context.Context, from core.Address, body []byte) ([]byte, error) {
@@ -30,7 +30,7 @@ func Serve(node *rpc.Node, handler http.Handler) {
 		recorder := httptest.NewRecorder()
 		handler.ServeHTTP(recorder, request.WithContext(ctx))
 		response := recorder.Result()
-		response.Request = request // a HEAD request is answered without a body
+		response.Request = request // a HEAD request gets a response without a body
 		if response.ContentLength < 0 {
 			response.ContentLength = int64(recorder.Body.Len())
 		}

@@ -10,7 +10,7 @@
 //	r.Linearizable("store", model.KeyValue[string](), history, time.Minute)
 //
 // Each constructor documents the inputs of its model and the outputs with which they return. To a model, an
-// operation whose answer was lost (check.NoAnswer) has happened, and nobody saw its answer. Whether it happened
+// operation whose response was lost (check.NoAnswer) has happened, and nobody saw its response. Whether it happened
 // at all is decided by the checker, which may place it after everything else, where it has no visible effect.
 //
 // An input or output that does not have the documented type makes the history illegal.

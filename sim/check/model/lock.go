@@ -73,10 +73,10 @@ func (l lockState) acquire(owner string, output any) (lockState, bool) {
 // Acquire requests the lock.
 type Acquire struct{ Owner string }
 
-// Granted is the answer if the lock was acquired. Tokens are positive.
+// Granted is the response if the lock was acquired. Tokens are positive.
 type Granted struct{ Token uint64 }
 
-// Held is the answer if somebody has the lock.
+// Held is the response if somebody has the lock.
 type Held struct{}
 
 // Release releases the lock.

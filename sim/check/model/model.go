@@ -24,7 +24,7 @@ func object[S comparable](initial S, step func(state S, input, output any) (S, b
 // matches reports whether an output is right, or was lost.
 func matches[T comparable](output any, right T) bool { return lost(output) || output == any(right) }
 
-// noOutput reports whether the operation returned no output, or its answer was lost.
+// noOutput reports whether the operation returned no output, or its response was lost.
 func noOutput(output any) bool { return output == nil || lost(output) }
 
 func lost(output any) bool {
