@@ -1,7 +1,3 @@
-// Package handover encodes in protocol.CloseStream.Reason that a worker has handed its attempt over.
-//
-// The request has no field for that: Stopped is also set for attempts that never ran. So the start of the reason is a
-// frozen part of the wire protocol.
 package handover
 
 import "strings"
