@@ -44,6 +44,10 @@ func (c *attemptLiveness) observe(o check.Observation) {
 		a.ended = a.ended || f.Final
 	case fact.StreamClosed:
 		c.attempts.get(f.Stream).ended = true
+	case fact.Forgotten:
+		if c.measured() && c.writable() > 0 {
+			c.abandon(f.Job, o.Node)
+		}
 	case fact.Leaving:
 		c.leaving = c.leaving || o.Node == topo.Gate
 	case fact.State:
@@ -57,6 +61,16 @@ func (c *attemptLiveness) observe(o check.Observation) {
 func (c *attemptLiveness) end(job string) {
 	for _, a := range c.open {
 		a.ended = a.ended || a.stream.Job == job
+	}
+}
+
+// abandon records that a node has forgotten a job during an outage of the ledger that outlasted its retention. If it is
+// a manager, nobody is left to close its attempts: the job ends when its time is up, which liveness still requires.
+func (c *attemptLiveness) abandon(job, node string) {
+	for _, a := range c.open {
+		if a.stream.Job == job && slices.Contains(c.audit.Shape.ManagersOf(a.stream.Datacenter), node) {
+			a.ended = true
+		}
 	}
 }
 

@@ -75,6 +75,9 @@ func (c *noResidue) Observe(o check.Observation) error {
 	case fact.Assigned:
 		c.expectEnd(o, f.Stream.Job)
 	case fact.Adopted:
+		if k := c.kept.find(keptKey{life{o.Node, o.Incarnation}, f.Job}); k != nil {
+			k.forgotten = false // a job that the manager had forgotten is kept anew
+		}
 		if !f.Ended {
 			c.expectEnd(o, f.Job)
 		}
