@@ -37,8 +37,8 @@ func TestReadmeShowsWhatItsFirstCommandPrints(t *testing.T) {
 	varying := regexp.MustCompile(`\bj\w{7}\b|\d+| +`)
 	output := varying.ReplaceAllString(string(printed), "")
 	for line := range strings.Lines(blocks[3]) {
-		if line = varying.ReplaceAllString(line, ""); line != "...\n" {
-			require.Contains(t, output, line)
+		if text := varying.ReplaceAllString(line, ""); text != "...\n" {
+			require.Contains(t, output, text)
 		}
 	}
 }

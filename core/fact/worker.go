@@ -121,6 +121,8 @@ type EntriesDropped struct {
 	Stream stats.Stream
 	Count  uint64
 	Why    string
+	// Expired is true if their retention is over; otherwise the gate does not know their job.
+	Expired bool
 }
 
 // AppendText implements core.Event.

@@ -181,7 +181,7 @@ func (w *Worker) expire(now core.Instant) {
 		}
 		old := now.Sub(a.endedAt) > w.config.Retention
 		if old && !a.outbox.Done() {
-			a.drop("retention is over")
+			a.drop("retention is over", true)
 		}
 		if !old && !a.isComplete() {
 			return false
@@ -194,11 +194,13 @@ func (w *Worker) expire(now core.Instant) {
 }
 
 // drop discards entries that are not durable, and logs it.
-func (a *attempt) drop(why string) {
+func (a *attempt) drop(why string, expired bool) {
 	entries, _ := a.outbox.Fill()
 	if entries > 0 {
 		a.worker.counters.entriesDropped.Add(uint64(entries))
-		a.worker.env.Note(fact.EntriesDropped{Stream: a.run.Stream, Count: uint64(entries), Why: why})
+		a.worker.env.Note(fact.EntriesDropped{
+			Stream: a.run.Stream, Count: uint64(entries), Why: why, Expired: expired,
+		})
 		a.worker.env.Log().Warn("entries dropped", "stream", a.run.Stream.String(), "entries", entries,
 			"why", why)
 	}

@@ -167,7 +167,7 @@ func (w *Worker) applyMark(m *protocol.Mark) {
 	case m.Ended:
 		a.stream = streamComplete
 		if !a.outbox.Done() {
-			a.drop("the gate does not know it")
+			a.drop("the gate does not know it", false)
 		}
 		a.stop("the gate does not know it", nil)
 	}

@@ -7,6 +7,8 @@
 //
 // Both sides are compiled from the same files: package overlay adds those of [Source] to the standard library. They
 // must therefore import nothing and allocate nothing. No layout is stored, so any of them may change.
+//
+//simvet:outside it is memory that real processes share
 package shm
 
 import "embed"

@@ -139,7 +139,7 @@ func (r *record) crashedAgain(n *node) {
 // split records a partition that a test has asked for.
 func (r *record) split(p *partition) {
 	if r != nil {
-		r.add(r.c.now, world, trace.Fault, 0, "partition: "+p.String())
+		r.add(r.c.now, world, trace.Fault, 0, eventtext.Fault(eventtext.Partition, p.String()))
 	}
 }
 

@@ -167,15 +167,12 @@ func (c *conservation) answer(f fact.RefusedCounted) error {
 func (c *conservation) drop(f fact.EntriesDropped) error {
 	s, j := c.of(f.Stream), c.job(f.Stream.Job)
 	c.audit.Run.Reached("a worker dropped entries")
-	if f.Why == droppedOld && s.ended != nil || s.broken || j.forgotten {
+	if f.Expired && s.ended != nil || s.broken || j.forgotten {
 		return nil
 	}
 	return fmt.Errorf("%d entries of %v were dropped while the gate still wanted them: %s", f.Count,
 		f.Stream, f.Why)
 }
-
-// droppedOld is the reason of a worker that dropped entries at the end of their retention.
-const droppedOld = "retention is over"
 
 // forget records what a node forgets: a worker one attempt, a gate a job.
 func (c *conservation) forget(node, what string) {

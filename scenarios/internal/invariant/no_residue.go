@@ -73,11 +73,10 @@ func (c *noResidue) Observe(o check.Observation) error {
 	case fact.Extended:
 		c.extend(f)
 	case fact.Assigned:
+		c.keepAgain(o, f.Stream.Job)
 		c.expectEnd(o, f.Stream.Job)
 	case fact.Adopted:
-		if k := c.kept.find(keptKey{life{o.Node, o.Incarnation}, f.Job}); k != nil {
-			k.forgotten = false // a job that the manager had forgotten is kept anew
-		}
+		c.keepAgain(o, f.Job)
 		if !f.Ended {
 			c.expectEnd(o, f.Job)
 		}
@@ -101,6 +100,13 @@ func (c *noResidue) Observe(o check.Observation) error {
 		c.expectRemoval(o, sessionOf(f), removalTime).forgotten = true
 	}
 	return nil
+}
+
+// keepAgain records that a manager has a job, which it may have had and forgotten before.
+func (c *noResidue) keepAgain(o check.Observation, job string) {
+	if k := c.kept.find(keptKey{life{o.Node, o.Incarnation}, job}); k != nil {
+		k.forgotten = false
+	}
 }
 
 // extend lets nodes keep a job, and its attempts, for as much longer as its deadline is extended.
