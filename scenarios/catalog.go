@@ -30,6 +30,7 @@ func All() []*Scenario {
 		controlPlaneAway(),
 		gateLoss(),
 		gateRestarts(),
+		interruptions(),
 		ledgerOutages(),
 		severalGates(),
 		shutdown(),

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -13,7 +14,7 @@ import (
 
 // fewCores returns the scenarios of load that runs although all cores are in use.
 func fewCores() []*Scenario {
-	return []*Scenario{inParallel(), takenOverWithoutCores()}
+	return []*Scenario{inParallel(), sharedCore(), takenOverWithoutCores()}
 }
 
 func inParallel() *Scenario {
@@ -52,6 +53,26 @@ func (s *Stage) parallel(name string) protocol.JobSpec {
 		spec.Workflows = append(spec.Workflows, w)
 	}
 	return spec
+}
+
+func sharedCore() *Scenario {
+	return &Scenario{
+		ID: "shared-core", Family: "capacity and core allocation",
+		Line:       "two workflows share the only core, and one ends first: the next job waits for the other",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.NoDoubleBooking, invariant.Capacity},
+		Sometimes:  []string{"a start waited for room", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				first, next := s.job("first", 5, time.Second), s.job("next", 5, time.Second)
+				long := first.Workflows[0]
+				long.Name, long.Plan.Duration = "long", 3*time.Second
+				first.Workflows = slices.Insert(first.Workflows, check.Draw(s.Run, "place of the long one", 1, 0), long)
+				first.Deadline = time.Minute
+				s.runTogether(env, c, []protocol.JobSpec{first, next})
+			})
+		},
+	}
 }
 
 func takenOverWithoutCores() *Scenario {

@@ -49,7 +49,11 @@ func (c *noDoubleBooking) Observe(o check.Observation) error {
 		}
 	case fact.LoadAccepted:
 		runs := c.workers.get(by)
-		*runs = append(*runs, booking{f.Stream, f.Cores})
+		cores := f.Cores
+		if f.Stream.Attempt == 1 {
+			cores = max(cores, 1) // it shares a core of its job; only a successor may run without any
+		}
+		*runs = append(*runs, booking{f.Stream, cores})
 		return c.check(o.Node, *runs, f.Of)
 	case fact.LoadEnded:
 		runs := c.workers.get(by)

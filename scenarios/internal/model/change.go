@@ -55,7 +55,7 @@ func (m *Model) checkChanges(j *job) error {
 		twice := slices.ContainsFunc(end.Changes[:i], func(other protocol.WorkflowChange) bool {
 			return other.Key == made.Key && other.Workflow == made.Workflow
 		})
-		if twice || !requested {
+		if twice || !requested || len(protocol.ChangesOf(end.Changes, made.Workflow)) > len(j.changes) {
 			return fmt.Errorf("%+v was made twice, or without a request", made)
 		}
 	}
