@@ -9,7 +9,7 @@ import (
 // JOB=$(windtunnel run --detach) must get nothing else, whatever the command has to say.
 func TestDetachPrintsOnlyTheIDOfTheJob(t *testing.T) {
 	t.Parallel()
-	gate := start(t, "gate", "--listen", "127.0.0.1:0") // without workers: nothing is sent
+	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--stop-within", "1s") // without workers: nothing is sent
 	job := jobFile(t, "name: a\ntarget: http://127.0.0.1:1\ndatacenters: [dc]\n"+
 		"workflows: [{name: a, rate: 1/s, duration: 1s}]\n")
 	code, output, problems := windtunnel(t, "run", job, "--gate", gate.address, "--detach", "--web", "0")

@@ -12,7 +12,7 @@ import (
 // are no choices.
 func madeUpFailure(t *testing.T, choices explore.Choices) string {
 	t.Helper()
-	file := explore.NewFile("everything", "random", 1, explore.Outcome{
+	file := explore.NewFile("broken-connections", "random", 1, explore.Outcome{
 		Failure: &explore.Failure{Key: "once", Invariant: true, Message: "made up"},
 	}, choices)
 	path, err := file.Write(t.TempDir())

@@ -151,6 +151,11 @@ func (s *source) function(f *ast.FuncDecl, path string) *function {
 		}
 		return true
 	})
+	for _, parameter := range f.Type.Params.List {
+		for _, name := range parameter.Names {
+			delete(read.uses, name.Name) // it shadows the package's name
+		}
+	}
 	return read
 }
 

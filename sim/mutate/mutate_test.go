@@ -3,6 +3,7 @@ package mutate
 import (
 	"context"
 	"errors"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +15,18 @@ import (
 
 const toy = "testdata/toy"
 
+var programs = flag.Bool("programs", false, "run the tests that compile programs")
+
+// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
+func skipUnlessPrograms(t *testing.T) {
+	t.Helper()
+	if !*programs {
+		t.Skip("compiles programs; .ci/run programs runs it")
+	}
+}
+
 func TestEachMutantGetsItsVerdict(t *testing.T) {
+	skipUnlessPrograms(t)
 	mutants, err := Load("testdata/mutants")
 	require.NoError(t, err)
 	require.NotEmpty(t, mutants)

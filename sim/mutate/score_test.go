@@ -94,6 +94,7 @@ func TestAPageThatIsNoneIsRefused(t *testing.T) {
 }
 
 func TestEachStrategyHasItsScoreAndTheFirstOneJudges(t *testing.T) {
+	skipUnlessPrograms(t)
 	mutants := mutantsNamed(t, "caught")
 	config := Config{
 		Root: toy, Package: "./bank", Bases: 6, Schedules: 200, Strategies: []string{"random", "pct"},
@@ -128,6 +129,7 @@ func mutantsNamed(t *testing.T, ids ...string) []Mutant {
 }
 
 func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
+	skipUnlessPrograms(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	config := Config{
 		Root: toy, Package: "./bank", Bases: 2, Schedules: 200, Strategies: []string{"random"}, Resume: kept,
@@ -173,6 +175,7 @@ func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
 }
 
 func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
+	skipUnlessPrograms(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	enough := errors.New("enough")
@@ -188,6 +191,7 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 }
 
 func TestFewBaseSeedsCastDoubtAndManyDecide(t *testing.T) {
+	skipUnlessPrograms(t)
 	config := Config{Root: toy, Package: "./bank", Bases: 8, Schedules: 200}
 	mutants := mutantsNamed(t, "caught", "survives", "tested")
 	full, err := Run(t.Context(), config, mutants)

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os/exec"
 	"strconv"
@@ -19,9 +20,20 @@ import (
 // cluster is an etcd cluster of three members on this machine.
 type cluster struct{ *etcdcluster.Cluster }
 
+var realEtcd = flag.Bool("etcd", false, "run the tests that start etcd")
+
+// skipUnlessEtcd skips a test that starts etcd, unless the flag asks for it.
+func skipUnlessEtcd(t *testing.T) {
+	t.Helper()
+	if !*realEtcd {
+		t.Skip("starts etcd; .ci/run etcd runs it")
+	}
+}
+
 // start starts a cluster, which ends with the test. Without etcd the test is left out.
 func start(t *testing.T) cluster {
 	t.Helper()
+	skipUnlessEtcd(t)
 	c, err := etcdcluster.Start(t.Context(), 3)
 	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("there is no etcd in PATH: install etcd-server to test the ledger of several gates")

@@ -13,6 +13,7 @@ import (
 
 // A gate must start while etcd is down, with a password as without.
 func TestALedgerWithAPasswordWaitsForItsCluster(t *testing.T) {
+	skipUnlessEtcd(t)
 	t.Parallel()
 	started, err := etcdcluster.Start(t.Context(), 1)
 	if errors.Is(err, exec.ErrNotFound) {

@@ -2,6 +2,7 @@ package typetest
 
 import (
 	"encoding/json"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +21,16 @@ import (
 )
 
 type Pool struct{}
+
+var programs = flag.Bool("programs", false, "run the tests that compile programs")
+
+// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
+func skipUnlessPrograms(t *testing.T) {
+	t.Helper()
+	if !*programs {
+		t.Skip("compiles programs; .ci/run programs runs it")
+	}
+}
 
 func New(size int, idle time.Duration, log io.Writer) (*Pool, error) { return nil, nil }
 
@@ -98,6 +109,7 @@ func TestPoolOperations(t *testing.T) {
 
 // Tests of all kinds of types compile, and pass or fail for a reason that a reader understands.
 func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
+	skipUnlessPrograms(t)
 	root, err := filepath.Abs("testdata")
 	require.NoError(t, err)
 	replace := map[string]string{}

@@ -115,7 +115,7 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 	}
 	ten := engine("w1", aStream, 0, 10, time.Millisecond)
 	closed := by("g1", 0, fact.StreamClosed{Stream: aStream, At: 1})
-	dropped := fact.EntriesDropped{Stream: aStream, Count: 1, Expired: true}
+	dropped := fact.EntriesDropped{Stream: aStream, Count: 1, Why: "old", Expired: true}
 	historyTests{
 		{"all is applied", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), by("w1", 0, over(10)),
 			by("g1", 0, last(entry(2, 7, 4, 6)), taken(7, 1, 10), result(10, 0, 0, 0))}, ""},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
+
+var programs = flag.Bool("programs", false, "run the tests that compile programs")
+
+// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
+func skipUnlessPrograms(t *testing.T) {
+	t.Helper()
+	if !*programs {
+		t.Skip("compiles programs; .ci/run programs runs it")
+	}
+}
 
 func mutants(t *testing.T, args ...string) (code int, out, problems string) {
 	t.Helper()
@@ -18,6 +29,7 @@ func mutants(t *testing.T, args ...string) (code int, out, problems string) {
 }
 
 func TestTheExitCodeSaysWhetherAllWereCaught(t *testing.T) {
+	skipUnlessPrograms(t)
 	code, out, _ := mutants(t, "-dir=../mutants", "tested")
 	require.Equal(t, 0, code)
 	require.Contains(t, out, "\n1 of 1 caught, 0 blunt\n")
