@@ -46,9 +46,9 @@ func TestDoctorFindsNothingIfASeedHasOneTrace(t *testing.T) {
 	require.Zero(t, code, "%s%s", out, problems)
 	require.Equal(t, "seed 7: the same trace in 10 runs here and 30 in three other processes\n", out)
 
-	code, _, problems = windtunnel(t, "doctor", "nothing")
+	code, _, problems = windtunnel(t, "doctor", "zzzz")
 	require.Equal(t, 2, code)
-	require.Regexp(t, `no scenario "nothing"; .windtunnel scenarios. lists all \d+\n$`, problems)
+	require.Regexp(t, `no scenario "zzzz"; .windtunnel scenarios. lists all \d+\n$`, problems)
 	code, _, problems = windtunnel(t, "sim", "everythin")
 	require.Equal(t, 2, code)
 	require.Contains(t, problems, `no scenario "everythin"; similar names are everything; `)
