@@ -54,9 +54,9 @@ mutants: ## reintroduce every mutant; which are caught, after how many schedules
 mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
 	.ci/run mutants
 
-score: ## regenerate testdata/mutants/SCORE.md, an hour or two; resumed from out/score.jsonl, remove it to measure afresh
+score: ## regenerate testdata/mutants/SCORE.md, a quarter of an hour; resumed from out/score.jsonl, remove it to measure afresh
 	mkdir -p out
-	go run ./sim/mutate/mutants $(SIDE_BY_SIDE) -resume out/score.jsonl -score testdata/mutants/SCORE.md
+	go run ./sim/mutate/mutants -bases 10 -strategies random -timeout 20m -resume out/score.jsonl -score testdata/mutants/SCORE.md
 
 mutants-refresh: ## propose edits for mutants that no longer apply
 	go run ./sim/mutate/mutants -refresh

@@ -178,9 +178,10 @@ func (q *queue) forgetOldest() {
 			continue
 		}
 		gaps++
-		if gaps == 1 {
+		switch gaps {
+		case 1:
 			first = i
-		} else if gaps == 2 {
+		case 2:
 			second = i
 		}
 	}

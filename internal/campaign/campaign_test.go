@@ -261,8 +261,6 @@ func TestTableHasTheResultsOfGuidance(t *testing.T) {
 	require.Contains(t, b.String(), "s: guided: "+guidance.Describe()+"\n")
 }
 
-var claim = regexp.MustCompile(`^  (\S+) in (\S+): (\d+) runs; the median of \d+ known bugs takes (\d+)$`)
-
 func TestReportThatCannotBeWrittenIsAnError(t *testing.T) {
 	require.Error(t, mixed().Report().JUnit(broken{}))
 	require.Error(t, mixed().Report().Markdown(broken{}))

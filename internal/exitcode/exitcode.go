@@ -12,7 +12,7 @@ import (
 
 // Exit codes of all commands.
 const (
-	OK       = 0
+	OK         = 0
 	Failed     = 1
 	Usage      = 2
 	NotStarted = 3

@@ -1,6 +1,7 @@
 package doctor_test
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -14,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/simvet"
 )
+
+var long = flag.Bool("long", false, "run the tests that take many seconds")
 
 // diagnose examines a body in this process and in others, which run the same test and serve the request here.
 func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
@@ -50,6 +53,9 @@ func planted(t *testing.T, name string) string {
 }
 
 func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
+	if !*long {
+		t.Skip("loads packages for each cause; .ci/run long runs it")
+	}
 	for _, plant := range []struct {
 		name     string
 		body     func(*check.Run)

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/program"
 )
+
+var long = flag.Bool("long", false, "run the tests that take many seconds")
 
 // TestMain functions that look for goroutines after a success would need many seconds for those of all runs.
 func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
@@ -252,6 +255,9 @@ func (p *pooled) Close() {
 
 // Goroutines from before the test have no virtual time.
 func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
+	if !*long {
+		t.Skip("waits for a race in real time; .ci/run long runs it")
+	}
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
 	require.Equal(t, program.Panics, found.Kind)

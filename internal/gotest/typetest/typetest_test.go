@@ -12,16 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const pool = `package pool
-
-import (
-	"context"
-	"io"
-	"time"
-)
-
-type Pool struct{}
-
 var programs = flag.Bool("programs", false, "run the tests that compile programs")
 
 // skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
@@ -31,6 +21,16 @@ func skipUnlessPrograms(t *testing.T) {
 		t.Skip("compiles programs; .ci/run programs runs it")
 	}
 }
+
+const pool = `package pool
+
+import (
+	"context"
+	"io"
+	"time"
+)
+
+type Pool struct{}
 
 func New(size int, idle time.Duration, log io.Writer) (*Pool, error) { return nil, nil }
 

@@ -112,9 +112,10 @@ func (d describer) parameter(name, in string) object {
 	if in == "cookie" {
 		return p
 	}
-	if shape == "list" {
+	switch shape {
+	case "list":
 		p["schema"] = d.list(object{"type": "integer"})
-	} else if shape == "object" {
+	case "object":
 		p["schema"] = object{"type": "object", "required": []string{"x"}, "properties": object{
 			"x": object{"type": "integer"}, "y": object{"type": "string"},
 		}}

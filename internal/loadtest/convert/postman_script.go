@@ -181,7 +181,7 @@ func (s *script) convert(statement string) bool {
 	if found == nil || len(s.provides) >= load.MaxProvides {
 		return false
 	}
-	place := ""
+	var place string
 	if header := ofHeader.FindStringSubmatch(found[2]); header != nil {
 		place = "header: " + quote(unquoted(header[1]))
 	} else if pointer, known := s.pointer(found[2]); known && pointer != "" {

@@ -42,7 +42,7 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 func (m *Model) checkAccess(j *job) (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := m.mayUse(c, j, needed); !c.moved && !j.submitted.moved && (succeeded && !may || refused && may) {
-			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %v",
+			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %w",
 				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began, c.err)
 		}
 	}
@@ -89,7 +89,7 @@ func (m *Model) checkSubmission(s *submission) error {
 		len(earlier) == 0 && errors.Is(s.err, rpc.Conflict):
 		return fmt.Errorf("nothing speaks against it, and it is refused: %w", s.err)
 	case want != nil && (s.err == nil || m.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
-		return fmt.Errorf("its error is %v, must be %w", s.err, want)
+		return fmt.Errorf("its error is %s, must be %w", fmt.Sprint(s.err), want)
 	case s.err == nil && s.response.Known:
 		if len(earlier) == 0 && m.isCalm() {
 			return errors.New("its key is new, and is said to be known")

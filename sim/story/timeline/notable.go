@@ -141,7 +141,7 @@ func markRace(r race.Race, rows []row, marks []mark) (anchor int) {
 	anchor = none
 	var chosen []int
 	for i, e := range rows {
-		inRace := false
+		var inRace bool
 		if e.Kind == kindChoice {
 			inRace = slices.ContainsFunc(r.Choices, func(c trace.Choice) bool { return slices.Contains(e.choices, c) })
 		} else {

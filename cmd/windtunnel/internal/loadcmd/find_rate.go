@@ -184,7 +184,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		s.console.sayf("confirming %s for %v\n", results.PerSecond(rate), next.Length)
 	}
 	console := s.console.muted() // a line for the whole step says enough
-	console.step = " at "+results.PerSecond(rate)
+	console.step = " at " + results.PerSecond(rate)
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
 	began, used := time.Now(), processorTime()
