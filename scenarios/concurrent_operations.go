@@ -46,7 +46,7 @@ func sameJobsAtOnce() *Scenario {
 func clientsGiveUp() *Scenario {
 	return &Scenario{
 		ID: "clients-give-up", Family: "idempotent submission and retry storms",
-		Line: "clients submit and cancel the same few jobs and give up before the answer: " +
+		Line: "clients submit and cancel the same few jobs and give up before the response: " +
 			"each call took effect or did not, and later answers agree on which",
 		Shape: Shape{Datacenters: 1, Workers: 2, Clients: 3, Cores: 4, Client: func(c *client.Config) {
 			c.CallTimeout, c.SubmitTries = 10*time.Millisecond, 1

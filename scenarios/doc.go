@@ -17,7 +17,7 @@
 // Invariants compare what the roles note (package core/fact) with the truth; none queries a node about itself.
 // Durations, and the order within one step, are checked in a World only.
 //
-// A scenario makes its race possible, not certain: with a known bug put back (package sim/mutate), some schedules
+// A scenario makes its race possible, not certain: with a mutant (package sim/mutate), some schedules
 // fail and others do not. Therefore sizes, times and faults are drawn (check.Draw), and the default value of
 // every draw is the harmless one.
 //

@@ -114,7 +114,7 @@ func gateRestartsAtTheEnds() *Scenario {
 	return &Scenario{
 		ID: "gate-restarts-at-the-ends", Family: restartFamily, InWorld: true,
 		Line: "a gate crashes around the acceptance and around the end of short jobs: " +
-			"a submission that was answered is kept, and every client learns the one result",
+			"a submission that was acknowledged is kept, and every client learns the one result",
 		Shape: Shape{
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 4, Gate: longMemory,
 			Disk: &memory.Faults{Latency: 200 * time.Millisecond},

@@ -146,7 +146,7 @@ func gatesWithoutLedgerUnderCancel() *Scenario {
 	shape.Manager = fourSecondsWithoutGate
 	return &Scenario{
 		ID: "gates-without-ledger-under-cancel", Family: severalGatesFamily, InWorld: true,
-		Line: "a job is cancelled while the gates' ledger does not answer, and a manager registers only then: " +
+		Line: "a job is cancelled while the gates' ledger does not respond, and a manager registers only then: " +
 			"the load stops, and its cores are free",
 		Shape: shape,
 		Invariants: []string{
@@ -168,7 +168,7 @@ func gatesForgetCancel() *Scenario {
 	shape.Manager = func(_ *Stage, _ int, c *manager.Config) { c.Retention = 30 * time.Second }
 	return &Scenario{
 		ID: "gates-forget-a-cancel", Family: severalGatesFamily, InWorld: true,
-		Line: "a job is cancelled while the gates' ledger does not answer, and nobody repeats the request: " +
+		Line: "a job is cancelled while the gates' ledger does not respond, and nobody repeats the request: " +
 			"the next gate ends the job as CANCELLED, if its load was stopped",
 		Shape: shape,
 		Invariants: []string{

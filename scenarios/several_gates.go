@@ -102,7 +102,7 @@ func (s *Stage) awaitTakeover(env core.Env) {
 func gatesPause() *Scenario {
 	return &Scenario{
 		ID: "gates-pause", Family: severalGatesFamily, InWorld: true,
-		Line: "gates pause for longer than their lease, and continue without knowing it, while steady clocks drift: " +
+		Line: "gates pause for longer than their lease, and continue without knowing it, while their clocks drift: " +
 			"what they still say has no effect",
 		Shape:      threeGates(1),
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSteadyDrift, sim.FaultSlowCPU},
@@ -164,7 +164,7 @@ func gatesCrashAtTheEnds() *Scenario {
 	return &Scenario{
 		ID: "gates-crash-at-the-ends", Family: severalGatesFamily, InWorld: true,
 		Line: "gates crash around the acceptance and around the end of short jobs: " +
-			"a submission that was answered is kept, and the client learns the one result",
+			"a submission that was acknowledged is kept, and the client learns the one result",
 		Shape:      threeGates(1),
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultStop},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,

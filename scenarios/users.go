@@ -14,7 +14,7 @@ import (
 func usersResumed() *Scenario {
 	return &Scenario{
 		ID: "users-resumed", Family: "worker death",
-		Line: "workers crash while users wait for their answers: others take over the users, " +
+		Line: "workers crash while users wait for their responses: others take over the users, " +
 			"and every request is counted once or known to be unknown",
 		Shape: Shape{
 			Datacenters: 2, Workers: 3, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,

@@ -48,7 +48,7 @@ func oneJob(rate uint64, duration time.Duration, change func(*Stage, *protocol.J
 func deathBeforeAnswer() *Scenario {
 	return &Scenario{
 		ID: "death-before-the-answer", Family: "worker death",
-		Line: "workers crash before they answer the command to run an attempt: " +
+		Line: "workers crash before they respond to the command to run an attempt: " +
 			"whether or not it has run, none of its load is sent twice",
 		Shape:      shortTimeoutShape(3, 2),
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood, sim.FaultSlowLink, sim.FaultHold},

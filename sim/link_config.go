@@ -21,8 +21,8 @@ type LinkConfig struct {
 	Latency   Latency
 	Loss      int           // udp: packets in a thousand that are lost, 0 to 1000
 	Duplicate int           // udp: packets in a thousand that arrive twice, 0 to 1000
-	Reorder   int           // udp: packets in a thousand that are held back by up to ReorderBy, 0 to 1000
-	ReorderBy time.Duration // udp: the longest that a reordered packet is held back; 0 means 10 ms
+	Reorder   int           // udp: packets in a thousand that are delayed by up to ReorderBy, 0 to 1000
+	ReorderBy time.Duration // udp: the longest that a reordered packet is delayed; 0 means 10 ms
 	Reset     int           // tcp: sends in a thousand that break the connection, 0 to 1000
 	Bandwidth int           // bytes per second, with 32 bytes of header per packet; 0 means unlimited
 	Queue     int           // messages of one class in transit or not yet received; 0 means 4096

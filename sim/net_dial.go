@@ -42,7 +42,7 @@ func (e *endpoint) dialAndWait(t *task, ctx context.Context, to core.Address) er
 	for !d.done {
 		err := t.await(answer, ctx, core.Forever, waitSend, string(to))
 		if errors.Is(err, context.DeadlineExceeded) {
-			return &core.UnreachableError{Address: to, Reason: "no answer in time", Cause: err}
+			return &core.UnreachableError{Address: to, Reason: "no response in time", Cause: err}
 		}
 		if err != nil {
 			return err
@@ -80,7 +80,7 @@ func (d *dial) answerDue() {
 
 // expire ends a dial that was not answered in time.
 func (d *dial) expire() {
-	d.end(unreachable(d.to, fmt.Sprintf("no answer within %v", d.from.net.config.DialTimeout)))
+	d.end(unreachable(d.to, fmt.Sprintf("no response within %v", d.from.net.config.DialTimeout)))
 }
 
 func (d *dial) end(err error) {

@@ -24,9 +24,9 @@ func (e *endpoint) reason(err error) string {
 	case errors.As(err, &name):
 		return name.Err
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
-		return fmt.Sprintf("no answer within %v", e.node.config.HandshakeTimeout)
+		return fmt.Sprintf("no response within %v", e.node.config.HandshakeTimeout)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "the connection was closed without an answer"
+		return "the connection was closed without a response"
 	case errors.As(err, &errno):
 		return errno.Error()
 	}
@@ -36,7 +36,7 @@ func (e *endpoint) reason(err error) string {
 // waitError is the error of a Send whose context ended while a connection was being made.
 func waitError(to core.Address, cause error) error {
 	if errors.Is(cause, context.DeadlineExceeded) {
-		return &core.UnreachableError{Address: to, Reason: "no answer in time", Cause: cause}
+		return &core.UnreachableError{Address: to, Reason: "no response in time", Cause: cause}
 	}
 	return cause
 }

@@ -60,7 +60,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		"HTTP": {e, core.Address(web.Listener.Addr().String()), "the peer speaks HTTP, " +
 			"not the protocol of package transport"},
 		"TLS":     {e, core.Address(secure.Listener.Addr().String()), ""},
-		"silence": {hasty, rawServer(t, readAll), "no answer within 50ms"},
+		"silence": {hasty, rawServer(t, readAll), "no response within 50ms"},
 		"closes":  {e, rawServer(t, func(net.Conn) {}), ""},
 		"a new node": {e, rawServer(t, func(s net.Conn) {
 			_, _ = s.Write(rawHello(7, 9, 1, "new"))

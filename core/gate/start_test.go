@@ -56,12 +56,12 @@ func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 			s.dispatchesLost = 1000
 			job := s.submit("k", func(spec *protocol.JobSpec) { spec.Deadline = time.Hour }).Job
 			s.beat(maxUnanswered / 2)
-			why := "waiting for the manager of datacenter dc: no answer in time"
+			why := "waiting for the manager of datacenter dc: no response in time"
 			require.Contains(r, s.status(job).Message, why)
 			s.beat(maxUnanswered/2 + 5*time.Second)
 			status := s.status(job)
 			require.Equal(r, protocol.JobFailed, status.State)
-			require.Regexp(r, `datacenter dc did not respond to \d+ dispatches: no answer in time`, status.Message)
+			require.Regexp(r, `datacenter dc did not respond to \d+ dispatches: no response in time`, status.Message)
 		})
 	})
 }

@@ -42,7 +42,7 @@ const (
 // NewContact returns the Contact for a peer that has not been called yet.
 func NewContact(peer string, address core.Address) Contact {
 	c := Contact{peer: peer, address: address, problem: new(atomic.Pointer[string])}
-	c.setProblem(fmt.Sprintf("the %s at %s has not answered yet", peer, address))
+	c.setProblem(fmt.Sprintf("the %s at %s has not responded yet", peer, address))
 	return c
 }
 

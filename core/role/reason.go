@@ -20,7 +20,7 @@ func Reason(err error) string {
 	case errors.As(err, &unreachable):
 		return unreachable.Reason
 	case errors.Is(err, context.DeadlineExceeded):
-		return "no answer in time"
+		return "no response in time"
 	case errors.As(err, &unsent):
 		return unsent.Cause.Error()
 	case errors.As(err, &call):

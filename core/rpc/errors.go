@@ -95,7 +95,7 @@ func (e *CallError) Error() string {
 		return fmt.Sprintf("call %s of %s: %v", e.Method, e.To, cause)
 	}
 	if errors.Is(e.Cause, context.DeadlineExceeded) {
-		return fmt.Sprintf("call %s of %s: no answer in time", e.Method, e.To)
+		return fmt.Sprintf("call %s of %s: no response in time", e.Method, e.To)
 	}
 	return fmt.Sprintf("call %s of %s: %v", e.Method, e.To, e.Cause)
 }

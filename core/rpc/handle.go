@@ -101,7 +101,7 @@ func (n *Node) run(ctx context.Context, m *method, r Responder, in *inbound, bod
 	defer func() {
 		in.cancel()
 		if !returned {
-			r.refuse(Internal, "the handler ended without an answer")
+			r.refuse(Internal, "the handler ended without a response")
 		}
 		n.requests.release(requestKey{r.to, r.id}, r.waited)
 	}()

@@ -16,8 +16,8 @@ import (
 
 // The reasons for which an attempt may send no more requests.
 var (
-	errCutOff   = errors.New("no manager answered for too long")
-	errNoGate   = errors.New("no gate answered")
+	errCutOff   = errors.New("no manager responded for too long")
+	errNoGate   = errors.New("no gate responded")
 	errDeadline = errors.New("the job's deadline passed")
 	errLeft     = errors.New("it was asked to stop")
 )

@@ -120,7 +120,7 @@ func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 	differs := reply.Heartbeat != w.config.Heartbeat || reply.Silence != own
 	if differs && (interval != c.interval || reply.Silence != c.silence) {
 		w.env.Log().Warn(fmt.Sprintf("the manager's times apply: a heartbeat every %v, and load stops after %v "+
-			"without an answer; this worker was configured with %v and %v", reply.Heartbeat, reply.Silence,
+			"without a response; this worker was configured with %v and %v", reply.Heartbeat, reply.Silence,
 			w.config.Heartbeat, own))
 	}
 	c.interval, c.silence = interval, reply.Silence
@@ -139,7 +139,7 @@ func (w *Worker) renewLeases(sent core.Instant) {
 	w.commands.MustDo(func() {
 		for _, a := range w.attempts {
 			if a.lease.ended.Load() {
-				a.stop("no manager answered for too long", errCutOff)
+				a.stop("no manager responded for too long", errCutOff)
 			}
 		}
 	})
@@ -150,7 +150,7 @@ func (w *Worker) renewLeases(sent core.Instant) {
 func (w *Worker) stopWithoutGate(sent core.Instant) {
 	for _, a := range w.attempts {
 		if a.began < sent {
-			a.stop("no gate answered", errNoGate)
+			a.stop("no gate responded", errNoGate)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 		s.sleep(5 * time.Second)
 		require.Len(r, s.ended, 1)
 		require.True(r, s.ended[0].Rest)
-		require.Equal(r, "no gate answered", s.ended[0].Error)
+		require.Equal(r, "no gate responded", s.ended[0].Error)
 		require.Equal(r, uint64(sent), s.ended[0].Counted.Planned())
 		require.Zero(r, s.dropped)
 	})

@@ -78,7 +78,7 @@ func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	}
 	lease := w.leases.grant(now, silence)
 	if lease == nil {
-		return nil, rpc.Errorf(rpc.Busy, "worker %s: no manager has answered it for %v", w.config.Name, silence)
+		return nil, rpc.Errorf(rpc.Busy, "worker %s: no manager has responded for %v", w.config.Name, silence)
 	}
 	return lease, nil
 }

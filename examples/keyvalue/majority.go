@@ -41,7 +41,7 @@ func (s server) write(ctx context.Context, e entry) error {
 	return err
 }
 
-// request sends a request to all servers, and returns the answers of the first majority.
+// request sends a request to all servers, and returns the responses of the first majority.
 func (s server) request(ctx context.Context, method, key string, body []byte) ([][]byte, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTime)
 	type result struct {

@@ -1,7 +1,7 @@
 // Package logstore keeps records in a write-ahead log, and shows how to find out what a loss of power does to a store.
 //
 //	Store    the store: Put returns when a record survives whatever happens
-//	Bug      a mistake that real stores have had, which can be put back
+//	Bug      a mistake that real stores have had, which can be reintroduced
 //
 // A record is appended to the log and synced. When the log has become long, all records go to a new snapshot, which
 // replaces the old one, and the log begins again. Open reads the snapshot and what the log has.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 )
 
-// Bug is a mistake that can be put back.
+// Bug is a mistake that can be reintroduced.
 type Bug string
 
 // The bugs.

@@ -24,7 +24,7 @@ func (s *Server) Offer(node *rpc.Node) {
 	})
 }
 
-// do starts an operation and waits for its answer, in the task of the call.
+// do starts an operation and waits for its response, in the task of the call.
 func (s *Server) do(ctx context.Context, request *request) (*Value, error) {
 	request.done = core.NewLatch(s.env)
 	if !s.inbox.Put(input{request: request}) {

@@ -13,10 +13,10 @@
 //
 //  1. Only one task calls it: Read, Write and Step when something happened, Tick when time has passed.
 //     Input from other tasks waits for this one in a mailbox.
-//  2. Take what Ready returns. Persist first: no message and no answer may depend on state that a crash
+//  2. Take what Ready returns. Persist first: no message and no response may depend on state that a crash
 //     could lose.
 //  3. Send the messages. Any of them may be lost or duplicated, so no Send is worth waiting for.
-//  4. Deliver the answers.
+//  4. Deliver the responses.
 //  5. Call Advance, and wait for the next message, client request or tick.
 //
 // Not promised: progress without a majority, and anything if a disk loses what it has saved.
@@ -31,12 +31,12 @@
 //
 //	half-is-a-majority           3   three replicas have a majority of one
 //	tie-not-broken               8   two writes have the same version
-//	read-without-write-back     10   a read does not store its answer at a majority first
+//	read-without-write-back     10   a read does not store its response at a majority first
 //	own-place-not-looked-up     11   two writes of one replica have the same version
 //	answers-before-it-persists 179   messages are sent before the disk has finished
-//	answer-counts-twice        499   a duplicated datagram counts as the answers of two replicas
+//	answer-counts-twice        499   a duplicated datagram counts as the responses of two replicas
 //
-// The seventh bug, counting answers to an earlier life of the replica, shows in hardly any schedule. A short test
+// The seventh bug, counting replies to an earlier life of the replica, shows in hardly any schedule. A short test
 // finds it instead, since a Replica alone accepts any input in any order.
 //
 // The failure report of a read without write-back shows why the write-back is needed:
@@ -59,6 +59,6 @@
 //	+0.342s  b           deliver  c → b have #1.5
 //	+0.343s  bob/client  note     has read
 //
-// Bob reads the new value, and then the old one: the first answer to b came from a, the next from c. With the
+// Bob reads the new value, and then the old one: the first response to b came from a, the next from c. With the
 // write-back, b and another replica would have stored "0.0" before Bob's first read returned.
 package register

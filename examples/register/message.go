@@ -44,7 +44,7 @@ func (s *State) Fields(c *wire.Coder) {
 // Kind is the type of a message.
 type Kind uint8
 
-// The kinds: two requests and their answers.
+// The kinds: two requests and their responses.
 const (
 	Query  Kind = 1 + iota // asks for the replica's version
 	Have                   // answers Query with the version

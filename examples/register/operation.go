@@ -57,7 +57,7 @@ func (r *Replica) sendRequests(op *operation) {
 	}
 }
 
-// count records an answer. Answers to a finished round or to an earlier life are ignored: they describe the state
+// count records a response. Answers to a finished round or to an earlier life are ignored: they describe the state
 // before the request.
 func (r *Replica) count(from string, m Message) {
 	i := slices.IndexFunc(r.open, func(op *operation) bool { return op.round == m.Round })

@@ -183,7 +183,7 @@ func joinError(to string, err error) error {
 	case strings.Contains(err.Error(), "no application protocol"):
 		return &RefusedError{fmt.Sprintf("the node at %s issues no certificates: its gate needs --authority", to)}
 	case errors.As(err, &plain), errors.Is(err, io.EOF):
-		return fmt.Errorf("the node at %s does not answer with TLS: it may run without a certificate", to)
+		return fmt.Errorf("the node at %s does not respond with TLS: it may run without a certificate", to)
 	}
 	return fmt.Errorf("no certificate from %s: %w", to, err)
 }

@@ -27,7 +27,7 @@ const (
 func All() []Meaning {
 	return []Meaning{
 		{OK, "passed"},
-		{Failed, "failed: a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
+		{Failed, "failed: a bug found, a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
 		{Usage, "wrong usage or input; nothing was started"},
 		{NotStarted, "could not start: no gate there, address in use, ..."},
 		{Incomplete, "incomplete: load was lost, or part of the result is missing"},

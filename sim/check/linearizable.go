@@ -76,5 +76,5 @@ func describeIllegal(h *History) string {
 	if _, op := h.checked(); op != nil {
 		return fmt.Sprintf("%v of client %d was %v, and took effect", op.Input, op.Client, op.Ending)
 	}
-	return fmt.Sprintf("no order of the %d operations explains their answers", h.Len())
+	return fmt.Sprintf("no order of the %d operations explains their responses", h.Len())
 }

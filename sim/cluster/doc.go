@@ -12,7 +12,7 @@
 // `windtunnel test` runs such tests, on Linux. It builds the programs as they are, without a change to their source.
 // Each node is a process with a machine of its own: a name and an address, files, a clock. Time is virtual, and all
 // that happens follows from the seed of the run: the order in which goroutines run, how long messages take, random
-// numbers. The search looks for seeds under which the test fails, and reports what has to be late for it.
+// numbers. The search looks for seeds under which the test fails, and reports the delays that it needs.
 //
 // A machine can lose its power, and its disk then loses what the program has not synced (Disk). Disturb lets the run
 // decide which faults there are, and when. Store is the ready check for a program that stores data.

@@ -31,7 +31,7 @@ func (m *model) blame(operations []operation, found finding) *Contradiction {
 	return c
 }
 
-// subhistory is the set of operations called before the end of the one whose answer is unexplained. Those that end
+// subhistory is the set of operations called before the end of the one whose response is unexplained. Those that end
 // later may be left out of an order.
 type subhistory struct {
 	*model
@@ -63,13 +63,13 @@ func (c subhistory) isSubject(op operation) bool { return op.index == c.subject 
 // hasOrder reports whether there is an order. It returns false if the maximum number of trials is reached.
 func (c subhistory) hasOrder() bool { return c.search(c.operations).whole && c.left >= 0 }
 
-// without returns the subhistory without the operation whose answer is unexplained.
+// without returns the subhistory without the operation whose response is unexplained.
 func (c subhistory) without() subhistory {
 	c.operations = slices.DeleteFunc(slices.Clone(c.operations), c.isSubject)
 	return c
 }
 
-// with returns the subhistory with a change to the operation whose answer is unexplained.
+// with returns the subhistory with a change to the operation whose response is unexplained.
 func (c subhistory) with(change func(op *operation)) subhistory {
 	c.operations = slices.Clone(c.operations)
 	change(&c.operations[slices.IndexFunc(c.operations, c.isSubject)])
@@ -89,7 +89,7 @@ func (c subhistory) anytime() subhistory {
 	return free
 }
 
-// minimize removes operations as long as the others still contradict the answer: first halves, then single ones
+// minimize removes operations as long as the others still contradict the response: first halves, then single ones
 // until none can be removed. It repeats the last stage, because an operation may become removable only after
 // another has gone.
 func (c subhistory) minimize() subhistory {
@@ -115,7 +115,7 @@ func (c subhistory) minimize() subhistory {
 	return c
 }
 
-// contradicts reports whether the operations have an order, but none with the answer.
+// contradicts reports whether the operations have an order, but none with the response.
 func (c subhistory) contradicts() bool {
 	if !c.without().hasOrder() || c.hasOrderAnytime && !c.anytime().hasOrder() {
 		return false
@@ -123,7 +123,7 @@ func (c subhistory) contradicts() bool {
 	return !c.hasOrder() && c.left >= 0
 }
 
-// answers returns candidates for the answer of an operation: the answers of other operations of the same type,
+// answers returns candidates for the response of an operation: the responses of other operations of the same type,
 // values in the inputs, and zero values.
 func answers(operations []operation, op operation) []any {
 	var all []any

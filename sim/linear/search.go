@@ -37,14 +37,14 @@ func newModel(original porcupine.Model) *model {
 // finding is the result of a search.
 type finding struct {
 	whole   bool
-	order   []operation // explains every answer before that of blocked, or all answers
+	order   []operation // explains every response before that of blocked, or all responses
 	blocked *operation  // the first operation with an unexplained answer; nil if whole, or if no trials were left
 	states  []any       // the states in which blocked was tried
 }
 
 // search searches for an order like porcupine does: it places one operation after the other, and backtracks
 // when none can follow. It remembers how far it came: the first end that no attempt passes belongs to the
-// unexplained answer. Operations that are over first, by their effect or their answer, are tried first.
+// unexplained answer. Operations that are over first, by their effect or their response, are tried first.
 //
 // The operations must be sorted by their calls. Optional ones may be placed or not.
 func (m *model) search(operations []operation) finding {

@@ -12,15 +12,15 @@ import (
 // InputText returns the input of an operation as text.
 func InputText(op trace.Operation) string { return strings.TrimSpace(fmt.Sprint(op.Input)) }
 
-// Answered returns the result of an operation as text: "no answer", "refused", or the answer.
+// Answered returns the result of an operation as text: "no response", "refused", or the response.
 func Answered(op trace.Operation) string {
 	switch op.Ending {
 	case trace.Open:
-		return "no answer"
+		return "no response"
 	case trace.Refused:
 		return "refused"
 	case trace.Void:
-		return "no answer, and it did not happen"
+		return "no response, and it did not happen"
 	}
 	if op.Output == nil {
 		return "done"

@@ -46,13 +46,13 @@ func writeIntroduction(b *strings.Builder, measured []Result, command string) {
 		bases, bound = max(bases, len(r.first().KilledAt)), max(bound, r.first().Schedules)
 		firstStrategy = cmp.Or(firstStrategy, r.first().name())
 	}
-	fmt.Fprintf(b, `# How soon known bugs are found
+	fmt.Fprintf(b, `# How soon mutants are found
 
 Written by a command; do not edit:
 
     %s
 
-A row is one known bug of this folder, put back alone. A scenario then runs until the invariant fails that
+A row is one mutant of this folder, applied alone. A scenario then runs until the invariant fails that
 the bug must break, from %d base seeds and by each strategy, %s schedules at most a base seed; the untouched
 program has to pass the same schedules. A cell is the number of schedules that took: the median over the base
 seeds, and the 95th percentile. %q is a quantile that was not reached within the bound; "on 4 of 4" says that

@@ -32,7 +32,7 @@ type Delay struct {
 	Kind Kind
 }
 
-// Kind says for how long a goroutine is held back.
+// Kind says for how long a goroutine is delayed.
 type Kind uint8
 
 // The kinds of delays.
@@ -53,7 +53,7 @@ func (k Kind) Stall() time.Duration {
 // MaxRank is the largest rank of a goroutine.
 const MaxRank = shm.MaxRank
 
-// MaxDelays is the largest number of delays in a run. Once a run has had that many, no goroutine is held back.
+// MaxDelays is the largest number of delays in a run. Once a run has had that many, no goroutine is delayed.
 const MaxDelays = shm.MaxDelays
 
 // Run runs one test of a binary under one schedule.
@@ -73,7 +73,7 @@ type Run struct {
 	Describe bool          // fill in Result.Events, and Taken.Function and Taken.Stack
 	Outside  bool          // allow connections to other machines
 	MaxSteps uint64        // how often goroutines may be picked to run before the test fails; 0: no limit
-	MaxSpin  time.Duration // of processor time without a synchronisation operation; 0: 20 s
+	MaxSpin  time.Duration // of CPU time without a synchronisation operation; 0: 20 s
 	Memory   uint64        // bytes that the program may use at a time; 0: 1.5 GB
 	Timeout  time.Duration // of real time; 0: 20 s
 	// FirstModel is for failures that were recorded before parallel subtests ran in parallel, and before the disk of a
@@ -162,7 +162,7 @@ type Taken struct {
 	Delay
 	At       time.Duration // virtual time since the test began
 	Function string        // what the goroutine runs
-	Stack    []Frame       // where it was held back, innermost first; for point 0, where it was started
+	Stack    []Frame       // where it was delayed, innermost first; for point 0, where it was started
 	Cut      bool          // outer frames are missing from Stack, because their names are too long
 	Node     string        // on which the goroutine runs; set by whoever runs several, and empty for the test itself
 	Step     uint64        // of their trace, if the run was described

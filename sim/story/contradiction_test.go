@@ -46,10 +46,10 @@ func TestStoryOfAHistoryWithoutAnOrderNamesItsOperations(t *testing.T) {
 	require.NotNil(t, described.Outcome.Failure)
 	text := described.Text()
 	golden(t, "contradiction", text)
-	assert.Contains(t, text, "\n  no order of the 7 operations explains their answers\n"+
+	assert.Contains(t, text, "\n  no order of the 7 operations explains their responses\n"+
 		"get a by client 1 returned 1; 2 would have been correct\n"+
 		"  +0.000s  to +0.000s  client 0  put a=1: done\n"+
-		"  +0.000s  to the end  client 3  put a=2: no answer, took effect at +1.000")
+		"  +0.000s  to the end  client 3  put a=2: no response, took effect at +1.000")
 	assert.Contains(t, text, "  client 1  get a: 1\n")
 	assert.NotContains(t, text, "put b=1", "it has another key")
 	assert.NotContains(t, text, "put a=0", "it contradicts nobody")

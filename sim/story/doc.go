@@ -25,7 +25,7 @@
 //
 //	read by client 1 returned 5; 1 would have been correct
 //	  +0.000s  to +0.000s  client 0  write 5: done
-//	  +0.002s  to the end  client 0  write 1: no answer, took effect at +0.003s
+//	  +0.002s  to the end  client 0  write 1: no response, took effect at +0.003s
 //	  +0.103s  to +0.103s  client 1  read: 5
 //
 // A story uses only traces, lanes, choices and outcomes, and does not depend on what the nodes do. The same

@@ -188,7 +188,7 @@ func (s Story) faults(b *strings.Builder) {
 	table.write(b)
 }
 
-// events lists the last events until a time: for an illegal history, the time of the wrong answer; for a
+// events lists the last events until a time: for an illegal history, the time of the wrong response; for a
 // run without progress, the time since when; otherwise the end of the run. It omits steps,
 // because what a task did in a step has its own lines, and faults, which are listed above. For a reduced run, it lists
 // only events of the nodes that the choices or the failure concern.

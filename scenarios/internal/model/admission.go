@@ -42,8 +42,9 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 func (m *Model) checkAccess(j *job) (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := m.mayUse(c, j, needed); !c.moved && !j.submitted.moved && (succeeded && !may || refused && may) {
-			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %w",
-				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began, c.err)
+			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
+				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began,
+				fmt.Sprint(c.err))
 		}
 	}
 	for _, q := range j.queries {

@@ -15,7 +15,7 @@ type put struct{ number int }
 
 func (put) AppendText(b []byte) []byte { return append(b, "put"...) }
 
-// A client puts a value, gets no answer, and reads the old value. That is legal if the put never happened. But
+// A client puts a value, gets no response, and reads the old value. That is legal if the put never happened. But
 // here the store noted that it did, so it lost the value.
 func Example() {
 	outcome := check.Execute(check.Settings{Name: "store"}, func(r *check.Run) {
@@ -40,7 +40,7 @@ func Example() {
 	fmt.Println(outcome.Failure.Message)
 	// Output:
 	// not linearizable
-	// no order of the 2 operations explains their answers
+	// no order of the 2 operations explains their responses
 }
 
 func ExampleRegister() {
@@ -55,7 +55,7 @@ func ExampleRegister() {
 
 func ExampleKeyValue() {
 	h := check.NewHistory(nil)
-	h.Call(0, model.Put[int]{Key: "a", Value: 1}) // no answer: it may have happened
+	h.Call(0, model.Put[int]{Key: "a", Value: 1}) // no response: it may have happened
 	h.Call(1, model.PutIf[int]{Key: "a", Old: model.Some(1), New: 2}).Return(true)
 	h.Call(1, model.Get{Key: "b"}).Return(model.None[int]())
 	fmt.Println(check.Linearizable(model.KeyValue[int](), h, time.Minute))
@@ -92,7 +92,7 @@ func ExampleSet() {
 
 func ExampleLog() {
 	h := check.NewHistory(nil)
-	h.Call(0, model.Append[string]{Value: "a"}) // no answer
+	h.Call(0, model.Append[string]{Value: "a"}) // no response
 	h.Call(1, model.Append[string]{Value: "b"}).Return(1)
 	h.Call(2, model.ReadFrom{From: 0}).Return([]string{"a", "b"})
 	fmt.Println(check.Linearizable(model.Log[string](), h, time.Minute))

@@ -38,7 +38,7 @@ func describe(input, output any) string {
 	case output == nil:
 		return fmt.Sprint(input)
 	case lost(output):
-		return fmt.Sprintf("%v, no answer", input)
+		return fmt.Sprintf("%v, no response", input)
 	}
 	return fmt.Sprintf("%v: %v", input, output)
 }

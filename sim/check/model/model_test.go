@@ -195,7 +195,7 @@ func TestOperationsAreDescribedAsText(t *testing.T) {
 	says(register, model.Write[int]{Value: 3}, nil, "write 3")
 	says(register, model.CompareAndSet[int]{Old: 1, New: 2}, true, "set 2 if 1: true")
 	says(store, model.Get{Key: "a"}, model.None[int](), "get a: nothing")
-	says(store, model.Put[int]{Key: "a", Value: 3}, check.NoAnswer{}, "put a=3, no answer")
+	says(store, model.Put[int]{Key: "a", Value: 3}, check.NoAnswer{}, "put a=3, no response")
 	says(store, model.PutIf[int]{Key: "a", Old: model.Some(1), New: 3}, true, "put a=3 if 1: true")
 	says(lock, model.Acquire{Owner: "ann"}, model.Granted{Token: 3}, "ann acquires: token 3")
 	says(lock, model.Acquire{Owner: "bob"}, model.Held{}, "bob acquires: held")

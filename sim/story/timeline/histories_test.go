@@ -263,7 +263,7 @@ func TestPorcupinesPageIsOfTheHistoryWithoutAnOrder(t *testing.T) {
 	var page bytes.Buffer
 	require.NoError(t, Export(&page, "porcupine", o))
 	assert.Contains(t, page.String(), "read: -3")
-	assert.Contains(t, page.String(), "write 77, no answer")
+	assert.Contains(t, page.String(), "write 77, no response")
 	assert.Contains(t, page.String(), "seen to take effect at step ")
 	assert.NotContains(t, page.String(), "12345")
 	page.Reset()

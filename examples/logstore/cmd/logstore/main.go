@@ -19,7 +19,7 @@ import (
 )
 
 func main() {
-	bug := flag.String("bug", "", "the mistake to put back: torn-tail, rename-without-sync or ignored-sync-error")
+	bug := flag.String("bug", "", "the bug to reintroduce: torn-tail, rename-without-sync or ignored-sync-error")
 	flag.Parse()
 	if err := run(logstore.Bug(*bug), flag.Args()); err != nil {
 		fmt.Println(err)
