@@ -120,7 +120,8 @@ func (c *client) result(code int, state string) *results.Document {
 	require.Equal(t, state, r.State, output)
 	require.Equal(t, code, r.ExitCode)
 	// Without an end, the totals are newer than the windows. A released client lacks some of the numbers.
-	if isTerminal(state) && c.f.programs["run"] == "" {
+	// With steps, the reconciliation counts iterations.
+	if isTerminal(state) && c.f.programs["run"] == "" && r.Iterations == nil {
 		require.NoError(t, audit.AddsUp(r), output)
 	}
 	return r
@@ -153,7 +154,7 @@ func (c *client) job() string {
 // loaded waits until the command shows that requests were sent.
 func (c *client) loaded() *client {
 	c.f.t.Helper()
-	c.f.await(c.Node, `(?m)^ *[0-9.]+s +[1-9]\d* of \d+`)
+	c.f.await(c.Node, `(?m)^ *[0-9.]+s +[1-9]\d* of (up to )?\d+`)
 	return c
 }
 

@@ -295,10 +295,10 @@ func (r *RunCommand) runAt(
 		return end, err
 	}
 	if r.Detach {
-		fmt.Fprintf(c.Err, "the job is submitted: windtunnel follow %s --gate %s\n", submitted.Job, gate)
 		if _, err := fmt.Fprintln(c.Data, submitted.Job); err != nil {
 			return end, exitcode.With(exitcode.NotWritten, err)
 		}
+		fmt.Fprintf(c.Err, "the job is submitted: windtunnel follow %s --gate %s\n", submitted.Job, gate)
 		return end, nil
 	}
 	var control web.Control
