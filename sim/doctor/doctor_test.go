@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -30,7 +31,7 @@ func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
 	test := strings.ReplaceAll(t.Name(), "/", "$/^")
 	d, err := doctor.Diagnose(t.Context(), doctor.Case{
 		Name: t.Name(), Body: body, Strategy: explore.Random, Seed: 1,
-		Args: []string{"-test.run=^" + test + "$"},
+		Args: []string{"-test.run=^" + test + "$", "-long=" + strconv.FormatBool(*long)},
 	})
 	require.NoError(t, err)
 	return d

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -185,5 +186,7 @@ func sources(t *testing.T) (names []string) {
 		require.NoError(t, err)
 		names = append(names, name)
 	}
-	return append(names, "go.mod")
+	names = append(names, "go.mod")
+	slices.Sort(names)
+	return slices.Compact(names) // a Go file may be embedded, too
 }
