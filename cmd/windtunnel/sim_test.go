@@ -29,15 +29,15 @@ func TestOneSeedIsOneTraceInEveryProcess(t *testing.T) {
 
 func TestCampaignPrintsItsSeedAndResults(t *testing.T) {
 	t.Parallel()
-	code, out, problems := windtunnel(t, "sim", "everything", "--seeds", "3")
+	code, out, problems := windtunnel(t, "sim", "two-takers", "--seeds", "3")
 	require.Zero(t, code, "%s%s", out, problems)
 	out = regexp.MustCompile(`(?m)^.* runs, .*, states .*\n`).ReplaceAllString(out, "") // progress, on a slow machine
 	require.Regexp(t, `base seed \d+, 1 scenarios\ncoverage: reached \d+ of `, out)
 	require.Less(t, strings.Count(out, "\n"), 12, out)
 
-	code, out, problems = windtunnel(t, "sim", "everything", "--seeds", "3", "-v")
+	code, out, problems = windtunnel(t, "sim", "two-takers", "--seeds", "3", "-v")
 	require.Zero(t, code, "%s%s", out, problems)
-	require.Regexp(t, `everything +3 +\d+\.\d`, out)
+	require.Regexp(t, `two-takers +3 +\d+\.\d`, out)
 }
 
 func TestDoctorFindsNothingIfASeedHasOneTrace(t *testing.T) {
