@@ -194,6 +194,9 @@ func (c *asSubmitted) checkOrder(all []submittedJob) error {
 				first.gate != second.gate && !c.audit.Shape.Durable() {
 				continue
 			}
+			if first.gate != second.gate && first.state.Terminal() && first.ended < b.began {
+				continue // the next gate counts on from the jobs that it still has
+			}
 			if first.queued.Order >= second.queued.Order {
 				return fmt.Errorf("job %s has order %d, and its client had its answer before job %s was submitted, "+
 					"which has %d", a.job, first.queued.Order, b.job, second.queued.Order)

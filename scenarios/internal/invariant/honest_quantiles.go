@@ -110,6 +110,7 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 		if !f.Rest && !plan.Closed && !c.audit.Model.MayChange(f.Stream.Job) { // those last until their time is over
 			return fmt.Errorf("%v is over as %v, and left nothing", f.Stream, f.State)
 		}
+		allowed[stats.Cancelled] = c.audit.Model.MayChange(f.Stream.Job)
 		c.audit.Run.Reached("a worker stopped itself")
 	default:
 		allowed[stats.Cancelled] = true
