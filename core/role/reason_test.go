@@ -16,7 +16,7 @@ func TestTheReasonOfAFailedCallNamesNoAddress(t *testing.T) {
 	const to = "manager#1f"
 	unconnected := &core.UnreachableError{Address: to, Reason: "not connected"}
 	for want, cause := range map[string]error{
-		"no response in time":       context.DeadlineExceeded,
+		"no response in time":     context.DeadlineExceeded,
 		"busy: 3 wait":            &rpc.RemoteError{Code: rpc.Busy, Detail: "3 wait"},
 		"not connected":           &core.SendError{To: to, Cause: unconnected},
 		core.ErrQueueFull.Error(): &core.SendError{To: to, Definite: true, Cause: core.ErrQueueFull},
