@@ -19,7 +19,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-var vetOverlay = flag.Bool("vet", false, "type-check and vet the overlay within the standard library")
+var vetOverlay = flag.Bool("typecheck", false, "type-check and vet the overlay within the standard library")
 
 func TestAddedFilesAreFormatted(t *testing.T) {
 	added, err := addedFiles()
