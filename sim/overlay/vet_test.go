@@ -36,7 +36,7 @@ func TestAddedFilesAreFormatted(t *testing.T) {
 // The go command ignores the folder _std, so this test does for it what go vet does. It compiles nothing.
 func TestOverlayPassesVet(t *testing.T) {
 	if !*vetOverlay {
-		t.Skip("type-checks much of the standard library; -vet runs it")
+		t.Skip("type-checks much of the standard library; -typecheck runs it")
 	}
 	toolchain, err := FindToolchain(t.Context(), ".")
 	require.NoError(t, err)
