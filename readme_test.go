@@ -34,6 +34,10 @@ func TestReadmeShowsWhatItsFirstCommandPrints(t *testing.T) {
 	printed, err := exec.Command(words[0], words[1:]...).CombinedOutput()
 	require.NoError(t, err, "%s", printed)
 
+	listed, err := exec.Command("go", "list", "-e", "./...").CombinedOutput()
+	require.NoError(t, err, "%s", listed)
+	require.NotContains(t, string(listed), "/out/", "the demo has left Go files on which go test ./... fails")
+
 	varying := regexp.MustCompile(`\bj\w{7}\b|\d+| +`)
 	output := varying.ReplaceAllString(string(printed), "")
 	for line := range strings.Lines(blocks[3]) {

@@ -33,7 +33,7 @@ func (m Mutant) Apply(root, dir string) (overlay string, err error) {
 		if err != nil {
 			return "", fmt.Errorf("mutant %s: %s: %w", m.ID, name, err)
 		}
-		changed := filepath.Join(dir, fmt.Sprintf("%d-%s", i, filepath.Base(name)))
+		changed := filepath.Join(dir, fmt.Sprintf("_%d-%s", i, filepath.Base(name))) // ./... skips it
 		if err := os.WriteFile(changed, []byte(text), 0o600); err != nil {
 			return "", fmt.Errorf("mutant %s: %w", m.ID, err)
 		}

@@ -236,7 +236,7 @@ func (c *combination) write(dir string, marked bool) (overlay string, err error)
 		if err != nil {
 			return "", fmt.Errorf("%s with several mutants: %w", name, err)
 		}
-		changed := filepath.Join(dir, fmt.Sprintf("%d-%s", len(replace), filepath.Base(name)))
+		changed := filepath.Join(dir, fmt.Sprintf("_%d-%s", len(replace), filepath.Base(name)))
 		if err := os.WriteFile(changed, []byte(text), 0o600); err != nil {
 			return "", err
 		}

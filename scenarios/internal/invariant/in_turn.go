@@ -19,7 +19,8 @@ import (
 // with a delay.
 type inTurn struct {
 	onDisk  bool
-	gate    int // the gate's incarnation; a restarted gate reports its queue and its targets again
+	gate    int  // the gate's incarnation; a restarted gate reports its queue and its targets again
+	leaving bool // the gate is shutting down: it withdraws its starts, in any order and without a note
 	starts  orderedMap[workflowKey, start]
 	targets orderedMap[string, []holder] // by target, in the order in which they took it
 }
@@ -57,6 +58,8 @@ func (c *inTurn) Observe(o check.Observation) error {
 		*c = inTurn{gate: o.Incarnation, onDisk: c.onDisk}
 	}
 	switch f := o.Event.(type) {
+	case fact.Leaving:
+		c.leaving = c.leaving || o.Node == topo.Gate && c.onDisk
 	case fact.StartQueued:
 		key := workflowKey{f.Job, f.Workflow}
 		s := c.starts.get(key)
@@ -94,6 +97,9 @@ func (c *inTurn) Observe(o check.Observation) error {
 
 func (c *inTurn) begin(f fact.StartBegan) error {
 	c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
+	if c.leaving {
+		return nil
+	}
 	for _, s := range c.starts.order {
 		if s.waitsBehind() && overlap(s.datacenters, f.Datacenters) && s.isBefore(f) {
 			return fmt.Errorf("the start of %s/%s (priority %d, accepted as %d) begins while that of %s/%s "+

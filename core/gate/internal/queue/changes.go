@@ -17,9 +17,6 @@ func (q *Queue) Add(s *Start) {
 
 // Remove removes a start that has ended.
 func (q *Queue) Remove(s *Start) {
-	if s.place > 0 && slices.Contains(q.starts, s) { // it still waits: its gate stops, or no longer leads
-		q.Note(fact.StartDropped{Job: s.Job.ID, Workflow: s.Workflow})
-	}
 	q.starts = slices.DeleteFunc(q.starts, func(other *Start) bool { return other == s })
 	q.Update()
 }
