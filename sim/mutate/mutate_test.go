@@ -119,7 +119,7 @@ func TestOldIsMatchedAsTokensNotAsText(t *testing.T) {
 			dir := t.TempDir()
 			_, err := Mutant{ID: "m", Edits: []Edit{e}}.Apply(toy, dir)
 			require.NoError(t, err)
-			changed, err := os.ReadFile(filepath.Join(dir, "0-bank.go"))
+			changed, err := os.ReadFile(filepath.Join(dir, "_0-bank.go"))
 			require.NoError(t, err)
 			require.NotContains(t, string(changed), e.Old)
 			require.Contains(t, string(changed), "func (a *Account) Drain() {\n\tfor a.balance > 0 {")
