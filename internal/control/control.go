@@ -40,7 +40,10 @@ const (
 	Heal      Action = "heal"      // all partitions
 	Latency   Action = "latency"   // of the network: Min and Max
 
-	Disturb    Action = "disturb"     // the cluster, by Faults
+	Setenv        Action = "setenv"          // Env, for the programs that a node starts later
+	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
+
+	Disturb    Action = "disturb"     // the cluster, or only Nodes, by Faults
 	Calm       Action = "calm"        // the end of that
 	Disks      Action = "disks"       // of nodes that start later: Disk.Strict and Disk.Sector
 	BreakDisk  Action = "break disk"  // of a node, as Disk says
@@ -58,7 +61,8 @@ type Request struct {
 	Function uint64        `json:"function,omitempty"` // or one of the test binary, relative to another function
 	Args     []string      `json:"args,omitempty"`
 	Env      []string      `json:"env,omitempty"`
-	Ends     bool          `json:"ends,omitempty"` // the program is expected to end by itself
+	Ends     bool          `json:"ends,omitempty"`  // the program is expected to end by itself
+	Codes    []int         `json:"codes,omitempty"` // of exits; none: all
 	Signal   int           `json:"signal,omitempty"`
 	By       time.Duration `json:"by,omitempty"`
 	Nodes    []string      `json:"nodes,omitempty"`

@@ -13,7 +13,10 @@ import (
 )
 
 // Cluster is the network of a test: the test itself and the nodes that it starts.
-type Cluster struct{ t testing.TB }
+type Cluster struct {
+	t         testing.TB
+	authority *authority // nil: UseTLS was not called
+}
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
 // its own; parallel ones take turns. The nodes stop when the test has ended, after the cleanups that it adds later.
@@ -35,7 +38,7 @@ func New(t testing.TB) *Cluster {
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())
 	}
-	c := &Cluster{t}
+	c := &Cluster{t: t}
 	if takeTurn(t) > 1 {
 		c.do(control.Request{Action: control.Clear})
 	}
@@ -62,6 +65,9 @@ func (c *Cluster) Add(name string) *Node {
 	c.t.Helper()
 	n := &Node{c, name}
 	n.do(control.Request{Action: control.Add})
+	if c.authority != nil {
+		n.installCertificate(c.authority)
+	}
 	return n
 }
 
@@ -73,17 +79,11 @@ func (c *Cluster) Start(name, program string, args ...string) *Node {
 	return n
 }
 
-// StartFunc starts a node that runs a function in a process of its own, with args in os.Args. It must be a declared
-// function, or one that uses no variable of the function around it.
+// StartFunc adds a machine and starts a function on it: see Add and Node.StartFunc.
 func (c *Cluster) StartFunc(name string, program func(), args ...string) *Node {
 	c.t.Helper()
-	function, ok := numberOf(program)
-	if !ok {
-		c.t.Fatalf("cluster: start %s: the function uses variables of the test, which another process does not have: "+
-			"declare it outside, and pass arguments", name)
-	}
 	n := c.Add(name)
-	n.do(control.Request{Action: control.Start, Function: function, Args: args, Env: os.Environ()})
+	n.StartFunc(program, args...)
 	return n
 }
 

@@ -30,7 +30,21 @@ const (
 // A run with the default choices has no faults: the test must pass without any.
 func (c *Cluster) Disturb(faults ...Fault) {
 	c.t.Helper()
-	r := control.Request{Action: control.Disturb}
+	c.disturb(nil, faults)
+}
+
+// DisturbNodes is Disturb for some of the servers. The others have no faults, and are to a partition what the test is.
+func (c *Cluster) DisturbNodes(nodes []*Node, faults ...Fault) {
+	c.t.Helper()
+	if len(nodes) == 0 {
+		c.t.Fatal("cluster: DisturbNodes needs a node; to disturb all, use Disturb")
+	}
+	c.disturb(nodes, faults)
+}
+
+func (c *Cluster) disturb(nodes []*Node, faults []Fault) {
+	c.t.Helper()
+	r := control.Request{Action: control.Disturb, Nodes: namesOf(nodes)}
 	for _, fault := range faults {
 		r.Faults = append(r.Faults, string(fault))
 	}

@@ -1,7 +1,11 @@
 package cluster
 
 import (
+	"math"
+	"net"
 	"os"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,10 +26,60 @@ func (n *Node) Name() string { return n.name }
 // another release. The program has the environment of the test, and finds the files that earlier ones have left: to
 // upgrade a node, end its program and start the next release.
 //
-// The test fails at once if the program ends by itself, and shows what it has printed.
+// The test fails at once if the program ends by itself, and shows what it has printed; see RestartOnExit.
 func (n *Node) Start(program string, args ...string) {
 	n.c.t.Helper()
 	n.do(control.Request{Action: control.Start, Program: program, Args: args, Env: os.Environ()})
+}
+
+// StartFunc is Start for a function, which runs in a process of its own, with args in os.Args. It must be a declared
+// function, or one that uses no variable of the function around it.
+func (n *Node) StartFunc(program func(), args ...string) {
+	n.c.t.Helper()
+	function, ok := numberOf(program)
+	if !ok {
+		n.c.t.Fatalf("cluster: start %s: the function uses variables of the test, which another process does not "+
+			"have: declare it outside, and pass arguments", n.name)
+	}
+	n.do(control.Request{Action: control.Start, Function: function, Args: args, Env: os.Environ()})
+}
+
+// Setenv sets an environment variable for the programs that the machine starts or restarts later. The simulation
+// controls TMPDIR, GOMAXPROCS, GODEBUG, GORACE and GOTRACEBACK, so these fail the test.
+func (n *Node) Setenv(name, value string) {
+	n.c.t.Helper()
+	if name == "" || strings.ContainsAny(name, "=\x00") || strings.Contains(value, "\x00") {
+		n.c.t.Fatalf("cluster: setenv %s: %q=%q is not valid: it needs a name without \"=\", and no NUL bytes",
+			n.name, name, value)
+	}
+	n.do(control.Request{Action: control.Setenv, Env: []string{name + "=" + value}})
+}
+
+// RestartOnExit makes the machine start its program again when that exits by itself, as a supervisor does. With codes,
+// other exit codes still fail the test, and a panic always does. Call it before Start if the program may exit at once.
+//
+// The delay is 100 ms. It doubles up to 10 s while the program runs for less than 10 s. A program that the test stops,
+// by Kill, PowerOff, SIGTERM, SIGINT, SIGQUIT or SIGKILL, stays down until Restart.
+func (n *Node) RestartOnExit(codes ...int) {
+	n.c.t.Helper()
+	n.do(control.Request{Action: control.RestartOnExit, Codes: codes})
+}
+
+// WaitForPort waits until the machine accepts a TCP connection on a port, and closes that connection. The test fails if
+// that takes more than two minutes.
+func (n *Node) WaitForPort(port int) {
+	n.c.t.Helper()
+	if port < 1 || port > math.MaxUint16 {
+		n.c.t.Fatalf("cluster: wait for %s: the port is %d, must be 1 to %d", n.name, port, math.MaxUint16)
+	}
+	address := net.JoinHostPort(n.name, strconv.Itoa(port))
+	n.c.Eventually(address+" accepts connections", recoveryTime, func() error {
+		conn, err := net.DialTimeout("tcp", address, recoveryTime)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
 }
 
 // Launch is Start for a program that may end by itself, such as a client. Disturb leaves it alone.

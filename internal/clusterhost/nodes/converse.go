@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
@@ -112,7 +113,7 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 		}
 		return control.Reply{Node: n.name}, nil
 	case control.Disturb:
-		return reply, c.disturb(r.Faults)
+		return reply, c.disturbNodes(r)
 	case control.Calm:
 		c.calm()
 		return reply, nil
@@ -133,6 +134,19 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 	return c.actOn(n, r)
 }
 
+// disturbNodes injects the faults that a test asks for, into all servers or those that it names.
+func (c *cluster) disturbNodes(r control.Request) error {
+	chosen := c.allNamed(r.Nodes)
+	if len(chosen) < len(r.Nodes) {
+		return fmt.Errorf("not all of %q are nodes of this cluster", r.Nodes)
+	}
+	if err := c.disturb(r.Faults); err != nil {
+		return err
+	}
+	c.disturbed.chosen = chosen
+	return nil
+}
+
 const (
 	minLatency = 10 * time.Microsecond
 	maxLatency = time.Minute
@@ -148,9 +162,15 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 		reply = c.endOf(n)
 	case control.SetClock:
 		n.skew = int64(r.By)
+	case control.Setenv:
+		err = n.setenv(r.Env)
+	case control.RestartOnExit:
+		n.policy = &restartPolicy{codes: r.Codes}
 	case control.PowerOff:
+		n.ending = true // also of a program that waits for its restart
 		c.cutPower(n)
 	case control.Kill:
+		n.ending = true
 		c.end(n)
 	case control.Restart:
 		if runs {
@@ -170,8 +190,10 @@ func (c *cluster) actOn(n *node, r control.Request) (reply control.Reply, err er
 	case control.BreakDisk, control.CutPower, control.CrashAgain, control.ReadFile, control.WriteFile:
 		return c.useDisk(n, r)
 	case control.Signal:
-		if runs {
+		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
 			n.ending = true
+		}
+		if runs {
 			c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(r.Signal)})
 		}
 	default:

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -25,6 +24,8 @@ type disturbance struct {
 	ended bool
 	undo  map[*overlay.Fault]func() // of episodes that last
 	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
+
+	chosen []*node // the only nodes that have faults; none: all servers
 }
 
 const (
@@ -210,7 +211,7 @@ func (d *disturbance) begin(e *episode) {
 
 // target returns the node that an episode affects, or nil if its program does not run.
 func (d *disturbance) target(e *episode) *node {
-	servers := d.servers()
+	servers := d.targets()
 	if len(servers) == 0 {
 		return nil
 	}
@@ -220,6 +221,12 @@ func (d *disturbance) target(e *episode) *node {
 		return nil
 	}
 	return n
+}
+
+// targets returns the servers that may have faults.
+func (d *disturbance) targets() []*node {
+	spared := func(n *node) bool { return len(d.chosen) > 0 && !slices.Contains(d.chosen, n) }
+	return slices.DeleteFunc(d.servers(), spared)
 }
 
 // servers returns the nodes that run until the test ends.
@@ -315,41 +322,5 @@ func (d *disturbance) slowLink(e *episode) func() {
 	return func() {
 		d.count[e.fault]()
 		n.slow -= by
-	}
-}
-
-func (d *disturbance) slowDisk(e *episode) func() {
-	by := slowDisks[e.strength]
-	return d.breakDisk(e, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
-}
-
-func (d *disturbance) fullDisk(e *episode) func() {
-	return d.breakDisk(e, "its disk is full", nodedisk.Faults{Full: true})
-}
-
-func (d *disturbance) failingDisk(e *episode) func() {
-	rate := failingDisks[e.strength]
-	return d.breakDisk(e, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
-}
-
-// breakDisk gives the disk of a node faults. A program may end for them: it then starts again when they are over.
-func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults) func() {
-	n := d.target(e)
-	if n == nil {
-		return nil
-	}
-	affected := func() uint64 {
-		status, err := n.disk.Status()
-		d.fail(err)
-		return status.Slowed + status.Failed + status.Denied
-	}
-	before := affected()
-	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
-	d.fail(n.disk.SetFaults(faults))
-	d.count[e.fault] = func() { e.fault.Effects = affected() - before }
-	return func() {
-		d.count[e.fault]()
-		d.fail(n.disk.SetFaults(nodedisk.Faults{}))
-		d.restart(n)
 	}
 }

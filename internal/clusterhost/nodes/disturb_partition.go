@@ -61,11 +61,11 @@ func shapeOf(e *episode, servers []*node, busiest *node) *partition {
 
 // partition disturbs the links between some nodes.
 func (d *disturbance) partition(e *episode) func() {
-	servers := d.servers()
+	servers := d.targets()
 	if len(servers) == 0 {
 		return nil
 	}
-	p := shapeOf(e, servers, d.busiest())
+	p := shapeOf(e, servers, d.busiestOf(servers))
 	e.fault.Text = fmt.Sprintf("%v for %v", p, e.lasts)
 	if e.shape == shapeFlapping {
 		e.fault.Text = fmt.Sprintf("%v %d times in %v", p, flaps[e.strength], e.lasts)

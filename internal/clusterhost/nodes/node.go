@@ -29,6 +29,10 @@ type node struct {
 	disk    *nodedisk.Disk
 	output  *os.File // what the processes of its program have printed
 
+	env        []string       // NAME=VALUE, in addition to the environment of the test
+	policy     *restartPolicy // nil: an exit is a failure
+	diskFaults diskFaults
+
 	outputBegins   int64  // the offset of what the latest process has printed
 	outputRecorded int64  // up to this offset, the output is in the trace
 	woke           int64  // when its latest window began
@@ -187,7 +191,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 		c.Test.Prepare(command)
 	}
 	if n != c.test {
-		command.Env = append(command.Env, inherited(n.program.Env)...)
+		command.Env = slices.Concat(command.Env, inherited(n.program.Env), n.env)
 		command.Stdout, command.Stderr = n.output, n.output
 		if n.program.Function == 0 {
 			name, _, _ := strings.Cut(path.Base(path.Join(c.Test.Folder, n.program.Program)), "@")
@@ -221,6 +225,15 @@ func inherited(env []string) []string {
 		name, _, _ := strings.Cut(variable, "=")
 		return slices.Contains(own, name) || strings.HasPrefix(name, "_INDTUNNEL_") // used by package overlay
 	})
+}
+
+// setenv adds variables to the environment of the programs that the node starts later.
+func (n *node) setenv(variables []string) error {
+	if len(inherited(variables)) < len(variables) {
+		return fmt.Errorf("%q cannot be set: the simulation controls this variable", variables)
+	}
+	n.env = append(n.env, variables...)
+	return nil
 }
 
 // due returns when something happens next in the node: never, if it does not run.
@@ -288,7 +301,7 @@ func (c *cluster) endOf(n *node) control.Reply {
 // gone notes that the process of the node has ended. Its machine answers those that are connected to it, unless the
 // power is off.
 func (c *cluster) gone(n *node) {
-	command := n.process.command
+	command, lived := n.process.command, time.Duration(n.woke-n.process.began)
 	n.process.close()
 	n.process = nil
 	if n == c.test {
@@ -305,10 +318,8 @@ func (c *cluster) gone(n *node) {
 	c.record.ended(n, false)
 	if fails {
 		c.powerFailed(n)
-	} else if !n.ending && c.diskErrors(n) > n.diskErrors { // a program may end for that
-		c.after(restartDelay, func() { c.restart(n) })
-	} else if !n.ending && c.failed == nil {
-		c.failed = c.endRecord(n, n.code)
+	} else if !n.ending {
+		c.exited(n, lived)
 	}
 	for _, waiting := range n.waiting {
 		waiting.reply(c.endOf(n))

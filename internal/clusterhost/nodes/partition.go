@@ -180,8 +180,9 @@ func (t *traffic) add(now int64) {
 
 // busiest returns the server that has exchanged the most frames with other servers lately: usually their leader. Of
 // equals it returns the first, and nil if there is no server.
-func (c *cluster) busiest() *node {
-	servers := c.servers()
+func (c *cluster) busiest() *node { return c.busiestOf(c.servers()) }
+
+func (c *cluster) busiestOf(servers []*node) *node {
 	if len(servers) == 0 {
 		return nil
 	}

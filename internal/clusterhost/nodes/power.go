@@ -162,5 +162,5 @@ func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err 
 		return reply, n.disk.FailSync(uint64(r.Disk.FailSync), 0)
 	}
 	faults := nodedisk.Faults{Failing: r.Disk.Failing, Full: r.Disk.Full, Slow: r.Disk.Slow}
-	return reply, n.disk.SetFaults(faults)
+	return reply, c.setDiskFaults(n, nil, faults)
 }

@@ -1,0 +1,76 @@
+package nodes
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// diskFaults are the faults that a disk has at one time, by their causes. The cause nil is the test.
+type diskFaults map[*overlay.Fault]nodedisk.Faults
+
+// combined returns what all of them do: delays add up, and the highest rate of errors counts.
+func (active diskFaults) combined() (all nodedisk.Faults) {
+	for _, f := range active {
+		all = nodedisk.Faults{Failing: max(all.Failing, f.Failing), Full: all.Full || f.Full, Slow: all.Slow + f.Slow}
+	}
+	return all
+}
+
+// setDiskFaults replaces the faults that a disk has from one cause. Those of other causes stay.
+func (c *cluster) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
+	if err := n.disk.SetFaults(faults); err != nil { // they are not valid
+		return err
+	}
+	if n.diskFaults == nil || c.Test.FirstModel { // in that model, each change replaces all faults
+		n.diskFaults = diskFaults{}
+	}
+	n.diskFaults[cause] = faults
+	if faults == (nodedisk.Faults{}) {
+		delete(n.diskFaults, cause)
+	}
+	return n.disk.SetFaults(n.diskFaults.combined())
+}
+
+func (d *disturbance) slowDisk(e *episode) func() {
+	by := slowDisks[e.strength]
+	return d.breakDisk(e, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
+}
+
+func (d *disturbance) fullDisk(e *episode) func() {
+	return d.breakDisk(e, "its disk is full", nodedisk.Faults{Full: true})
+}
+
+func (d *disturbance) failingDisk(e *episode) func() {
+	rate := failingDisks[e.strength]
+	return d.breakDisk(e, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
+}
+
+// breakDisk gives the disk of a node one kind of fault. A program may end for it, and is then started again.
+func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults) func() {
+	n := d.target(e)
+	if n == nil {
+		return nil
+	}
+	affected := func() uint64 {
+		status, err := n.disk.Status()
+		d.fail(err)
+		switch {
+		case faults.Full:
+			return status.Denied
+		case faults.Failing > 0:
+			return status.Failed
+		}
+		return status.Slowed
+	}
+	before := affected()
+	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
+	d.fail(d.setDiskFaults(n, e.fault, faults))
+	d.count[e.fault] = func() { e.fault.Effects = affected() - before }
+	return func() {
+		d.count[e.fault]()
+		d.fail(d.setDiskFaults(n, e.fault, nodedisk.Faults{}))
+		d.restart(n)
+	}
+}
