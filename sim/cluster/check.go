@@ -48,14 +48,20 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 	}()
 	s := <-judged
 	if len(s.Outcome.Unknown) > 0 {
-		c.t.Logf("%s: undecided, the %d operations have too many possible orders", name, h.Len())
-		count := assert.Reachable // a direct call would be listed as a state that runs should reach
-		count("undecided: " + name)
+		c.undecided(name, fmt.Sprintf("the %d operations have too many possible orders", h.Len()))
 	}
 	if s.Outcome.Failure != nil {
 		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
 		c.t.FailNow()
 	}
+}
+
+// undecided counts a run in which a check has no verdict.
+func (c *Cluster) undecided(name, reason string) {
+	c.t.Helper()
+	c.t.Logf("%s: undecided, %s", name, reason)
+	count := assert.Reachable // a direct call would be listed as a state that runs should reach
+	count("undecided: " + name)
 }
 
 // Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails

@@ -20,5 +20,17 @@
 // The test is a node itself, and reaches the others by their names. Each request to the cluster takes a few
 // milliseconds of virtual time.
 //
+// # Workloads
+//
+// CheckRegister, CheckSet, CheckCounter and CheckQueue are whole tests, to which you supply two calls. Each call makes
+// one request to the server with the given name, and returns when its context ends, after a second. Calls are made
+// concurrently. Any error is allowed: a write that fails may have taken effect, unless the error is ErrRefused. A call
+// must not repeat a request that may have taken effect, unless the servers recognize the repetition.
+//
+// A workload waits until a server responds. Then the faults begin, and each server has a client that writes and one
+// that reads. Then the faults end; if PowerCuts was one of them, all of Disturbed, or else of Servers, lose their power
+// at once and restart. Final reads and the check follow. The servers have two minutes for the first response, and for
+// the final one.
+//
 //simvet:outside it serves tests, which run programs
 package cluster

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestClustersHaveReadyWorkloads(t *testing.T) {
+	inClusterModule(t)
+	_, out := testCommandLine(t, "test", "./workloads", "--json", "--seed", "1", "--seeds", "8", "--for", "20m",
+		"--shrink", "0")
+	failures, runs := map[string]string{}, map[string]int{}
+	for text := range strings.Lines(out) {
+		var line struct {
+			Type, Test, Key string
+			Runs            int
+			Also            []string
+		}
+		if json.Unmarshal([]byte(text), &line) != nil {
+			continue // a message for people
+		}
+		if line.Type == "failure" {
+			for _, name := range append(line.Also, line.Test) {
+				failures[name] += line.Key + "\n"
+			}
+		} else if line.Type == "test" {
+			runs[line.Test] = line.Runs
+		}
+	}
+	for _, name := range []string{"Set", "Counter", "Queue", "EventualSet", "EventualCounter"} {
+		require.Equal(t, 8, runs["TestCorrect"+name], "%s\n%s", name, out)
+		require.Empty(t, failures["TestCorrect"+name], "%s\n%s", name, out)
+	}
+	for _, name := range []string{"Set", "EventualSet", "Counter", "Queue", "BehindTheHead"} {
+		require.Contains(t, failures["TestLost"+name], "no acknowledged write is lost", "%s\n%s", name, out)
+	}
+	for _, name := range []string{"Set", "Counter", "Queue"} {
+		require.Contains(t, failures["TestTwice"+name], "no write takes effect twice", "%s\n%s", name, out)
+	}
+	require.Contains(t, out, "node a has ended by itself, exit code 4")
+}

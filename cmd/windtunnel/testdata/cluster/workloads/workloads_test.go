@@ -1,0 +1,178 @@
+// Package workloads has the ready workloads on a small server, which is correct or has one mistake.
+package workloads
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+// serve keeps a list in a file of lines: "add N", and "take" for the first element. It responds to these and to "read".
+// Its argument names its mistake.
+func serve() {
+	mistake := os.Args[1]
+	file, err := os.OpenFile("log", os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
+	must(err)
+	text, err := os.ReadFile("log")
+	must(err)
+	text = text[:strings.LastIndex(string(text), "\n")+1] // without a torn line
+	must(file.Truncate(int64(len(text))))
+	if mistake != "no sync" {
+		must(file.Sync())
+	}
+	var mu sync.Mutex
+	var list, cached []string
+	apply := func(line string) (reply []string) {
+		if element, ok := strings.CutPrefix(line, "add "); ok {
+			list = append(list, element)
+		} else if line == "take" && len(list) > 0 {
+			if reply = list[:1]; mistake != "keeps" {
+				list = list[1:]
+			}
+		}
+		return reply
+	}
+	for line := range strings.SplitSeq(string(text), "\n") {
+		apply(line)
+	}
+	handle := func(line string) []string {
+		mu.Lock()
+		defer mu.Unlock()
+		if line == "read" && mistake == "cache" {
+			defer func() { cached = slices.Clone(list) }()
+			return cached
+		} else if line == "read" {
+			return slices.Clone(list)
+		}
+		_, err := file.WriteString(line + "\n")
+		must(err)
+		if mistake != "no sync" {
+			must(file.Sync())
+		}
+		if mistake == "twice" && line == "add 3" {
+			apply(line)
+		}
+		return apply(line)
+	}
+	listener, err := net.Listen("tcp", ":80")
+	must(err)
+	for {
+		conn, err := listener.Accept()
+		must(err)
+		go func() {
+			defer conn.Close()
+			if line, err := bufio.NewReader(conn).ReadString('\n'); err == nil {
+				fmt.Fprintln(conn, strings.Join(handle(strings.TrimSpace(line)), " "))
+			}
+		}()
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ask(ctx context.Context, server, line string) (numbers []int, err error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", server+":80")
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", cluster.ErrRefused, err)
+	}
+	defer conn.Close()
+	deadline, _ := ctx.Deadline()
+	conn.SetDeadline(deadline)
+	fmt.Fprintln(conn, line)
+	reply, err := bufio.NewReader(conn).ReadString('\n')
+	for word := range strings.FieldsSeq(reply) {
+		number, _ := strconv.Atoi(word)
+		numbers = append(numbers, number)
+	}
+	return numbers, err
+}
+
+func add(ctx context.Context, server string, element int) error {
+	_, err := ask(ctx, server, fmt.Sprint("add ", element))
+	return err
+}
+
+const lasts = 4 * time.Second
+
+var faults = []cluster.Fault{cluster.PowerCuts, cluster.Partitions, cluster.Pauses}
+
+func start(t *testing.T, mistake string) (*cluster.Cluster, []*cluster.Node) {
+	c := cluster.New(t)
+	return c, []*cluster.Node{c.StartFunc("a", serve, mistake)}
+}
+
+func set(t *testing.T, mistake string, staleReads bool) {
+	c, servers := start(t, mistake)
+	c.CheckSet(cluster.Set{
+		Servers: servers, Faults: faults, For: lasts, StaleReads: staleReads, Add: add,
+		Read: func(ctx context.Context, server string) ([]int, error) { return ask(ctx, server, "read") },
+	})
+}
+
+func counter(t *testing.T, mistake string, staleReads bool) {
+	c, servers := start(t, mistake)
+	sent := 0
+	c.CheckCounter(cluster.Counter{
+		Servers: servers, Disturbed: servers, Faults: faults, For: lasts, StaleReads: staleReads,
+		Increment: func(ctx context.Context, server string) error {
+			sent++
+			return add(ctx, server, sent)
+		},
+		Read: func(ctx context.Context, server string) (int, error) {
+			list, err := ask(ctx, server, "read")
+			return len(list), err
+		},
+	})
+}
+
+func queue(t *testing.T, mistake string, atLeastOnce bool) {
+	c, servers := start(t, mistake)
+	c.CheckQueue(cluster.Queue{
+		Servers: servers, Faults: faults, For: lasts, AtLeastOnce: atLeastOnce, Enqueue: add,
+		Dequeue: func(ctx context.Context, server string) (int, bool, error) {
+			head, err := ask(ctx, server, "take")
+			if len(head) == 0 {
+				return 0, false, err
+			}
+			return head[0], true, err
+		},
+	})
+}
+
+func TestCorrectSet(t *testing.T)             { set(t, "none", false) }
+func TestCorrectCounter(t *testing.T)         { counter(t, "none", false) }
+func TestCorrectQueue(t *testing.T)           { queue(t, "none", false) }
+func TestCorrectEventualSet(t *testing.T)     { set(t, "cache", true) }
+func TestCorrectEventualCounter(t *testing.T) { counter(t, "cache", true) }
+
+func TestLostSet(t *testing.T)           { set(t, "no sync", false) }
+func TestLostEventualSet(t *testing.T)   { set(t, "no sync", true) }
+func TestLostCounter(t *testing.T)       { counter(t, "no sync", false) }
+func TestLostQueue(t *testing.T)         { queue(t, "no sync", false) }
+func TestLostBehindTheHead(t *testing.T) { queue(t, "keeps", true) }
+func TestTwiceSet(t *testing.T)          { set(t, "twice", false) }
+func TestTwiceCounter(t *testing.T)      { counter(t, "twice", false) }
+func TestTwiceQueue(t *testing.T)        { queue(t, "keeps", false) }
+
+// An exit with another code than those that are expected fails the test.
+func TestUnexpectedExit(t *testing.T) {
+	n := cluster.New(t).Add("a")
+	n.RestartOnExit(3)
+	n.StartFunc(func() { os.Exit(4) })
+	time.Sleep(time.Second)
+}

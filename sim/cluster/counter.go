@@ -1,0 +1,117 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Counter is a workload for servers that keep a counter together. It is 0 at first. See CheckCounter.
+type Counter struct {
+	Servers   []*Node
+	Increment func(ctx context.Context, server string) error // adds 1
+	Read      func(ctx context.Context, server string) (int, error)
+	// StaleReads allows a read to be too low, as with eventual consistency. After the faults, each server must then
+	// count all acknowledged increments within two minutes.
+	StaleReads bool
+
+	Faults    []Fault       // for Disturb
+	Disturbed []*Node       // the only nodes that have faults; none means all
+	For       time.Duration // how long there are clients and faults, up to 5 minutes; 0 means 20 s
+}
+
+// CheckCounter runs a workload (see the package comment) that increments the counter and reads it. It fails the test if
+// a read is higher than the number of increments that were sent and not refused, or lower than an earlier read plus
+// the increments that were acknowledged in between. Each failed increment widens these bounds, unless its error is
+// ErrRefused.
+func (c *Cluster) CheckCounter(n Counter) {
+	c.t.Helper()
+	w := c.newWorkload(n.Servers, n.Disturbed, n.Faults, n.For, n.Increment != nil && n.Read != nil)
+	increment := w.writer(func(ctx context.Context, server string, _ int) error { return n.Increment(ctx, server) })
+	read := w.numberReader(n.Read)
+	w.run(read, client{increment, maxThinkTime}, client{read, maxThinkTime})
+	w.judge(read, n.StaleReads, checkCounter)
+}
+
+// checkCounter returns the gravest anomaly in the history of a counter.
+func checkCounter(h history, staleReads bool) anomaly {
+	reads, acknowledged := successes(h.reads), successes(h.writes)
+	for _, read := range reads {
+		if found := findExcess(h.writes, read); found.rule != "" {
+			return found
+		}
+	}
+	earlier := reads
+	if staleReads { // a replica may also count an increment that is not durable yet
+		earlier = nil
+	}
+	final := successes(h.reads[h.final:])
+	var lost anomaly
+	lacking := 0
+	for _, read := range final {
+		if text := shortfall(acknowledged, earlier, read); text != "" {
+			lacking++
+			lost = nothingLost.brokenBy("the final %s", text)
+		}
+	}
+	if staleReads || lacking > 0 && lacking == len(final) {
+		return lost
+	}
+	for _, read := range reads {
+		if text := shortfall(acknowledged, earlier, read); text != "" {
+			return nothingStale.brokenBy("the %s", text)
+		}
+	}
+	return anomaly{}
+}
+
+// findExcess returns an anomaly if no choice of increments explains the value of a read.
+func findExcess(increments []operation, read operation) anomaly {
+	sent := 0
+	for _, op := range increments {
+		if op.outcome != refused && op.began.before(read.ended) {
+			sent++
+		}
+	}
+	value := read.values[0]
+	switch {
+	case value < 0, value > 0 && sent == 0:
+		return nothingUnexpected.brokenBy("the read %v returned %d, but the counter begins at 0, and %d increments "+
+			"were sent", read, value, sent)
+	case value > sent:
+		return nothingDuplicated.brokenBy("the read %v returned %d, but only %d increments were sent and not refused",
+			read, value, sent)
+	}
+	return anomaly{}
+}
+
+// shortfall explains why a read is too low, or returns "". The bound is the highest that the beginning of the history
+// or an earlier read gives.
+func shortfall(acknowledged, reads []operation, read operation) string {
+	var began []int // of the increments that the read must count, in order
+	for _, op := range acknowledged {
+		if op.ended.before(read.began) {
+			began = append(began, op.began.order)
+		}
+	}
+	least, base := len(began), -1
+	for i, other := range reads {
+		if other.ended.before(read.began) {
+			first, _ := slices.BinarySearch(began, other.ended.order)
+			if bound := other.values[0] + len(began) - first; bound > least {
+				least, base = bound, i
+			}
+		}
+	}
+	if read.values[0] >= least {
+		return ""
+	}
+	text := fmt.Sprintf("read %v returned %d, and must be at least %d\n", read, read.values[0], least)
+	if base < 0 {
+		return text + fmt.Sprintf("increments that were acknowledged before it: %d", least)
+	}
+	other := reads[base]
+	return text + fmt.Sprintf("the read %v returned %d; increments that were sent and acknowledged in between: %d",
+		other, other.values[0], least-other.values[0])
+}

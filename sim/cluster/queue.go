@@ -1,0 +1,125 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// Queue is a workload for servers that keep a queue of numbers, together or each its own. It is empty at first. See
+// CheckQueue.
+type Queue struct {
+	Servers []*Node
+	Enqueue func(ctx context.Context, server string, element int) error
+	// Dequeue takes one element. If there is none, it returns false and no error.
+	Dequeue func(ctx context.Context, server string) (element int, ok bool, err error)
+	// AtLeastOnce is for servers that deliver an element until the client acknowledges it. Duplicates are allowed, and
+	// a Dequeue that fails must take nothing: return an element that has arrived, even if acknowledging it fails.
+	AtLeastOnce bool
+
+	Faults    []Fault       // for Disturb
+	Disturbed []*Node       // the only nodes that have faults; none means all
+	For       time.Duration // how long there are clients and faults, up to 5 minutes; 0 means 20 s
+}
+
+// CheckQueue runs a workload (see the package comment) that enqueues unique numbers, dequeues half as often, and drains
+// the queue after the faults. It fails the test if an element is dequeued twice, was never enqueued, or is lost: it was
+// acknowledged, and the servers have delivered nothing new for two minutes. The order of elements is not checked.
+//
+// Without AtLeastOnce, each failed Dequeue may have taken an element, unless its error is ErrRefused. If no more
+// elements are missing than that explains, the run is undecided, as with Linearizable.
+func (c *Cluster) CheckQueue(q Queue) {
+	c.t.Helper()
+	w := c.newWorkload(q.Servers, q.Disturbed, q.Faults, q.For, q.Enqueue != nil && q.Dequeue != nil)
+	enqueue := w.writer(q.Enqueue)
+	dequeue := w.reader(func(ctx context.Context, server string) ([]int, error) {
+		element, ok, err := q.Dequeue(ctx, server)
+		if !ok {
+			return nil, err
+		}
+		return []int{element}, err
+	})
+	w.run(enqueue, client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
+	w.drain(dequeue, q.AtLeastOnce)
+	w.report(checkQueue(w.history, q.AtLeastOnce))
+	if missing := undelivered(w.history); len(missing) > 0 {
+		c.undecided(string(nothingLost), "failed dequeues may have taken "+list(missing))
+	}
+}
+
+// drain dequeues from all servers until the verdict is certain, or until no new element has come for recoveryTime.
+func (w *workload) drain(dequeue call, atLeastOnce bool) {
+	w.c.t.Helper()
+	drained := map[int]bool{}
+	for end := time.Now().Add(recoveryTime); ; {
+		first, known, empty := len(w.history.reads), len(drained), true
+		err := w.ask(dequeue, 1)
+		for _, op := range w.history.reads[first:] {
+			for _, element := range op.values {
+				drained[element], empty = true, false
+			}
+		}
+		found := checkQueue(w.history, atLeastOnce)
+		complete := err == nil && (empty || atLeastOnce) && len(undelivered(w.history)) == 0
+		switch {
+		case complete, found.rule != "" && found.rule != nothingLost:
+			return
+		case len(drained) > known:
+			end = time.Now().Add(recoveryTime)
+		case time.Now().Before(end):
+			time.Sleep(retryInterval)
+		case err != nil:
+			w.report(rule(respondsAfterFaults).brokenBy("not so within %v: %v", recoveryTime, err))
+		default:
+			return
+		}
+	}
+}
+
+// checkQueue returns the gravest anomaly in the history of a queue that was drained.
+func checkQueue(h history, atLeastOnce bool) anomaly {
+	if found := h.findUnexpected("dequeue"); found.rule != "" {
+		return found
+	}
+	failed := 0 // dequeues that may have taken an element
+	if !atLeastOnce {
+		first := map[int]operation{}
+		for _, op := range h.reads {
+			if op.outcome == indeterminate {
+				failed++
+			}
+			for _, element := range op.values {
+				if other, ok := first[element]; ok {
+					return nothingDuplicated.brokenBy("%d was dequeued %v, and again %v", element, other, op)
+				}
+				first[element] = op
+			}
+		}
+	}
+	missing := undelivered(h)
+	if len(missing) <= failed {
+		return anomaly{}
+	}
+	text := fmt.Sprintf("no dequeue returned %s\n%d was acknowledged %v", list(missing), missing[0],
+		h.writes[missing[0]-1])
+	if failed > 0 {
+		text += fmt.Sprintf("\nfailed dequeues explain at most %d of these %d", failed, len(missing))
+	}
+	return anomaly{nothingLost, text}
+}
+
+// undelivered returns the acknowledged elements that no dequeue has returned, in order.
+func undelivered(h history) (missing []int) {
+	delivered := map[int]bool{}
+	for _, op := range h.reads {
+		for _, element := range op.values {
+			delivered[element] = true
+		}
+	}
+	for i, op := range h.writes {
+		if op.outcome == succeeded && !delivered[i+1] {
+			missing = append(missing, i+1)
+		}
+	}
+	return missing
+}

@@ -1,0 +1,123 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Set is a workload for servers that keep a growing set of numbers: keys of a store, rows of a table, or entries of a
+// log. It is empty at first. See CheckSet.
+type Set struct {
+	Servers []*Node
+	Add     func(ctx context.Context, server string, element int) error
+	Read    func(ctx context.Context, server string) ([]int, error) // all elements, in any order
+	// StaleReads allows a read to lack elements, as with eventual consistency. After the faults, each server must then
+	// return all acknowledged elements within two minutes.
+	StaleReads bool
+
+	Faults    []Fault       // for Disturb
+	Disturbed []*Node       // the only nodes that have faults; none means all
+	For       time.Duration // how long there are clients and faults, up to 5 minutes; 0 means 20 s
+}
+
+// CheckSet runs a workload (see the package comment) that adds unique numbers and reads the set. It fails the test if
+// an element is lost, is in a read twice, or was never added, and if a read is stale: it lacks an element that was
+// acknowledged or read before it began.
+func (c *Cluster) CheckSet(s Set) {
+	c.t.Helper()
+	w := c.newWorkload(s.Servers, s.Disturbed, s.Faults, s.For, s.Add != nil && s.Read != nil)
+	add, read := w.writer(s.Add), w.reader(s.Read)
+	w.run(add, client{add, maxThinkTime}, client{read, maxThinkTime})
+	w.judge(read, s.StaleReads, checkSet)
+}
+
+// checkSet returns the gravest anomaly in the history of a set.
+func checkSet(h history, staleReads bool) anomaly {
+	if found := cmp.Or(h.findUnexpected("read"), findRepeatedElement(h.reads)); found.rule != "" {
+		return found
+	}
+	known := knownElements(h, staleReads)
+	final := successes(h.reads[h.final:])
+	var lost anomaly
+	lacking := 0
+	for _, read := range final {
+		if missing := known.missingIn(read); len(missing) > 0 {
+			lacking++
+			lost = nothingLost.brokenBy("the final read %v %s", read, known.explain(missing))
+		}
+	}
+	if staleReads || lacking > 0 && lacking == len(final) {
+		return lost
+	}
+	for _, read := range successes(h.reads) {
+		if missing := known.missingIn(read); len(missing) > 0 {
+			return nothingStale.brokenBy("the read %v %s", read, known.explain(missing))
+		}
+	}
+	return anomaly{}
+}
+
+func findRepeatedElement(reads []operation) anomaly {
+	for _, read := range reads {
+		sorted := slices.Sorted(slices.Values(read.values))
+		for i := 1; i < len(sorted); i++ {
+			if sorted[i] == sorted[i-1] {
+				return nothingDuplicated.brokenBy("the read %v returned %d more than once", read, sorted[i])
+			}
+		}
+	}
+	return anomaly{}
+}
+
+// witness is the first operation that has shown that an element is in the set.
+type witness struct {
+	operation
+	how string // "acknowledged" or "read"; empty: there is no such operation
+}
+
+// witnesses has that of element i+1 at index i.
+type witnesses []witness
+
+// knownElements returns the witnesses of a history without unexpected elements. Where reads may be stale, a replica may
+// also show an element that is not durable yet, so only acknowledgements count.
+func knownElements(h history, staleReads bool) witnesses {
+	known := make(witnesses, len(h.writes))
+	for i, write := range h.writes {
+		if write.outcome == succeeded {
+			known[i] = witness{write, "acknowledged"}
+		}
+	}
+	if staleReads {
+		return known
+	}
+	for _, read := range h.reads {
+		for _, element := range read.values {
+			if w := &known[element-1]; w.how == "" || read.ended.before(w.ended) {
+				*w = witness{read, "read"}
+			}
+		}
+	}
+	return known
+}
+
+// missingIn returns the elements, in order, that a read lacks although they were known before it began.
+func (known witnesses) missingIn(read operation) (missing []int) {
+	has := make([]bool, len(known))
+	for _, element := range read.values {
+		has[element-1] = true
+	}
+	for i, w := range known {
+		if w.how != "" && !has[i] && w.ended.before(read.began) {
+			missing = append(missing, i+1)
+		}
+	}
+	return missing
+}
+
+func (known witnesses) explain(missing []int) string {
+	w := known[missing[0]-1]
+	return fmt.Sprintf("lacks %s\n%d was %s %v", list(missing), missing[0], w.how, w.operation)
+}

@@ -1,0 +1,208 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// ErrRefused marks the error of a workload's request that has certainly had no effect, such as the reply "not the
+// leader". Return it, or wrap it. After any other error the request may take effect at any time, so a check must allow
+// for both outcomes, and finds less.
+var ErrRefused = errors.New("the request was refused")
+
+const (
+	defaultWorkloadTime = 20 * time.Second
+	maxWorkloadTime     = 5 * time.Minute // the checks take quadratic time
+	requestTimeout      = time.Second
+	maxThinkTime        = 500 * time.Millisecond // between two requests of a client
+	recoveryTime        = 2 * time.Minute        // until a cluster without faults must serve
+	retryInterval       = time.Second            // of reads that wait for servers to catch up
+)
+
+// workload is the driver of the ready workloads. It runs their clients, and records what these see.
+type workload struct {
+	c                  *Cluster
+	servers, disturbed []*Node
+	faults             []Fault
+	duration           time.Duration
+
+	mu      sync.Mutex // for what follows
+	history history
+	events  int // how many operations have begun, plus how many have ended
+}
+
+// call makes one request to the server with this name, and records it.
+type call func(server string) error
+
+// client makes one request after the other, with a random pause of up to maxPause between two.
+type client struct {
+	call     call
+	maxPause time.Duration
+}
+
+// newWorkload checks the fields that all workloads have. hasCalls reports that the user has set all functions.
+func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time.Duration, hasCalls bool) *workload {
+	c.t.Helper()
+	switch {
+	case len(servers) == 0 || slices.Contains(servers, nil) || !hasCalls:
+		c.t.Fatal("cluster: a workload needs Servers and both of its functions")
+	case d < 0 || d > maxWorkloadTime:
+		c.t.Fatalf("cluster: For of a workload is %v, must be 0 to %v", d, maxWorkloadTime)
+	case d == 0:
+		d = defaultWorkloadTime
+	}
+	return &workload{c: c, servers: servers, disturbed: disturbed, faults: faults, duration: d}
+}
+
+// run waits until a first request succeeds. Then it runs each of the clients at each server, under faults.
+func (w *workload) run(first call, clients ...client) {
+	w.c.t.Helper()
+	w.c.Eventually("a server responds before the faults", recoveryTime, func() error {
+		return w.ask(first, 1)
+	})
+	w.c.disturb(w.disturbed, w.faults)
+	end := time.Now().Add(w.duration)
+	var running sync.WaitGroup
+	for _, server := range w.servers {
+		for _, client := range clients {
+			running.Go(func() {
+				for time.Now().Before(end) {
+					_ = client.call(server.name) // the history has the result
+					time.Sleep(rand.N(client.maxPause))
+				}
+			})
+		}
+	}
+	running.Wait()
+	w.c.Calm()
+	if slices.Contains(w.faults, PowerCuts) {
+		w.cutAllPower()
+	}
+}
+
+// cutAllPower cuts the power of all servers, and then starts them again. No replica hides a missing sync then.
+func (w *workload) cutAllPower() {
+	w.c.t.Helper()
+	nodes := w.disturbed
+	if len(nodes) == 0 {
+		nodes = w.servers
+	}
+	for _, n := range nodes {
+		n.PowerOff()
+	}
+	for _, n := range nodes {
+		n.Kill() // a node may be listed twice
+		n.Restart()
+	}
+}
+
+// ask makes a request to each server in turn. It returns their errors if fewer than need succeed.
+func (w *workload) ask(r call, need int) error {
+	var errs []error
+	for _, n := range w.servers {
+		if err := r(n.name); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", n.name, err))
+		}
+	}
+	if len(w.servers)-len(errs) >= need {
+		return nil
+	}
+	return errors.Join(errs...)
+}
+
+// readLast makes the final reads. One of them must succeed, or all if reads may be stale.
+func (w *workload) readLast(read call, staleReads bool) {
+	w.c.t.Helper()
+	name, need := respondsAfterFaults, 1
+	if staleReads {
+		name, need = "all servers respond after the faults", len(w.servers)
+	}
+	w.c.Eventually(name, recoveryTime, func() error {
+		w.history.final = len(w.history.reads)
+		return w.ask(read, need)
+	})
+}
+
+const respondsAfterFaults = "a server responds after the faults"
+
+// judge makes the final reads and checks the history. If reads may be stale, the servers get time to catch up.
+func (w *workload) judge(read call, staleReads bool, check func(h history, staleReads bool) anomaly) {
+	w.c.t.Helper()
+	for end := time.Now().Add(recoveryTime); ; time.Sleep(retryInterval) {
+		w.readLast(read, staleReads)
+		found := check(w.history, staleReads)
+		if !staleReads || found.rule != nothingLost || !time.Now().Before(end) {
+			w.report(found)
+			return
+		}
+	}
+}
+
+// report fails the test and ends it, if there is an anomaly.
+func (w *workload) report(found anomaly) {
+	w.c.t.Helper()
+	if found.rule != "" {
+		w.c.broken(string(found.rule), found.text)
+		w.c.t.FailNow()
+	}
+}
+
+// writer returns a call that writes a new number each time, from 1 on.
+func (w *workload) writer(write func(ctx context.Context, server string, number int) error) call {
+	return func(server string) error {
+		return w.record(&w.history.writes, server, func(ctx context.Context, index int) ([]int, error) {
+			return nil, write(ctx, server, index+1)
+		})
+	}
+}
+
+// reader returns a call that reads some numbers.
+func (w *workload) reader(read func(ctx context.Context, server string) ([]int, error)) call {
+	return func(server string) error {
+		return w.record(&w.history.reads, server, func(ctx context.Context, _ int) ([]int, error) {
+			return read(ctx, server)
+		})
+	}
+}
+
+// numberReader returns a call that reads one number.
+func (w *workload) numberReader(read func(ctx context.Context, server string) (int, error)) call {
+	return w.reader(func(ctx context.Context, server string) ([]int, error) {
+		number, err := read(ctx, server)
+		return []int{number}, err
+	})
+}
+
+// record makes a request with a timeout, and adds it to a list of the history. do gets its index in that list.
+func (w *workload) record(to *[]operation, server string, do func(context.Context, int) ([]int, error)) error {
+	w.mu.Lock()
+	index := len(*to)
+	*to = append(*to, operation{server: server, began: w.nextMoment()})
+	w.mu.Unlock()
+
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	values, err := do(ctx, index)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	op := &(*to)[index]
+	op.ended = w.nextMoment()
+	if err == nil {
+		op.outcome, op.values = succeeded, slices.Clone(values)
+	} else if errors.Is(err, ErrRefused) {
+		op.outcome = refused
+	}
+	return err
+}
+
+// nextMoment returns the moment of an event that happens now. The caller holds the lock.
+func (w *workload) nextMoment() moment {
+	w.events++
+	return moment{order: w.events, at: passed().Round(time.Microsecond)}
+}

@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+)
+
+// history is what the clients of a workload have seen. Both lists are in the order in which the operations began.
+type history struct {
+	writes []operation // that with index i writes the number i+1
+	reads  []operation
+	final  int // the index of the first of the final reads, which follow all writes and faults
+}
+
+// operation is one request of a client.
+type operation struct {
+	server       string
+	began, ended moment
+	outcome      outcome
+	values       []int // that a read has returned
+}
+
+// moment is when an operation began or ended. Several may have one time, but each has its own order, from 1 on.
+type moment struct {
+	order int
+	at    time.Duration
+}
+
+func (m moment) before(other moment) bool { return m.order < other.order }
+
+type outcome int
+
+const (
+	indeterminate outcome = iota // it may take effect at any time after it began, or never
+	succeeded
+	refused // it has no effect
+)
+
+// String returns "at b (1.2s to 1.25s)".
+func (op operation) String() string {
+	return fmt.Sprintf("at %s (%v to %v)", op.server, op.began.at, op.ended.at)
+}
+
+// successes returns the operations that have succeeded.
+func successes(all []operation) (found []operation) {
+	for _, op := range all {
+		if op.outcome == succeeded {
+			found = append(found, op)
+		}
+	}
+	return found
+}
+
+// rule is what a history must keep. It is the name under which the test fails.
+type rule string
+
+const (
+	nothingLost       rule = "no acknowledged write is lost"
+	nothingDuplicated rule = "no write takes effect twice"
+	nothingUnexpected rule = "only what was written is read"
+	nothingStale      rule = "no read is stale"
+)
+
+// anomaly is a broken rule with its evidence. The zero value means that there is none.
+type anomaly struct {
+	rule rule
+	text string
+}
+
+func (r rule) brokenBy(format string, args ...any) anomaly {
+	return anomaly{r, fmt.Sprintf(format, args...)}
+}
+
+// findUnexpected returns the first element of a read that no write explains. verb is what the workload calls a read.
+func (h history) findUnexpected(verb string) anomaly {
+	for _, read := range h.reads {
+		for _, element := range read.values {
+			var reason string
+			switch {
+			case element < 1 || element > len(h.writes) || read.ended.before(h.writes[element-1].began):
+				reason = "no client had sent"
+			case h.writes[element-1].outcome == refused:
+				reason = fmt.Sprint("was refused ", h.writes[element-1])
+			default:
+				continue
+			}
+			return nothingUnexpected.brokenBy("the %s %v returned %d, which %s", verb, read, element, reason)
+		}
+	}
+	return anomaly{}
+}
