@@ -7,6 +7,7 @@
 //	Failure.Write       write its file
 //	Picture.Write       draw its HTML page, or export its trace
 //	Report              write JUnit XML, Markdown and GitHub annotations
+//	package shards      record all that in a folder, and merge the folders of many machines
 //
 // Failures have the same cause if explore.Failure.Same reports so: they break the same invariant, or fail in the same
 // function. Messages are not compared, as they contain names and times. Two causes may still be one bug, and one cause

@@ -108,6 +108,18 @@ func (r Report) Markdown(out io.Writer) error {
 	return nil
 }
 
+// List returns lines of text as a list in Markdown, below a heading if that is not empty.
+func List(heading string, lines []string) string {
+	var b strings.Builder
+	for _, line := range lines {
+		fmt.Fprintf(&b, "- %s\n", inMarkdown.Replace(strings.ReplaceAll(line, "\n", " ")))
+	}
+	if heading == "" {
+		return b.String()
+	}
+	return section(heading+"\n\n", b.String())
+}
+
 func section(heading, text string) string {
 	if text == "" {
 		return ""

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 )
 
 // Files is the state of the files in a package's folder.
@@ -24,6 +26,9 @@ func (p Package) Files() Files {
 	_ = filepath.WalkDir(p.Folder, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || len(files) == maxFiles {
 			return fs.SkipAll // what cannot be read is not written either
+		}
+		if entry.IsDir() && path != p.Folder && shards.IsFolder(path) {
+			return fs.SkipDir // searches write there, not tests
 		}
 		if info, err := entry.Info(); err == nil && !entry.IsDir() {
 			files[path] = fileState{info.Size(), info.ModTime()}

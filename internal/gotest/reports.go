@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/junit"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -22,6 +23,8 @@ type Result struct {
 	Problems []error // a kept file that could not be replayed, a run without a result: the search has failed
 	// Assertions has those of the programs that must hold in some run.
 	Assertions []assertions.Count
+	// Total has the counts of all calls with the same folder; nil without one.
+	Total *shards.Tally
 }
 
 // Searchable is a test of a search, or a package whose tests could not even be listed.
@@ -36,6 +39,8 @@ type Searchable struct {
 	Reason  string   `json:"reason,omitempty"`       // why it was not searched
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
+	// Faults has those of a cluster, by kind.
+	Faults map[string]shards.Fault `json:"faults,omitempty"`
 }
 
 // Name returns the package with the test.
@@ -114,7 +119,9 @@ func JSON(out io.Writer, r Result) error {
 		Failures int      `json:"failures"`
 		Seconds  float64  `json:"seconds"`
 		Coverage Coverage `json:"coverage"`
-	}{"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage()})
+
+		Total *shards.Tally `json:"total,omitempty"`
+	}{"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(), r.Total})
 }
 
 // Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.

@@ -155,6 +155,9 @@ func (d *dispatcher) newRun(scenario int) Ran {
 	if t.guide != nil {
 		ran.plan, ran.Orders = t.guide.next(ran.Seed), t.guide.orders()
 		ran.Seed = ran.plan.seed(ran.Seed)
+		if ran.Index%generation == minFresh { // the guide has just examined the generation before
+			ran.Kept = t.guide.kept()
+		}
 	}
 	return ran
 }

@@ -152,10 +152,15 @@ func (g *guide) report(runs int) *Guidance {
 	}
 	g.examine(runs)
 	sums := g.sums
-	sums.Orders = g.orders()
-	for _, k := range g.corpus.runs {
-		sums.Kept = append(sums.Kept, k.plan)
-	}
-	sums.Kept = append(sums.Kept, g.earlier[min(g.examined, len(g.earlier)):]...) // those that were not repeated
+	sums.Orders, sums.Kept = g.orders(), g.kept()
 	return &sums
+}
+
+// kept returns the runs of the corpus, and those of earlier campaigns that it has not examined.
+func (g *guide) kept() []Plan {
+	var plans []Plan
+	for _, k := range g.corpus.runs {
+		plans = append(plans, k.plan)
+	}
+	return append(plans, g.earlier[min(g.examined, len(g.earlier)):]...)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -23,14 +24,17 @@ type Count struct {
 // identity is what makes calls one assertion.
 type identity struct{ kind, name string }
 
-// Tally counts over the runs of a search. The zero value is ready. It is not safe for concurrent use.
+// Tally counts over the runs of a search. The zero value is ready. Its methods are safe for concurrent use.
 type Tally struct {
 	Runs   int
+	mu     sync.Mutex // guards Runs and counts
 	counts map[identity]*Count
 }
 
 // Add counts the reports of one run, from all its processes.
 func (t *Tally) Add(reports []overlay.Assertion) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.Runs++
 	held := map[identity]bool{}
 	for _, a := range reports {
@@ -53,6 +57,8 @@ func (t *Tally) Add(reports []overlay.Assertion) {
 
 // Counts returns the assertions that ran and those that are only declared, by name.
 func (t *Tally) Counts(declared []Declared) []Count {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	all := map[identity]Count{}
 	for id, count := range t.counts {
 		all[id] = *count

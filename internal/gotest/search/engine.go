@@ -8,8 +8,10 @@ import (
 	"os"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -32,6 +34,10 @@ type Config struct {
 	Seeds    int           // maximum number of runs of each test
 	Parallel int           // 0: one run per core
 	Shrink   time.Duration // for each failure; 0: it stays as found
+
+	Shard    shards.Shard     // decides which of the tests are searched; Base is that of the shard
+	Folder   string           // for new failure files, absolute; empty: testdata/failures of each package
+	Recorder *shards.Recorder // of Folder; nil without one
 
 	Out  io.Writer   // for results
 	Err  io.Writer   // for progress
@@ -56,6 +62,7 @@ type Engine struct {
 	failing  failingRuns
 	atOnce   []explore.Report // of tests whose failure needs no delay
 	spent    time.Duration    // of For, to examine the tests
+	early    []string         // failure files that were written before they were shrunk
 	result   gotest.Result
 }
 
@@ -91,10 +98,16 @@ func (s *Engine) searchAll(packages []string) error {
 	if err != nil {
 		return err
 	}
+	if s.Shard.Count() > 1 {
+		own := shards.Share(s.Shard, all)
+		s.printf("shard %v: %d of %s\n", s.Shard, len(own), campaign.Plural(len(all), "test"))
+		all = own
+	}
 	s.recall()
 	s.replayKept(all)
+	s.replayFolder(all)
 	searched := s.examine(all)
-	if len(searched)+len(s.known.All())+len(s.atOnce) == 0 && s.ctx.Err() == nil {
+	if len(searched)+len(s.known.All())+len(s.atOnce) == 0 && s.ctx.Err() == nil && s.Shard.Count() == 1 {
 		return errors.New("none of these tests can be searched")
 	}
 	return s.search(searched)

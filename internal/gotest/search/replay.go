@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -125,6 +126,10 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		return
 	}
 	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
+	inFolder := filepath.Dir(kept.Path) == s.Folder
+	if inFolder && (failure.passes || replayed.Verdict == explore.OtherFailure) {
+		s.Recorder.Passed(filepath.Base(kept.Path))
+	}
 	if failure.passes {
 		s.printf("replayed %s: it passes now\n", shortPath(kept.Path))
 		if accepted == "" {
@@ -138,9 +143,22 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		failure.finding = s.replayed(test, replayed)
 	}
 	failure.finding.Accepted = accepted
-	// Of several files with one cause, one that fails the search is reported.
-	if known, isNew := s.known.Add(scenario, cause); isNew || known.finding.Accepted != "" && !failure.passes {
+	known := s.known.Find(scenario, cause)
+	switch {
+	case known == nil && accepted == "":
+		// The replay has the line of today's code: a failure at another line of the function is another bug.
+		known, _ = s.known.Add(scenario, &explore.Failure{Key: cause.Key})
 		*known = failure
+	case known == nil:
+		known, _ = s.known.Add(scenario, cause)
+		*known = failure
+	case inFolder: // the folder has no list of accepted failures, and may have a copy of one
+		failure.finding.Accepted = known.finding.Accepted
+	case known.finding.Accepted != "" && !failure.passes: // of several files, one that fails the search is reported
+		*known = failure
+	}
+	if !failure.passes {
+		s.record(failure.finding)
 	}
 }
 

@@ -172,10 +172,10 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		f.Kind = gotest.KindOf(e.Cause, e.File.Choices)
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
-	f.Native = e.Native
+	f.Function, f.Native = e.Cause.Function, e.Native
 	f.Describe(e.Account)
 	written := findings.Failure{File: e.File}
-	if err := written.Write(test.Package.FailureFolder(workingFolder()), s.replayCommand); err != nil {
+	if err := written.Write(s.failureFolder(test.Package), s.replayCommand); err != nil {
 		s.problem(err)
 	} else {
 		f.File, f.Replay = written.Path, written.Story.Replay
@@ -271,6 +271,13 @@ func (s *Engine) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
 // reports whether that test fails with plain go test.
 func (s *Engine) writePlain(f *gotest.Finding, test gotest.Test, account gotest.Account) bool {
 	path := findings.Beside(f.File, "_test.go")
+	if s.Folder != "" { // go test ./... must not take the folder for a package
+		path = filepath.Join(s.Folder, "testdata", filepath.Base(path))
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			f.NotWritten = err.Error()
+			return false
+		}
+	}
 	plain, err := test.WritePlain(s.ctx, s.overlay, account, s.flags(), path)
 	if err != nil {
 		f.NotWritten = err.Error()

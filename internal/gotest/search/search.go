@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -33,6 +34,14 @@ func (s *Engine) finding(test gotest.Test, cause *explore.Failure, choices explo
 // program.
 func (s *Engine) search(tests []gotest.Searched) error {
 	started := time.Now()
+	s.Recorder.OnSave(func() error {
+		s.Recorder.CountAssertions(s.tally.Counts(nil))
+		return nil
+	})
+	for _, report := range s.atOnce {
+		s.Recorder.Saw(explore.Ran{Scenario: report.Scenario, Outcome: report.Found[0].Outcome})
+		s.recordEarly(report.Scenario, report.Found[0])
+	}
 	watch := searchWatch{search: s, started: started, printed: started, noticed: map[string]bool{}}
 	reports, err := gotest.Search{
 		Base: s.Base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
@@ -56,6 +65,7 @@ func (s *Engine) search(tests []gotest.Searched) error {
 		campaign.Plural(watch.runs, "run"), campaign.Plural(s.result.Searched(), "test"),
 		s.result.Took.Round(time.Second), s.Base)
 	s.reportAll(all)
+	s.recordAll()
 	return nil
 }
 
@@ -74,6 +84,7 @@ func (s *Engine) account(reports []explore.Report, tests []gotest.Searched) {
 	for _, report := range reports {
 		searched := searchableOf(s.tests[report.Scenario], s.examined[report.Scenario])
 		searched.Runs, searched.Earlier = report.Runs, earlier[report.Scenario]
+		searched.Faults = shards.CountsOf(explore.Outcome{Faults: report.Faults}).Faults
 		switch {
 		case s.ctx.Err() != nil:
 		case report.Diverged != nil:
@@ -102,6 +113,7 @@ type searchWatch struct {
 // saw is called with each run.
 func (w *searchWatch) saw(ran explore.Ran) {
 	w.runs++
+	w.search.Recorder.Saw(ran)
 	if ran.Outcome.Failure != nil {
 		w.failed++
 		w.search.failing.add(ran)
@@ -117,6 +129,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	cause := found.Outcome.Failure
 	place := w.search.tests[scenario].Package.Path + " " + cause.Key
+	w.search.recordEarly(scenario, found)
 	if found.Diverged == nil && w.search.known.Find(scenario, cause) == nil && !w.noticed[place] {
 		w.noticed[place] = true
 		w.search.notice(scenario, found, time.Since(w.started))
@@ -172,6 +185,18 @@ func (t Config) seedCommand(test gotest.Test, seed uint64) string {
 // replayCommand returns the command that replays a failure file.
 func (t Config) replayCommand(path string) string {
 	return t.withFlags("windtunnel test --replay " + findings.ShellQuote(shortPath(path)))
+}
+
+// Selection returns the arguments that decide which tests are searched, and how they are built.
+func (t Config) Selection(packages []string) string {
+	selection := slices.Sorted(slices.Values(packages))
+	if t.Pattern != "." {
+		selection = append(selection, "--run="+findings.ShellQuote(t.Pattern))
+	}
+	if t.Changed != "" {
+		selection = append(selection, "--changed-since="+findings.ShellQuote(t.Changed))
+	}
+	return strings.TrimSpace(t.withFlags(strings.Join(selection, " ")))
 }
 
 // withFlags adds the flags that decide what a test does.

@@ -1,6 +1,7 @@
 package searchcmd
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -8,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -19,6 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -34,7 +36,8 @@ type SimCommand struct {
 	Strategy  string        `help:"random, portfolio, pos, pct, surw, delay, round-robin or guided." default:"random"`
 	Parallel  int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	StopEarly bool          `help:"Stop at the first new failure."`
-	Out       string        `help:"Directory for failure files." default:"out" placeholder:"DIR"`
+	Shard     shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
+	Out       string        `help:"Directory for failure files, corpus and counts." default:"out" placeholder:"DIR"`
 	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
 	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
 	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
@@ -47,8 +50,7 @@ func (*SimCommand) Help() string {
 		"reproduces. When the search ends, it is shrunk and reported in full. Failures are the same if they break " +
 		"the same invariant, or fail in the same function, of one scenario.\n\n" +
 		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
-		"command again to continue a campaign. To merge campaigns, copy their failure files into one directory. " +
-		"The guided strategy also continues from guided.jsonl in --out; to merge several, concatenate them.\n\n" +
+		"command again to continue a campaign. The guided strategy also continues from guided.jsonl in --out.\n\n" +
 		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, 130 interrupted.\n"
 }
 
@@ -91,7 +93,7 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 		return explore.Campaign{}, errors.New("--seeds, --for, --parallel and --shrink must not be negative")
 	}
 	base, err := baseSeed(s.Seed, s.SeedOf)
-	if err != nil {
+	if err := cmp.Or(err, checkShard(s.Shard, s.Seed, s.SeedOf)); err != nil {
 		return explore.Campaign{}, err
 	}
 	search := explore.Campaign{Strategy: strategy, Base: base, For: s.For, Parallel: s.Parallel, Collect: true}
@@ -113,16 +115,27 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 // play replays the kept failures, runs the campaign and reports both. demands has the coverage that each scenario
 // requires.
 func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
+	selection := slices.Concat(slices.Sorted(slices.Values(s.Scenarios)), []string{"--strategy", search.Strategy.Name})
+	recorder, err := shards.Begin(s.Out,
+		shards.Search{Command: "sim", Selection: strings.Join(selection, " "), Base: search.Base}, s.Shard)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	corpus := campaign.NewCorpus(s.Out, search.Kept)
+	recorder.OnSave(corpus.Save)
+	recorder.Add(shards.Demanded(demands, scenarios.RareBranches()))
+	search.Base = s.Shard.Base(search.Base)
 	if !s.JSON {
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
 	}
-	failures := &simFailures{SimCommand: s, c: c, base: search.Base}
+	failures := &simFailures{SimCommand: s, c: c, base: search.Base, recorder: recorder}
 	unreadable := failures.replayKept(search.Scenarios)
 	defer collectLessOften()()
 	started := time.Now()
-	reports, err := s.explore(c, search, demands, failures)
+	reports, err := s.explore(c, search, demands, failures, corpus)
 	if err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
+		_, unwritten := recorder.Finish(findings.Report{}, true, err)
+		return exitcode.With(exitcode.NotStarted, errors.Join(err, unwritten))
 	}
 	result := campaign.Result{
 		Base: search.Base, Strategy: search.Strategy.Name, Took: time.Since(started),
@@ -133,8 +146,12 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 			Report: report, Demands: demands[report.Scenario],
 			Failures: failures.finish(search.Scenarios[i].Body, report),
 		})
+		if report.Guidance != nil {
+			corpus.Keep(report.Scenario, report.Guidance.Kept)
+		}
 	}
-	unwritten := errors.Join(s.report(c, result), s.keepGuided(search.Kept, reports))
+	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
+	unwritten = errors.Join(s.report(c, result), unwritten)
 	switch {
 	case c.Ctx.Err() != nil:
 		return exitcode.With(exitcode.Cancelled, unwritten)
@@ -157,25 +174,10 @@ func collectLessOften() (restore func()) {
 	return func() { debug.SetGCPercent(previous) }
 }
 
-// keepGuided writes the runs that the next guided campaign starts from. Scenarios that were not in this campaign keep
-// the runs they had.
-func (s *SimCommand) keepGuided(before campaign.Guided, reports []explore.Report) error {
-	kept, guided := campaign.Guided{}, false
-	maps.Copy(kept, before)
-	for _, report := range reports {
-		if report.Guidance != nil {
-			kept[report.Scenario], guided = report.Guidance.Kept, true
-		}
-	}
-	if !guided {
-		return nil
-	}
-	return kept.Write(s.Out)
-}
-
 // explore runs the campaign, shows its progress, and reports each new failure at once.
 func (s *SimCommand) explore(
 	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, failures *simFailures,
+	corpus *campaign.Corpus,
 ) ([]explore.Report, error) {
 	ctx, stop := context.WithCancel(c.Ctx)
 	defer stop()
@@ -190,6 +192,10 @@ func (s *SimCommand) explore(
 		}
 	}
 	search.Each = func(ran explore.Ran) {
+		failures.recorder.Saw(ran)
+		if ran.Kept != nil {
+			corpus.Keep(ran.Scenario, ran.Kept)
+		}
 		if s.JSON {
 			printRun(c, ran)
 		} else {
@@ -287,6 +293,7 @@ func similarScenarios(all []*scenarios.Scenario, name string) string {
 
 // printRun prints a run as a line of JSON.
 func printRun(c *console.Console, ran explore.Ran) {
+	counts := shards.CountsOf(ran.Outcome)
 	line := struct {
 		Scenario  string `json:"scenario"`
 		Seed      uint64 `json:"seed"`
@@ -296,9 +303,12 @@ func printRun(c *console.Console, ran explore.Ran) {
 		VirtualMS int64  `json:"virtual_ms"`
 		Failure   string `json:"failure,omitempty"`
 		Message   string `json:"message,omitempty"`
+
+		States map[string]uint64       `json:"states,omitempty"`
+		Faults map[string]shards.Fault `json:"faults,omitempty"`
 	}{
 		ran.Scenario, ran.Seed, ran.Mutated(), fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
-		ran.Outcome.Virtual.Milliseconds(), "", "",
+		ran.Outcome.Virtual.Milliseconds(), "", "", counts.States, counts.Faults,
 	}
 	if ran.Outcome.Failure != nil {
 		line.Failure, line.Message = ran.Outcome.Failure.Key, ran.Outcome.Failure.Message

@@ -2,11 +2,13 @@ package searchcmd
 
 import (
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -14,9 +16,10 @@ import (
 // simFailures are the failures of one campaign, each cause once.
 type simFailures struct {
 	*SimCommand
-	c      *console.Console
-	base   uint64 // seed
-	causes findings.ByCause[simCause]
+	c        *console.Console
+	base     uint64 // seed
+	causes   findings.ByCause[simCause]
+	recorder *shards.Recorder
 }
 
 // simCause is one cause of failure.
@@ -53,6 +56,11 @@ func (s *simFailures) replayKept(scenarios []explore.Scenario) []error {
 // addReplayed notes a kept failure that still exists, with its smallest file. One that fails in another way is new.
 func (s *simFailures) addReplayed(r findings.Replayed) {
 	fmt.Fprintf(s.c.Err, "replayed %s: %s\n", r.Path, r.Verdict)
+	if r.Verdict == explore.Gone || r.Verdict == explore.OtherFailure {
+		s.recorder.Passed(filepath.Base(r.Path))
+	} else {
+		s.record(r.File.Scenario, r.Failure(""), 0)
+	}
 	if r.Verdict == explore.Gone {
 		return
 	}
@@ -71,6 +79,19 @@ func (s *simFailures) addReplayed(r findings.Replayed) {
 			cause.toShrink = []explore.Found{r.Found()}
 		}
 	}
+}
+
+// record adds a failure to the record of the campaign.
+func (s *simFailures) record(scenario string, f findings.Failure, runs int) {
+	cause := f.Story.Outcome.Failure
+	recorded := shards.Failure{
+		Cause: shards.CauseOf(scenario, cause), Scenario: scenario, Runs: runs, Message: cause.Message,
+	}
+	if f.Path != "" {
+		recorded.File, f.Story.Replay = filepath.Base(f.Path), ""
+	}
+	recorded.Report = f.Story.Text()
+	s.recorder.Found(recorded)
 }
 
 // isKnown reports whether a kept file has a failure.
@@ -93,6 +114,7 @@ func (s *simFailures) announce(scenario string, found explore.Found, after time.
 			s.c.Problem(err)
 		}
 	}
+	s.record(scenario, f, 1)
 	cause.announced, cause.Cause, cause.File, cause.Annotated = true, *found.Outcome.Failure, f.Path, s.GitHub
 	fmt.Fprintf(s.c.Err, "--- new failure: %s, after %v\n%s", scenario, after.Round(time.Second), f.Story.Brief())
 	if s.GitHub {
@@ -153,6 +175,7 @@ func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause) 
 	}
 	f.Path = cause.File
 	err := f.Write(s.Out, campaign.ReplayCommand)
+	s.record(scenario, f, cause.Times)
 	cause.Cause, cause.File, cause.Story = *f.Story.Outcome.Failure, f.Path, f.Story.Text()
 	fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, cause.Story)
 	if err == nil {

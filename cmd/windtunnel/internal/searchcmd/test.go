@@ -1,8 +1,10 @@
 package searchcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -33,6 +36,8 @@ type TestCommand struct {
 	Leaks    bool          `help:"Report goroutines that a test leaves behind in every run as failures, too."`
 	Parallel int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	Shrink   time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"20s"`
+	Shard    shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
+	Out      string        `help:"Directory for failure files, corpus and counts." placeholder:"DIR"`
 	Replay   string        `help:"Replay a failure file instead of searching." placeholder:"FILE"`
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
@@ -61,12 +66,11 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
+	if t.Replay == "" {
+		return t.search(c, base)
+	}
 	engine := search.New(c.Ctx, t.config(c, base))
 	defer engine.Close()
-	if t.Replay == "" {
-		result, err := engine.Search(t.Packages)
-		return t.finish(c, result, err)
-	}
 	file, err := explore.ReadFile(t.Replay)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
@@ -76,7 +80,31 @@ func (t *TestCommand) Run(c *console.Console) error {
 			fmt.Errorf("%s is not a failure of a Go test: use `windtunnel replay`", t.Replay))
 	}
 	result, err := engine.Replay(findings.Kept{Path: t.Replay, File: file}, t.Packages)
-	return t.finish(c, result, err)
+	return t.finish(c, result, err, nil)
+}
+
+// search searches the tests of this shard, and records that in --out.
+func (t *TestCommand) search(c *console.Console, base uint64) error {
+	config := t.config(c, t.Shard.Base(base))
+	config.Shard = t.Shard
+	if t.Out != "" {
+		var err error
+		if config.Folder, err = filepath.Abs(t.Out); err == nil {
+			whole := shards.Search{Command: "test", Selection: config.Selection(t.Packages), Base: base}
+			config.Recorder, err = shards.Begin(t.Out, whole, t.Shard)
+		}
+		if err != nil {
+			return exitcode.With(exitcode.Usage, err)
+		}
+	}
+	engine := search.New(c.Ctx, config)
+	defer engine.Close()
+	result, failed := engine.Search(t.Packages)
+	total, unwritten := config.Recorder.Finish(result.Report(), c.Ctx.Err() == nil, failed)
+	if t.Out != "" {
+		result.Total = &total
+	}
+	return t.finish(c, result, failed, unwritten)
 }
 
 // config returns the search that the flags describe.
@@ -100,14 +128,13 @@ func withOutput(config search.Config, c *console.Console) search.Config {
 }
 
 // finish writes the reports and returns the error for the exit code. failed is why the search could not run.
-func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed error) error {
+func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed, unwritten error) error {
 	interrupted, found := c.Ctx.Err() != nil, result.Failed()
 	if failed != nil && !interrupted { // a reader of the reports must learn of it, too
 		result.Problems = append(result.Problems, failed)
 	}
-	var unwritten error
 	if t.JSON {
-		unwritten = gotest.JSON(c.Data, result)
+		unwritten = errors.Join(unwritten, gotest.JSON(c.Data, result))
 	}
 	unwritten = errors.Join(unwritten, t.write(c, result.Report()))
 	switch {
@@ -149,7 +176,7 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.NotStarted, err)
 		}
 	}
-	if err := t.writable("."); err != nil {
+	if err := cmp.Or(checkShard(t.Shard, t.Seed, t.SeedOf), t.writable(cmp.Or(t.Out, "."))); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	return nil

@@ -1,0 +1,81 @@
+package shards
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Cause identifies a bug: failures are one finding if their causes are equal. In doubt they differ, because a bug
+// that is reported twice costs less than one that hides behind another.
+type Cause struct {
+	Scope     string `json:"scope,omitempty"` // the scenario, test or package within which Key is unique; empty: all
+	Key       string `json:"key"`
+	Invariant bool   `json:"invariant,omitempty"`
+	Function  string `json:"function,omitempty"`
+	Wording   string `json:"wording,omitempty"` // of the message; tells apart the checks that share a key
+}
+
+// CauseOf returns the cause of a failure whose key is an invariant or a line of the program, whichever scenario has met
+// it. A key that is neither, such as "deadlock", says too little: it is compared only within its scenario.
+func CauseOf(scenario string, f *explore.Failure) Cause {
+	c := Cause{Key: f.Key, Invariant: f.Invariant, Function: f.Function}
+	if _, _, ok := findings.Position(f); !ok && !f.Invariant {
+		c.Scope = scenario
+		return c
+	}
+	c.Wording = wording(f.Message)
+	return c
+}
+
+// CauseWithin returns the cause of a failure that is compared only within a test or package, by its key.
+func CauseWithin(scope string, f *explore.Failure) Cause {
+	return Cause{Scope: scope, Key: f.Key, Invariant: f.Invariant, Function: f.Function}
+}
+
+var (
+	enclosed  = regexp.MustCompile(`"[^"]*"|\([^()]*\)|\[[^][]*\]|\{[^{}]*\}`)
+	plainWord = regexp.MustCompile(`^[a-z]+$`)
+	nonName   = regexp.MustCompile(`[^A-Za-z0-9]+`)
+)
+
+// wording returns the first line of a message without what differs between runs: numbers, names, quotations and lists.
+func wording(message string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(message), "\n")
+	for enclosed.MatchString(line) {
+		line = enclosed.ReplaceAllString(line, "#")
+	}
+	var words []string
+	for word := range strings.FieldsSeq(line) {
+		if word := strings.TrimRight(word, ".,:;"); plainWord.MatchString(word) {
+			words = append(words, word)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+func (c Cause) failure() explore.Failure {
+	return explore.Failure{Key: c.Key, Invariant: c.Invariant, Function: c.Function}
+}
+
+// place returns the cause without what an edit or another schedule may change: its line and its wording.
+func (c Cause) place() Cause {
+	f := c.failure()
+	if _, line, ok := findings.Position(&f); ok {
+		c.Key = strings.TrimSuffix(c.Key, line)
+	}
+	c.Wording = ""
+	return c
+}
+
+// id returns a file name for the cause, without an ending.
+func (c Cause) id() string {
+	const maxName = 60
+	name := strings.Trim(nonName.ReplaceAllString(c.Key, "-"), "-")
+	hash := sha256.Sum256(fmt.Appendf(nil, "%q %q %t %q %q", c.Scope, c.Key, c.Invariant, c.Function, c.Wording))
+	return strings.TrimLeft(fmt.Sprintf("%s-%x", name[:min(len(name), maxName)], hash[:4]), "-")
+}

@@ -1,0 +1,33 @@
+package shards
+
+import (
+	"errors"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+)
+
+// mergeCorpora writes the runs from which the next search starts.
+func mergeCorpora(out string, folders []string) error {
+	var (
+		all    []campaign.Guided
+		failed error
+	)
+	for _, folder := range folders {
+		kept, err := campaign.ReadGuided(folder)
+		all, failed = append(all, kept), errors.Join(failed, err)
+	}
+	merged := campaign.MergeGuided(all)
+	earlier, err := campaign.ReadGuided(out)
+	if err != nil {
+		return errors.Join(failed, err)
+	}
+	for scenario, plans := range earlier {
+		if merged[scenario] == nil { // no shard has searched it
+			merged[scenario] = plans
+		}
+	}
+	if len(merged) == 0 {
+		return failed
+	}
+	return errors.Join(failed, merged.Write(out))
+}

@@ -1,0 +1,302 @@
+package shards
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Merged is the result of a merge.
+type Merged struct {
+	Format int    `json:"format"`
+	Number int    `json:"number"` // counts the merges of a folder; a repeated one keeps its number
+	Calls  []Call `json:"calls"`
+	// Missing describes the shards that have not finished, and the folders that could not be read.
+	Missing  []string  `json:"missing,omitempty"`
+	Findings []Finding `json:"findings,omitempty"`
+	Tally    Tally     `json:"tally"`
+	Earlier  Tally     `json:"earlier"` // of the merges before
+
+	folder string
+}
+
+func (m *Merged) validate() error {
+	for _, f := range m.Findings {
+		if !isName(f.ID) || f.File != "" && f.File != f.ID+".json" {
+			return fmt.Errorf("finding %q with file %q: must be names of files", f.ID, f.File)
+		}
+	}
+	return nil
+}
+
+// Status compares a finding with the merge before.
+type Status string
+
+// New and Known findings fail a merge.
+const (
+	New      Status = "new"
+	Known    Status = "known"
+	Accepted Status = "accepted"
+	Gone     Status = "gone"
+)
+
+var statuses = []Status{New, Known, Accepted, Gone}
+
+// Finding is one bug.
+type Finding struct {
+	ID     string `json:"id"` // names its files, and stays the same from merge to merge
+	Status Status `json:"status"`
+	// Since is the call that has found it first, or has shown that it is gone. The finding is new, or is listed as
+	// gone, as long as that call is part of the merge: so a merge can be repeated.
+	Since string `json:"since"`
+	// Failure is the simplest of its failures, with the runs of all.
+	Failure
+	Seen []Sighting `json:"seen,omitempty"` // empty if no shard of this merge has met it
+
+	source string // the path of its failure file before the merge
+}
+
+// Sighting says where a finding was seen.
+type Sighting struct {
+	Scenario string   `json:"scenario"`
+	Shards   []string `json:"shards"`
+}
+
+// shard is a record with its folder.
+type shard struct {
+	Record
+	folder string
+}
+
+// candidate is a failure of a shard.
+type candidate struct {
+	Failure
+	call Call
+	path string // of its file; empty if it has none that can be read
+	size []int  // lower is simpler
+}
+
+// combine merges the shards and their failures. previous is the last merge, or the zero value. accepted has reasons by
+// the id of a finding. The order of the arguments' elements does not matter.
+func combine(shards []shard, failures []candidate, previous Merged, accepted map[string]string) Merged {
+	m := Merged{Format: format, Number: previous.Number, Earlier: previous.Earlier}
+	shards = slices.SortedFunc(slices.Values(shards), compareShards)
+	passed := map[string]string{} // a call that has replayed each file without its failure
+	for i, s := range shards {
+		m.Calls = append(m.Calls, s.Call)
+		if i == 0 || s.Search != shards[i-1].Search || s.Shard != shards[i-1].Shard { // else it has the same runs
+			m.Tally.add(s.Tally)
+		}
+		for _, file := range s.Passed {
+			passed[file] = cmp.Or(passed[file], s.ID)
+		}
+	}
+	m.Missing = missing(m.Calls)
+	if !slices.ContainsFunc(previous.Calls, func(c Call) bool { return m.has(c.ID) }) {
+		m.Number, m.Earlier = previous.Number+1, sum(previous.Earlier, previous.Tally)
+	}
+	seen := groupFailures(failures, previous.Findings)
+	for _, old := range previous.Findings {
+		if seen[old.ID] == nil {
+			m.addUnseen(old, passed[old.File])
+		}
+	}
+	for id, same := range seen {
+		m.addSeen(id, same, previous.Findings)
+	}
+	for i, f := range m.Findings {
+		f.Accepted = cmp.Or(accepted[f.ID], f.Accepted)
+		if f.Accepted != "" && f.Status != Gone {
+			m.Findings[i].Status, m.Findings[i].Accepted = Accepted, f.Accepted
+		}
+	}
+	slices.SortFunc(m.Findings, func(a, b Finding) int {
+		return cmp.Or(slices.Index(statuses, a.Status)-slices.Index(statuses, b.Status), cmp.Compare(a.ID, b.ID))
+	})
+	return m
+}
+
+// compareShards orders by search and shard. Of several calls of one shard, that which came farthest is first.
+func compareShards(a, b shard) int {
+	return cmp.Or(
+		cmp.Compare(a.Search.String(), b.Search.String()), a.Shard.others-b.Shard.others, a.Shard.index-b.Shard.index,
+		rank(!a.Done)-rank(!b.Done), rank(a.Error != "")-rank(b.Error != ""), b.Tally.Runs()-a.Tally.Runs(),
+		cmp.Compare(a.ID, b.ID),
+	)
+}
+
+func rank(later bool) int {
+	if later {
+		return 1
+	}
+	return 0
+}
+
+func (m *Merged) has(call string) bool {
+	return slices.ContainsFunc(m.Calls, func(c Call) bool { return c.ID == call })
+}
+
+// counted returns the calls without those that another call of their shard has repeated.
+func counted(calls []Call) []Call {
+	return slices.CompactFunc(slices.Clone(calls), func(a, b Call) bool {
+		return a.Search == b.Search && a.Shard == b.Shard
+	})
+}
+
+// missing describes the shards that have no call, or none that has finished. calls are sorted.
+func missing(calls []Call) []string {
+	var lines []string
+	for rest := counted(calls); len(rest) > 0; {
+		first, present := rest[0], map[int]bool{}
+		for len(rest) > 0 && rest[0].Search == first.Search && rest[0].Shard.others == first.Shard.others {
+			c := rest[0]
+			rest, present[c.Shard.index] = rest[1:], true
+			if !c.Done {
+				lines = append(lines,
+					fmt.Sprintf("shard %v did not finish; its first %.0f s count (%v)", c.Shard, c.Seconds, c.Search))
+			}
+		}
+		for i := 0; i < first.Shard.Count(); i++ {
+			if present[i] {
+				continue
+			}
+			from := Shard{i, first.Shard.others}
+			for i+1 < from.Count() && !present[i+1] {
+				i++
+			}
+			what := fmt.Sprintf("shard %v is", from)
+			if i > from.index {
+				what = fmt.Sprintf("shards %v to %v are", from, Shard{i, from.others})
+			}
+			lines = append(lines, fmt.Sprintf("%s missing (%v)", what, first.Search))
+		}
+	}
+	return lines
+}
+
+// groupFailures returns the failures by the id of their finding. A cause continues an earlier finding if that had the
+// same cause, or if the file of that finding now fails with it at another line or in other words.
+func groupFailures(failures []candidate, previous []Finding) map[string][]candidate {
+	slices.SortFunc(failures, func(a, b candidate) int {
+		return cmp.Or(slices.Compare(a.size, b.size), cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.File, b.File),
+			cmp.Compare(a.call.ID, b.call.ID), cmp.Compare(a.Cause.Key, b.Cause.Key))
+	})
+	ids, taken := map[Cause]string{}, map[string]bool{}
+	for _, old := range previous {
+		for _, f := range failures {
+			if f.File != "" && f.File == old.File && f.Cause.place() == old.Cause.place() && ids[f.Cause] == "" {
+				ids[f.Cause] = old.ID
+			}
+		}
+	}
+	moved := slices.Collect(maps.Values(ids))
+	for _, old := range previous {
+		taken[old.ID] = true
+		if ids[old.Cause] == "" && !slices.Contains(moved, old.ID) { // else another bug may be at its old line now
+			ids[old.Cause] = old.ID
+		}
+	}
+	groups := map[string][]candidate{}
+	for _, f := range failures {
+		if ids[f.Cause] == "" {
+			id := f.Cause.id()
+			for taken[id] { // by a finding that has moved away from this cause
+				id += "x"
+			}
+			ids[f.Cause], taken[id] = id, true
+		}
+		groups[ids[f.Cause]] = append(groups[ids[f.Cause]], f)
+	}
+	return groups
+}
+
+// addSeen adds the finding of some failures, of which the first is the simplest.
+func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
+	f := Finding{ID: id, Status: Known, Since: same[0].call.ID, Failure: same[0].Failure, source: same[0].path}
+	f.Runs, f.Also, f.File = 0, nil, ""
+	if f.source != "" {
+		f.File = id + ".json"
+	}
+	calls, where := counted(m.Calls), map[string][]Shard{}
+	for _, one := range same {
+		if slices.ContainsFunc(calls, func(c Call) bool { return c.ID == one.call.ID }) {
+			f.Runs += one.Runs
+		}
+		f.Since = min(f.Since, one.call.ID)
+		if one.Accepted == "" { // one test may accept what another does not
+			f.Accepted = ""
+		}
+		for _, scenario := range append([]string{one.Scenario}, one.Also...) {
+			where[scenario] = append(where[scenario], one.call.Shard)
+		}
+	}
+	for _, scenario := range slices.Sorted(maps.Keys(where)) {
+		slices.SortFunc(where[scenario], func(a, b Shard) int { return cmp.Or(a.others-b.others, a.index-b.index) })
+		seen := Sighting{Scenario: scenario}
+		for _, s := range slices.Compact(where[scenario]) {
+			seen.Shards = append(seen.Shards, s.String())
+		}
+		f.Seen = append(f.Seen, seen)
+	}
+	at := slices.IndexFunc(previous, func(old Finding) bool { return old.ID == id && old.Status != Gone })
+	if at >= 0 {
+		f.Since = previous[at].Since
+	}
+	if m.has(f.Since) {
+		f.Status = New
+	}
+	m.Findings = append(m.Findings, f)
+}
+
+// addUnseen adds an earlier finding that no shard has met. It is gone only if there is evidence: its file has passed in
+// the call passedIn or, without a file, a complete search has run its scenario.
+func (m *Merged) addUnseen(f Finding, passedIn string) {
+	if f.File == "" && len(m.Missing) == 0 && m.Tally.Scenarios[f.Scenario].Runs > 0 {
+		passedIn = m.Calls[0].ID
+	}
+	f.Seen, f.Runs = nil, 0
+	if f.File != "" { // it was accepted in the merged folder, whose list may have changed
+		f.Accepted = ""
+	}
+	switch {
+	case f.Status == Gone && !m.has(f.Since):
+		return
+	case f.Status == Gone:
+	case passedIn != "":
+		f.Status, f.Since = Gone, passedIn
+	default:
+		f.Status = Known
+	}
+	m.Findings = append(m.Findings, f)
+}
+
+// Count returns the number of findings with a status.
+func (m *Merged) Count(status Status) int {
+	n := 0
+	for _, f := range m.Findings {
+		n += rank(f.Status == status)
+	}
+	return n
+}
+
+// problems returns what has prevented a verdict in the shards that ran, and why the others could not run.
+func (m *Merged) problems() (undecided, notStarted []string) {
+	for _, c := range counted(m.Calls) {
+		if c.Error != "" {
+			notStarted = append(notStarted, fmt.Sprintf("shard %v could not run: %s", c.Shard, c.Error))
+		}
+	}
+	for _, c := range m.Calls {
+		for _, problem := range c.Problems {
+			if text := strings.TrimSpace(problem); !slices.Contains(undecided, text) {
+				undecided = append(undecided, text)
+			}
+		}
+	}
+	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Tally.Runs() == 0 && len(m.Tally.Scenarios) > 0 {
+		notStarted = append(notStarted, "none of these tests could be searched")
+	}
+	return undecided, notStarted
+}

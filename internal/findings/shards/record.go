@@ -1,0 +1,141 @@
+package shards
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/outfile"
+)
+
+// format is the version of both records. Readers ignore fields that they do not know, so new ones need no new version.
+const format = 1
+
+// The records within a folder. They are not at its top, where every .json file is a failure.
+const (
+	recordFolder = "record"
+	searchFile   = "search.json"
+	mergedFile   = "merged.json"
+)
+
+// maxRecordBytes limits the size of a record that is read.
+const maxRecordBytes = 256 << 20
+
+// Search is what all shards of a search have in common.
+type Search struct {
+	Command   string `json:"command"`             // "sim" or "test"
+	Selection string `json:"selection,omitempty"` // the arguments that decide what is searched
+	Base      uint64 `json:"base_seed"`
+}
+
+func (s Search) String() string {
+	return fmt.Sprintf("%s, base seed %d", strings.TrimSpace(s.Command+" "+s.Selection), s.Base)
+}
+
+// Call is one execution of a shard.
+type Call struct {
+	ID string `json:"id"` // random
+	Search
+	Shard    Shard    `json:"shard"`
+	Done     bool     `json:"done"` // it was neither killed nor interrupted
+	Seconds  float64  `json:"seconds"`
+	Error    string   `json:"error,omitempty"`    // why it could not run
+	Problems []string `json:"problems,omitempty"` // what has prevented a verdict
+}
+
+// Failure is a failure that a shard has found, or whose file it has replayed.
+type Failure struct {
+	Cause    Cause    `json:"cause"`
+	Scenario string   `json:"scenario"`
+	Also     []string `json:"also,omitempty"` // other scenarios that had it
+	Runs     int      `json:"runs"`           // that failed with it
+	Message  string   `json:"message"`
+	Report   string   `json:"report"`             // for people, without the command that replays File
+	File     string   `json:"file,omitempty"`     // its name in the folder; empty if there is none
+	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
+	Accepted string   `json:"accepted,omitempty"` // why it does not count
+}
+
+// Record is the latest call in the folder of a shard.
+type Record struct {
+	Format int `json:"format"`
+	Call
+	Failures []Failure `json:"failures,omitempty"`
+	Passed   []string  `json:"passed,omitempty"` // names of files whose failure did not return in their replay
+	Tally    Tally     `json:"tally"`
+	Earlier  Tally     `json:"earlier"` // of the calls before, or of the merge in whose folder it has started
+}
+
+func (r *Record) validate() error {
+	if r.ID == "" || r.Command == "" {
+		return errors.New("id or command is missing")
+	}
+	for _, f := range r.Failures {
+		if f.File != "" && (!isName(f.File) || filepath.Ext(f.File) != ".json") {
+			return fmt.Errorf("file %q is not the name of a failure file", f.File)
+		}
+	}
+	return nil
+}
+
+// isName reports whether a file of this name would be directly in a folder.
+func isName(name string) bool { return filepath.IsLocal(name) && filepath.Base(name) == name }
+
+// IsFolder reports whether a search writes to a folder.
+func IsFolder(folder string) bool {
+	_, err := os.Stat(filepath.Join(folder, recordFolder, searchFile))
+	return err == nil
+}
+
+// readRecord reads one of the records of a folder, and reports whether it exists.
+func readRecord(folder, name string, record interface{ validate() error }) (exists bool, err error) {
+	path := filepath.Join(folder, recordFolder, name)
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, err
+	case info.Size() > maxRecordBytes:
+		return false, fmt.Errorf("%s has %d bytes, must have at most %d", path, info.Size(), maxRecordBytes)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return false, err
+	}
+	var version struct{ Format int }
+	if err = json.Unmarshal(text, &version); err == nil && version.Format != format {
+		return false, fmt.Errorf("%s has format %d, this program reads %d", path, version.Format, format)
+	}
+	if err == nil {
+		err = json.Unmarshal(text, record)
+	}
+	if err == nil {
+		err = record.validate()
+	}
+	if err != nil {
+		return false, fmt.Errorf("%s is damaged: %w; restore or remove it", path, err)
+	}
+	return true, nil
+}
+
+func encode[T *Record | *Merged](record T) ([]byte, error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(record)
+	return text.Bytes(), err
+}
+
+// writeRecord replaces a record. A process that is killed leaves the old one or the new one.
+func writeRecord(folder, name string, text []byte) error {
+	if err := os.MkdirAll(filepath.Join(folder, recordFolder), 0o755); err != nil {
+		return err
+	}
+	return outfile.Write(filepath.Join(folder, recordFolder, name), text)
+}

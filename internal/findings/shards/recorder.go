@@ -1,0 +1,203 @@
+package shards
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// saveEvery is how much of its work a shard may lose when it is killed.
+const saveEvery = 2 * time.Second
+
+// Recorder writes the record of a shard while it searches. It is safe for concurrent use. A nil Recorder does nothing.
+type Recorder struct {
+	folder  string
+	started time.Time
+	changed chan struct{} // a failure should be saved at once
+	stop    chan struct{}
+	saving  sync.WaitGroup
+	writing sync.Mutex // keeps an older record from replacing a newer one
+
+	mu              sync.Mutex // guards what follows
+	record          Record
+	savers          []func() error
+	finalAssertions bool
+}
+
+// Begin replaces the record of a folder by that of a new call. The counts of the old one are kept as earlier ones,
+// unless the call repeats it. Call Finish at the end.
+func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
+	var before Record
+	searched, err := readRecord(folder, searchFile, &before)
+	if err != nil {
+		return nil, err
+	}
+	earlier := before.Earlier
+	if !searched {
+		var merged Merged
+		if _, err := readRecord(folder, mergedFile, &merged); err != nil {
+			return nil, err
+		}
+		earlier = sum(merged.Earlier, merged.Tally)
+	} else if before.Search != search || before.Shard != shard {
+		earlier.add(before.Tally)
+	}
+	r := &Recorder{
+		folder: folder, started: time.Now(), changed: make(chan struct{}, 1), stop: make(chan struct{}),
+		record: Record{Format: format, Call: Call{ID: rand.Text(), Search: search, Shard: shard}, Earlier: earlier},
+	}
+	if err := r.Save(); err != nil {
+		return nil, err
+	}
+	r.saving.Go(r.saveOften)
+	return r, nil
+}
+
+func (r *Recorder) saveOften() {
+	ticks := time.NewTicker(saveEvery)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-r.stop:
+			return
+		case <-ticks.C:
+		case <-r.changed:
+		}
+		_ = r.Save() // Finish tries again, and reports an error that lasts
+	}
+}
+
+// Save writes the record now.
+func (r *Recorder) Save() error {
+	if r == nil {
+		return nil
+	}
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	r.mu.Lock()
+	savers := r.savers
+	r.mu.Unlock()
+	var failed error
+	for _, save := range savers {
+		failed = errors.Join(failed, save())
+	}
+	r.mu.Lock()
+	r.record.Seconds = time.Since(r.started).Round(time.Millisecond).Seconds()
+	text, err := encode(&r.record)
+	r.mu.Unlock()
+	if err == nil {
+		err = writeRecord(r.folder, searchFile, text)
+	}
+	if err != nil {
+		err = fmt.Errorf("record of the search: %w", err)
+	}
+	return errors.Join(failed, err)
+}
+
+func (r *Recorder) update(change func(*Record)) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.record)
+}
+
+// OnSave adds a function that saves more, such as a corpus. It is called before each save of the record, from another
+// goroutine, and by Finish.
+func (r *Recorder) OnSave(save func() error) {
+	r.update(func(*Record) { r.savers = append(r.savers, save) })
+}
+
+// Add adds counts.
+func (r *Recorder) Add(t Tally) { r.update(func(record *Record) { record.Tally.add(t) }) }
+
+// CountAssertions replaces the counts of the assertions, unless they are final.
+func (r *Recorder) CountAssertions(counts []assertions.Count) {
+	r.update(func(record *Record) {
+		if !r.finalAssertions {
+			record.Tally.Assertions = counts
+		}
+	})
+}
+
+// SetAssertions sets the final counts of the assertions, which include those that never ran.
+func (r *Recorder) SetAssertions(counts []assertions.Count) {
+	r.update(func(record *Record) { record.Tally.Assertions, r.finalAssertions = slices.Clone(counts), true })
+}
+
+// Saw counts a run.
+func (r *Recorder) Saw(ran explore.Ran) {
+	r.update(func(record *Record) {
+		record.Tally.addCounts(ran.Scenario, CountsOf(ran.Outcome))
+		for _, branch := range ran.Outcome.Rare {
+			put(&record.Tally.Rare, branch.Point, record.Tally.Rare[branch.Point]+branch.Taken)
+		}
+		if ran.Outcome.Failure == nil {
+			return
+		}
+		at := slices.IndexFunc(record.Failures, func(f Failure) bool {
+			return f.Scenario == ran.Scenario && f.Cause.Key == ran.Outcome.Failure.Key
+		})
+		if at >= 0 {
+			record.Failures[at].Runs++
+		}
+	})
+}
+
+// Found records a failure, whose file must exist. It replaces the one with the same file or, without a file, with the
+// same scenario and key.
+func (r *Recorder) Found(f Failure) {
+	r.update(func(record *Record) {
+		record.Failures = append(slices.DeleteFunc(record.Failures, func(old Failure) bool {
+			return old.File == f.File && (f.File != "" || old.Scenario == f.Scenario && old.Cause.Key == f.Cause.Key)
+		}), f)
+		select {
+		case r.changed <- struct{}{}:
+		default:
+		}
+	})
+}
+
+// Forget removes the failure with a file from the record.
+func (r *Recorder) Forget(file string) {
+	r.update(func(record *Record) {
+		record.Failures = slices.DeleteFunc(record.Failures, func(f Failure) bool { return f.File == file })
+	})
+}
+
+// Passed records that the failure of a file did not return in its replay.
+func (r *Recorder) Passed(file string) {
+	r.update(func(record *Record) { record.Passed = append(record.Passed, file) })
+}
+
+// Finish saves the record for the last time, with the problems of the report and what it has not searched. done is
+// false after an interrupt; failed is why the search could not run. It returns the counts of all calls.
+func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tally, error) {
+	if r == nil {
+		return Tally{}, nil
+	}
+	close(r.stop)
+	r.saving.Wait()
+	r.record.Done = done
+	if failed != nil && done {
+		r.record.Error = failed.Error()
+	}
+	for _, c := range report.Cases {
+		switch c.Verdict {
+		case findings.Undecided:
+			r.record.Problems = append(r.record.Problems, c.Title+": "+c.Text)
+		case findings.Skipped:
+			r.record.Tally.addCounts(c.Title, Counts{NotSearched: c.Message})
+		}
+	}
+	err := r.Save()
+	return sum(r.record.Earlier, r.record.Tally), err
+}
