@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/outfile"
@@ -43,11 +43,7 @@ func ReadGuided(folder string) (Guided, error) {
 	n := 0
 	for line := range bytes.Lines(text) {
 		n++
-		var run guidedRun
-		err := json.Unmarshal(line, &run)
-		if err == nil && (run.Scenario == "" || run.Plan == nil) {
-			err = errors.New("no scenario or no plan")
-		}
+		run, err := decodeGuided(line)
 		if err != nil {
 			return nil, fmt.Errorf("runs kept by guided campaigns: %s:%d: %w; correct or remove the line",
 				path, n, err)
@@ -55,6 +51,14 @@ func ReadGuided(folder string) (Guided, error) {
 		kept[run.Scenario] = append(kept[run.Scenario], run.Plan)
 	}
 	return kept, nil
+}
+
+func decodeGuided(line []byte) (run guidedRun, err error) {
+	err = json.Unmarshal(line, &run)
+	if err == nil && (run.Scenario == "" || run.Plan == nil) {
+		err = errors.New("no scenario or no plan")
+	}
+	return run, err
 }
 
 // Write replaces the file of a folder. If it fails, the old file stays.
@@ -82,36 +86,53 @@ func (g Guided) Write(folder string) error {
 // maxMerged is the number of runs of a scenario that MergeGuided keeps: twice as many as one campaign does.
 const maxMerged = 128
 
-// MergeGuided returns each run of several campaigns once. If there are too many, those that more campaigns have kept
-// come first. The next campaign drops those that show nothing beyond the others. The order of all does not matter.
-func MergeGuided(all []Guided) Guided {
-	type counted struct {
-		plan  explore.Plan
-		text  string
-		times int
-	}
-	runs := map[string]map[string]counted{} // by scenario and text
-	for _, kept := range all {
-		for scenario, plans := range kept {
-			if runs[scenario] == nil {
-				runs[scenario] = map[string]counted{}
+// MergeGuided returns the runs of several folders, each once. If there are too many, those that more folders have come
+// first; the next campaign drops those that show nothing beyond the others. The order of the folders does not matter.
+// After an error, the result has what could be read.
+func MergeGuided(folders []string) (Guided, error) {
+	var failed error
+	times := map[string]map[string]int{} // by the start of a line, which has its scenario, and by the line
+	for _, folder := range folders {
+		text, err := os.ReadFile(filepath.Join(folder, guidedFile))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			failed = errors.Join(failed, err)
+		}
+		for line := range strings.Lines(string(text)) { // most are dropped, so they are not decoded yet
+			start, _, _ := strings.Cut(line, `"plan"`)
+			if times[start] == nil {
+				times[start] = map[string]int{}
 			}
-			for _, plan := range plans {
-				text, _ := plan.MarshalJSON() // it has only numbers and strings
-				runs[scenario][string(text)] = counted{plan, string(text), runs[scenario][string(text)].times + 1}
-			}
+			times[start][line]++
 		}
 	}
 	merged := Guided{}
-	for scenario, byText := range runs {
-		sorted := slices.SortedFunc(maps.Values(byText), func(a, b counted) int {
-			return cmp.Or(b.times-a.times, cmp.Compare(a.text, b.text))
-		})
-		for _, run := range sorted[:min(len(sorted), maxMerged)] {
-			merged[scenario] = append(merged[scenario], run.plan)
+	for _, start := range slices.Sorted(maps.Keys(times)) {
+		for _, line := range mostFrequent(times[start], maxMerged) {
+			run, err := decodeGuided([]byte(line))
+			if err != nil {
+				failed = errors.Join(failed, fmt.Errorf("%s of a shard has the line %.80q: %w", guidedFile, line, err))
+			} else if len(merged[run.Scenario]) < maxMerged {
+				merged[run.Scenario] = append(merged[run.Scenario], run.Plan)
+			}
 		}
 	}
-	return merged
+	return merged, failed
+}
+
+// mostFrequent returns at most n texts, the most frequent first.
+func mostFrequent(times map[string]int, n int) []string {
+	byTimes := map[int][]string{}
+	for text, count := range times {
+		byTimes[count] = append(byTimes[count], text)
+	}
+	var texts []string
+	for _, count := range slices.Backward(slices.Sorted(maps.Keys(byTimes))) {
+		if len(texts) < n {
+			slices.Sort(byTimes[count])
+			texts = append(texts, byTimes[count]...)
+		}
+	}
+	return texts[:min(len(texts), n)]
 }
 
 // Corpus holds the kept runs of a folder while a guided campaign changes them. It is safe for concurrent use.

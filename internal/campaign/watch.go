@@ -44,7 +44,7 @@ func NewWatch(
 	w := &Watch{
 		out: out, terminal: terminal, begun: now, printed: now,
 		named: map[state]bool{}, reached: map[state]bool{},
-		orders: map[string]int{},
+		orders: map[string]int{}, failures: findings.ByCause[struct{}]{Variants: true},
 	}
 	for scenario, d := range demands {
 		for _, name := range d.Sometimes {

@@ -3,7 +3,10 @@ package findings
 import "github.com/windtunnel/windtunnel/sim/explore"
 
 // ByCause holds one value for each cause of failure of each scenario. The zero value is empty.
-type ByCause[T any] struct{ entries []*entry[T] }
+type ByCause[T any] struct {
+	Variants bool // each Variant is a cause of its own
+	entries  []*entry[T]
+}
 
 type entry[T any] struct {
 	scenario string
@@ -14,7 +17,7 @@ type entry[T any] struct {
 // Find returns the value of a cause, or nil.
 func (b *ByCause[T]) Find(scenario string, cause *explore.Failure) *T {
 	for _, e := range b.entries {
-		if e.scenario == scenario && e.cause.Same(cause) {
+		if e.scenario == scenario && e.cause.Same(cause) && (!b.Variants || Variant(e.cause) == Variant(cause)) {
 			return &e.value
 		}
 	}

@@ -10,8 +10,7 @@
 //	package shards      record all that in a folder, and merge the folders of many machines
 //
 // Failures have the same cause if explore.Failure.Same reports so: they break the same invariant, or fail in the same
-// function. Messages are not compared, as they contain names and times. Two causes may still be one bug, and one cause
-// several.
+// function. Variant tells more of them apart. Two causes may still be one bug, and one cause several.
 //
 //simvet:outside it reads and writes files
 package findings

@@ -41,6 +41,9 @@ type Campaign struct {
 	// Collect continues after a failure and finds one failure of every key. Without it, a scenario ends at its
 	// first failure.
 	Collect bool
+	// Variant, if set, tells apart failures with one key: those for which it returns different texts are collected as
+	// if their keys differed.
+	Variant func(*Failure) string
 	// TwinEvery runs every TwinEvery-th seed of a scenario twice, beginning with the first, and compares the
 	// traces. Zero means every 64th, and all of the first ones up to about 10,000 steps. A negative value means
 	// none.

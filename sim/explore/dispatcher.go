@@ -48,7 +48,8 @@ type tally struct {
 // failing is the earliest run that failed with a key, and the number of runs that did.
 type failing struct {
 	Ran
-	times int
+	variant string
+	times   int
 }
 
 func newDispatcher(ctx context.Context, c Campaign) *dispatcher {
@@ -201,7 +202,7 @@ func (d *dispatcher) runOne(scenario int, ran Ran) {
 func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser choice.Chooser) (newFailure bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	newFailure = d.tallies[scenario].add(ran, diverged, d.campaign.Collect)
+	newFailure = d.tallies[scenario].add(ran, diverged, &d.campaign)
 	if g := d.tallies[scenario].guide; g != nil {
 		g.record(ran, chooser)
 	}
@@ -210,7 +211,7 @@ func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser
 }
 
 // add reports whether the run is the first one that failed with its key.
-func (t *tally) add(ran Ran, diverged *Divergence, collect bool) (newFailure bool) {
+func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool) {
 	o := ran.Outcome
 	t.runs++
 	t.steps += o.Steps
@@ -233,20 +234,24 @@ func (t *tally) add(ran Ran, diverged *Divergence, collect bool) (newFailure boo
 	if o.Failure == nil {
 		return false
 	}
-	if !collect || ran.blocked() { // a blocked run takes seconds and may leak a goroutine
+	if !c.Collect || ran.blocked() { // a blocked run takes seconds and may leak a goroutine
 		t.closed = true
 	}
-	return t.addFailure(ran, collect)
+	variant := ""
+	if c.Variant != nil {
+		variant = c.Variant(o.Failure)
+	}
+	return t.addFailure(ran, variant, c.Collect)
 }
 
 // addFailure stores the earliest run of each key and counts the others. If the campaign collects failures, a run with
 // fewer choices comes first: it is easier to reduce. It reports whether the key is new.
-func (t *tally) addFailure(ran Ran, collect bool) (isNew bool) {
+func (t *tally) addFailure(ran Ran, variant string, collect bool) (isNew bool) {
 	at := slices.IndexFunc(t.failures, func(known failing) bool {
-		return known.Outcome.Failure.Key == ran.Outcome.Failure.Key
+		return known.Outcome.Failure.Key == ran.Outcome.Failure.Key && known.variant == variant
 	})
 	if at < 0 {
-		t.failures = append(t.failures, failing{Ran: ran, times: 1})
+		t.failures = append(t.failures, failing{Ran: ran, variant: variant, times: 1})
 		return true
 	}
 	known := &t.failures[at]

@@ -28,7 +28,7 @@ func CauseOf(scenario string, f *explore.Failure) Cause {
 		c.Scope = scenario
 		return c
 	}
-	c.Wording = wording(f.Message)
+	c.Wording = findings.Wording(f.Message)
 	return c
 }
 
@@ -37,26 +37,7 @@ func CauseWithin(scope string, f *explore.Failure) Cause {
 	return Cause{Scope: scope, Key: f.Key, Invariant: f.Invariant, Function: f.Function}
 }
 
-var (
-	enclosed  = regexp.MustCompile(`"[^"]*"|\([^()]*\)|\[[^][]*\]|\{[^{}]*\}`)
-	plainWord = regexp.MustCompile(`^[a-z]+$`)
-	nonName   = regexp.MustCompile(`[^A-Za-z0-9]+`)
-)
-
-// wording returns the first line of a message without what differs between runs: numbers, names, quotations and lists.
-func wording(message string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(message), "\n")
-	for enclosed.MatchString(line) {
-		line = enclosed.ReplaceAllString(line, "#")
-	}
-	var words []string
-	for word := range strings.FieldsSeq(line) {
-		if word := strings.TrimRight(word, ".,:;"); plainWord.MatchString(word) {
-			words = append(words, word)
-		}
-	}
-	return strings.Join(words, " ")
-}
+var nonName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 func (c Cause) failure() explore.Failure {
 	return explore.Failure{Key: c.Key, Invariant: c.Invariant, Function: c.Function}

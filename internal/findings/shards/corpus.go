@@ -8,15 +8,7 @@ import (
 
 // mergeCorpora writes the runs from which the next search starts.
 func mergeCorpora(out string, folders []string) error {
-	var (
-		all    []campaign.Guided
-		failed error
-	)
-	for _, folder := range folders {
-		kept, err := campaign.ReadGuided(folder)
-		all, failed = append(all, kept), errors.Join(failed, err)
-	}
-	merged := campaign.MergeGuided(all)
+	merged, failed := campaign.MergeGuided(folders)
 	earlier, err := campaign.ReadGuided(out)
 	if err != nil {
 		return errors.Join(failed, err)

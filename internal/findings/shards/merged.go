@@ -48,6 +48,7 @@ var statuses = []Status{New, Known, Accepted, Gone}
 type Finding struct {
 	ID     string `json:"id"` // names its files, and stays the same from merge to merge
 	Status Status `json:"status"`
+	Reason string `json:"reason,omitempty"` // for which its package or the merged folder accepts it
 	// Since is the call that has found it first, or has shown that it is gone. The finding is new, or is listed as
 	// gone, as long as that call is part of the merge: so a merge can be repeated.
 	Since string `json:"since"`
@@ -98,6 +99,11 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		m.Number, m.Earlier = previous.Number+1, sum(previous.Earlier, previous.Tally)
 	}
 	seen := groupFailures(failures, previous.Findings)
+	for _, f := range failures { // if it belongs to another finding, the failure of its file has not returned
+		if f.File != "" {
+			passed[f.File] = cmp.Or(passed[f.File], f.call.ID)
+		}
+	}
 	for _, old := range previous.Findings {
 		if seen[old.ID] == nil {
 			m.addUnseen(old, passed[old.File])
@@ -107,9 +113,9 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		m.addSeen(id, same, previous.Findings)
 	}
 	for i, f := range m.Findings {
-		f.Accepted = cmp.Or(accepted[f.ID], f.Accepted)
-		if f.Accepted != "" && f.Status != Gone {
-			m.Findings[i].Status, m.Findings[i].Accepted = Accepted, f.Accepted
+		m.Findings[i].Reason = cmp.Or(accepted[f.ID], f.Accepted)
+		if m.Findings[i].Reason != "" && f.Status != Gone {
+			m.Findings[i].Status = Accepted
 		}
 	}
 	slices.SortFunc(m.Findings, func(a, b Finding) int {
@@ -176,27 +182,15 @@ func missing(calls []Call) []string {
 	return lines
 }
 
-// groupFailures returns the failures by the id of their finding. A cause continues an earlier finding if that had the
-// same cause, or if the file of that finding now fails with it at another line or in other words.
+// groupFailures returns the failures by the id of their finding.
 func groupFailures(failures []candidate, previous []Finding) map[string][]candidate {
 	slices.SortFunc(failures, func(a, b candidate) int {
 		return cmp.Or(slices.Compare(a.size, b.size), cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.File, b.File),
 			cmp.Compare(a.call.ID, b.call.ID), cmp.Compare(a.Cause.Key, b.Cause.Key))
 	})
-	ids, taken := map[Cause]string{}, map[string]bool{}
-	for _, old := range previous {
-		for _, f := range failures {
-			if f.File != "" && f.File == old.File && f.Cause.place() == old.Cause.place() && ids[f.Cause] == "" {
-				ids[f.Cause] = old.ID
-			}
-		}
-	}
-	moved := slices.Collect(maps.Values(ids))
+	ids, taken := earlierIDs(failures, previous), map[string]bool{}
 	for _, old := range previous {
 		taken[old.ID] = true
-		if ids[old.Cause] == "" && !slices.Contains(moved, old.ID) { // else another bug may be at its old line now
-			ids[old.Cause] = old.ID
-		}
 	}
 	groups := map[string][]candidate{}
 	for _, f := range failures {
@@ -210,6 +204,28 @@ func groupFailures(failures []candidate, previous []Finding) map[string][]candid
 		groups[ids[f.Cause]] = append(groups[ids[f.Cause]], f)
 	}
 	return groups
+}
+
+// earlierIDs returns the earlier finding that each cause continues. The replay of a finding's file is the best evidence,
+// also if an edit has changed its line or its wording: another bug may be at the old line now.
+func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
+	ids, continued := map[Cause]string{}, map[string]bool{}
+	for _, continues := range []func(old Finding, f candidate) bool{
+		func(old Finding, f candidate) bool { return f.File == old.File && f.Cause == old.Cause },
+		func(old Finding, f candidate) bool {
+			return f.File == old.File && f.File != "" && f.Cause.place() == old.Cause.place()
+		},
+		func(old Finding, f candidate) bool { return f.Cause == old.Cause },
+	} {
+		for _, old := range previous {
+			for _, f := range failures {
+				if !continued[old.ID] && continues(old, f) && ids[f.Cause] == "" {
+					ids[f.Cause], continued[old.ID] = old.ID, true
+				}
+			}
+		}
+	}
+	return ids
 }
 
 // addSeen adds the finding of some failures, of which the first is the simplest.
@@ -257,9 +273,6 @@ func (m *Merged) addUnseen(f Finding, passedIn string) {
 		passedIn = m.Calls[0].ID
 	}
 	f.Seen, f.Runs = nil, 0
-	if f.File != "" { // it was accepted in the merged folder, whose list may have changed
-		f.Accepted = ""
-	}
 	switch {
 	case f.Status == Gone && !m.has(f.Since):
 		return

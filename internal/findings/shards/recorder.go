@@ -143,8 +143,10 @@ func (r *Recorder) Saw(ran explore.Ran) {
 		if ran.Outcome.Failure == nil {
 			return
 		}
+		wording := findings.Wording(ran.Outcome.Failure.Message)
 		at := slices.IndexFunc(record.Failures, func(f Failure) bool {
-			return f.Scenario == ran.Scenario && f.Cause.Key == ran.Outcome.Failure.Key
+			return f.Scenario == ran.Scenario && f.Cause.Key == ran.Outcome.Failure.Key &&
+				(f.Cause.Wording == "" || f.Cause.Wording == wording)
 		})
 		if at >= 0 {
 			record.Failures[at].Runs++
@@ -153,11 +155,11 @@ func (r *Recorder) Saw(ran explore.Ran) {
 }
 
 // Found records a failure, whose file must exist. It replaces the one with the same file or, without a file, with the
-// same scenario and key.
+// same scenario and cause.
 func (r *Recorder) Found(f Failure) {
 	r.update(func(record *Record) {
 		record.Failures = append(slices.DeleteFunc(record.Failures, func(old Failure) bool {
-			return old.File == f.File && (f.File != "" || old.Scenario == f.Scenario && old.Cause.Key == f.Cause.Key)
+			return old.File == f.File && (f.File != "" || old.Scenario == f.Scenario && old.Cause == f.Cause)
 		}), f)
 		select {
 		case r.changed <- struct{}{}:

@@ -53,8 +53,8 @@ func first(texts []string, n int) []string {
 // summary returns the lines that follow the title of a finding.
 func (m *Merged) summary(f Finding) []string {
 	lines := f.where()
-	if f.Accepted != "" {
-		lines = append(lines, "accepted: "+f.Accepted)
+	if f.Reason != "" {
+		lines = append(lines, "accepted: "+f.Reason)
 	}
 	if replay := m.replay(f); replay != "" && f.Status != Gone {
 		lines = append(lines, "replay: "+replay)

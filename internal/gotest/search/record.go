@@ -36,7 +36,7 @@ func causeOf(f gotest.Finding) shards.Cause {
 }
 
 // record adds a finding to the record of the search. A failure file of a package is copied to the folder, unless it is
-// accepted: its copy would not be.
+// accepted.
 func (s *Engine) record(f gotest.Finding) {
 	if s.Recorder == nil {
 		return
@@ -48,7 +48,7 @@ func (s *Engine) record(f gotest.Finding) {
 	for _, test := range f.Also {
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
 	}
-	if f.File != "" && f.Accepted == "" {
+	if f.File != "" && (f.Accepted == "" || filepath.Dir(f.File) == s.Folder) {
 		path, err := s.inFolder(f.File)
 		if err != nil {
 			s.problem(err)

@@ -54,4 +54,8 @@ func TestEveryFailureHasOneIssue(t *testing.T) {
 	require.Contains(t, said, `"a": "1=2"`)
 	require.Equal(t, said, open(), "a second issue was opened")
 	require.FileExists(t, strings.TrimSuffix(path, ".json")+".issue")
+
+	write(filepath.Join(folder, "blocked.txt"), "$(echo) blocks\n````\n@all", 0o600) // it has no failure file
+	require.Equal(t, said+"issue create --title sim: blocked: $(echo) blocks --body-file -\n"+
+		"`````text\n$(echo) blocks\n````\n@all\n`````\n", open())
 }

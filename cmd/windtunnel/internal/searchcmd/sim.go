@@ -48,7 +48,7 @@ type SimCommand struct {
 func (*SimCommand) Help() string {
 	return "Each distinct failure is printed when it is first found, with a file in --out that `windtunnel replay` " +
 		"reproduces. When the search ends, it is shrunk and reported in full. Failures are the same if they break " +
-		"the same invariant, or fail in the same function, of one scenario.\n\n" +
+		"an invariant in the same words, or fail in the same function, of one scenario.\n\n" +
 		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
 		"command again to continue a campaign. The guided strategy also continues from guided.jsonl in --out.\n\n" +
 		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, 130 interrupted.\n"
@@ -129,6 +129,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
 	}
 	failures := &simFailures{SimCommand: s, c: c, base: search.Base, recorder: recorder}
+	failures.causes.Variants, search.Variant = true, findings.Variant
 	unreadable := failures.replayKept(search.Scenarios)
 	defer collectLessOften()()
 	started := time.Now()

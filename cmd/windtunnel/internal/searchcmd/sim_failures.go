@@ -162,6 +162,7 @@ func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause) 
 		fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, cause.Story)
 		return
 	}
+	body = findings.OnlyVariant(body, first.Outcome.Failure)
 	f, ok := findings.Shrink(s.c.Ctx, s.shrinking(), body, s.base, cause.toShrink...)
 	if !ok {
 		unstable := fmt.Errorf("%s failed (%s), but repeating the run gave a different trace: %w",

@@ -96,9 +96,11 @@ func TestNewFailureIsReportedAndStoredWhileTheCampaignRuns(t *testing.T) {
 	printed := ""
 	next := lateBy("next", holds)
 	observe := func(chooser choice.Chooser, keep bool) explore.Outcome {
-		if files := filesIn(t, s.Out, "*"); len(files) == 1 && printed == "" {
+		if files := filesIn(t, s.Out, "*.json"); len(files) == 1 && printed == "" {
 			printed = p.String()
-			require.NoError(t, os.CopyFS(killed, os.DirFS(s.Out)))
+			text, err := os.ReadFile(files[0])
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile(filepath.Join(killed, filepath.Base(files[0])), text, 0o600))
 		}
 		return next.Body(chooser, keep)
 	}
@@ -174,7 +176,7 @@ func TestATaskThatBlocksNativelyIsReportedWithItsSeed(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, Strategy: "random"}
 	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
 	require.Regexp(t, `(?m)^run it again: windtunnel sim blocks --seed \d+ --seeds 1 --strategy random$`, p.String())
-	require.Empty(t, filesIn(t, s.Out, "*"))
+	require.Empty(t, filesIn(t, s.Out, "*.*"))
 }
 
 func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {
