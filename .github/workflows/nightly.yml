@@ -1,4 +1,5 @@
-# Every night: simulated runs for hours. Failures are kept from night to night, and each gets one issue.
+# Every night: simulated runs for hours, in shards. The merged findings and corpus are kept from night to night, and each
+# finding gets one issue.
 name: nightly
 on:
   schedule:
@@ -7,15 +8,17 @@ on:
 
 permissions:
   contents: read
-  issues: write
 
 concurrency:
   group: nightly
 
 jobs:
-  sim:
+  shard:
     runs-on: ubuntu-latest
-    timeout-minutes: 350 # NIGHT, and time to shrink failures
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,23 +28,60 @@ jobs:
           go-version-file: go.mod
       - uses: actions/cache/restore@v4
         with:
+          path: merged
+          key: sim-merged-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: sim-merged-
+      - run: if [ -d merged ]; then mv merged out; fi
+      - run: make sim-night SIM_FLAGS="--shard $SHARD --seed $GITHUB_RUN_ID --strategy guided"
+        env:
+          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+        timeout-minutes: 345 # NIGHT, and time to shrink failures
+        continue-on-error: true # the merge has the verdict
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: shard-${{ matrix.shard }}
           path: out
-          key: sim-out-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: sim-out-
-      - run: make sim-night SIM_FLAGS="--github --junit junit.xml --summary $GITHUB_STEP_SUMMARY"
-      - run: .ci/open-issues out
+          overwrite: true
+          retention-days: 7
+
+  merge:
+    needs: shard
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      issues: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: actions/cache/restore@v4
+        with:
+          path: merged
+          key: sim-merged-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: sim-merged-
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: shard-*
+          path: shards
+      - run: go run ./cmd/windtunnel merge shards/* --out merged --github --junit merged/junit.xml --summary "$GITHUB_STEP_SUMMARY"
+      - run: .ci/open-issues merged
         if: failure()
         env:
           GH_TOKEN: ${{ github.token }}
       - uses: actions/cache/save@v4
         if: always()
         with:
-          path: out
-          key: sim-out-${{ github.run_id }}-${{ github.run_attempt }}
+          path: merged
+          key: sim-merged-${{ github.run_id }}-${{ github.run_attempt }}
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: always()
         with:
-          name: failures
-          path: |
-            out
-            junit.xml
+          name: merged
+          path: merged
+          overwrite: true

@@ -2,7 +2,7 @@
 // on it. `windtunnel --help` lists the commands, in groups:
 //
 //	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
-//	test, ops, merge, bisect                    search existing Go tests, types and programs
+//	test, ops, merge                            search existing Go tests, types and programs
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //

@@ -1,0 +1,31 @@
+# Merges the folders that shards.yaml has written. The Job fails if there is a finding, or if a shard is missing.
+# The report is in the log, and in merged/report.html on the volume. After you lower the number of shards, remove the
+# folders of the others.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: windtunnel-merge
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      containers:
+        - name: merge
+          image: my-module:latest
+          command:
+            - sh
+            - -ec
+            - windtunnel merge "$DATA"/shards/* --out "$DATA/merged"
+          env:
+            - {name: DATA, value: /data}
+          resources:
+            requests: {cpu: 500m, memory: 256Mi}
+            limits: {memory: 2Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+          volumeMounts: [{name: data, mountPath: /data}]
+      volumes:
+        - name: data
+          persistentVolumeClaim: {claimName: windtunnel-searches}
