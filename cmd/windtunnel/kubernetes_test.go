@@ -68,7 +68,8 @@ func readManifests(t *testing.T, pattern string) (all []manifest) {
 // The scripts of the Jobs run, with a windtunnel that prints its arguments and has found a bug.
 func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 	bin, data := t.TempDir(), t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "windtunnel"), []byte("#!/bin/sh\necho \"$@\"\nexit 1\n"), 0o700))
+	const mock = "#!/bin/sh\necho \"$@\"\nexit 1\n"
+	require.NoError(t, os.WriteFile(filepath.Join(bin, "windtunnel"), []byte(mock), 0o700))
 	require.NoError(t, os.Mkdir(filepath.Join(data, "merged"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(data, "merged", "kept.json"), nil, 0o600))
 	run := func(job manifest) (string, error) {
@@ -139,7 +140,9 @@ func (s apiServer) request(method, path, body string) (status int, response, war
 	certificate, _ := os.ReadFile(filepath.Join(s.folder, "apiserver.crt")) // the server writes it when it starts
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(certificate)
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
+	client := http.Client{Transport: &http.Transport{
+		TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true,
+	}}
 	request, err := http.NewRequest(method, "https://"+s.address+path, strings.NewReader(body))
 	if err != nil {
 		return 0, err.Error(), ""
@@ -187,7 +190,8 @@ func TestKubernetesAcceptsTheManifests(t *testing.T) {
 		require.Equal(t, http.StatusCreated, status, response)
 		require.Empty(t, warning, m.Metadata.Name)
 		if m.Metadata.Name == shards.Metadata.Name { // its seed comes from this label
-			require.Regexp(t, `"template":\{"metadata":\{[^}]*"batch.kubernetes.io/controller-uid":"[0-9a-f-]{36}"`, response)
+			require.Regexp(t,
+				`"template":\{"metadata":\{[^}]*"batch.kubernetes.io/controller-uid":"[0-9a-f-]{36}"`, response)
 		}
 	}
 }

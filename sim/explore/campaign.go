@@ -72,8 +72,8 @@ type Ran struct {
 	// Orders is the number of event orders that a guided campaign had seen in this scenario one generation
 	// earlier.
 	Orders int
-	// Kept is set in one run of each generation of a guided campaign, to what Guidance.Kept would be if the campaign had
-	// ended a generation earlier. Store it, and a campaign that is killed does not lose its corpus.
+	// Kept is set in one run of each generation of a guided campaign, to what Guidance.Kept would be if the campaign
+	// had ended a generation earlier. Store it, and a campaign that is killed does not lose its corpus.
 	Kept []Plan
 
 	plan Plan // how a guided run makes its choices; nil: by its seed

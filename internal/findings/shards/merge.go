@@ -157,7 +157,8 @@ func (m Merge) Write(merged *Merged) error {
 	for _, old := range before.Findings {
 		_, listed := m.Accepted[filepath.Join(m.Out, old.File)]
 		if !listed && !slices.ContainsFunc(merged.Findings, func(f Finding) bool { return f.ID == old.ID }) {
-			failed = errors.Join(failed, remove(filepath.Join(m.Out, old.ID), slices.Concat(copiedEndings, issueEndings)))
+			path := filepath.Join(m.Out, old.ID)
+			failed = errors.Join(failed, remove(path, copiedEndings), remove(path, issueEndings))
 		}
 	}
 	return failed

@@ -206,7 +206,7 @@ func groupFailures(failures []candidate, previous []Finding) map[string][]candid
 	return groups
 }
 
-// earlierIDs returns the earlier finding that each cause continues. The replay of a finding's file is the best evidence,
+// earlierIDs returns the earlier finding that each cause continues. The replay of its file is the best evidence,
 // also if an edit has changed its line or its wording: another bug may be at the old line now.
 func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	ids, continued := map[Cause]string{}, map[string]bool{}

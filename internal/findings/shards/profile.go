@@ -57,7 +57,8 @@ func mergeProfiles(out string, folders []string) error {
 		if mode == "set" {
 			count = min(count, 1)
 		}
-		fmt.Fprintf(text, "%s:%d.%d,%d.%d %d %d\n", b.file, b.StartLine, b.StartCol, b.EndLine, b.EndCol, b.NumStmt, count)
+		fmt.Fprintf(text, "%s:%d.%d,%d.%d %d %d\n",
+			b.file, b.StartLine, b.StartCol, b.EndLine, b.EndCol, b.NumStmt, count)
 	}
 	return errors.Join(failed, outfile.Write(filepath.Join(out, summedProfileFile), text.Bytes()))
 }

@@ -68,7 +68,8 @@ func TestCausesDifferInDoubt(t *testing.T) {
 	}{
 		{f{Key: "once", Invariant: true, Message: `job j7 has [a b] in "x y"`},
 			f{Key: "once", Invariant: true, Message: "job j12 has [(c) d] in \"z\"\nand more"}, true},
-		{f{Key: "once", Invariant: true, Message: "j7 is late"}, f{Key: "once", Invariant: true, Message: "j7 is lost"}, false},
+		{f{Key: "once", Invariant: true, Message: "j7 is late"},
+			f{Key: "once", Invariant: true, Message: "j7 is lost"}, false},
 		{f{Key: "panic at a.go:7", Message: "index [3] with length 2"},
 			f{Key: "panic at a.go:7", Message: "index [1] with length 0"}, true},
 		{f{Key: "panic at a.go:7", Function: "a.F"}, f{Key: "panic at a.go:9", Function: "a.F"}, false},
@@ -101,7 +102,8 @@ func TestCountsAddUpOverCallsButARepeatedCallCountsOnce(t *testing.T) {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})
 		require.NoError(t, err)
 		r.Saw(explore.Ran{Scenario: "a", Outcome: explore.Outcome{
-			Reached: []explore.Count{{Name: "led", Times: 2}}, Faults: []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
+			Reached: []explore.Count{{Name: "led", Times: 2}},
+			Faults:  []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
 		}})
 		r.SetAssertions([]assertions.Count{{Name: "full", Ran: base == 1, Held: 1}})
 		total, err := r.Finish(findings.Report{}, true, nil)
@@ -160,7 +162,8 @@ func largeShard(b *testing.B, folder string, shard Shard) {
 		}
 		if i < 20 {
 			ran.Outcome.Failure = &explore.Failure{Key: fmt.Sprint("invariant ", i), Invariant: true}
-			path, err := explore.NewFile(ran.Scenario, "random", 1, ran.Outcome, explore.Choices{"a 1": 2}).Write(folder)
+			file := explore.NewFile(ran.Scenario, "random", 1, ran.Outcome, explore.Choices{"a 1": 2})
+			path, err := file.Write(folder)
 			require.NoError(b, err)
 			r.Found(Failure{
 				Cause: CauseOf(ran.Scenario, ran.Outcome.Failure), Scenario: ran.Scenario, File: filepath.Base(path),

@@ -202,8 +202,11 @@ func TestAMergeDoesNotPassWithoutAllShards(t *testing.T) {
 
 func TestCoverageProfilesAddUp(t *testing.T) {
 	m := MergeCommand{Out: t.TempDir(), Folders: night(t, t.TempDir(), 5, "12", breaks("good"))}
-	for i, profile := range []string{"a/a.go:3.1,4.2 1 2\na/a.go:10.1,11.2 2 0\n", "a/b.go:1.1,2.2 1 0\na/a.go:3.1,4.2 1 5\n"} {
-		require.NoError(t, os.WriteFile(filepath.Join(m.Folders[i], "cover.out"), []byte("mode: count\n"+profile), 0o600))
+	for i, profile := range []string{
+		"mode: count\na/a.go:3.1,4.2 1 2\na/a.go:10.1,11.2 2 0\n",
+		"mode: count\na/b.go:1.1,2.2 1 0\na/a.go:3.1,4.2 1 5\n",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(m.Folders[i], "cover.out"), []byte(profile), 0o600))
 	}
 	merge(t, m)
 	require.Equal(t, "mode: count\na/a.go:3.1,4.2 1 7\na/a.go:10.1,11.2 2 0\na/b.go:1.1,2.2 1 0\n",
