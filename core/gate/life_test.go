@@ -238,9 +238,13 @@ func dependents(spec *protocol.JobSpec) {
 func (s *stage) state(job, workflow string, end protocol.EndState, provided ...load.Value) {
 	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, workflow))
 	require.NoError(s.run, err)
+	attempt := protocol.AttemptEnd{Attempt: 1, Worker: "w", State: end}
+	if end == protocol.EndCompleted {
+		attempt.State = protocol.EndLost // the gate has none of its entries
+	}
 	_, err = call[protocol.Taken](s, protocol.MethodResult, &protocol.Result{
 		Job: job, Workflow: workflow, Datacenter: "dc", Token: 1, Incarnation: 1, Count: 1, Send: 1,
-		State: end, Attempts: []protocol.AttemptEnd{{Attempt: 1, Worker: "w", State: end}}, Provided: provided,
+		State: end, Attempts: []protocol.AttemptEnd{attempt}, Provided: provided,
 	})
 	require.NoError(s.run, err)
 	s.sleep(time.Second)

@@ -45,7 +45,11 @@ func beginStart(h *handle, start *job.Start, restoredAt core.Instant) {
 }
 
 func (s *starter) run() {
-	defer s.locked(func() { s.queue.Remove(s.queued) })
+	defer s.locked(func() {
+		if s.ctx.Err() == nil { // after the end of the term, no other start may get the turn
+			s.queue.Remove(s.queued)
+		}
+	})
 	for shares := s.start.Shares; len(shares) > 0 && s.isActive(); {
 		split, refusal := s.requestSplit(shares[0])
 		if _, err := s.ask(job.Split{Start: s.start, Share: shares[0], Split: split, Refusal: refusal}); err == nil {

@@ -208,8 +208,12 @@ func (j *Job) remindManagers() {
 // sendDeadline sends the deadline to all managers that have a part of the job.
 func (j *Job) sendDeadline() {
 	for _, datacenter := range j.datacenters(func(x *share) bool { return x.split != nil }) {
-		j.call("extend", datacenter, protocol.MethodExtend, &protocol.Extend{Job: j.id, Token: Token, Left: j.left()})
+		j.promise(Call{Name: "extend", Datacenter: datacenter, Requests: []Message{j.deadlineRequest()}})
 	}
+}
+
+func (j *Job) deadlineRequest() Message {
+	return Message{protocol.MethodExtend, &protocol.Extend{Job: j.id, Token: Token, Left: j.left()}, j.now.Time}
 }
 
 // progressMark is the progress of a workflow's load, and since when it has not changed.

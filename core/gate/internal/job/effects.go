@@ -84,11 +84,6 @@ func (j *Job) answer(body wire.Message, err error) {
 	j.effects.Answer, j.effects.Err, j.effects.Urgent = Message{Body: body, Made: j.now.Time}, err, true
 }
 
-// call promises a request to a datacenter's manager.
-func (j *Job) call(name, datacenter, method string, body wire.Message) {
-	j.promise(Call{Name: name, Datacenter: datacenter, Requests: []Message{{method, body, j.now.Time}}})
-}
-
 func (j *Job) promise(c Call) { j.effects.Calls, j.effects.Urgent = append(j.effects.Calls, c), true }
 
 // push logs a push that no backpressure level withholds.

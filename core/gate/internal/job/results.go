@@ -70,6 +70,9 @@ func (j *Job) isComplete(x *share) bool {
 		if stated.Shard != stream.Shard || stated.Attempt != stream.Attempt || !account.Final && !account.Closed {
 			return false
 		}
+		if stated.State == protocol.EndCompleted && !account.Final {
+			return false // its last entries were lost with its worker, and the manager is about to say so
+		}
 	}
 	return true
 }

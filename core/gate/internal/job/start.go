@@ -194,6 +194,7 @@ func (j *Job) giveUp(x *share, why error) {
 // open opens the first attempt of every shard of every split: from here on entries count. A split stays valid when its
 // manager was replaced since: the successor has adopted it.
 func (j *Job) open(s *Start) {
+	j.missingSince = 0
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
 		w.openedAt = j.now.Time
@@ -203,12 +204,8 @@ func (j *Job) open(s *Start) {
 			}
 		}
 	}
-	if !j.isRunning() {
-		return
-	}
-	j.countdown.start(j.now.Time)
-	if j.hasWaited() {
-		j.sendDeadline()
+	if j.isRunning() {
+		j.countdown.start(j.now.Time)
 	}
 }
 
@@ -227,25 +224,32 @@ func (j *Job) openShare(w *workflow, x *share) {
 		j.moveTo(protocol.JobDispatching, "")
 	}
 	j.moveTo(protocol.JobRunning, "")
-	j.sendOpen(x)
+	call := j.openCall(x)
+	if j.hasWaited() { // by the deadline that its manager has, the load may be over before it begins
+		call.Requests = slices.Insert(call.Requests, 0, j.deadlineRequest())
+	}
+	j.promise(call)
 }
 
-// sendOpens calls sendOpen for all shares that were opened.
+// sendOpens repeats the openCall of all shares that were opened.
 func (j *Job) sendOpens(w *workflow) {
 	for _, x := range w.all() {
 		if x.isOpened() {
-			j.sendOpen(x)
+			j.promise(j.openCall(x))
 		}
 	}
 }
 
-// sendOpen has a datacenter's manager run the current attempts with the current plan, unless it knows them.
-func (j *Job) sendOpen(x *share) {
+// openCall has a datacenter's manager run the current attempts with the current plan, unless it knows them.
+func (j *Job) openCall(x *share) Call {
 	open := &protocol.Open{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name, Changes: x.spec.Plan.Changes,
 	}
 	for stream := range x.streams {
 		open.Attempts = append(open.Attempts, attemptOf(j.accounting.Of(stream)))
 	}
-	j.call("open/"+x.spec.Name, x.datacenter, protocol.MethodOpen, open)
+	return Call{
+		Name: "open/" + x.spec.Name, Datacenter: x.datacenter,
+		Requests: []Message{{protocol.MethodOpen, open, j.now.Time}},
+	}
 }
