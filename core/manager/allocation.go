@@ -72,6 +72,29 @@ func (m *Manager) inherit(j *job, x *member) {
 	}
 }
 
+// inheritAdopted is inherit for load that shared cores under an earlier manager, with load that has ended since.
+func (m *Manager) inheritAdopted() {
+	for _, j := range m.jobs {
+		for a := range j.attempts() {
+			if a.origin == adopted && a.holdsCores && a.shard.Cores == 0 && !j.hasCoresBeside(a) {
+				if x := m.workerOf(a); x != nil {
+					m.inherit(j, x)
+				}
+			}
+		}
+	}
+}
+
+// hasCoresBeside reports whether a job has cores of its own on the worker of an attempt.
+func (j *job) hasCoresBeside(a *attempt) bool {
+	for other := range j.all() {
+		if other.holdsCores && other.shard.Cores > 0 && other.shard.Worker == a.shard.Worker {
+			return true
+		}
+	}
+	return false
+}
+
 // planShards gives each shard its part of the plan, in proportion to its cores. One that shares cores has all of it.
 func planShards(w protocol.WorkflowSpec, shards []protocol.Shard) error {
 	weights := make([]uint32, len(shards))

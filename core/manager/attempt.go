@@ -40,6 +40,7 @@ type attemptEvent uint8
 const (
 	gateOpens attemptEvent = iota
 	runRequested
+	workerAwaited // it is opened, and its worker has not registered here yet
 	endQueried
 	workerAnswers // a request to run it, or a query
 	workerFinishes
@@ -57,7 +58,7 @@ func (s attemptState) after(e attemptEvent) attemptState {
 		return stateStarting
 	case e == endQueried && s == stateRunning:
 		return stateQueried
-	case e == workerAnswers && s.runs():
+	case e == workerAnswers && s.runs(), e == workerAwaited && s == stateOpened:
 		return stateRunning
 	case e == workerFinishes && s.mayRun():
 		return stateFinished

@@ -46,6 +46,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	if m.checkReceiver(in.GateBoot, in.Manager) != nil { // the gate calls again, with the present incarnation
 		return nil, rpc.Errorf(rpc.Busy, "job %s: another manager of %s was meant", in.Job, m.config.Datacenter)
 	}
+	m.inheritAdopted()
 	edition, key := in.Workflow.Needs()
 	shards := m.place(j, &in.Workflow, edition)
 	if shards == nil {
@@ -111,7 +112,11 @@ func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 		isOpen := slices.ContainsFunc(opened, func(o protocol.Attempt) bool {
 			return o.Shard == a.stream.Shard && o.Attempt == a.stream.Attempt && o.Worker == a.shard.Worker
 		})
-		if isOpen {
+		switch {
+		case !isOpen:
+		case a.origin == adopted && m.workerOf(a) == nil:
+			a.apply(workerAwaited) // see resume and giveUpAwaited
+		default:
 			m.run(a, runRequested)
 		}
 	}

@@ -46,6 +46,7 @@ func TestTheStateOfAnAttemptAfterEachEvent(t *testing.T) {
 			stateConfirming: stateOpened, stateAwaitingSuccessor: stateOpened,
 		},
 		runRequested:  {stateAllocated: stateStarting, stateOpened: stateStarting, stateRunning: stateStarting},
+		workerAwaited: {stateOpened: stateRunning},
 		endQueried:    {stateRunning: stateQueried},
 		workerAnswers: {stateStarting: stateRunning, stateQueried: stateRunning},
 		workerFinishes: {
