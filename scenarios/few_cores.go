@@ -64,15 +64,20 @@ func sharedCore() *Scenario {
 		Sometimes:  []string{"a start waited for room", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				first, next := s.job("first", 5, time.Second), s.job("next", 5, time.Second)
-				long := first.Workflows[0]
-				long.Name, long.Plan.Duration = "long", 3*time.Second
-				first.Workflows = slices.Insert(first.Workflows, check.Draw(s.Run, "place of the long one", 1, 0), long)
-				first.Deadline = time.Minute
-				s.runTogether(env, c, []protocol.JobSpec{first, next})
+				s.runTogether(env, c, []protocol.JobSpec{s.sharingJob(3 * time.Second), s.job("next", 5, time.Second)})
 			})
 		},
 	}
+}
+
+// sharingJob returns a job with a workflow of a second and a longer one, in either order.
+func (s *Stage) sharingJob(longer time.Duration) protocol.JobSpec {
+	spec := s.job("first", 5, time.Second)
+	long := spec.Workflows[0]
+	long.Name, long.Plan.Duration = "long", longer
+	spec.Workflows = slices.Insert(spec.Workflows, check.Draw(s.Run, "place of the long one", 1, 0), long)
+	spec.Deadline = time.Minute
+	return spec
 }
 
 func takenOverWithoutCores() *Scenario {

@@ -26,7 +26,10 @@ const generatedFamily = "generated jobs, policies and faults"
 // generated returns the scenarios whose clusters, policies, jobs and clients are drawn from all features. They differ
 // in their faults: the fewer there are, the more the reference model can require.
 func generated() []*Scenario {
-	return []*Scenario{generatedCalm(), generatedWorkerLoss(), generatedGateAway(), everything()}
+	return []*Scenario{
+		generatedCalm(), generatedWorkerLoss(), generatedGateAway(), generatedInterruptions(), generatedRecovery(),
+		everything(),
+	}
 }
 
 func generatedCalm() *Scenario {
@@ -47,6 +50,7 @@ func generatedCalm() *Scenario {
 			}
 			g.unattended = check.Draw(s.Run, "unattended jobs are cancelled", false, false, false, true)
 			s.audit.Unattended = g.unattended
+			g.slowReaders = check.Draw(s.Run, "callbacks are slow", false, false, true)
 		},
 		Body: playGenerated,
 	}
@@ -68,6 +72,9 @@ func generatedWorkerLoss() *Scenario {
 			s.Shape.Workers, s.Shape.Clients = check.Draw(s.Run, "workers that may crash", 3, 2), 1
 			s.Shape.Manager, s.Shape.Worker = shortTimeouts, afterWorker(s.Shape.Worker, shortWorkerTimeouts)
 			g.durations = []time.Duration{10 * time.Second, 6 * time.Second}
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{kind: crashWorker, lasts: check.Draw(s.Run, label+" lasts", 0, 2*time.Second)}
+			}, 0, 1, 2)
 		},
 		Body: playGenerated,
 	}
@@ -152,7 +159,9 @@ func (s *Stage) generate(gates string) *generatedRun {
 	shape.Script = check.Draw(s.Run, "the target", load.Script{},
 		load.Script{Latency: 50 * ms, Tail: 20 * ms, Failed: 2000},
 		load.Script{Latency: ms, Tail: 200 * ms, Failed: 1000, Unknown: 300, Unsent: 300})
-	shape.Engines = []Engine{{generate.Broken, load.Script{BreakAt: 3}}}
+	shape.Engines = []Engine{
+		{generate.Broken, load.Script{BreakAt: 3}}, {generate.Refused, load.Script{Failed: 10_000}},
+	}
 	shape.Worker = afterWorker(shape.Worker, addFailingEngines)
 	switch gates {
 	case gateWithDisk:
@@ -167,8 +176,11 @@ func (s *Stage) generate(gates string) *generatedRun {
 		c.DeadlineSlack, c.QueueWait = 15*time.Second, 30*time.Second
 		c.SharedJobs = check.Draw(s.Run, "others may", gate.ShareNothing, gate.ShareNothing, gate.ShareLook,
 			gate.ShareCancel)
-		if access == "budgets" {
+		switch access {
+		case "budgets":
 			c.ClientJobs, c.ClientRate = generate.Budget(s.Run, "a client")
+		case "no certificates":
+			c.ActiveJobs = check.Draw(s.Run, "active jobs", c.ActiveJobs, c.ActiveJobs, 2)
 		}
 		if g.policy != nil {
 			c.Policy = g.policy
@@ -179,6 +191,9 @@ func (s *Stage) generate(gates string) *generatedRun {
 	}
 	shape.Client = func(c *client.Config) {
 		c.SubmitTries = 3
+		if g.slowReaders {
+			c.Queue = slowQueue
+		}
 		if g.unattended {
 			c.Silence, c.CallTimeout, c.CancelUnattended = time.Second, time.Second, 3*time.Second
 		}
@@ -190,6 +205,9 @@ func (s *Stage) generate(gates string) *generatedRun {
 func playGenerated(s *Stage) {
 	g := s.generated
 	g.jobs = generate.NewJobs(s.Run, s.audit.Shape, g.durations, g.margins)
+	if g.mostlyComplete {
+		g.jobs.MostlyComplete()
+	}
 	g.actions = []action{askStatus}
 	for _, more := range check.Swarm(s.Run, "clients' actions", []action{listJobs}, []action{setRate, setRate, setRate},
 		[]action{pauseLoad, pauseLoad}, []action{cancelJob}, []action{resubmit}, []action{follow}, []action{readKept}) {
@@ -197,7 +215,9 @@ func playGenerated(s *Stage) {
 	}
 	for i := range s.Shape.Clients {
 		s.Client(i, func(env core.Env, c *client.Client) {
-			(&generatedClient{s, g, env, c, i, map[string]bool{}}).play()
+			user := &generatedClient{s, g, env, c, i, map[string]bool{}}
+			g.clients = append(g.clients, user)
+			user.play()
 		})
 	}
 }

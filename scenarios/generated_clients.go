@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -21,6 +22,11 @@ type generatedRun struct {
 	policy  *generate.Policy // nil: the gate has none
 	actions []action
 	known   []knownJob
+	clients []*generatedClient
+	// mostlyComplete is for Jobs.MostlyComplete.
+	mostlyComplete bool
+	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
+	slowReaders bool
 	// durations and margins are as in generate.NewJobs.
 	durations, margins []time.Duration
 	// unattended makes the gate cancel jobs that no client follows, and clients leave some alone.
@@ -44,7 +50,8 @@ const (
 	listJobs  action = "list"
 	setRate   action = "rate"
 	pauseLoad action = "pause"
-	cancelJob action = "cancel"
+	cancelJob action = "cancel, or not"
+	cancelNow action = "cancel"
 	resubmit  action = "resubmit"
 	follow    action = "follow"
 	readKept  action = "kept results"
@@ -82,10 +89,15 @@ func (a *generatedClient) play() {
 			users.Go("absent/"+job.Job, func(context.Context) error { return a.leaveAlone(known) })
 			continue
 		}
-		session := a.client.Follow(job)
+		var reader *slowReader
+		session := a.client.FollowWith(job, func(session *client.Session) {
+			a.audit.Witness(a.client, session, spec)
+			if a.slowReaders {
+				reader = a.readSlowly(a.env, session)
+			}
+		})
 		a.followed[job.Job] = true
-		a.audit.Witness(a.client, session, spec)
-		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session) })
+		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session, reader) })
 		a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
 	}
 	_ = users.Wait()
@@ -106,6 +118,17 @@ func (a *generatedClient) reachRefusal(err error) {
 	}
 }
 
+// actNow has a client cancel or change the job that was submitted last.
+func (g *generatedRun) actNow(label string) {
+	if len(g.known) == 0 {
+		return
+	}
+	job := g.known[len(g.known)-1]
+	a := g.clients[slices.IndexFunc(g.clients, func(a *generatedClient) bool { return a.index == job.owner })]
+	what := check.Draw(a.Run, label+" is", cancelNow, setRate, pauseLoad)
+	a.Host.Workload(topo.Client(a.index), label, func(core.Env) { a.act(what, job, label) })
+}
+
 // leaveAlone only asks for the status of a job, which does not count as following it.
 func (a *generatedClient) leaveAlone(job knownJob) error {
 	for {
@@ -117,7 +140,7 @@ func (a *generatedClient) leaveAlone(job knownJob) error {
 }
 
 // use acts a few times while a job runs, and asks for it after its end.
-func (a *generatedClient) use(own knownJob, session *client.Session) error {
+func (a *generatedClient) use(own knownJob, session *client.Session, reader *slowReader) error {
 	const ms = time.Millisecond
 	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
 		label := own.spec.Name + " action " + number(n)
@@ -130,6 +153,10 @@ func (a *generatedClient) use(own knownJob, session *client.Session) error {
 		a.audit.Model.CheckSoFar(session)
 	}
 	a.await(a.env, session, longEnough)
+	if reader != nil {
+		session.Close()
+		reader.check()
+	}
 	a.act(listJobs, own, own.spec.Name)
 	a.sleep(a.env, check.Draw(a.Run, own.spec.Name+" is asked for after", 0, 1500*ms, 6500*ms))
 	a.act(askStatus, own, "")
@@ -147,8 +174,8 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 		_, err = model.List(ctx, a.client, check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
 	case setRate, pauseLoad:
 		err = a.change(what, job, label)
-	case cancelJob:
-		if check.Draw(a.Run, label+" cancels", false, true) {
+	case cancelJob, cancelNow:
+		if what == cancelNow || check.Draw(a.Run, label+" cancels", false, true) {
 			_, err = a.audit.Cancel(a.env, a.client, job.id, label)
 		}
 	case resubmit:

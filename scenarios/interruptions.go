@@ -1,15 +1,19 @@
 package scenarios
 
 import (
+	"errors"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -17,7 +21,10 @@ const interruptionFamily = "interruptions that clients must not notice"
 
 // interruptions returns the scenarios of faults that a client's retries and the ledger hide completely.
 func interruptions() []*Scenario {
-	return []*Scenario{responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder()}
+	return []*Scenario{
+		responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
+		managerRestartsBeforeOpen(), sharedCoreIsAdopted(),
+	}
 }
 
 // durableShape is one worker behind a gate with a ledger.
@@ -74,11 +81,7 @@ func outagesDoNotAddUp() *Scenario {
 }
 
 func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
-	session, err := s.submit(env, c, s.job("j", 2, 35*time.Second))
-	if err != nil {
-		s.Run.Errorf("not submitted: %v", err)
-		return
-	}
+	session := s.mustSubmit(env, c, s.job("j", 2, 35*time.Second))
 	s.disturb(env, func() {
 		for range 3 {
 			s.sleep(env, 4*time.Second)
@@ -105,11 +108,7 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 	submit := func(name string, duration time.Duration) *client.Session {
 		spec := s.job(name, 2, duration)
 		spec.Deadline = time.Minute
-		session, err := s.submit(env, c, spec)
-		if err != nil {
-			s.Run.Fatalf("not submitted: %v", err)
-		}
-		return session
+		return s.mustSubmit(env, c, spec)
 	}
 	for n := range check.Draw(s.Run, "earlier jobs", 3, 2) {
 		s.await(env, submit("earlier "+number(n), time.Second), longEnough)
@@ -124,4 +123,82 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 		s.Run.Errorf("job %s has overtaken %s, which was accepted before the restart", later.Job(), waiting.Job())
 	}
 	s.await(env, later, longEnough)
+}
+
+func restartForgetsNothing() *Scenario {
+	shape := durableShape()
+	shape.Datacenters, shape.Gate = 2, func(c *gate.Config) { c.KeyMemory = 20 * time.Second }
+	return &Scenario{
+		ID: "restart-without-jobs", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "a gate restarts when it keeps no job: it still knows the keys, and waits for all its datacenters",
+		Shape:      shape,
+		Invariants: []string{invariant.OneKeyOneJob},
+		Sometimes:  []string{"a job was COMPLETED"},
+		Body:       func(s *Stage) { s.Client(0, s.submitAcrossRestart) },
+	}
+}
+
+func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
+	first := s.job("first", 4, time.Second)
+	s.mustComplete(env, c, []protocol.JobSpec{first})
+	s.sleep(env, invariant.Retention+3*time.Second)
+	s.disturb(env, func() {
+		s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
+		s.World.After(3*time.Second, "heal", s.World.Heal)
+		s.crashFor(env, topo.Gate, 0)
+		if job, err := s.audit.Register(env, c, first); !errors.Is(err, rpc.NotFound) {
+			s.Run.Errorf("the key of a forgotten job gives %+v and the error %v, must be refused", job, err)
+		}
+		everywhere := s.job("everywhere", 4, time.Second)
+		everywhere.Datacenters = nil
+		if result, ok := s.run(env, c, everywhere); ok && len(result.Workflows[0].Datacenters) != 2 {
+			s.Run.Errorf("a job for all datacenters ran in %+v", result.Workflows[0].Datacenters)
+		}
+	})
+	s.sleep(env, 20*time.Second)
+	s.mustComplete(env, c, []protocol.JobSpec{first}) // its key has expired
+}
+
+func managerRestartsBeforeOpen() *Scenario {
+	return &Scenario{
+		ID: "manager-restarts-before-open", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "a manager restarts between its split and the start of the load, which waits for the worker",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a manager adopted a job", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				dispatch := sim.Link{From: topo.Gate, To: topo.Manager(1)}
+				s.World.Hold(dispatch)
+				session := s.mustSubmit(env, c, s.job("j", 10, time.Second))
+				s.audit.ExpectCompleted(session.Job())
+				s.disturb(env, func() {
+					s.sleep(env, 100*time.Millisecond)
+					s.crashFor(env, topo.Manager(0), 0)
+					s.sleep(env, check.Draw(s.Run, "the other split comes after", 3*time.Second, 100*time.Millisecond))
+					s.World.Release(dispatch)
+				})
+				s.await(env, session, longEnough)
+			})
+		},
+	}
+}
+
+func sharedCoreIsAdopted() *Scenario {
+	return &Scenario{
+		ID: "shared-core-is-adopted", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "a manager restarts after one of two workflows on one core has ended: the next job still waits",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.NoDoubleBooking},
+		Sometimes:  []string{"a manager adopted attempts", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				first := s.mustSubmit(env, c, s.sharingJob(6*time.Second))
+				s.sleep(env, 2*time.Second)
+				s.disturb(env, func() { s.crashFor(env, topo.Manager(0), 0) })
+				s.run(env, c, s.job("next", 5, time.Second))
+				s.await(env, first, longEnough)
+			})
+		},
+	}
 }

@@ -32,6 +32,20 @@ func (s *Stage) runTogether(env core.Env, c *client.Client, specs []protocol.Job
 	}
 }
 
+// run runs a job that must be accepted, and returns its result.
+func (s *Stage) run(env core.Env, c *client.Client, spec protocol.JobSpec) (protocol.JobResult, bool) {
+	return s.await(env, s.mustSubmit(env, c, spec), longEnough)
+}
+
+// mustSubmit is submit for a job that must be accepted.
+func (s *Stage) mustSubmit(env core.Env, c *client.Client, spec protocol.JobSpec) *client.Session {
+	session, err := s.submit(env, c, spec)
+	if err != nil {
+		s.Run.Fatalf("not submitted: %v", err)
+	}
+	return session
+}
+
 // mustComplete runs jobs that nothing prevents from completing, and requires that they complete.
 func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.JobSpec) {
 	var sessions []*client.Session

@@ -16,7 +16,8 @@ const priorityFamily = "priority and fairness"
 // scheduling returns the scenarios of jobs that compete for the same cores or the same target.
 func scheduling() []*Scenario {
 	return []*Scenario{
-		priorities(), largeIsNotOvertaken(), targetLock(), lateWorker(), absentDatacenter(), queueDisturbed(),
+		priorities(), largeIsNotOvertaken(), targetLock(), lateWorker(), lateWorkerThenDependent(), absentDatacenter(),
+		queueDisturbed(), waitsWithASplit(),
 	}
 }
 
@@ -134,6 +135,50 @@ func lateWorker() *Scenario {
 					s.Run.Reached("a late worker ran load")
 				}
 				s.waitForRemoval(env)
+			})
+		},
+	}
+}
+
+func lateWorkerThenDependent() *Scenario {
+	return &Scenario{
+		ID: "late-worker-then-dependent", Family: "capacity and core allocation", InWorld: true, Usual: true,
+		Line:       "a job waits for a worker to join: that time does not count against its later workflows",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a start waited for its place", "a dependent was opened"},
+		Body: func(s *Stage) {
+			s.World.After(check.Draw(s.Run, "it joins after", time.Second, 6*time.Second), "late worker", func() {
+				s.Host.Boot(lateWorkerName, func(env core.Env) {
+					s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName)
+				})
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec := s.job("j", 10, 4*time.Second)
+				spec.Workflows[0].Cores, spec.Deadline = 2, 8*time.Second
+				then := spec.Workflows[0]
+				then.Name, then.After, then.Plan.Duration = "then", []string{then.Name}, time.Second
+				spec.Workflows = append(spec.Workflows, then)
+				s.mustComplete(env, c, []protocol.JobSpec{spec})
+			})
+		},
+	}
+}
+
+func waitsWithASplit() *Scenario {
+	return &Scenario{
+		ID: "waits-with-a-split", Family: "capacity and core allocation", InWorld: true, Usual: true,
+		Line:       "a job has cores in one datacenter, and waits for another for longer than its deadline",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a start waited for room"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				first := s.job("first", 10, check.Draw(s.Run, "it waits for", 2*time.Second, 2800*time.Millisecond))
+				first.Datacenters = first.Datacenters[1:]
+				second := s.job("second", 40, 100*time.Millisecond)
+				second.Deadline = 700 * time.Millisecond
+				s.mustComplete(env, c, []protocol.JobSpec{first, second})
 			})
 		},
 	}

@@ -357,7 +357,7 @@ func workerCutOff() *Scenario {
 		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes: []string{
 			"a suspected worker came back", "a worker was thought dead",
-			"a worker that was cut off stopped by itself", "refused load was counted",
+			"a worker that was cut off stopped by itself",
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {

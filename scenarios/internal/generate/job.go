@@ -24,6 +24,7 @@ const (
 	BrokenInA  = "broken-in-a"  // the same in the first datacenter only
 	Stalled    = "stalled"      // sends nothing until it is stopped
 	StalledInA = "stalled-in-a" // the same in the first datacenter only
+	Refused    = "refused"      // all of its requests fail, so it provides no values
 )
 
 type feature string
@@ -62,6 +63,15 @@ func NewJobs(r *check.Run, shape topo.Shape, durations, margins []time.Duration)
 		run: r, shape: shape, durations: durations, margins: margins,
 		features: check.Swarm(r, "features of jobs", dependencies, plans, iterations, settings, limits, placement,
 			queueing, failures, mistakes),
+	}
+}
+
+// MostlyComplete takes the features that keep jobs from completing out of most runs.
+func (g *Jobs) MostlyComplete() {
+	if !check.Draw(g.run, "jobs may fall short", false, false, true) {
+		g.features = slices.DeleteFunc(g.features, func(f feature) bool {
+			return f == limits || f == failures || f == mistakes
+		})
 	}
 }
 
@@ -146,12 +156,13 @@ func (g *Jobs) spoil(spec *protocol.JobSpec) {
 func (g *Jobs) workflows() (all []protocol.WorkflowSpec) {
 	job := g.label
 	after := with(g, dependencies, "workflows after", [][]string{nil}, [][]string{nil, {"a"}}, [][]string{nil, {"a"}},
-		[][]string{nil, nil}, [][]string{nil, nil, {"a", "b"}}, [][]string{nil, {"a"}, {"a"}, {"b", "c"}})
+		[][]string{nil, nil}, [][]string{nil, nil, {"a", "b"}}, [][]string{nil, {"a"}, {"a"}, {"c", "b"}},
+		[][]string{nil, nil, {"a"}, {"b"}})
 	for i := range after {
 		w := protocol.WorkflowSpec{Name: string(rune('a' + i)), After: after[i]}
 		g.label = job + "/" + w.Name
 		w.Engine = with(g, failures, "engine", "scripted", "scripted", "scripted", "scripted", "scripted", Broken,
-			BrokenInA, Stalled, StalledInA)
+			BrokenInA, Stalled, StalledInA, Refused)
 		most := g.shape.Cores * uint32(g.shape.Workers)
 		w.Cores = with(g, placement, "cores", min(uint32(g.shape.Workers), most/uint32(len(after))+1, most), 1,
 			min(3, most), most)

@@ -159,13 +159,13 @@ func (a *Audit) Hold() {
 			continue
 		}
 		if a.Shape.Durable() {
-			invariant = onDisk(invariant)
+			invariant = a.onDisk(invariant)
 		}
 		if a.Shape.Gates > 0 {
 			if !holdsAcrossGates(invariant.Name()) {
 				continue
 			}
-			invariant = &leadingGate{Invariant: invariant, ledger: &a.Ledger}
+			invariant = &leadingGate{Invariant: invariant}
 		}
 		a.Run.Hold(invariant)
 	}
@@ -236,6 +236,15 @@ func (a *Audit) givenUpAfter() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.silence + a.silence*time.Duration(manager.DefaultConfig().Margin)/100
+}
+
+// gateLostJobs reports whether a gate without a ledger has restarted.
+func (a *Audit) gateLostJobs() bool {
+	if a.World == nil || a.Shape.Durable() {
+		return false
+	}
+	gate := a.World.Node(topo.Gate)
+	return gate != nil && gate.Incarnation() > 0
 }
 
 // TookRareBranch reports whether nodes take a rare branch in this run.

@@ -168,7 +168,7 @@ func (c *conservation) answer(f fact.RefusedCounted) error {
 func (c *conservation) drop(f fact.EntriesDropped) error {
 	s, j := c.of(f.Stream), c.job(f.Stream.Job)
 	c.audit.Run.Reached("a worker dropped entries")
-	if f.Expired && s.ended != nil || s.broken || j.forgotten {
+	if f.Expired && s.ended != nil || s.broken || j.forgotten || c.audit.gateLostJobs() {
 		return nil
 	}
 	return fmt.Errorf("%d entries of %v were dropped while the gate still wanted them: %s", f.Count,

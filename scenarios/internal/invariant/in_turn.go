@@ -19,8 +19,7 @@ import (
 // with a delay.
 type inTurn struct {
 	onDisk  bool
-	gate    int  // the gate's incarnation; a restarted gate reports its queue and its targets again
-	leaving bool // the gate is shutting down: it withdraws its starts, in any order and without a note
+	gate    int // the gate's incarnation; a restarted gate reports its queue and its targets again
 	starts  orderedMap[workflowKey, start]
 	targets orderedMap[string, []holder] // by target, in the order in which they took it
 }
@@ -58,8 +57,6 @@ func (c *inTurn) Observe(o check.Observation) error {
 		*c = inTurn{gate: o.Incarnation, onDisk: c.onDisk}
 	}
 	switch f := o.Event.(type) {
-	case fact.Leaving:
-		c.leaving = c.leaving || o.Node == topo.Gate && c.onDisk
 	case fact.StartQueued:
 		key := workflowKey{f.Job, f.Workflow}
 		s := c.starts.get(key)
@@ -97,9 +94,6 @@ func (c *inTurn) Observe(o check.Observation) error {
 
 func (c *inTurn) begin(f fact.StartBegan) error {
 	c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
-	if c.leaving {
-		return nil
-	}
 	for _, s := range c.starts.order {
 		if s.waitsBehind() && overlap(s.datacenters, f.Datacenters) && s.isBefore(f) {
 			return fmt.Errorf("the start of %s/%s (priority %d, accepted as %d) begins while that of %s/%s "+

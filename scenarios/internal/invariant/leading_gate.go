@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/core/fact"
-	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -55,17 +54,9 @@ func (c *leaders) End() error { return nil }
 // gate notes that does not lead any more is left out: its ledger refuses it.
 type leadingGate struct {
 	check.Invariant
-	ledger *memory.Server
-	node   string
-	token  uint64
-	terms  int
-	stored orderedMap[string, storedJob]
-}
-
-// storedJob is a job that the ledger has had.
-type storedJob struct {
-	id        string
-	forgotten bool
+	node  string
+	token uint64
+	terms int
 }
 
 // Observe implements check.Invariant.
@@ -81,36 +72,7 @@ func (c *leadingGate) Observe(o check.Observation) error {
 		return nil
 	}
 	o.Node, o.Incarnation = topo.Gate, c.terms
-	if err := c.Invariant.Observe(o); err != nil {
-		return err
-	}
-	switch f := o.Event.(type) {
-	case fact.Saved:
-		c.stored.get(f.Job).id = f.Job
-	case fact.Restored:
-		c.stored.get(f.Job).id = f.Job
-	case fact.Forgotten:
-		c.stored.get(f.Job).forgotten = true
-	case fact.TermBegan:
-		return c.forgetRemoved(o)
-	}
-	return nil
-}
-
-// forgetRemoved notes that jobs are forgotten that the gate before had removed from the ledger when it failed, and did
-// not come to note.
-func (c *leadingGate) forgetRemoved(o check.Observation) error {
-	for _, j := range c.stored.order {
-		if j.forgotten || c.ledger.Has("job/"+j.id+"/state") {
-			continue
-		}
-		j.forgotten = true
-		o.Event = fact.Forgotten{Job: j.id}
-		if err := c.Invariant.Observe(o); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.Invariant.Observe(o)
 }
 
 // Scan implements check.Scanner.

@@ -61,6 +61,7 @@ type running struct {
 type following struct {
 	key     sessionKey
 	job     *running
+	resumes bool // after a push that the job may not have: pushLog checks that
 	learned bool
 	gone    bool // closed, or notified that the job is unknown
 }
@@ -146,7 +147,7 @@ func (c *liveness) Observe(o check.Observation) error {
 		}
 	case fact.Followed:
 		key := sessionKey{life{o.Node, o.Incarnation}, f.Job}
-		*c.follows.get(key) = following{key: key, job: c.jobs.get(f.Job)}
+		*c.follows.get(key) = following{key: key, job: c.jobs.get(f.Job), resumes: f.After > 0}
 	case fact.Learned:
 		c.session(o, f.Job).learned = true
 	case fact.Unfollowed:
@@ -182,6 +183,7 @@ func (c *liveness) lost(f *following, at time.Duration) error {
 	switch {
 	case f.learned, f.job.gate.node != "" && !c.isRunning(f.job.gate):
 		return nil
+	case !f.job.terminal && f.resumes:
 	case !f.job.terminal:
 		return fmt.Errorf("%s is told that nobody knows job %s, which runs", f.key.node, f.key.job)
 	case f.job.since > c.faultsEnd()+NoticeDelay && c.delayed(f.key.node) == 0:

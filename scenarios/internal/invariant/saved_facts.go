@@ -13,11 +13,14 @@ import (
 // invariant sees a message about something that it does not know, and fails.
 type savedFacts struct {
 	check.Invariant
-	jobs orderedMap[string, unsavedFacts]
+	isStored func(job string) bool // whether the ledger has it now
+	gate     int                   // the incarnation that noted something last
+	jobs     orderedMap[string, unsavedFacts]
 }
 
 // unsavedFacts are the facts about a job that its ledger may lack, by the checkpoint that has them.
 type unsavedFacts struct {
+	saved    string // the job's id, from its first checkpoint until it is forgotten
 	facts    []check.Observation
 	released int            // number of facts that were passed on, and are no longer in facts
 	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
@@ -25,10 +28,18 @@ type unsavedFacts struct {
 
 // Observe implements check.Invariant.
 func (c *savedFacts) Observe(o check.Observation) error {
+	if _, denied := o.Event.(fact.NotFinished); denied || o.Node == topo.Gate && o.Incarnation != c.gate {
+		if err := c.forgetRemoved(o); err != nil {
+			return err
+		}
+	}
 	if o.Node != topo.Gate {
 		return c.Invariant.Observe(o)
 	}
+	c.gate = o.Incarnation
 	switch f := o.Event.(type) {
+	case fact.Forgotten:
+		c.jobs.get(f.Job).saved = ""
 	case fact.Stored:
 		u := c.jobs.get(f.Job)
 		if u.through == nil {
@@ -37,10 +48,11 @@ func (c *savedFacts) Observe(o check.Observation) error {
 		u.through[f.Number] = u.released + len(u.facts)
 		return nil
 	case fact.Saved:
+		c.jobs.get(f.Job).saved = f.Job
 		return c.release(f.Job, f.Number)
 	case fact.Restored:
 		err := c.release(f.Job, f.Number)
-		*c.jobs.get(f.Job) = unsavedFacts{}
+		*c.jobs.get(f.Job) = unsavedFacts{saved: f.Job}
 		return err
 	}
 	job := jobOf(o.Event)
@@ -49,6 +61,22 @@ func (c *savedFacts) Observe(o check.Observation) error {
 	}
 	u := c.jobs.get(job)
 	u.facts = append(u.facts, o)
+	return nil
+}
+
+// forgetRemoved notes that jobs are forgotten which a gate had removed from the ledger when it ended, and did not come
+// to note.
+func (c *savedFacts) forgetRemoved(o check.Observation) error {
+	for _, u := range c.jobs.order {
+		if u.saved == "" || c.isStored(u.saved) {
+			continue
+		}
+		o.Node, o.Incarnation, o.Event = topo.Gate, c.gate, fact.Forgotten{Job: u.saved}
+		u.saved = ""
+		if err := c.Invariant.Observe(o); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -124,11 +152,14 @@ func (c *savedFacts) Scan() error {
 }
 
 // onDisk returns an invariant as it applies to a gate with a ledger.
-func onDisk(invariant check.Invariant) check.Invariant {
+func (a *Audit) onDisk(invariant check.Invariant) check.Invariant {
 	switch invariant.Name() {
 	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue,
 		Liveness, InTurn, AsSubmitted, Together:
 		return invariant // about what processes do at the moment, whether or not it is stored
 	}
-	return &savedFacts{Invariant: invariant}
+	return &savedFacts{Invariant: invariant, isStored: func(job string) bool {
+		record := "job/" + job + "/state"
+		return a.Ledger.Has(record) || a.Disk.Records()[record] != ""
+	}}
 }

@@ -19,7 +19,7 @@ import (
 func (m *Model) rightsOf(client string) gate.Rights {
 	switch {
 	case !m.shape.Certificates:
-		return gate.Rights{MaxPriority: protocol.MaxPriority}
+		return gate.Rights{MaxPriority: protocol.MaxPriority, Jobs: uint32(m.gate.ActiveJobs)}
 	case m.gate.Policy != nil:
 		return m.gate.Policy.Rights(client)
 	}
@@ -87,7 +87,7 @@ func (m *Model) checkSubmission(s *submission) error {
 	want := refusal(s)
 	switch {
 	case want == nil && (errors.Is(s.err, rpc.Invalid) || errors.Is(s.err, rpc.NotPermitted)),
-		len(earlier) == 0 && errors.Is(s.err, rpc.Conflict):
+		errors.Is(s.err, rpc.Conflict) && !slices.ContainsFunc(earlier, s.differs):
 		return fmt.Errorf("nothing speaks against it, and it is refused: %w", s.err)
 	case want != nil && (s.err == nil || m.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
 		return fmt.Errorf("its error is %s, must be %w", fmt.Sprint(s.err), want)
@@ -95,10 +95,13 @@ func (m *Model) checkSubmission(s *submission) error {
 		if len(earlier) == 0 && m.isCalm() {
 			return errors.New("its key is new, and is said to be known")
 		}
-		return sameJob(s, m.byID[s.response.Job].submitted)
+		if s.differs(m.byID[s.response.Job].submitted) {
+			return fmt.Errorf("it names job %s, which has another specification", s.response.Job)
+		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
-	case m.isCalm() && errors.Is(s.err, rpc.Busy) && m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs:
+	case m.isCalm() && errors.Is(s.err, rpc.Busy) &&
+		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
 		lastTry := call{began: m.before(s.ended, reaction), ended: s.ended}
 		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", s.err)
@@ -123,14 +126,11 @@ func refusal(s *submission) error {
 	return nil
 }
 
-// sameJob requires that two submissions of one job have one specification, but for how they judge its result.
-func sameJob(a, b *submission) error {
-	one, other := a.spec, b.spec
+// differs reports whether two submissions have different specifications, apart from how they judge the result.
+func (s *submission) differs(from *submission) bool {
+	one, other := s.spec, from.spec
 	one.Criteria, other.Criteria = "", ""
-	if !bytes.Equal(wire.Marshal(&one), wire.Marshal(&other)) {
-		return fmt.Errorf("it names job %s, which has another specification", a.response.Job)
-	}
-	return nil
+	return !bytes.Equal(wire.Marshal(&one), wire.Marshal(&other))
 }
 
 // highestRate returns how many arrivals a second a job may have with some changes, if all of it runs at once.
@@ -166,7 +166,7 @@ const rounding = 1e-6
 func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64, jobs uint32) error {
 	for _, j := range m.known() {
 		ends, _ := m.lifetime(j)
-		if j != granted && !j.submitted.moved && j.submitted.rights.Group == r.Group && !m.faults.gateRestarted &&
+		if j != granted && !j.submitted.moved && j.submitted.rights.Group == r.Group &&
 			j.submitted.ended < c.began && c.ended < ends {
 			rate += highestRate(&j.spec, j.confirmed(c.began))
 			jobs += min(jobs, 1)

@@ -11,6 +11,8 @@
 //	status.go     the same for statuses; list.go has lists of jobs and of kept results
 //	admission.go  who may submit and see what, and budgets; change.go has changes of the load
 //	ending.go     a job that could complete does, and nothing ends too early
+//	reasons.go    a job says why it fell short, and shows failed requests as they were
+//	recovery.go   faults cost no more than their time, and what failed workers had not delivered
 //	pace.go       nothing starts, stops, ends or is forgotten too late
 //
 // Most rules hold under all faults. Those about exact times and complete outcomes need a run in which the model knows

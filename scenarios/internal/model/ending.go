@@ -31,7 +31,7 @@ func (m *Model) checkEnding(j *job) error {
 		return nil
 	}
 	err := cmp.Or(m.checkNotEarly(j, end.value), m.checkDelivered(j, end.value))
-	if err == nil && m.isCalm() {
+	if err == nil && (m.isCalm() || m.losesNothing() && m.hasTime(j)) {
 		err = m.checkCalmEnding(j, end.value)
 	}
 	return in(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
@@ -110,7 +110,7 @@ func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
 	if end.State == protocol.JobCancelled {
 		return m.checkCancelled(j, end)
 	}
-	if m.isTimeUp(j, end) {
+	if m.isCalm() && m.isTimeUp(j, end) {
 		return nil
 	}
 	for i, w := range end.Workflows {
@@ -123,7 +123,8 @@ func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
 		return fmt.Errorf("nothing went wrong, and it has lost %q", end.Degraded)
 	}
 	for _, r := range j.results() {
-		if end.State == protocol.JobCompleted && !r.value.Books.Balanced() || r.value.Duplicates+r.value.Conflicts > 0 {
+		exact := end.State == protocol.JobCompleted && (m.isCalm() || len(j.changes) == 0) // a change may come late
+		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || m.isCalm() && r.value.Duplicates > 0 {
 			return fmt.Errorf("nothing went wrong, and it has %d duplicates, %d conflicts and the sum %+v",
 				r.value.Duplicates, r.value.Conflicts, r.value.Books.Sum)
 		}
@@ -203,7 +204,7 @@ func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) 
 // checkCancelled requires that a cancelled job has the reason of a cancel, or has been without a client for its limit.
 func (m *Model) checkCancelled(j *job, end *protocol.JobStatus) error {
 	for _, c := range j.cancels {
-		if c.err == nil && c.response.Accepted && strings.Contains(end.Message, c.reason) {
+		if (c.response.Accepted || c.err != nil && !m.isCalm()) && strings.Contains(end.Message, c.reason) {
 			return nil
 		}
 	}

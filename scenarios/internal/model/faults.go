@@ -15,6 +15,8 @@ import (
 // faults is what went wrong in a run, as far as the model knows.
 type faults struct {
 	declared bool // the script does nothing to the cluster that the model is not told
+	aimed    bool // and tells it of these as episodes
+	episodes []*episode
 	pressure bool // a manager has an external source of backpressure
 	outages  int  // of the ledger
 	boots    []boot
@@ -36,6 +38,8 @@ const (
 	calm                          // no fault at all
 	workersCrashed                // and nothing else
 	gateAway                      // a gate could not write its ledger, or crashed with one, and nothing else
+	interrupted                   // only episodes that must be hidden completely
+	workersFailed                 // these, and episodes in which workers fail
 )
 
 type boot struct {
@@ -95,7 +99,8 @@ func (m *Model) sample() {
 	m.faults.delays = append(m.faults.delays, d)
 }
 
-// took returns the time from one moment to another without the delays of all nodes. It errs on the short side.
+// took returns the time from one moment to another without the delays of all nodes, and without episodes. It errs on
+// the short side.
 func (m *Model) took(from, to time.Duration) time.Duration {
 	all, before := m.faults.delays, time.Duration(0)
 	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from })
@@ -103,7 +108,7 @@ func (m *Model) took(from, to time.Duration) time.Duration {
 	if first > 0 {
 		before = all[first-1].sum
 	}
-	return to - from - max(all[last].sum-before, 0)
+	return to - from - max(all[last].sum-before, 0) - m.faults.disturbed(from, to)
 }
 
 // settleFaults decides which kind of run it was.
@@ -130,6 +135,11 @@ func (m *Model) settleFaults() {
 	f.gateRestarted = f.gateRestarted || crashed['g']
 	away := crashed['g'] || f.outages > 0
 	switch {
+	case f.aimed && !other:
+		f.kind = interrupted
+		if slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker != "" }) {
+			f.kind = workersFailed
+		}
 	case other || crashed['m'] || nodes != 1+m.shape.Datacenters*(1+m.shape.Workers):
 	case away && !crashed['w'] && m.shape.Disk:
 		f.kind = gateAway
@@ -142,7 +152,10 @@ func (m *Model) settleFaults() {
 
 // Coverage returns, once the run has ended, the coverage state that says which rules have applied; or "".
 func (m *Model) Coverage() string {
-	return [...]string{calm: CalmRun, workersCrashed: WorkersCrashed, gateAway: GateAway}[m.faults.kind]
+	return [...]string{
+		calm: CalmRun, workersCrashed: WorkersCrashed, gateAway: GateAway, interrupted: Interrupted,
+		workersFailed: WorkersFailed,
+	}[m.faults.kind]
 }
 
 // The coverage states of runs in which the model knew all faults.
@@ -150,6 +163,8 @@ const (
 	CalmRun        = "nothing failed"
 	WorkersCrashed = "only workers crashed"
 	GateAway       = "only the gate was away"
+	Interrupted    = "all faults had to be hidden"
+	WorkersFailed  = "workers failed, and the cluster had to recover"
 )
 
 func (m *Model) isCalm() bool { return m.faults.kind == calm }

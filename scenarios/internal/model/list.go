@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
@@ -83,6 +84,10 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 	}
 	if listed.State > protocol.JobQueued {
 		err = cmp.Or(err, equal("the time until it starts", listed.StartsIn, 0))
+	} else if other := m.onlyBefore(j, l); other != nil && listed.Place == 1 {
+		origin, _ := span(other.attempts)
+		left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
+		err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
 	}
 	for _, s := range j.statuses() {
 		if s.at >= l.began {
@@ -97,6 +102,28 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 		}
 	}
 	return err
+}
+
+// onlyBefore returns the job for which a listed one waits, if that is certain: it is the only other one, and has one
+// workflow that runs.
+func (m *Model) onlyBefore(j *job, l *listing) *job {
+	if !m.isCalm() {
+		return nil
+	}
+	others := slices.DeleteFunc(m.known(), func(other *job) bool {
+		_, ended := m.lifetime(other)
+		return other == j || other.submitted.began > l.ended || ended < m.before(l.began, reaction)
+	})
+	if len(others) != 1 || m.lacksRoom(j) || len(j.spec.Datacenters) == 0 ||
+		len(others[0].spec.Workflows) != 1 || m.took(l.began-reaction, l.ended) < reaction-engineStep {
+		return nil
+	}
+	origin, _ := span(others[0].attempts)
+	ended, _ := m.lifetime(others[0])
+	if origin > l.began || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
+		return nil
+	}
+	return others[0]
 }
 
 // checkListedAll requires that a list has, or counts as older, every job that its client may see, and no other.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -38,15 +39,16 @@ func (m *Model) checkLoss(j *job, l *protocol.LostStream) error {
 	if a := m.running[next]; a != nil && a.worker != l.Next {
 		return equal("its successor", l.Next, a.worker)
 	}
-	if end != nil && m.faults.kind == workersCrashed && m.closedAt(l) < j.submitted.began+end.Elapsed &&
-		!slices.ContainsFunc(end.Degraded, func(line string) bool { return strings.Contains(line, l.Worker) }) {
-		return fmt.Errorf("no status names its worker: %q", end.Degraded)
+	if end != nil && m.onlyWorkersFail() && m.closedAt(l) < j.submitted.began+end.Elapsed {
+		if all := strings.Join(end.Degraded, "\n"); !strings.Contains(all, l.Worker) || !strings.Contains(all, l.Next) {
+			return fmt.Errorf("no status names its worker and its successor: %q", end.Degraded)
+		}
 	}
 	a := m.running[l.Stream]
 	if a == nil {
 		return equal("what it has sent", l.Applied.Sent()+l.Refused.Sent(), 0)
 	}
-	if m.isCalm() || m.faults.kind == workersCrashed && !m.hasCrashed(a.node, a.began) {
+	if m.losesNothing() || m.onlyWorkersFail() && !m.hasFailed(a.node, a.began) {
 		return errors.New("nothing happened to its worker")
 	}
 	counted, _ := l.Applied.Add(l.Refused)
@@ -56,6 +58,40 @@ func (m *Model) checkLoss(j *job, l *protocol.LostStream) error {
 			equal("what is unknown after that", l.AtMost, 0))
 	}
 	return err
+}
+
+// onlyWorkersFail reports whether the model knows all faults, and these may lose nothing but workers.
+func (m *Model) onlyWorkersFail() bool {
+	return m.faults.kind == workersCrashed || m.faults.kind == workersFailed
+}
+
+// lostAs returns what a result says about an attempt that it reports as lost, or nil.
+func lostAs(r *protocol.JobResult, stream stats.Stream) *protocol.LostStream {
+	if i := slices.IndexFunc(r.Lost, func(l protocol.LostStream) bool { return l.Stream == stream }); i >= 0 {
+		return &r.Lost[i]
+	}
+	return nil
+}
+
+// checkLostAll requires that a workflow is not COMPLETED if a datacenter has run none of its shards to the end.
+func checkLostAll(r *protocol.JobResult, w *protocol.WorkflowResult) error {
+	for _, d := range w.Datacenters {
+		shards, lost := 0, 0
+		for _, l := range r.Books.Lines {
+			if l.Workflow == w.Workflow && l.Datacenter == d.Datacenter {
+				shards++
+			}
+		}
+		for _, l := range r.Lost {
+			if l.Stream.Workflow == w.Workflow && l.Stream.Datacenter == d.Datacenter && l.Next == "" {
+				lost++
+			}
+		}
+		if w.State == protocol.EndCompleted && lost > 0 && lost == shards {
+			return fmt.Errorf("it is COMPLETED, and all %d shards of %s are lost", lost, d.Datacenter)
+		}
+	}
+	return nil
 }
 
 // firstBoot is by when all nodes have booted; faults come later.
@@ -119,18 +155,22 @@ func (m *Model) before(at, d time.Duration) time.Duration {
 // checkSuccessor requires that a worker that never fails runs the rest of a plan, if the job allows that, and soon.
 func (m *Model) checkSuccessor(j *job, r *protocol.JobResult, l *protocol.LostStream) error {
 	a := m.running[l.Stream]
-	if m.faults.kind != workersCrashed || a == nil || j.spec.LostWorkers != protocol.LostRedispatch ||
-		r.State != protocol.JobCompleted || len(j.changes) > 0 || a.Plan.Closed {
+	mustContinue := r.State == protocol.JobCompleted || m.hasTime(j) && len(j.cancels) == 0
+	if !m.onlyWorkersFail() || a == nil || j.spec.LostWorkers != protocol.LostRedispatch || !mustContinue ||
+		len(j.changes) > 0 || a.Plan.Closed || errors.Is(a.err, load.ErrBroken) {
 		return nil
 	}
 	dc := slices.Index(m.datacenters(), l.Stream.Datacenter)
 	spare := false
 	for i := range m.shape.Workers {
-		spare = spare || !m.hasCrashed(topo.Worker(dc, i), firstBoot)
+		spare = spare || !m.hasFailed(topo.Worker(dc, i), firstBoot)
 	}
 	next := l.Stream
 	next.Attempt++
-	mayStart := m.closedAt(l) + m.faults.silence + m.faults.silence/10
+	mayStart := m.closedAt(l)
+	if !m.recovers() { // otherwise the episode has that time
+		mayStart += m.faults.silence + m.faults.silence/10
+	}
 	if b := m.running[next]; b != nil && spare && m.took(mayStart, b.began) > reaction {
 		return fmt.Errorf("it was closed at +%v, and its successor began at +%v", m.closedAt(l), b.began)
 	}

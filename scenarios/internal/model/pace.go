@@ -20,8 +20,8 @@ func (m *Model) checkPace(j *job) error {
 	if !m.isCalm() || end == nil {
 		return nil
 	}
-	return cmp.Or(m.checkStarts(j), m.checkExclusive(j), m.checkStops(j, end), m.checkWaited(j, end),
-		m.checkEnds(j, end), m.checkRetention(j))
+	return cmp.Or(m.checkStarts(j), m.checkStops(j, end), m.checkWaited(j, end), m.checkEnds(j, end),
+		m.checkRetention(j))
 }
 
 // queuePoll is how long a start may take to notice that its turn has come.
@@ -93,13 +93,18 @@ func (j *job) hosts() (all []string) {
 	return all
 }
 
-// checkExclusive requires that no job sends to a target between the first and the last request of one that excludes it.
+// checkExclusive requires that no job begins to send to a target between the first and the last request of one that
+// excludes it. Load may still be stopping when its job has ended.
 func (m *Model) checkExclusive(j *job) error {
-	first, _ := span(j.attempts)
+	ended, _ := m.lifetime(j)
+	if len(j.attempts) == 0 || j.attempts[0].began >= ended {
+		return nil
+	}
+	first := j.attempts[0].began
 	for _, other := range m.known() {
-		origin, _ := span(other.attempts)
+		otherEnded, _ := m.lifetime(other)
 		for _, a := range other.attempts {
-			if other != j && origin <= first && first < a.last && a.last < other.end().at && excludes(j, other) {
+			if other != j && other.attempts[0].began <= first && first < min(a.last, otherEnded) && excludes(j, other) {
 				return fmt.Errorf("it began at +%v, and job %s sent to its target until +%v", first, other.id, a.last)
 			}
 		}
@@ -134,6 +139,9 @@ func (m *Model) checkWaited(j *job, end *protocol.JobStatus) error {
 	}
 	delays := latest - j.submitted.began - m.took(j.submitted.began, latest)
 	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows))
+	if !m.isCalm() {
+		slack += latest - earliest // in which the job may still have run
+	}
 	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
 }
 

@@ -37,7 +37,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
 		equal("the number of workflows", len(r.Workflows), len(j.spec.Workflows)),
-		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r))
+		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r), j.checkMessage(r))
 	if end := j.end().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),
@@ -50,7 +50,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	for i := range r.Workflows {
 		w := &r.Workflows[i]
 		err := cmp.Or(equal("its name", w.Workflow, j.spec.Workflows[i].Name), m.checkWorkflow(j, w),
-			j.checkWhole(r, w))
+			j.checkWhole(r, w), checkLostAll(r, w))
 		if err != nil {
 			return in("workflow "+w.Workflow, err)
 		}
@@ -63,7 +63,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 		return err
 	}
 	received := sum(j.attempts)
-	if j.undisturbed || m.isCalm() && r.Books.Sum.Open == 0 {
+	if j.undisturbed || m.losesNothing() && r.Books.Sum.Open == 0 {
 		err = equal("what it counts", seen(totals), seen(received.Counts))
 	}
 	if seen(totals) != seen(received.Counts) {
@@ -91,7 +91,7 @@ func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
 			return fmt.Errorf("shard %d of %s in %s has %d arrivals in excess, and %d that were not run",
 				l.Shard, l.Workflow, l.Datacenter, l.Excess, l.NotRun)
 		}
-		if m.isCalm() && !ran && l.Missing > 0 {
+		if m.isCalm() && !ran && l.Missing > 0 && l.Open == 0 {
 			return fmt.Errorf("%d arrivals of %s are missing in %s, where it never ran", l.Missing, l.Workflow,
 				l.Datacenter)
 		}
@@ -193,7 +193,8 @@ func (m *Model) checkWorkflow(j *job, r *protocol.WorkflowResult) error {
 		err = cmp.Or(err, sameList("the list of datacenters", names, want))
 	}
 	received := sum(j.of(r.Workflow, ""))
-	if err != nil || !j.isObserved() || seen(r.Totals) != seen(received.Counts) {
+	countsAll := j.isObserved() && seen(r.Totals) == seen(received.Counts)
+	if err = cmp.Or(err, m.checkExamples(j, r, countsAll)); err != nil || !countsAll {
 		return err
 	}
 	requests, want := r.InRequests(), received.InRequests()

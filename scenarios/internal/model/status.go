@@ -167,10 +167,10 @@ func (m *Model) checkQuery(j *job, q *query) error {
 		return nil
 	}
 	err := between("its age", s.Elapsed, shortest(q.began-j.submitted.ended), never)
-	if !m.isCalm() || err != nil {
+	if !m.losesNothing() || err != nil {
 		return err
 	}
-	if s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
+	if m.isCalm() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
 		err = between("its place", int(s.Place), 1, math.MaxInt)
 	}
 	ended := uint64(0) // so long ago that the gate has counted them

@@ -25,6 +25,8 @@ type attempt struct {
 	arrivals             []arrival // of an open plan
 	last                 time.Duration
 	followed             []load.Change
+	asked                time.Duration // for changes, last
+	examples             []example
 	provided             []load.Value
 	tally                stats.Tally
 	limits               error // if it was not given those of its worker
@@ -80,7 +82,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	}
 	given.Changes = func(next uint64) []load.Change {
 		changes := a.Changes(next)
-		m.locked(func() { a.followed = changes })
+		m.locked(func() { a.followed, a.asked = changes, m.now() })
 		return changes
 	}
 	requests, counts := to.(load.RequestRecorder)
@@ -150,6 +152,7 @@ func (r *recorder) Done(s load.Sample) {
 			r.attempt.tally.Request(s.Measured())
 		}
 		r.attempt.tally.Sent(s.Measured())
+		r.attempt.explain(&s)
 	})
 	for i := range steps {
 		r.Step(steps[i].Name, s)

@@ -1,0 +1,251 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Most steps of a job take a few milliseconds, which a fault at a random time hardly ever hits. An aimed fault follows
+// a fact that a node has noted.
+
+// moment is a kind of fact.
+type moment struct {
+	name    string
+	matches func(core.Event) bool
+}
+
+func (m moment) String() string { return m.name }
+
+func momentOf[F core.Event](name string) moment {
+	return moment{name, func(e core.Event) bool {
+		_, is := e.(F)
+		return is
+	}}
+}
+
+// firstMoments are steps in the life of a job.
+func firstMoments() []moment {
+	return []moment{
+		momentOf[fact.Applied]("an entry is applied"), momentOf[fact.Applied]("an entry is applied"),
+		momentOf[fact.Accepted]("a job is accepted"), momentOf[fact.StartBegan]("a start begins"),
+		momentOf[fact.Assigned]("a worker is chosen"), momentOf[fact.Opened]("an attempt is opened"),
+		momentOf[fact.LoadAccepted]("load is accepted"), momentOf[fact.LoadEnded]("load ends"),
+		momentOf[fact.LoadEnded]("load ends"), momentOf[fact.ResultIn]("a result arrives"),
+		momentOf[fact.Aggregated]("a workflow is decided"), momentOf[fact.PlanChanged]("a plan is changed"),
+		momentOf[fact.CancelTaken]("a cancel is taken"), momentOf[fact.StartQueued]("a start waits"),
+	}
+}
+
+// laterMoments are also steps of the recovery from an earlier fault.
+func laterMoments() []moment {
+	return append(firstMoments(), momentOf[fact.Restored]("a job is restored"),
+		momentOf[fact.Adopted]("a job is adopted"), momentOf[fact.Leads]("a manager leads"),
+		momentOf[fact.StreamClosed]("an attempt is closed"), momentOf[fact.StreamClosed]("an attempt is closed"),
+		momentOf[fact.Assigned]("a worker is chosen"), momentOf[fact.Opened]("an attempt is opened"))
+}
+
+// aimedKind is what an aimed fault does.
+type aimedKind string
+
+const (
+	crashGate     aimedKind = "the gate crashes"
+	stopGate      aimedKind = "the gate leaves"
+	crashManager  aimedKind = "the manager crashes"
+	stopManager   aimedKind = "the manager leaves"
+	cutLink       aimedKind = "a connection breaks"
+	holdLink      aimedKind = "a link stalls"
+	crashWorker   aimedKind = "the worker crashes"
+	stopWorker    aimedKind = "the worker leaves"
+	isolateWorker aimedKind = "the worker is cut off"
+	userActs      aimedKind = "a client acts"
+)
+
+// aimedFault is a fault, for how long it lasts, and how long the cluster may take to recover from it afterwards.
+type aimedFault struct {
+	kind            aimedKind
+	lasts, recovery time.Duration
+}
+
+// aimer injects faults one after another, each at its moment.
+type aimer struct {
+	*Stage
+	draw   func(label string) aimedFault
+	number int // of the next fault
+	total  int
+	next   moment
+	skip   int // facts of that kind
+	isDue  bool
+	open   int // faults from which the cluster may not have recovered
+}
+
+// momentWait is how long a fault waits for its moment. Then it follows any fact.
+const momentWait = 5 * time.Second
+
+// aimFaults has one of the given numbers of faults injected. draw draws what each of them does.
+func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
+	a := &aimer{Stage: s, draw: draw, total: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
+	s.World.Observe(a.observe)
+	s.World.After(400*time.Millisecond, "aim", func() { a.prepare(firstMoments()) }) // all nodes have booted
+}
+
+func (a *aimer) label() string { return "fault " + number(a.number) }
+
+// prepare draws the moment of the next fault.
+func (a *aimer) prepare(moments []moment) {
+	if a.number == a.total {
+		return
+	}
+	a.next = check.Draw(a.Run, a.label()+" comes when", moments...)
+	a.skip, a.isDue = check.Draw(a.Run, a.label()+" skips", 0, 0, 1, 2, 5), false
+	prepared := a.number
+	a.World.After(momentWait, "aim", func() {
+		if a.number == prepared {
+			a.next, a.skip = momentOf[fact.Applied](""), 0
+		}
+	})
+}
+
+func (a *aimer) observe(o sim.Observation) {
+	if a.isDue || !a.next.matches(o.Event) {
+		return
+	}
+	if a.skip > 0 {
+		a.skip--
+		return
+	}
+	a.isDue = true
+	worker := a.workerNear(o)
+	a.World.After(0, "aim", func() {
+		const ms = time.Millisecond
+		f := a.draw(a.label())
+		delay := check.Draw(a.Run, a.label()+" is delayed by", 0, 0, ms/2, 3*ms/2, 4*ms, 25*ms, 400*ms)
+		a.World.After(delay, string(f.kind), func() {
+			a.inject(f, worker)
+			a.number++
+			a.prepare(laterMoments())
+		})
+	})
+}
+
+// place is a worker, by the numbers of its datacenter and itself.
+type place struct{ dc, worker int }
+
+// workerNear returns the worker that a fact is about, or one that changes from step to step.
+func (a *aimer) workerNear(o sim.Observation) place {
+	name := o.Node
+	switch f := o.Event.(type) {
+	case fact.Assigned:
+		name = f.Worker
+	case fact.Opened:
+		name = f.Worker
+	}
+	var all, managed []place
+	for dc := range a.Shape.Datacenters {
+		for i := range a.Shape.Workers {
+			if topo.Worker(dc, i) == name {
+				return place{dc, i}
+			}
+			all = append(all, place{dc, i})
+			if slices.Contains(a.audit.Shape.ManagersOf(topo.Datacenter(dc)), name) {
+				managed = append(managed, place{dc, i})
+			}
+		}
+	}
+	if len(managed) > 0 {
+		all = managed
+	}
+	return all[o.Step%uint64(len(all))]
+}
+
+// inject begins a fault near a worker.
+func (a *aimer) inject(f aimedFault, near place) {
+	gate, manager, worker := topo.Gate, topo.Manager(near.dc), topo.Worker(near.dc, near.worker)
+	if a.Shape.Gates > 0 && a.audit.Leader().Node != "" {
+		gate = a.audit.Leader().Node
+	}
+	switch f.kind {
+	case crashGate, stopGate:
+		a.restart(gate, f.kind == stopGate, f.lasts, a.begin(f, ""))
+	case crashManager, stopManager:
+		a.restart(manager, f.kind == stopManager, f.lasts, a.begin(f, ""))
+	case crashWorker, stopWorker:
+		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(f, worker))
+	case isolateWorker:
+		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
+	case cutLink, holdLink:
+		link := check.Draw(a.Run, a.label()+" affects", sim.Link{From: gate, To: manager},
+			sim.Link{From: manager, To: gate}, sim.Link{From: manager, To: worker}, sim.Link{From: worker, To: manager},
+			sim.Link{From: gate, To: topo.Client(0)})
+		if f.kind == cutLink {
+			a.World.Cut(link.From, link.To)
+			f.lasts = 0
+		}
+		a.hold(f.lasts, a.begin(f, ""), link)
+	case userActs:
+		a.generated.actNow(a.label())
+	default:
+		panic(fmt.Sprintf("scenarios: no fault %q", f.kind))
+	}
+}
+
+// begin tells the audit of a fault, by which a worker may fail. The caller calls healed when the fault is over.
+func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
+	a.open++
+	a.audit.Disturbed = a.World.Now() + time.Hour
+	recovered := a.audit.Model.Disturb(worker, f.kind == isolateWorker)
+	return func() {
+		a.open--
+		if a.open == 0 {
+			a.audit.Disturbed = a.World.Now()
+		}
+		a.World.After(f.recovery, "recovered", recovered)
+	}
+}
+
+// forGood is how long a fault lasts that is never healed.
+const forGood = -1
+
+// restart crashes a node or has it leave, and boots it again after it has been down for a time.
+func (a *aimer) restart(name string, leaves bool, down time.Duration, healed func()) {
+	node := a.World.Node(name)
+	incarnation := node.Incarnation()
+	if leaves {
+		node.Stop()
+	} else {
+		node.Crash()
+	}
+	var poll func()
+	poll = func() {
+		if node.Up() && node.HasTasks() && node.Incarnation() == incarnation {
+			a.World.After(100*time.Millisecond, "leaving", poll)
+			return
+		}
+		a.World.After(max(down, 0), "down", func() {
+			if down != forGood && node.Incarnation() == incarnation {
+				node.Restart()
+			}
+			healed()
+		})
+	}
+	poll()
+}
+
+// hold stalls links for a time.
+func (a *aimer) hold(lasts time.Duration, healed func(), links ...sim.Link) {
+	for _, link := range links {
+		a.World.Hold(link)
+	}
+	a.World.After(lasts, "release", func() {
+		for _, link := range links {
+			a.World.Release(link)
+		}
+		healed()
+	})
+}

@@ -1,0 +1,108 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func generatedInterruptions() *Scenario {
+	return &Scenario{
+		ID: "generated-interruptions", Family: generatedFamily, InWorld: true, Usual: true,
+		Line:       "gates and managers restart and connections fail, at any step of a job: that only costs time",
+		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2},
+		Invariants: []string{invariant.Reference, invariant.Conservation},
+		Sometimes: []string{
+			model.Interrupted, "a restarted gate continued a job", "a manager adopted attempts", "a manager took over",
+			"a change was confirmed", "a start waited for its target", "a dependent was opened",
+		},
+		Vary: func(s *Stage) {
+			const second = time.Second
+			gates, recovery := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem), 3*second
+			if gates == threeOfThem {
+				recovery += 3 * second // for the lease to end
+			}
+			s.generateRecovering(gates, 500*time.Millisecond, 20*second).durations = []time.Duration{
+				2 * second, second, 4 * second, 9 * second,
+			}
+			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{
+					kind: check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager, crashManager,
+						stopManager, cutLink, holdLink, userActs),
+					lasts: check.Draw(s.Run, label+" lasts", 0, 0, second, 4*second), recovery: recovery,
+				}
+			}, 1, 2, 2, 3)
+		},
+		Body: playGenerated,
+	}
+}
+
+func generatedRecovery() *Scenario {
+	return &Scenario{
+		ID: "generated-recovery", Family: generatedFamily, InWorld: true, Usual: true,
+		Line: "workers crash, leave or are cut off at any step of a job, and other roles restart meanwhile: " +
+			"others run the rest, and all that can be known is counted",
+		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad},
+		Sometimes: []string{
+			model.WorkersFailed, "a successor was opened", "refused load was counted", "a manager adopted attempts",
+			"a worker that leaves handed its load over", "a job was CANCELLED", "a job was FAILED",
+		},
+		Vary: func(s *Stage) {
+			const second, silence = time.Second, 3 * time.Second
+			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
+			g.durations = []time.Duration{12 * second, 12 * second, 2 * second}
+			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
+			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
+			kinds := []aimedKind{crashWorker, stopWorker, isolateWorker}
+			s.aimFaults(func(label string) aimedFault {
+				f := aimedFault{kind: check.Draw(s.Run, label, kinds...), recovery: silence*11/10 + 2*second}
+				kinds = []aimedKind{userActs, userActs, crashWorker, stopWorker, crashManager, crashManager, crashGate}
+				switch f.kind {
+				case isolateWorker:
+					f.lasts, f.recovery = check.Draw(s.Run, label+" lasts", 4*second, silence), 2*second
+				case stopWorker, crashWorker:
+					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood)
+				default:
+					kinds = kinds[:4] // after another interruption, all workers might have stopped
+				}
+				return f
+			}, 1, 2, 2, 3)
+		},
+		Body: playGenerated,
+	}
+}
+
+// generateRecovering is generate for a cluster that retries quickly, and whose jobs have time for that. Its workers
+// send a heartbeat at an interval, and stop after a silence.
+func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
+	const timeout, retry = 500 * time.Millisecond, 300 * time.Millisecond
+	g, shape := s.generate(gates), &s.Shape
+	g.mostlyComplete, g.margins = true, []time.Duration{40 * time.Second}
+	s.audit.Model.ExpectRecovery()
+	s.keepFor(time.Minute)
+	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
+		c.DispatchTimeout, c.DispatchTries, c.PushTimeout = timeout, 100, timeout
+		c.RetryFirst, c.RetryLongest, c.QueueWait = retry, retry, time.Minute
+	})
+	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
+		c.Heartbeat, c.Suspected, c.Dead, c.Grace = heartbeat, 3*heartbeat, silence, 0
+		c.CallTimeout, c.RetryMost = timeout, retry
+	})
+	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
+		c.Heartbeat, c.Dead, c.Grace, c.CallTimeout, c.RetryMost = heartbeat, silence, 0, timeout, retry
+	})
+	generated := shape.Client
+	shape.Client = func(c *client.Config) {
+		generated(c)
+		c.CallTimeout, c.RetryMost, c.Silence, c.SubmitTries = time.Second, retry, time.Second, 15
+	}
+	return g
+}

@@ -1,0 +1,91 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// checkMessage requires that a job which has ended by itself names every datacenter that fell short, with its error.
+func (j *job) checkMessage(r *protocol.JobResult) error {
+	stopped := r.State == protocol.JobCancelled || j.spec.LostWorkers == protocol.LostFail && len(r.Lost) > 0
+	if stopped || r.Revision > 1 {
+		return nil
+	}
+	for i := range r.Workflows {
+		w := &r.Workflows[i]
+		var wanted []string
+		for _, d := range w.Datacenters {
+			if d.Whole && d.State != protocol.EndCompleted {
+				wanted = append(wanted, d.Datacenter, d.Error)
+			}
+		}
+		switch w.State {
+		case protocol.EndSkipped:
+			wanted = append(wanted, w.Workflow+" did not start")
+		case protocol.EndStopped, protocol.EndLost:
+			wanted = append(wanted, w.Missing...)
+		}
+		for _, text := range wanted {
+			if !strings.Contains(r.Message, text) {
+				return fmt.Errorf("its message %q lacks %q, of workflow %s", r.Message, text, w.Workflow)
+			}
+		}
+	}
+	return nil
+}
+
+// example is a failed request that an engine has reported with its response.
+type example struct {
+	url         string
+	ended, took time.Duration
+}
+
+// maxExamples is how many failures of an attempt come with their responses.
+const maxExamples = 2
+
+// explain gives the first failed requests of an attempt a response.
+func (a *attempt) explain(s *load.Sample) {
+	if s.Outcome != stats.Failed || len(a.examples) == maxExamples {
+		return
+	}
+	e := example{
+		url:   a.Stream.String() + "/" + strconv.Itoa(len(a.examples)),
+		ended: a.began + s.End.Sub(a.Start), took: s.End.Sub(s.Sent),
+	}
+	a.examples = append(a.examples, e)
+	s.Exchange = &load.Exchange{Exchange: stats.Exchange{Method: "GET", URL: e.url, Status: uint16(s.Status)}}
+}
+
+// checkExamples requires that the failures of a result happened, and that one which counts all requests has some.
+func (m *Model) checkExamples(j *job, r *protocol.WorkflowResult, countsAll bool) error {
+	var all []example
+	for _, a := range j.of(r.Workflow, "") {
+		all = append(all, a.examples...)
+	}
+	if countsAll && len(all) > 0 && len(r.Failures) == 0 {
+		return fmt.Errorf("it has none of %d failures with their responses", len(all))
+	}
+	for i := range r.Failures {
+		f := &r.Failures[i]
+		at := slices.IndexFunc(all, func(e example) bool { return e.url == f.URL })
+		if at < 0 {
+			return fmt.Errorf("it has a failure of %s, which did not happen", f.URL)
+		}
+		err := equal("the duration", f.Took, all[at].took)
+		if m.losesNothing() {
+			err = cmp.Or(err, equal("the time", f.At.Sub(m.faults.epoch), all[at].ended))
+		}
+		if err != nil {
+			return in("the failure of "+f.URL, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// episode is a fault of which the script has told the model, until the cluster must have recovered from it.
+type episode struct {
+	from, until time.Duration
+	worker      string // that fails; empty for an interruption
+	survives    bool   // that worker's process, with all that it has measured
+}
+
+// ExpectRecovery promises that the script tells the model of every fault, by Disturb.
+func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, true }
+
+// Disturb records that a worker crashes, leaves, or is cut off and survives. Without a worker it records an
+// interruption, which retries, the ledger and adoption must hide completely: it may only cost time. The caller calls
+// recovered when the fault is over, and every node has had the time to react.
+func (m *Model) Disturb(worker string, survives bool) (recovered func()) {
+	if !m.faults.aimed {
+		return func() {}
+	}
+	e := &episode{from: m.now(), until: never, worker: worker, survives: survives}
+	m.locked(func() { m.faults.episodes = append(m.faults.episodes, e) })
+	return func() { m.locked(func() { e.until = m.now() }) }
+}
+
+// disturbed returns for how long episodes lasted between two times.
+func (f *faults) disturbed(from, to time.Duration) (sum time.Duration) {
+	for _, e := range f.episodes { // in the order in which they began
+		sum += max(min(e.until, to)-max(e.from, from), 0)
+		from = max(from, e.until)
+	}
+	return sum
+}
+
+// losesNothing reports whether the run had no faults, or only interruptions.
+func (m *Model) losesNothing() bool { return m.isCalm() || m.faults.kind == interrupted }
+
+// recovers reports whether the run had only faults of which the model knows when they were overcome.
+func (m *Model) recovers() bool {
+	return m.faults.kind == interrupted || m.faults.kind == workersFailed
+}
+
+// hasFailed reports whether anything has happened to a worker since a time.
+func (m *Model) hasFailed(node string, since time.Duration) bool {
+	return m.hasCrashed(node, since) ||
+		slices.ContainsFunc(m.faults.episodes, func(e *episode) bool { return e.worker == node })
+}
+
+// hasTime reports whether the limits of a job are so wide that the faults of the run are no reason to reach one.
+func (m *Model) hasTime(j *job) bool {
+	end := j.end().value
+	if !m.recovers() || end == nil || m.lacksRoom(j) || slices.ContainsFunc(j.attempts, hangs) {
+		return false
+	}
+	margin := m.deadline(j)
+	for _, w := range j.spec.Workflows {
+		margin -= w.Plan.Duration + w.Target.Timeout
+	}
+	lost := m.now() - m.took(0, m.now())
+	return min(margin, m.resultWait(j), m.stuck(j)) > lost+4*reaction &&
+		end.Waited < min(m.maxWait(j, true), m.maxWait(j, false))
+}
+
+// checkRecovery requires that faults cost a job no more than their time, and what failed workers had not delivered.
+func (m *Model) checkRecovery(j *job) error {
+	if !m.recovers() || j.end().value == nil {
+		return nil
+	}
+	err := cmp.Or(m.checkStops(j, j.end().value), m.checkFollowed(j))
+	if m.losesNothing() {
+		err = cmp.Or(err, m.checkStarts(j), m.checkWaited(j, j.end().value))
+	}
+	last := j.lastResult()
+	if err != nil || !m.hasTime(j) {
+		return err
+	}
+	if last == nil {
+		return errors.New("no client has its result")
+	}
+	return cmp.Or(m.checkEndsSoon(j, last), m.checkRanOut(j, last), m.checkAnswered(last))
+}
+
+// lastResult returns the newest revision of a job's result that a client was told, or nil.
+func (j *job) lastResult() (last *protocol.JobResult) {
+	for _, r := range j.results() {
+		if last == nil || r.value.Revision > last.Revision {
+			last = r.value
+		}
+	}
+	return last
+}
+
+// checkFollowed requires that a confirmed change reaches every engine that still asks for changes.
+func (m *Model) checkFollowed(j *job) error {
+	for _, c := range j.changes {
+		for _, made := range c.response.Workflows {
+			for _, a := range j.of(made.Workflow, "") {
+				if a.asked > c.ended && m.took(c.ended, a.asked) > reaction &&
+					!slices.Contains(a.followed, made.Change) {
+					return fmt.Errorf("%+v was confirmed at +%v, and %v lacks it at +%v", made, c.ended, a.Stream,
+						a.asked)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// checkEndsSoon requires that a job ends once its load has. The rest of a lost plan may wait for a worker, unless the
+// job is cancelled.
+func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
+	var stopped, waited time.Duration
+	for _, a := range j.attempts {
+		if a.ended != never {
+			stopped = max(stopped, a.ended)
+		}
+	}
+	for i := range last.Lost {
+		l := &last.Lost[i]
+		stopped = max(stopped, m.closedAt(l))
+		if l.Next == "" && j.spec.LostWorkers == protocol.LostRedispatch {
+			waited = max(waited, m.closedAt(l)+j.workflow(l.Stream.Workflow).Plan.Duration)
+		}
+	}
+	due := max(stopped, waited)
+	if last.State == protocol.JobCancelled {
+		due = never
+		for _, c := range j.cancels {
+			if c.err == nil && c.response.Accepted {
+				due = min(due, max(stopped, c.ended))
+			}
+		}
+	}
+	if ended, _ := m.lifetime(j); ended > due && m.took(due, ended) > 2*reaction {
+		return fmt.Errorf("it ended %v at +%v, must at +%v", last.State, ended, due)
+	}
+	return nil
+}
+
+// checkRanOut requires that an engine runs to the end of its plan, unless it breaks, its job is ended early, or the
+// result names it as lost.
+func (m *Model) checkRanOut(j *job, last *protocol.JobResult) error {
+	if len(j.cancels)+len(j.changes) > 0 || j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 {
+		return nil
+	}
+	for _, a := range j.attempts {
+		ranOut := a.ended != never && (a.err == nil || errors.Is(a.err, load.ErrBroken))
+		if !ranOut && !a.Plan.Closed && lostAs(last, a.Stream) == nil {
+			return fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err))
+		}
+	}
+	return nil
+}
+
+// sessionLag is how long a session that has its result may take to notice a broken connection.
+const sessionLag = 5 * time.Second
+
+// checkAnswered requires that nothing stays unknown of a worker that was only cut off.
+func (m *Model) checkAnswered(last *protocol.JobResult) error {
+	if len(m.faults.episodes) == 0 || m.faults.disturbed(m.now()-sessionLag, m.now()) > 0 {
+		return nil
+	}
+	for _, l := range last.Lost {
+		a := m.running[l.Stream]
+		if a != nil && !l.Answered && !slices.ContainsFunc(m.faults.episodes, func(e *episode) bool {
+			return e.worker == a.node && !e.survives
+		}) {
+			return fmt.Errorf("%s is back, and result %d lacks its counts of %v", a.node, last.Revision, l.Stream)
+		}
+	}
+	return nil
+}

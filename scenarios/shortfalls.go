@@ -1,0 +1,111 @@
+package scenarios
+
+import (
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+const shortfallFamily = "jobs that cannot run everywhere"
+
+// shortfalls returns the scenarios in which a job cannot complete, and must say why.
+func shortfalls() []*Scenario {
+	return []*Scenario{unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost()}
+}
+
+// mustEnd requires the state of a job's result, and a part of its message.
+func (s *Stage) mustEnd(result protocol.JobResult, state protocol.JobState, reason string) {
+	if result.State != state || !strings.Contains(result.Message, reason) {
+		s.Run.Errorf("job %s is %v (%q), must be %v because of %q", result.Job, result.State, result.Message, state,
+			reason)
+	}
+}
+
+func unknownEngine() *Scenario {
+	return &Scenario{
+		ID: "unknown-engine", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "workers lack the engine of a job: it fails at once, nothing is unknown, and its cores are free",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.Conservation, invariant.Capacity},
+		Sometimes:  []string{"a job was FAILED", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec := s.job("j", 10, 15*time.Second)
+				spec.Workflows[0].Engine = "unknown"
+				result, _ := s.run(env, c, spec)
+				s.mustEnd(result, protocol.JobFailed, `no engine "unknown"`)
+				if sum := &result.Books.Sum; sum.Unknown+sum.Missing > 0 || result.Elapsed > 5*time.Second {
+					s.Run.Errorf("nothing was sent, and the job has %+v after %v", *sum, result.Elapsed)
+				}
+				next := s.job("next", 10, time.Second)
+				next.QueueWait = 3 * time.Second
+				s.mustComplete(env, c, []protocol.JobSpec{next})
+			})
+		},
+	}
+}
+
+func managerDiesAtDispatch() *Scenario {
+	return &Scenario{
+		ID: "manager-dies-at-dispatch", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "a manager dies for good when another has allocated cores: the job runs without its datacenter",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.Liveness},
+		Sometimes:  []string{"a job was PARTIAL"},
+		Body: func(s *Stage) {
+			s.World.Observe(func(o sim.Observation) {
+				if _, is := o.Event.(fact.Assigned); is {
+					s.World.After(0, "crash", s.World.Node(topo.Manager(1)).Crash)
+				}
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				s.audit.Disturbed = 30 * time.Second
+				result, _ := s.run(env, c, s.job("j", 10, 2*time.Second))
+				s.mustEnd(result, protocol.JobPartial, "datacenter dc-b did not respond")
+				if sum := &result.Books.Sum; sum.Applied.OK != 10 || sum.NotRun != 10 {
+					s.Run.Errorf("one datacenter has sent its half, and the job has %+v", *sum)
+				}
+			})
+		},
+	}
+}
+
+// lastEntriesAreLost has a manager state that an attempt has completed, and correct that after the gate has closed it.
+func lastEntriesAreLost() *Scenario {
+	return &Scenario{
+		ID: "last-entries-are-lost", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "the only worker reports its end, and dies before the gate has its last entries: the job fails",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.Conservation},
+		Sometimes:  []string{"a job was FAILED", "a job was COMPLETED"},
+		Body: func(s *Stage) {
+			relays := sim.Link{From: topo.Manager(0), To: topo.Gate}
+			breaks := check.Draw(s.Run, "the connection to the gate breaks", false, false, true)
+			s.World.Observe(func(o sim.Observation) {
+				if _, is := o.Event.(fact.LoadEnded); !is {
+					return
+				}
+				s.World.Hold(relays)
+				s.World.After(100*time.Millisecond, "crash", func() {
+					s.World.Node(topo.Worker(0, 0)).Restart()
+					if breaks {
+						s.World.Cut(relays.To, relays.From)
+					}
+					s.World.Release(relays)
+				})
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				s.audit.Disturbed = 3 * time.Second
+				s.run(env, c, s.job("j", 10, time.Second))
+			})
+		},
+	}
+}
