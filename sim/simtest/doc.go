@@ -30,7 +30,7 @@
 // each rare branch.
 //
 // [Budget] distributes a given time over many scenarios; [Rapid] lets rapid draw the operations of a body;
-// [FuzzCheck] turns fuzzed bytes into seeds.
+// [FuzzCheck] and [FuzzScenarios] let the fuzzer of go test -fuzz make the choices.
 //
 // The flags apply to every check. Relative paths start at the root of the module:
 //

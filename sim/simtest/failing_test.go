@@ -265,11 +265,32 @@ func TestFuzzedScheduleIsReportedAndReplayed(t *testing.T) {
 	output, passed := goTest(t, folder, "fuzz", "-test.run=^FuzzFixture$", "-sim.out=found")
 	assert.False(t, passed)
 	assert.Contains(t, output,
-		"replay: go test . -run '^FuzzFixture$/^seed#0$' -sim.replay=found/FuzzFixture-")
+		"replay: go test . -run '^FuzzFixture$' -sim.replay=found/FuzzFixture-")
 	replay := "-sim.replay=" + theOnlyFile(t, filepath.Join(folder, "found"))
 	output, passed = goTest(t, folder, "fuzz", "-test.run=^FuzzFixture$/^seed#0$", replay)
 	assert.False(t, passed)
 	assert.Contains(t, output, "replayed: identical")
+}
+
+// The first input passes. The fuzzer finds a failing one, and then minimizes it.
+func TestWhatTheFuzzerFindsIsOneShrunkFailureFile(t *testing.T) {
+	folder := module(t)
+	output, passed := goTest(t, folder, "seldom", "-test.run=^FuzzFixture$")
+	require.True(t, passed, output)
+	output, passed = goTest(t, folder, "seldom", "-test.run=^$", "-test.fuzz=^FuzzFixture$", "-test.parallel=1",
+		"-test.fuzzcachedir="+t.TempDir(), "-test.fuzztime=100000x", "-test.fuzzminimizetime=50x", "-sim.out=found")
+	require.False(t, passed)
+	assert.Contains(t, output, "replay: go test . -run '^FuzzFixture$' -sim.replay=found/FuzzFixture-")
+	path := theOnlyFile(t, filepath.Join(folder, "found"))
+	file, err := explore.ReadFile(path)
+	require.NoError(t, err)
+	assert.Len(t, file.Choices, 1)
+
+	require.NoError(t, os.RemoveAll(filepath.Join(folder, "testdata", "fuzz")))
+	require.NoError(t, os.Rename(filepath.Dir(path), filepath.Join(folder, "testdata", "failures")))
+	output, passed = goTest(t, folder, "seldom", "-test.run=^FuzzFixture$")
+	assert.False(t, passed)
+	assert.Contains(t, output, "a kept failure is back: replayed: identical")
 }
 
 func TestRapidKeepsItsOwnFailuresAndTheBodyItsPanics(t *testing.T) {

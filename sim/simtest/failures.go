@@ -27,11 +27,15 @@ func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Fou
 		f.Story.Replay = seedCommand(test, found)
 		return f.Story.Text(), shrinking
 	}
-	if *simFlags.shrink > 0 && !fuzzing() {
+	limit := *simFlags.shrink
+	if fuzzing() {
+		limit = min(limit, maxShrinkWhileFuzzing)
+	}
+	if limit > 0 {
 		began := time.Now()
 		ctx, cancel := searchContext(t)
 		defer cancel()
-		f, _ = findings.Shrink(ctx, explore.Shrinking{For: *simFlags.shrink}, body, base, found) // it repeats
+		f, _ = findings.Shrink(ctx, explore.Shrinking{For: limit}, body, base, found) // it repeats
 		shrinking = reportShrinking{
 			Before: len(found.File.Choices), After: len(f.File.Choices), Unverified: f.File.Unverified,
 			Runs: f.Story.Runs, Milliseconds: time.Since(began).Milliseconds(),
@@ -47,8 +51,10 @@ func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Fou
 	return f.Story.Text() + draw(f), shrinking
 }
 
-// fuzzing reports whether go test's fuzzer is running: it minimizes failing inputs itself, and runs hundreds of
-// them.
+// maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
+const maxShrinkWhileFuzzing = 3 * time.Second
+
+// fuzzing reports whether go test's fuzzer is running.
 func fuzzing() bool { return flagValue("test.fuzz") != "" || flagValue("test.fuzzworker") == "true" }
 
 // outFolder returns the folder for failure files. It uses t.ArtifactDir only with -artifacts: otherwise that

@@ -192,6 +192,10 @@ func FuzzFixture(f *testing.F) {
 		if fixture("fuzz") {
 			raised(r, 8, false)
 		}
+		if fixture("seldom") {
+			check.Draw(r, "irrelevant", 0, 1, 2, 3)
+			require.NotEqual(r, 7, check.Draw(r, "size", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9))
+		}
 	})
 }
 

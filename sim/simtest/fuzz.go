@@ -1,42 +1,98 @@
 package simtest
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// FuzzCheck runs body on the schedules that go test's fuzzer generates. The bytes become a seed and a few
-// deviations from it. With one byte per choice, the fuzzer would waste its effort on choices that do not
-// matter.
+// FuzzCheck runs body on the schedules that the fuzzer of go test -fuzz generates, which follows the coverage of the
+// code. The first eight bytes of an input are a seed, and every further four replace some of its choices. With one byte
+// per choice, the fuzzer would waste its effort on choices that do not matter.
+//
+// A failure is shrunk and written to a failure file, like one of Check. Without -fuzz, the files in testdata/failures
+// are replayed.
 func FuzzCheck(f *testing.F, body func(r *check.Run)) {
 	f.Helper()
+	z := newFuzzer(f, []Scenario{{Name: f.Name(), Body: body}})
 	f.Add([]byte{1})
-	scenario := check.Scenario(f.Name(), body)
-	f.Fuzz(func(t *testing.T, data []byte) {
-		s := suite{scenarios: []explore.Scenario{scenario}}
-		if *simFlags.replay != "" {
-			s.replay(t)
-			return
-		}
-		reports, err := fuzzed(scenario, data).Explore(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		wrong, _ := s.failuresOf(t, 0, reports[0])
-		finding{failures: wrong}.reportTo(t)
-	})
+	f.Fuzz(func(t *testing.T, data []byte) { z.run(t, 0, data) })
 }
 
-// fuzzed returns a campaign with the single schedule that data encodes.
-func fuzzed(scenario explore.Scenario, data []byte) explore.Campaign {
-	seed, deviations := explore.FromBytes(data)
-	return explore.Campaign{
-		Scenarios: []explore.Scenario{scenario}, Base: seed, Seeds: 1, Parallel: 1, TwinEvery: -1,
-		Strategy: deviating(deviations),
+// FuzzScenarios is like FuzzCheck for several scenarios, among which the fuzzer chooses. Failure files have the name of
+// their scenario, so Budget, or a check of that name, replays them too. Sometimes and Faults are ignored.
+func FuzzScenarios(f *testing.F, scenarios []Scenario) {
+	f.Helper()
+	if len(scenarios) == 0 {
+		f.Fatal("simtest: FuzzScenarios has no scenarios")
 	}
+	z := newFuzzer(f, scenarios)
+	f.Add(uint(0), []byte{1})
+	for i := 1; i < len(scenarios) && fuzzing(); i++ { // an ordinary go test has other tests for them
+		f.Add(uint(i), []byte{1})
+	}
+	f.Fuzz(func(t *testing.T, scenario uint, data []byte) { z.run(t, int(scenario%uint(len(scenarios))), data) })
+}
+
+// fuzzer runs the inputs of a fuzz test, one at a time.
+type fuzzer struct {
+	suite
+	// reported has the report of each cause. While the fuzzer minimizes an input, thousands fail with the same one.
+	reported findings.ByCause[[]string]
+}
+
+// newFuzzer also replays the kept failures, unless the fuzzer or -sim.replay decides what runs.
+func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
+	f.Helper()
+	if _, err := (Options{}).apply(); err != nil {
+		f.Fatal(err)
+	}
+	z := &fuzzer{}
+	for _, s := range scenarios {
+		scenario := check.Scenario(s.Name, s.Body)
+		z.scenarios, z.bodies = append(z.scenarios, scenario), append(z.bodies, s.Body)
+		z.tests = append(z.tests, f.Name())
+		if fuzzing() || *simFlags.replay != "" {
+			continue
+		}
+		returned, _, err := replayKept(f.Context(), scenario, f.Name(), false)
+		if err != nil {
+			f.Fatal(err)
+		}
+		if len(returned) > 0 {
+			f.Fatal(strings.Join(returned, "\n"))
+		}
+	}
+	return z
+}
+
+// run runs one scenario on the schedule that data encodes.
+func (z *fuzzer) run(t *testing.T, i int, data []byte) {
+	t.Helper()
+	if *simFlags.replay != "" {
+		z.replay(t)
+		return
+	}
+	seed, deviations := explore.FromBytes(data)
+	reports, err := explore.Campaign{
+		Scenarios: z.scenarios[i : i+1], Base: seed, Seeds: 1, Parallel: 1, TwinEvery: -1,
+		Strategy: deviating(deviations),
+	}.Explore(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(reports[0].Found) == 0 {
+		return
+	}
+	wrong, isNew := z.reported.Add(z.scenarios[i].Name, reports[0].Found[0].Outcome.Failure)
+	if isNew {
+		*wrong, _ = z.failuresOf(t, i, reports[0])
+	}
+	finding{failures: *wrong}.reportTo(t)
 }
 
 func deviating(deviations []explore.Deviation) explore.Strategy {

@@ -13,13 +13,16 @@ import (
 // maxTestFiles bounds how many test files findSimtest reads.
 const maxTestFiles = 10_000
 
-var testDeclaration = regexp.MustCompile(`(?m)^func (\w+)\(`)
+var (
+	testDeclaration = regexp.MustCompile(`(?m)^func (\w+)\(`)
+	testName        = regexp.MustCompile(`^(Test|Fuzz)`)
+)
 
 // findSimtest looks below the working directory for the test of package simtest that runs a scenario. The scenario has
 // the name of that test, or one that the test states. location is the package as the go command names it. Each result
 // is empty if it is not known.
 func findSimtest(scenario string) (location, test string) {
-	if top, _, _ := strings.Cut(scenario, "/"); strings.HasPrefix(top, "Test") {
+	if top, _, _ := strings.Cut(scenario, "/"); testName.MatchString(top) {
 		return findTestFile(func(text []byte) bool { return bytes.Contains(text, []byte("func "+top+"(")) }), scenario
 	}
 	location = findTestFile(func(text []byte) bool {
@@ -28,7 +31,7 @@ func findSimtest(scenario string) (location, test string) {
 			return false
 		}
 		functions := testDeclaration.FindAllSubmatch(before, -1)
-		if last := len(functions) - 1; last >= 0 && bytes.HasPrefix(functions[last][1], []byte("Test")) {
+		if last := len(functions) - 1; last >= 0 && testName.Match(functions[last][1]) {
 			test = string(functions[last][1])
 		}
 		return test != ""
