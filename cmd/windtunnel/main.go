@@ -2,7 +2,7 @@
 // on it. `windtunnel --help` lists the commands, in groups:
 //
 //	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
-//	test, ops, merge                            search existing Go tests, types and programs
+//	test, ops, merge, bisect                    search existing Go tests, types and programs
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
@@ -54,9 +54,12 @@ type simulationCommands struct {
 }
 
 type testCommands struct {
-	Test  searchcmd.TestCommand  `cmd:"" help:"Search Go tests for races, deadlocks and wrong results."`
-	Ops   searchcmd.OpsCommand   `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
-	Merge searchcmd.MergeCommand `cmd:"" help:"Merge the shards of a search into one report and one corpus."`
+	Test   searchcmd.TestCommand   `cmd:"" help:"Search Go tests for races, deadlocks and wrong results."`
+	Ops    searchcmd.OpsCommand    `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
+	Merge  searchcmd.MergeCommand  `cmd:"" help:"Merge the shards of a search into one report and one corpus."`
+	Bisect searchcmd.BisectCommand `cmd:"" help:"Find the commit that introduced a failure."`
+
+	BisectStep searchcmd.BisectStepCommand `cmd:"" hidden:"" help:"Judge one commit for bisect."`
 }
 
 type loadCommands struct {

@@ -68,6 +68,15 @@ func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error 
 	return r.replay(c, file, body)
 }
 
+// exactly returns the pattern for go test -run that matches only one test.
+func exactly(test string) string {
+	levels := strings.Split(test, "/")
+	for i, name := range levels {
+		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
+	}
+	return strings.Join(levels, "/")
+}
+
 const unknownPackage = "PACKAGE"
 
 // simtestArgs returns the arguments of the go command that replays a failure of a test with package simtest: only the
@@ -79,11 +88,7 @@ func (r *ReplayCommand) simtestArgs(location, test string) []string {
 		}
 		return path
 	}
-	levels := strings.Split(test, "/")
-	for i, name := range levels {
-		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
-	}
-	args := []string{"test", location, "-run", strings.Join(levels, "/"), "-sim.replay=" + absolute(r.Failure)}
+	args := []string{"test", location, "-run", exactly(test), "-sim.replay=" + absolute(r.Failure)}
 	if r.Until > 0 {
 		args = append(args, fmt.Sprintf("-sim.until=%d", r.Until))
 	}

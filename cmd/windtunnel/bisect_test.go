@@ -1,0 +1,185 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/bisect"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+)
+
+// repository is a git repository in the working directory.
+type repository struct{ t *testing.T }
+
+func newRepository(t *testing.T) repository {
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	t.Chdir(t.TempDir())
+	r := repository{t}
+	r.git("init", "--quiet")
+	return r
+}
+
+func (r repository) git(args ...string) string {
+	r.t.Helper()
+	identity := []string{"-c", "user.name=test", "-c", "user.email=test@example.com"}
+	out, err := exec.Command("git", append(identity, args...)...).CombinedOutput()
+	require.NoError(r.t, err, string(out))
+	return strings.TrimSpace(string(out))
+}
+
+// commit writes pairs of a name and a text, and commits them.
+func (r repository) commit(subject string, files ...string) {
+	r.t.Helper()
+	for i := 0; i < len(files); i += 2 {
+		require.NoError(r.t, os.MkdirAll(filepath.Dir(files[i]), 0o700))
+		require.NoError(r.t, os.WriteFile(files[i], []byte(files[i+1]), 0o600))
+	}
+	r.git("add", "--all")
+	r.git("commit", "--quiet", "--allow-empty", "--message", subject)
+}
+
+// run runs the command in the working directory.
+func (r repository) run(args ...string) (code int, out string) {
+	r.t.Helper()
+	var b bytes.Buffer
+	c := command(r.t, args...)
+	c.Dir, c.Stdout, c.Stderr = "", &b, &b
+	_ = c.Run()
+	return c.ProcessState.ExitCode(), b.String()
+}
+
+// Each commit has a script that gives the exit code of a search, by its number.
+func TestABisectionSaysHowSureItIs(t *testing.T) {
+	scripts := map[rune]string{
+		'-': "exit 0", 'X': "exit 1", '?': "exit 125",
+		'l': `[ "$2" != 3 ]`, // git bisect misses it, and one of the later searches finds it
+		'r': `[ "$2" != 0 ]`, // only the replay fails
+	}
+	for history, want := range map[string]string{
+		"---XX": "first bad commit: \\w+ 3\nsure: 5 of 5 new searches fail there, and 0 of 5 before it; .* 0.4%\n",
+		"-lX":   "first bad commit: \\w+ 1\nnot sure: 0 of 5 ",
+		"-r":    "not sure: 0 of 5 .* 100.0%; use more --seeds",
+		"-?X":   "one of these introduced the failure:\n  \\w+ 2\n  \\w+ 1\n$",
+		"XX":    "HEAD~1 has the failure, too",
+		"lX":    "0 has the failure, and is not newer than HEAD~1",
+		"--":    "HEAD does not have the failure",
+	} {
+		r := newRepository(t)
+		for i, kind := range history {
+			r.commit(fmt.Sprint(i), "step", scripts[kind])
+		}
+		result, err := bisect.Bisection{
+			Good: fmt.Sprint("HEAD~", len(history)-1), Bad: "HEAD",
+			Step: []string{"sh", "step"}, Progress: io.Discard,
+		}.Run(t.Context())
+		if err != nil {
+			require.ErrorContains(t, err, want, history)
+		} else {
+			require.Regexp(t, want, result.String(), history)
+		}
+		require.NotContains(t, r.git("worktree", "list"), "\n")
+	}
+}
+
+// Edits move the lines of the bug and change its schedule.
+func TestBisectNamesTheCommitThatBrokeAGoTest(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	read := func(name string) string {
+		text, err := os.ReadFile("testdata/shards/" + name)
+		require.NoError(t, err)
+		return string(text)
+	}
+	buggy, module, tests := read("box.go"), read("go.mod"), read("box_test.go")
+	correct := strings.Replace(buggy, "\tif first {", "\tif len(b.items) == 0 {\n\t\treturn\n\t}\n\tif first {", 1)
+	r := newRepository(t)
+	r.commit("add a box", "box/go.mod", module, "box/box.go", correct, "box/box_test.go", tests)
+	r.commit("explain it", "README", "a box")
+	r.commit("look only once", "box/box.go", buggy)
+	r.commit("rename", "box/box.go", strings.Replace(buggy, "size", "length", 1))
+	r.commit("add a step", "box/box.go", strings.Replace(buggy, "\tif b.size()", "\tb.size()\n\tif b.size()", 1))
+	t.Chdir("box")
+	code, out := r.run("test", "--run", "^TestTake$", "--seed", "1", "--seeds", "40", "--shrink", "0", "--out", "found")
+	require.Equal(t, exitcode.Failed, code, out)
+	files, err := filepath.Glob("found/*.json")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile("box.go", []byte("work in progress"), 0o600))
+	status := r.git("status", "--short", "--branch")
+
+	code, out = r.run("bisect", files[0], "HEAD~4", "HEAD", "--seeds", "30", "--for", "10m")
+	require.Equal(t, exitcode.OK, code, out)
+	require.Regexp(t, `first bad commit: \w+ look only once\nsure: `, out)
+	require.Equal(t, status, r.git("status", "--short", "--branch"))
+
+	code, out = r.run("bisect", files[0], "HEAD", "HEAD~4")
+	require.Equal(t, exitcode.Usage, code, out)
+	require.Contains(t, out, "HEAD must be an ancestor of HEAD~4")
+}
+
+const simulatedTest = `package size
+
+import (
+	"testing"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
+)
+
+func TestSize(t *testing.T) {
+	simtest.Check(t, func(r *check.Run) {
+		size := check.Draw(r, "size", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)
+		if size == 11 {
+			r.Fatalf("an older bug")
+		}
+		if size == -7 {
+			r.Fatalf("size %d is wrong", size)
+		}
+	})
+}
+`
+
+// The earlier commits have another failure in the same function, and one does not compile.
+func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
+	if !*withShards {
+		t.Skip("builds a test many times; .ci/run shards plays it")
+	}
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	module, err := os.ReadFile("../../go.mod")
+	require.NoError(t, err)
+	sums, err := os.ReadFile("../../go.sum")
+	require.NoError(t, err)
+	const framework = "github.com/windtunnel/windtunnel"
+	own := strings.Replace(string(module), framework, "example.com/size", 1) +
+		fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", framework, root)
+	buggy := strings.Replace(simulatedTest, "-7", "7", 1)
+	r := newRepository(t)
+	r.commit("add a test", "go.mod", own, "go.sum", string(sums), "size_test.go", simulatedTest)
+	r.commit("explain it", "README", "sizes")
+	r.commit("break it", "size_test.go", buggy)
+	r.commit("break the build", "size_test.go", buggy+"}")
+	r.commit("move the lines", "size_test.go", "\n"+strings.Replace(buggy, "== 11", "== 12", 1))
+	found := t.TempDir()
+	require.Error(t, exec.Command("go", "test", "-vet=off", "-sim.out="+found).Run())
+	files, err := filepath.Glob(filepath.Join(found, "*.json"))
+	require.NoError(t, err)
+
+	code, out := r.run("bisect", files[0], "HEAD~4", "HEAD", "--seeds", "12")
+	require.Regexp(t, `first bad commit: \w+ break it\n`, out)
+	require.Equal(t, exitcode.OK, code, out)
+
+	code, out = r.run("bisect", files[0], "HEAD~4", "HEAD~1")
+	require.Equal(t, exitcode.NotStarted, code, out)
+	require.Regexp(t, `(?s)break the build: skipped: .*size_test.go:.*HEAD~1 cannot be tested`, out)
+}
