@@ -15,7 +15,7 @@ RATES     ?= 5
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night generate ci clusters
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -132,6 +132,9 @@ sim-commit: ## what pull requests run: SEEDS runs (20000), with COMMIT (HEAD) as
 
 sim-night: ## what every night runs: a campaign for NIGHT (5h), resumed from what is kept in out
 	go run ./cmd/windtunnel sim --for $(NIGHT) --out out $(SIM_FLAGS)
+
+sim-merge: ## what follows the shards of a night: their folders in shards become one report in merged
+	go run ./cmd/windtunnel merge shards/* --out merged $(SIM_FLAGS)
 
 generate: ## bring generated files up to date
 	go generate ./...

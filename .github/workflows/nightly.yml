@@ -69,7 +69,7 @@ jobs:
         with:
           pattern: shard-*
           path: shards
-      - run: go run ./cmd/windtunnel merge shards/* --out merged --github --junit merged/junit.xml --summary "$GITHUB_STEP_SUMMARY"
+      - run: make sim-merge SIM_FLAGS="--github --junit junit.xml --summary $GITHUB_STEP_SUMMARY"
       - run: .ci/open-issues merged
         if: failure()
         env:
@@ -83,5 +83,7 @@ jobs:
         if: always()
         with:
           name: merged
-          path: merged
+          path: |
+            merged
+            junit.xml
           overwrite: true

@@ -25,6 +25,9 @@ type workflow struct {
 	} `yaml:"jobs"`
 }
 
+// startFromMerge is the step that gives a shard the folder of the last merge.
+const startFromMerge = "if [ -d merged ]; then mv merged out; fi"
+
 // Workflows run only what can also be run locally: a Makefile target whose flags the command accepts, or an
 // existing script.
 func TestWorkflowsRunWhatMakeRuns(t *testing.T) {
@@ -39,38 +42,42 @@ func TestWorkflowsRunWhatMakeRuns(t *testing.T) {
 		require.NoError(t, err)
 		var w workflow
 		require.NoError(t, yaml.Unmarshal(text, &w), path)
-		campaigns := 0
-		for _, step := range w.Jobs["sim"].Steps {
-			require.NotEqual(t, step.Uses == "", step.Run == "", "%s: a step either uses or runs", path)
-			if step.Run == "" {
-				require.Regexp(t, `^actions/[a-z/-]+@v\d+$`, step.Uses)
-				continue
+		require.NotEmpty(t, w.Jobs, path)
+		for name, job := range w.Jobs {
+			targets := 0
+			for _, step := range job.Steps {
+				require.NotEqual(t, step.Uses == "", step.Run == "", "%s: a step either uses or runs", path)
+				switch {
+				case step.Run == "":
+					require.Regexp(t, `^actions/[a-z/-]+@v\d+$`, step.Uses)
+				case step.Run == startFromMerge:
+				case strings.HasPrefix(step.Run, ".ci/"):
+					require.FileExists(t, filepath.Join("../..", strings.Fields(step.Run)[0]))
+				default:
+					parts := makes.FindStringSubmatch(step.Run)
+					require.NotNil(t, parts, "%s: %s", path, step.Run)
+					targets++
+					checkFlags(t, name, recipe(t, string(makefile), parts[1]), parts[2])
+				}
 			}
-			if script := strings.Fields(step.Run)[0]; strings.HasPrefix(script, ".ci/") {
-				require.FileExists(t, filepath.Join("../..", script))
-				continue
-			}
-			parts := makes.FindStringSubmatch(step.Run)
-			require.NotNil(t, parts, "%s: %s", path, step.Run)
-			campaigns++
-			checkFlags(t, recipe(t, string(makefile), parts[1]), parts[2])
+			require.Equal(t, 1, targets, "%s: %s", path, name)
 		}
-		require.Equal(t, 1, campaigns, path)
 	}
 }
 
-// recipe returns the campaign that a Makefile target runs.
+// recipe returns the command that a Makefile target runs.
 func recipe(t *testing.T, makefile, target string) string {
 	t.Helper()
-	line := regexp.MustCompile(`(?m)^` + target + `:.*\n\tgo run ./cmd/windtunnel (sim .*)$`)
+	line := regexp.MustCompile(`(?m)^` + target + `:.*\n\tgo run ./cmd/windtunnel ((?:sim|merge) .*)$`)
 	parts := line.FindStringSubmatch(makefile)
-	require.NotNil(t, parts, "the Makefile has no campaign %s", target)
+	require.NotNil(t, parts, "the Makefile has no search or merge %s", target)
 	return parts[1]
 }
 
-func checkFlags(t *testing.T, recipe, flags string) {
+func checkFlags(t *testing.T, job, recipe, flags string) {
 	t.Helper()
 	commit := strings.Repeat("ab", 20)
+	flags = strings.NewReplacer("$SHARD", "2/4", "$GITHUB_RUN_ID", "7").Replace(flags)
 	text := strings.NewReplacer(
 		"$(SIM_FLAGS)", flags, "$(COMMIT)", commit, "$(SEEDS)", "20000", "$(NIGHT)", "5h",
 	).Replace(recipe)
@@ -80,7 +87,14 @@ func checkFlags(t *testing.T, recipe, flags string) {
 	require.NoError(t, err)
 	_, err = parser.Parse(strings.Fields(text))
 	require.NoError(t, err, text)
-	require.True(t, cli.Sim.GitHub)
-	require.Equal(t, "$GITHUB_STEP_SUMMARY", cli.Sim.Summary)
-	require.True(t, cli.Sim.SeedOf == commit || cli.Sim.Out == "out", text)
+	switch job {
+	case "shard":
+		require.Equal(t, []any{"out", "2/4", uint64(7)}, []any{cli.Sim.Out, cli.Sim.Shard.String(), cli.Sim.Seed})
+	case "merge":
+		require.True(t, cli.Merge.GitHub)
+		require.Equal(t, []string{"merged", "$GITHUB_STEP_SUMMARY"}, []string{cli.Merge.Out, cli.Merge.Summary})
+	default:
+		require.True(t, cli.Sim.GitHub)
+		require.Equal(t, []string{commit, "$GITHUB_STEP_SUMMARY"}, []string{cli.Sim.SeedOf, cli.Sim.Summary})
+	}
 }
