@@ -49,7 +49,8 @@ func importRules() []importRule {
 			of: []string{"transport/...", "sim/..."},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/control", "internal/group", "internal/peers",
-				"internal/eventtext", "internal/findings", "internal/program", "internal/shm", "sim/...",
+				"internal/dbwire", "internal/eventtext", "internal/findings", "internal/program", "internal/shm",
+				"sim/...",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",

@@ -1,0 +1,174 @@
+package dbwire
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// AnomalyKind is a pattern of transactions that is known to cause bugs.
+type AnomalyKind string
+
+// The kinds.
+const (
+	Deadlock      AnomalyKind = "deadlock"
+	LostUpdate    AnomalyKind = "lost update"
+	WriteSkew     AnomalyKind = "write skew"
+	UnknownCommit AnomalyKind = "unknown commit"
+)
+
+// Explanation says what the kind means, in a sentence.
+func (k AnomalyKind) Explanation() string {
+	return map[AnomalyKind]string{
+		Deadlock:      "transactions wait for each other's locks, and the server aborts one",
+		LostUpdate:    "a client overwrites a value that another one has changed since it was read",
+		WriteSkew:     "two transactions each change what the other has read",
+		UnknownCommit: "a change has taken effect, but its client has not received the reply",
+	}[k]
+}
+
+// Anomaly is an occurrence of a pattern. It rests on Access, so it is a hint.
+type Anomaly struct {
+	Kind         AnomalyKind
+	Transactions []*Transaction
+}
+
+// maxCompared is the number of transactions before and after one with which it is compared.
+const maxCompared = 200
+
+// finders return the anomaly of a transaction with some of the others, or the zero value.
+var finders = []func(t *Transaction, near []*Transaction) Anomaly{deadlock, lostUpdate, writeSkew, unknownCommit}
+
+// FindAnomalies looks at transactions that are sorted by their beginning.
+func FindAnomalies(all []*Transaction) (found []Anomaly) {
+	for i, t := range all {
+		near := Near(all, i)
+		for _, find := range finders {
+			if a := find(t, near); a.Kind != "" {
+				found = append(found, a)
+			}
+		}
+	}
+	return found
+}
+
+// Near returns the other transactions of the same server around one.
+func Near(all []*Transaction, i int) []*Transaction {
+	near := slices.Clone(all[max(0, i-maxCompared):min(len(all), i+maxCompared)])
+	return slices.DeleteFunc(near, func(t *Transaction) bool { return t == all[i] || t.Server != all[i].Server })
+}
+
+// Conflicts reports whether two transactions of a server may touch the same row, and one of them writes it.
+func (t *Transaction) Conflicts(other *Transaction) bool {
+	return anyPair(t, other, func(a, b *Statement) bool { return a.Conflicts(b.Access) })
+}
+
+// Covers reports whether the transaction was open at some time between two moments.
+func (t *Transaction) Covers(from, until time.Duration) bool {
+	return t.Statements[0].At <= until && (t.Last().Done == 0 || t.Last().Done >= from)
+}
+
+// sees returns a moment whose data a statement may have read.
+func (t *Transaction) sees(s *Statement) time.Duration {
+	if first := t.Statements[0]; slices.Contains(first.mentions, "repeatable") {
+		return first.At
+	}
+	return s.At
+}
+
+func anyPair(t, other *Transaction, holds func(a, b *Statement) bool) bool {
+	return slices.ContainsFunc(t.Statements, func(a *Statement) bool {
+		return slices.ContainsFunc(other.Statements, func(b *Statement) bool { return holds(a, b) })
+	})
+}
+
+func deadlock(victim *Transaction, near []*Transaction) Anomaly {
+	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool {
+		return s.Failed && strings.HasPrefix(s.Result, "ERROR 40P01")
+	})
+	if at < 0 {
+		return Anomaly{}
+	}
+	a, waited := Anomaly{Deadlock, []*Transaction{victim}}, victim.Statements[at]
+	for _, t := range near {
+		if t.Covers(waited.At, waited.Done) && t.Conflicts(victim) {
+			a.Transactions = append(a.Transactions, t)
+		}
+	}
+	return a
+}
+
+// lostUpdate looks for a read by the client, another one's commit, and then a write that depends on the read.
+func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
+	for _, write := range t.Statements {
+		if !t.Committed || len(write.overwrites) == 0 || write.rows == 0 {
+			continue
+		}
+		reader, read := latestRead(t, write, near)
+		if read == nil || read.locks {
+			continue
+		}
+		for _, other := range near {
+			between := other.Committed && other.Last().Done > read.At && other.Last().Done <= write.Done
+			overwritten := slices.ContainsFunc(other.Statements, func(s *Statement) bool {
+				return s.rows > 0 && s.Conflicts(write.Access) && overlap(s.changes, write.overwrites)
+			})
+			if between && overwritten && other != reader {
+				return Anomaly{LostUpdate, []*Transaction{t, reader, other}}
+			}
+		}
+	}
+	return Anomaly{}
+}
+
+// latestRead returns where the value that a statement overwrites was read: in its transaction, or else by its client.
+func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *Transaction, read *Statement) {
+	for _, candidates := range [][]*Transaction{{t}, near} {
+		for _, candidate := range candidates {
+			for _, s := range candidate.Statements {
+				precedes := candidate.Client == t.Client && s.Done != 0 && s.Done <= write.At
+				reads := len(s.Written) == 0 && s.Conflicts(write.Access) &&
+					(overlap(s.mentions, write.overwrites) || slices.Contains(s.mentions, "*"))
+				if precedes && reads && (read == nil || s.At > read.At) {
+					reader, read = candidate, s
+				}
+			}
+		}
+		if read != nil {
+			break
+		}
+	}
+	return reader, read
+}
+
+func writeSkew(t *Transaction, near []*Transaction) Anomaly {
+	misses := func(reader, writer *Transaction) bool {
+		return writer.Committed && anyPair(reader, writer, func(read, write *Statement) bool {
+			return len(read.Written) == 0 && !read.locks && reader.sees(read) < writer.Last().Done &&
+				write.rows > 0 && read.Conflicts(write.Access)
+		})
+	}
+	sameRow := func(a, b *Statement) bool { return len(a.changes) > 0 && len(b.changes) > 0 && a.Conflicts(b.Access) }
+	for _, other := range near {
+		if other.Statements[0].At >= t.Statements[0].At && misses(t, other) && misses(other, t) &&
+			!anyPair(t, other, sameRow) {
+			return Anomaly{WriteSkew, []*Transaction{t, other}}
+		}
+	}
+	return Anomaly{}
+}
+
+// unknownCommit also returns the transactions that repeat the change.
+func unknownCommit(t *Transaction, near []*Transaction) Anomaly {
+	if !t.Committed || !t.ReplyLost || !t.Writes() {
+		return Anomaly{}
+	}
+	a := Anomaly{UnknownCommit, []*Transaction{t}}
+	repeats := func(a, b *Statement) bool { return len(a.Written) > 0 && a.Text == b.Text && a.At < b.At }
+	for _, other := range near {
+		if anyPair(t, other, repeats) {
+			a.Transactions = append(a.Transactions, other)
+		}
+	}
+	return a
+}

@@ -1,0 +1,108 @@
+package dbwire
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// Session is a connection to PostgreSQL as the user postgres, who needs no password.
+type Session struct {
+	conn     io.ReadWriter
+	received []byte
+	status   string // of the transaction
+}
+
+// Rows is the result of a statement, as text. NULL is the text NULL.
+type Rows struct {
+	Columns []string
+	Values  [][]string
+}
+
+// Connect logs in to a database.
+func Connect(conn io.ReadWriter, database string) (*Session, error) {
+	const version3 = "\x00\x03\x00\x00"
+	s := &Session{conn: conn}
+	_, err := s.exchange(appendSized(nil, version3+"user\x00postgres\x00database\x00"+database+"\x00\x00"), "")
+	return s, err
+}
+
+// Query runs one or more statements, and returns the result of each that has rows.
+func (s *Session) Query(sql string) ([]Rows, error) {
+	if strings.Contains(sql, "\x00") {
+		return nil, errors.New("the SQL has a zero byte")
+	}
+	return s.exchange(appendSized([]byte{sendQuery}, sql+"\x00"), sql)
+}
+
+// InTransaction reports whether a transaction is open.
+func (s *Session) InTransaction() bool { return s.status != idle }
+
+// exchange sends a message, and reads until the server is ready for the next one.
+func (s *Session) exchange(message []byte, sql string) (results []Rows, failure error) {
+	if _, err := s.conn.Write(message); err != nil {
+		return nil, err
+	}
+	for {
+		kind, body, err := s.receive()
+		switch {
+		case err != nil && failure == nil:
+			return nil, err
+		case err != nil, kind == gotReady:
+			s.status = string(body)
+			return results, failure
+		case kind == gotAuthentication && body.int32() != 0:
+			return nil, errors.New("the server asks the user postgres for a password")
+		case kind == gotError:
+			failure = errorOf(body.errorFields(), sql)
+		case kind == gotCopyIn:
+			if _, err := s.conn.Write(appendSized([]byte{sendCopyFail}, "use INSERT here\x00")); err != nil {
+				return nil, err
+			}
+		case kind == gotColumns:
+			names, _ := body.columns()
+			results = append(results, Rows{Columns: names})
+		case kind == gotRow && len(results) > 0:
+			last := &results[len(results)-1]
+			last.Values = append(last.Values, textOf(body.values()))
+		}
+	}
+}
+
+func (s *Session) receive() (byte, fields, error) {
+	for {
+		kind, body, ok := cutMessage(&s.received)
+		if ok {
+			return kind, body, nil
+		}
+		buffer := make([]byte, 16<<10)
+		n, err := s.conn.Read(buffer)
+		if n == 0 && err != nil {
+			return 0, nil, err
+		}
+		s.received = append(s.received, buffer[:n]...)
+	}
+}
+
+func textOf(values [][]byte) []string {
+	row := make([]string, len(values))
+	for i, value := range values {
+		row[i] = string(value)
+		if value == nil {
+			row[i] = "NULL"
+		}
+	}
+	return row
+}
+
+// errorOf returns the server's error, with its line if the SQL has several.
+func errorOf(e map[byte]string, sql string) error {
+	text := fmt.Sprintf("%s (SQLSTATE %s)", e['M'], e['C'])
+	position, err := strconv.Atoi(e['P']) // in characters, from 1
+	if runes := []rune(sql); err == nil && position > 0 && strings.Contains(sql, "\n") {
+		text = fmt.Sprintf("line %d: %s", 1+strings.Count(string(runes[:min(position-1, len(runes))]), "\n"), text)
+	}
+	return errors.New(text)
+}
