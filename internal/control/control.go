@@ -72,6 +72,7 @@ type Request struct {
 	Faults   []string      `json:"faults,omitempty"` // the names of their kinds
 	Disk     Disk          `json:"disk,omitzero"`
 	Split    Links         `json:"split,omitzero"`
+	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
 }
 
 // Links says which links of some nodes a partition affects, and how.

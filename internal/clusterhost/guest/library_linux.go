@@ -1,0 +1,72 @@
+package guest
+
+import (
+	"cmp"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"unsafe"
+)
+
+//go:embed preload
+var librarySource embed.FS
+
+// library returns the path of the compiled library, where guests can read it.
+var library = sync.OnceValues(func() (string, error) {
+	folder, err := workspace()
+	if err != nil {
+		return "", err
+	}
+	compiled, err := cached("preload-"+libraryDigest(), func(path string) error { return compileLibrary(path) })
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(folder, "preload.so")
+	return path, errors.Join(copyFile(compiled, path), os.Chmod(path, 0o755))
+})
+
+var libraryDigest = sync.OnceValue(func() string {
+	texts := []string{runtime.GOARCH}
+	names, _ := fs.Glob(librarySource, "preload/*") // embedded files can be read
+	for _, name := range names {
+		text, _ := librarySource.ReadFile(name)
+		texts = append(texts, string(text))
+	}
+	return digest(texts...)
+})
+
+// compileLibrary writes the library to a path, and its source beside it.
+func compileLibrary(path string, flags ...string) error {
+	compiler := strings.Fields(cmp.Or(strings.TrimSpace(os.Getenv("CC")), "cc"))
+	if _, err := exec.LookPath(compiler[0]); err != nil {
+		return fmt.Errorf("servers need a C compiler once, and %s is not installed: "+
+			"install gcc and libc6-dev, or set CC", compiler[0])
+	}
+	if err := os.CopyFS(filepath.Dir(path), librarySource); err != nil {
+		return err
+	}
+	sources, _ := fs.Glob(librarySource, "preload/*.c") // the pattern is valid
+	command := exec.Command(compiler[0], slices.Concat(compiler[1:], flags, []string{
+		"-O2", "-U_FORTIFY_SOURCE", fmt.Sprint("-DWORLD_SIZE=", unsafe.Sizeof(world{})), "-shared", "-fPIC", "-o", path,
+	}, sources, []string{"-ldl", "-lpthread"})...)
+	command.Dir = filepath.Dir(path)
+	_, err := output(command)
+	return err
+}
+
+// output runs a command. Its error has what the command has printed.
+func output(command *exec.Cmd) (string, error) {
+	printed, err := command.CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", command.Args[0], err, strings.TrimSpace(string(printed)))
+	}
+	return string(printed), nil
+}

@@ -1,0 +1,188 @@
+package guest
+
+import (
+	"bufio"
+	"bytes"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+var (
+	databases = flag.Bool("databases", false, "run the tests that need PostgreSQL and a C compiler")
+	hosts     = flag.Bool("host", false, "start PostgreSQL and wait to be killed; for another test")
+)
+
+func needServers(t *testing.T) {
+	if !*databases {
+		t.Skip("needs PostgreSQL and a C compiler; .ci/run databases runs it")
+	}
+}
+
+func TestTheLibraryCompilesWithoutWarnings(t *testing.T) {
+	needServers(t)
+	path := filepath.Join(t.TempDir(), "preload.so")
+	require.NoError(t, compileLibrary(path, "-Wall", "-Wextra", "-Wshadow", "-Werror"))
+}
+
+// publicFolder returns one that all users can read.
+func publicFolder(t *testing.T) string {
+	folder, err := os.MkdirTemp(temporaryFolder(), "public")
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+	require.NoError(t, os.Chmod(folder, 0o777))
+	return folder
+}
+
+func start(t *testing.T, config Config, snapshot *Snapshot) *Machine {
+	var err error
+	config.Folder, err = NewFolder(snapshot)
+	require.NoError(t, err)
+	config.Output, err = os.Create(filepath.Join(config.Folder.path, "output"))
+	require.NoError(t, err)
+	m, err := Start(t.Context(), config)
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		m.Stop()
+		config.Output.Close()
+		config.Folder.Release()
+	})
+	return m
+}
+
+func TestAServerWithThreadsHasTheTimeAndTheSeedOfTheRun(t *testing.T) {
+	needServers(t)
+	folder := publicFolder(t)
+	_, err := output(exec.Command("cc", "-o", filepath.Join(folder, "threads"), "testdata/threads.c", "-lpthread"))
+	require.NoError(t, err)
+	program, err := Find("./threads", folder)
+	require.NoError(t, err)
+	replies := func(seed uint64) string {
+		var sent bytes.Buffer
+		send := func(e Event) { sent.Write(e.Data) }
+		m := start(t, Config{Program: program, Seed: seed, Now: 1000e9, Send: send}, nil)
+		require.False(t, m.Dial(9, 7001, 1, 1), "nothing listens there")
+		for conn := range uint64(3) {
+			require.True(t, m.Dial(conn, 7000, 1, 1))
+			m.Accept()
+			m.Receive(Event{Kind: shm.FrameData, Conn: conn, Data: []byte("x")})
+			m.Receive(Event{Kind: shm.FrameEnd, Conn: conn})
+		}
+		m.RunTimers(2000e9)
+		require.NoError(t, m.Err())
+		require.True(t, m.Refused())
+		require.EqualValues(t, Never, m.Next())
+		return sent.String()
+	}
+	first := replies(1)
+	require.Regexp(t, `^1001 \d+\n1002 \d+\n1003 \d+\n$`, first)
+	require.Equal(t, first, replies(1))
+	require.NotEqual(t, first, replies(2))
+}
+
+// queryOn starts PostgreSQL after a migration, and returns a value.
+func queryOn(t *testing.T, migration, sql string) string {
+	program, err := FindPostgres()
+	require.NoError(t, err)
+	snapshot, err := program.Migrated(t.Context(), nil, []Migration{{"test", migration}})
+	require.NoError(t, err)
+	conn := &localConn{}
+	conn.machine = start(t, Config{Program: program, Now: shm.Epoch, Send: conn.receive}, snapshot)
+	session, err := conn.connect("app")
+	require.NoError(t, err)
+	results, err := session.Query(sql)
+	require.NoError(t, err)
+	return results[0].Values[0][0]
+}
+
+const (
+	randomRow = "CREATE TABLE t AS SELECT concat_ws(' ', now(), gen_random_uuid(), random()) AS v"
+	readRow   = "SELECT concat_ws(' ', v, now(), gen_random_uuid(), pg_backend_pid()) FROM t"
+)
+
+func TestBadMigrationsAndSettingsAreExplained(t *testing.T) {
+	needServers(t)
+	program, err := FindPostgres()
+	require.NoError(t, err)
+	for sql, want := range map[string]string{
+		"SELECT 1;\nSELEC 2":                        `migration 1.sql: line 2: syntax error at or near "SELEC"`,
+		"BEGIN; CREATE TABLE t ()":                  "leave a transaction open",
+		"CREATE TABLE t (v int); COPY t FROM stdin": "use INSERT here",
+	} {
+		_, err := program.Migrated(t.Context(), nil, []Migration{{"1.sql", sql}})
+		require.ErrorContains(t, err, want)
+	}
+	_, err = program.Migrated(t.Context(), []string{"-c", "colour=red"}, []Migration{{"1.sql", "SELECT 1"}})
+	require.ErrorContains(t, err, `unrecognized configuration parameter "colour"`)
+}
+
+// TestHost is the process that TestAnotherUserGetsTheSameRunAndAKillLeavesNothing starts.
+func TestHost(t *testing.T) {
+	if !*hosts {
+		t.Skip("another test runs it")
+	}
+	fmt.Println(queryOn(t, randomRow, readRow))
+	io.Copy(io.Discard, os.Stdin)
+}
+
+func TestAnotherUserGetsTheSameRunAndAKillLeavesNothing(t *testing.T) {
+	needServers(t)
+	want, home, temporary := queryOn(t, randomRow, readRow), publicFolder(t), publicFolder(t)
+	self, err := os.Executable()
+	require.NoError(t, err)
+	require.NoError(t, copyFile(self, filepath.Join(home, "host")))
+	require.NoError(t, os.Chmod(filepath.Join(home, "host"), 0o755))
+	host := exec.Command(filepath.Join(home, "host"), "-test.run=^TestHost$", "-host")
+	host.Dir, host.Env = home, append(os.Environ(), "XDG_CACHE_HOME="+home, "TMPDIR="+temporary)
+	if isRoot() {
+		host.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	}
+	_, err = host.StdinPipe()
+	require.NoError(t, err)
+	printed, err := host.StdoutPipe()
+	require.NoError(t, err)
+	host.Stderr = new(bytes.Buffer) // Wait returns when the shell that removes the workspace has closed it, too
+	require.NoError(t, host.Start())
+	line, _ := bufio.NewReader(printed).ReadString('\n')
+	servers := processesIn(t, temporary)
+	require.NoError(t, host.Process.Kill())
+	host.Wait()
+	require.Equal(t, want+"\n", line)
+
+	require.Greater(t, len(servers), 3)
+	for _, pidfd := range servers {
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}, int(time.Minute.Milliseconds()))
+		require.True(t, n == 1 || err == unix.EINTR, "a process of the server is left")
+	}
+	left, err := os.ReadDir(temporary)
+	require.NoError(t, err)
+	require.Empty(t, left)
+}
+
+// processesIn returns descriptors for the processes that work below a folder.
+func processesIn(t *testing.T, folder string) (pidfds []int) {
+	links, _ := filepath.Glob("/proc/[0-9]*/cwd")
+	for _, link := range links {
+		if target, _ := os.Readlink(link); strings.HasPrefix(target, folder) {
+			var pid int
+			fmt.Sscanf(link, "/proc/%d", &pid)
+			pidfd, err := unix.PidfdOpen(pid, 0)
+			require.NoError(t, err)
+			t.Cleanup(func() { unix.Close(pidfd) })
+			pidfds = append(pidfds, pidfd)
+		}
+	}
+	return pidfds
+}

@@ -1,0 +1,254 @@
+package guest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.
+const postgresConf = `listen_addresses = '0.0.0.0'
+unix_socket_directories = ''
+dynamic_shared_memory_type = mmap
+huge_pages = off
+shared_buffers = 8MB
+max_files_per_process = 128
+max_logical_replication_workers = 0
+autovacuum = off
+jit = off
+fsync = off
+wal_init_zero = off
+update_process_title = off
+log_checkpoints = off
+log_line_prefix = ''
+timezone = UTC
+log_timezone = UTC
+datestyle = 'iso, mdy'
+default_text_search_config = 'pg_catalog.english'
+`
+
+// postgresAccess lets postgres in with any password. The server has no real port.
+const postgresAccess = `host all postgres all trust
+host all all all scram-sha-256
+host replication postgres all trust
+`
+
+// SetupSkew is the error of a server's clock while it is migrated, so that its rows are older than those of all runs.
+const SetupSkew = -time.Hour
+
+var snapshots memo[Snapshot]
+
+// Migrated returns the files of PostgreSQL after the migrations have run in the database app. They are kept in the
+// user's cache, and are the same wherever they are made: the server has a fixed seed and virtual time.
+func (p *Program) Migrated(ctx context.Context, args []string, migrations []Migration) (*Snapshot, error) {
+	info, err := os.Stat(p.binary)
+	if err != nil {
+		return nil, err
+	}
+	key := []string{p.binary, p.Version, fmt.Sprint(info.Size(), info.ModTime().Unix()), postgresConf, postgresAccess}
+	empty, err := cachedSnapshot(key, func(path string) error { return p.initialize(ctx, path) })
+	if err != nil || len(migrations) == 0 {
+		return empty, err
+	}
+	key = append(key, strconv.Itoa(len(args)))
+	key = append(key, args...)
+	for _, m := range migrations {
+		key = append(key, m.SQL)
+	}
+	return cachedSnapshot(key, func(path string) error {
+		folder, err := NewFolder(empty)
+		if err != nil {
+			return err
+		}
+		err = p.migrate(ctx, folder, args, control.Database, migrations)
+		if err == nil {
+			err = folder.copyTo(path)
+		}
+		return errors.Join(err, folder.Release())
+	})
+}
+
+func cachedSnapshot(key []string, create func(path string) error) (*Snapshot, error) {
+	name := "postgres-" + digest(append(slices.Clone(key), libraryDigest())...)
+	return snapshots.get(name, func() (*Snapshot, error) {
+		path, err := cached(name, create)
+		if err != nil {
+			return nil, err
+		}
+		return readSnapshot(path)
+	})
+}
+
+// Derived returns the snapshot of a key, which lasts as long as this process. The first time, create is called to make
+// it by Machine.Save.
+func Derived(key string, create func(path string) error) (*Snapshot, error) {
+	return snapshots.get("derived "+key, func() (*Snapshot, error) {
+		root, err := workspace()
+		if err != nil {
+			return nil, err
+		}
+		path := filepath.Join(root, "snapshot-"+digest(key))
+		if err := create(path); err != nil {
+			return nil, errors.Join(err, os.RemoveAll(path))
+		}
+		return readSnapshot(path)
+	})
+}
+
+// initialize writes the files of a server with the usual databases and an empty one, app.
+func (p *Program) initialize(ctx context.Context, path string) error {
+	folder, err := NewFolder(nil)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(folder.path)
+	initdb := exec.CommandContext(ctx, filepath.Join(filepath.Dir(p.binary), "initdb"), "--pgdata", folder.Data(),
+		"--username=postgres", "--auth=trust", "--no-sync", "--locale=C", "--encoding=UTF8", "--wal-segsize=1")
+	if _, err := output(asGuest(initdb, folder.path)); err != nil {
+		return err
+	}
+	conf := postgresConf
+	if p.major >= 18 {
+		conf += "io_method = sync\n" // it saves three processes
+	}
+	err = errors.Join(os.WriteFile(filepath.Join(folder.Data(), "postgresql.conf"), []byte(conf), 0o600),
+		os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(postgresAccess), 0o600))
+	if err != nil {
+		return err
+	}
+	create := Migration{"initialization", "CREATE DATABASE " + control.Database}
+	if p.major >= 15 {
+		create.SQL += " STRATEGY file_copy" // it leaves less WAL
+	}
+	if err := p.migrate(ctx, folder, nil, "postgres", []Migration{create}); err != nil {
+		return err
+	}
+	return folder.copyTo(path)
+}
+
+// migrate starts the server alone, runs the migrations, and shuts it down.
+func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, database string, all []Migration) error {
+	log, err := os.CreateTemp(folder.path, "log")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(log.Name())
+	defer log.Close()
+	conn := &localConn{}
+	conn.machine, err = Start(ctx, Config{
+		Program: p, Args: args, Folder: folder, Output: log, Seed: uint64(len(all)), Now: shm.Epoch,
+		Skew: int64(SetupSkew), Send: conn.receive,
+	})
+	if err != nil {
+		return err
+	}
+	defer conn.machine.Stop()
+	session, err := conn.connect(database)
+	if err != nil {
+		printed, _ := os.ReadFile(log.Name()) // the error says enough without it
+		return fmt.Errorf("%s does not start: %w\n%s", p.Name, err, bytes.TrimSpace(printed))
+	}
+	for _, m := range all {
+		if _, err := session.Query(m.SQL); err != nil {
+			return fmt.Errorf("migration %s: %w", m.Name, err)
+		}
+	}
+	if session.InTransaction() {
+		return errors.New("the migrations leave a transaction open: add COMMIT")
+	}
+	return conn.machine.shutDown()
+}
+
+// maxSetupWait is for how long, in virtual time, the host waits for a server that runs alone.
+const maxSetupWait = 10 * time.Minute
+
+// runUntil lets time pass for a server that runs alone, until a condition holds.
+func (m *Machine) runUntil(done func() bool) error {
+	for limit := m.now + int64(maxSetupWait); !done(); m.RunTimers(m.Next() + 1) {
+		switch {
+		case m.err != nil:
+			return m.err
+		case m.Ended():
+			return errors.New("the server has exited")
+		case m.Next() > limit:
+			return fmt.Errorf("the server has not responded for %v of virtual time", maxSetupWait)
+		}
+	}
+	return m.err
+}
+
+// shutDown ends PostgreSQL cleanly, so that its next start needs no recovery.
+func (m *Machine) shutDown() error {
+	m.Signal(syscall.SIGINT)
+	return m.runUntil(m.Ended)
+}
+
+// Save shuts PostgreSQL down, and copies its files to a new folder.
+func (m *Machine) Save(path string) error {
+	if err := m.shutDown(); err != nil {
+		return err
+	}
+	return m.config.Folder.copyTo(path)
+}
+
+// localConn is a connection from the host to a server that runs alone.
+type localConn struct {
+	machine  *Machine
+	received bytes.Buffer
+	closed   bool
+}
+
+const localConnID = 1
+
+func (c *localConn) connect(database string) (*dbwire.Session, error) {
+	const loopback, port = 127<<24 | 1, 50000
+	if !c.machine.Dial(localConnID, control.PostgresPort, loopback, port) {
+		return nil, errors.Join(c.machine.err, errors.New("it refuses the connection"))
+	}
+	c.machine.Accept()
+	return dbwire.Connect(c, database)
+}
+
+func (c *localConn) receive(e Event) {
+	c.received.Write(e.Data)
+	c.closed = c.closed || e.Kind == shm.FrameEnd || e.Kind == shm.FrameReset
+}
+
+func (c *localConn) Write(data []byte) (int, error) {
+	if !c.machine.Receive(Event{Kind: shm.FrameData, Conn: localConnID, Data: data}) {
+		return 0, io.ErrClosedPipe
+	}
+	return len(data), nil
+}
+
+func (c *localConn) Read(data []byte) (int, error) {
+	if err := c.machine.runUntil(func() bool { return c.received.Len() > 0 || c.closed }); err != nil {
+		return 0, err
+	}
+	return c.received.Read(data)
+}
+
+// SettingArgs returns the arguments of PostgreSQL for settings of the form name=value.
+func SettingArgs(settings []string) (args []string, err error) {
+	for _, setting := range settings {
+		if name, _, _ := strings.Cut(setting, "="); strings.EqualFold(name, "port") {
+			return nil, fmt.Errorf("the port of PostgreSQL is always %d: each node has its own", control.PostgresPort)
+		}
+		args = append(args, "-c", setting)
+	}
+	return args, nil
+}

@@ -1,0 +1,117 @@
+package guest
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// nobody is the user of guests if the host runs as root, which PostgreSQL refuses.
+const nobody = 65534
+
+func isRoot() bool { return os.Geteuid() == 0 }
+
+// asGuest makes a command run as the user of guests, with an environment that is the same on all machines.
+func asGuest(command *exec.Cmd, folder string) *exec.Cmd {
+	command.Dir, command.Env = folder, []string{"TZ=UTC", "LC_ALL=C", "PATH=/usr/bin:/bin"}
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if isRoot() {
+		command.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	}
+	return command
+}
+
+// handOver gives a file to the user of guests.
+func handOver(path string) error {
+	if !isRoot() {
+		return nil
+	}
+	return os.Lchown(path, nobody, nobody)
+}
+
+// janitor keeps open the input of the shell that removes the workspace.
+var janitor *os.File
+
+// workspace returns the folder for the files of all guests of this process. It is removed when the process has ended,
+// also by SIGKILL.
+var workspace = sync.OnceValues(func() (string, error) {
+	// Orphans of a killed guest become children of the host: a container may have no init process that waits for them.
+	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
+		return "", os.NewSyscallError("prctl", err)
+	}
+	input, keep, err := os.Pipe()
+	if err != nil {
+		return "", err
+	}
+	defer input.Close()
+	janitor = keep
+	folder := filepath.Join(temporaryFolder(), fmt.Sprintf("windtunnel-guests-%016x", rand.Uint64()))
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		return "", err
+	}
+	// The second attempt is for guests that were still dying.
+	shell := exec.Command("/bin/sh", "-c", `read line; rm -rf "$0" 2>/dev/null || { sleep 1; rm -rf "$0"; }`, folder)
+	shell.Dir, shell.Env, shell.Stdin, shell.Stderr = "/", []string{"PATH=/usr/bin:/bin"}, input, os.Stderr
+	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // out of reach of Ctrl-C
+	if err := shell.Start(); err != nil {
+		return "", errors.Join(err, os.Remove(folder))
+	}
+	return folder, os.Chmod(folder, 0o711)
+})
+
+// temporaryFolder returns TMPDIR, unless guests cannot use it.
+func temporaryFolder() string {
+	const fallback, maxLength = "/tmp", 45 // the path of a unix socket has at most 107 bytes
+	const preloadSeparators = " :"
+	folder := os.TempDir()
+	if !filepath.IsAbs(folder) || len(folder) > maxLength || strings.ContainsAny(folder, preloadSeparators) {
+		return fallback
+	}
+	for above := folder; isRoot() && above != "/"; above = filepath.Dir(above) {
+		if info, err := os.Stat(above); err != nil || info.Mode()&0o001 == 0 {
+			return fallback
+		}
+	}
+	return folder
+}
+
+// memo computes the value of each key once, unless that fails. It is safe for concurrent use.
+type memo[T any] struct {
+	mu      sync.Mutex // guards the map
+	entries map[string]*memoEntry[T]
+}
+
+type memoEntry[T any] struct {
+	mu    sync.Mutex // held while the value is computed
+	value *T
+}
+
+func (m *memo[T]) get(key string, compute func() (*T, error)) (*T, error) {
+	m.mu.Lock()
+	if m.entries == nil {
+		m.entries = map[string]*memoEntry[T]{}
+	}
+	if m.entries[key] == nil {
+		m.entries[key] = &memoEntry[T]{}
+	}
+	entry := m.entries[key]
+	m.mu.Unlock()
+	entry.mu.Lock()
+	defer entry.mu.Unlock()
+	if entry.value == nil {
+		value, err := compute()
+		if err != nil {
+			return nil, err
+		}
+		entry.value = value
+	}
+	return entry.value, nil
+}

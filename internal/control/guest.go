@@ -1,0 +1,41 @@
+package control
+
+// The actions that are only about guests: installed servers that are not written in Go. They need Request.Guest, as
+// does Start for a guest.
+const (
+	Snapshot Action = "snapshot" // of a node whose migration function has run; it ends the run
+	Mute     Action = "mute"     // statements to guests are left out of reports
+	Unmute   Action = "unmute"
+)
+
+// GuestKind says which server a guest is. It is empty for one that Request.Program names.
+type GuestKind string
+
+// The kinds.
+const (
+	Postgres GuestKind = "postgres"
+	Redis    GuestKind = "redis"
+)
+
+// Where the known servers listen, and the database in which migrations run.
+const (
+	PostgresPort = 5432
+	RedisPort    = 6379
+	Database     = "app"
+)
+
+// Guest says how a guest starts.
+type Guest struct {
+	Kind       GuestKind   `json:"kind,omitempty"`
+	Settings   []string    `json:"settings,omitempty"` // of PostgreSQL: name=value
+	Migrations []Migration `json:"migrations,omitempty"`
+	// Function identifies a function of the test that follows the migrations. If Reply.Absent is set, the run exists
+	// only for that: the test calls the function, and asks for a Snapshot.
+	Function string `json:"function,omitempty"`
+}
+
+// Migration is a pattern for files with SQL, or else SQL itself.
+type Migration struct {
+	Files string `json:"files,omitempty"`
+	SQL   string `json:"sql,omitempty"`
+}
