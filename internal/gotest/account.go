@@ -25,6 +25,7 @@ type Account struct {
 	Cluster *explore.Answer
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
 	Log, LastLines Log
+	Statements     *Statements // to its databases; nil: there are none
 	Details
 
 	passed  bool // the test itself; it may have left goroutines behind
@@ -78,7 +79,8 @@ func (t Test) Describe(ctx context.Context, choices explore.Choices) (Account, e
 		}
 		a.Log = logOf(result.Trace)
 		if f := a.Cluster.Outcome.Failure; f != nil && a.Store == nil { // these messages have the output that matters
-			a.LastLines = a.Log.tail(f.At, a.EndedNode)
+			a.LastLines = a.Log.withoutStartup(result.Guests).tail(f.At, a.EndedNode)
+			a.Statements = t.statements(result, f)
 		}
 	}
 	return a, nil

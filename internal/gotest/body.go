@@ -133,6 +133,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	o := explore.Outcome{Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults)}
 	o.Faults, o.Config = counts(r.Faults), modelSettings(t.firstModel)
+	o.Config = append(o.Config, serverSettings(r.Guests)...)
 	var details Details
 	switch {
 	case !r.Passed:

@@ -38,7 +38,9 @@ func hideChecks(points []overlay.Taken) {
 	const sim = "github.com/windtunnel/windtunnel/sim/"
 	for i := range points {
 		points[i].Stack = slices.DeleteFunc(points[i].Stack, func(frame overlay.Frame) bool {
-			return strings.HasPrefix(frame.Function, sim+"cluster.") || strings.HasPrefix(frame.Function, sim+"check.")
+			return strings.HasPrefix(frame.Function, sim+"cluster.") ||
+				strings.HasPrefix(frame.Function, sim+"check.") ||
+				strings.HasPrefix(frame.Function, "github.com/windtunnel/windtunnel/internal/dbwire.")
 		})
 	}
 }

@@ -96,6 +96,8 @@ type Finding struct {
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
 	Machines []MachineFault `json:"machines,omitempty"`
 	Disks    string         `json:"disks,omitempty"`
+	// Statements is what its databases were asked; nil if it has none.
+	Statements *Statements `json:"statements,omitempty"`
 	// LastLines is what its nodes have printed last, and Log the file with all their output.
 	LastLines Log    `json:"last_lines,omitempty"`
 	Log       string `json:"log,omitempty"`
@@ -119,6 +121,7 @@ type Finding struct {
 // Describe adds the account of a failing run.
 func (f *Finding) Describe(a Account) {
 	f.Held, f.Machines, f.Steps, f.LastLines, f.Details = a.Held, a.Machines, a.Steps, a.LastLines, a.Details
+	f.Statements = a.Statements
 }
 
 const (
@@ -153,6 +156,7 @@ func (f Finding) Text() string {
 		fmt.Fprintf(&b, "also in %s\n", strings.Join(f.Also, ", "))
 	}
 	f.machines(&b)
+	f.statements(&b)
 	f.delays(&b)
 	f.order(&b)
 	f.logs(&b)

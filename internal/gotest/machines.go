@@ -23,6 +23,8 @@ type MachineFault struct {
 	What string        `json:"what"`
 	Place
 	Lost []LostChange `json:"lost,omitempty"` // by a power cut, the latest ones last
+
+	onGuest bool // the node runs an installed server, which does not use its disk
 }
 
 // LostChange is a change of a disk that a power cut has taken, and the line of the program that made it.
@@ -49,6 +51,7 @@ func (t Test) machineFaults(r overlay.Result, source sourceFiles) []MachineFault
 			continue
 		}
 		f := MachineFault{Kind: fault.Kind, Node: fault.Node, At: fault.At, What: fault.Text, Place: place(fault.Stack)}
+		f.onGuest = slices.ContainsFunc(r.Guests, func(g overlay.Guest) bool { return g.Node == fault.Node })
 		for _, loss := range fault.Lost {
 			f.Lost = append(f.Lost, LostChange{loss.What, place(loss.Stack)})
 		}
@@ -104,9 +107,9 @@ func counts(faults []overlay.Fault) []explore.Fault {
 	return all
 }
 
-// LosesPower reports whether a power cut is part of what happened.
+// LosesPower reports whether a power cut of a simulated disk is part of what happened.
 func (a Account) LosesPower() bool {
-	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool { return f.Kind == nodes.PowerCut })
+	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool { return f.Kind == nodes.PowerCut && !f.onGuest })
 }
 
 // KeepDisks repeats a run, and writes the disk of each node to a folder, as its latest power cut has left it.

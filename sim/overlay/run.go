@@ -120,6 +120,7 @@ type Result struct {
 	// Whoever runs the test as one of several nodes sets these.
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
+	Guests []Guest // those of the nodes that run installed servers
 	// Trace has what happened between the nodes of a run that was described, and Choices what was not the default
 	// about their network, their disks and their faults.
 	Trace   []trace.Event

@@ -92,6 +92,9 @@ func (c *cluster) named(name string) *node {
 
 // act does what a test asks for.
 func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
+	if r.Guest != nil {
+		return c.actOnGuest(r)
+	}
 	n := c.named(r.Node)
 	switch r.Action {
 	case control.Clear:

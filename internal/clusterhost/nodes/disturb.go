@@ -25,7 +25,8 @@ type disturbance struct {
 	undo  map[*overlay.Fault]func() // of episodes that last
 	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
 
-	chosen []*node // the only nodes that have faults; none: all servers
+	on     []string // the kinds that this run has
+	chosen []*node  // the only nodes that have faults; none: all servers
 }
 
 const (
@@ -100,6 +101,7 @@ func (c *cluster) disturb(names []string) error {
 	c.disturbed = d
 	for _, name := range names {
 		if len(names) == 1 || c.choose(choice.Config, "disturb/"+name+"/on", 2) == 1 {
+			d.on = append(d.on, name)
 			d.slot(name, firstSlot)
 		}
 	}

@@ -63,7 +63,8 @@ type node struct {
 
 // process is one life of a node.
 type process struct {
-	link    *link
+	link    runner
+	others  [2]*os.File // its ends of the pipes of a link
 	memory  *memory
 	log     *assertions.Log
 	command *exec.Cmd // others may read it when the process has ended
@@ -116,6 +117,7 @@ func (c *cluster) label(name string) string {
 // free removes the files of a node whose process has ended.
 func (c *cluster) free(n *node) {
 	c.reportCrash(n)
+	c.freeGuest(n)
 	if n.disk != nil {
 		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
 	}
@@ -129,6 +131,9 @@ func (n *node) hasProgram() bool { return n.program.Action != "" }
 
 // boot starts the program of a node, and lets it run until it has initialised its packages.
 func (c *cluster) boot(n *node) error {
+	if n.program.Guest != nil {
+		return c.bootGuest(n)
+	}
 	memory, err := newMemory()
 	if err != nil {
 		return err
@@ -138,7 +143,7 @@ func (c *cluster) boot(n *node) error {
 		memory.close()
 		return err
 	}
-	p := &process{began: c.now, link: link, memory: memory, ended: make(chan struct{})}
+	p := &process{began: c.now, link: link, others: link.others, memory: memory, ended: make(chan struct{})}
 	c.lives[n.name]++
 	run, tag := c.Test, uint64(maxTag)
 	if n != c.test {
@@ -168,7 +173,7 @@ func (c *cluster) boot(n *node) error {
 	go func() {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
-		for _, end := range p.link.others {
+		for _, end := range p.others {
 			end.Close() // whoever waits for the node finds its end
 		}
 	}()
@@ -205,8 +210,8 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 		command.ExtraFiles = append(command.ExtraFiles, file)
 		return uint64(len(command.ExtraFiles) + 2)
 	}
-	p.memory.set(fieldLink, descriptor(p.link.others[0]))
-	descriptor(p.link.others[1])
+	p.memory.set(fieldLink, descriptor(p.others[0]))
+	descriptor(p.others[1])
 	command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.NodeVariable, descriptor(p.memory.file)))
 	if n != c.test {
 		c.fail(n.disk.Prepare(command))

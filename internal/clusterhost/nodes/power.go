@@ -108,6 +108,9 @@ func (c *cluster) crashAgain(n *node) (isNew bool, err error) {
 func (c *cluster) noteLosses(n *node, lost nodedisk.Lost) {
 	fault := n.latestCut
 	fault.Lost = nil
+	if n.program.Guest != nil { // its files are not on the disk
+		return
+	}
 	for _, loss := range lost.Losses {
 		fault.Lost = append(fault.Lost, overlay.Loss{What: loss.What, Stack: overlay.ParseStack(loss.Stack)})
 	}

@@ -106,6 +106,7 @@ type cluster struct {
 	disturbed *disturbance
 	streams   map[string]*choice.Stream // of the choices about faults
 	faults    []*overlay.Fault
+	guests    guests
 }
 
 // passed returns the virtual time since the run began.
@@ -230,6 +231,7 @@ func (c *cluster) result() (overlay.Result, error) {
 		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(c.results), Assertions: c.asserted,
 	}
+	all.Guests = c.guests.results()
 	for _, fault := range c.faults {
 		all.Faults = append(all.Faults, *fault)
 	}

@@ -18,7 +18,7 @@ func (c *cluster) nextStep() {
 	}
 	c.Test.Delays, c.Test.DelaySeed, c.Test.Strategy = nil, schedule.Seed, c.Strategy(schedule.Seed)
 	for _, n := range c.nodes {
-		if n.process != nil {
+		if n.process != nil && n.program.Guest == nil {
 			c.fail(c.Test.RedrawDelays(n.process.command))
 		}
 	}

@@ -34,6 +34,7 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (gotest.Result, e
 		return s.result, err
 	}
 	s.printf("%s\n", replayed.Explain(kept.File))
+	s.printf("%s", gotest.ChangedServers(kept.File, replayed.Outcome))
 	s.result.Tests = []gotest.Searchable{{Package: test.Package.Path, Test: test.Name, Runs: replayed.Tried + 1}}
 	if replayed.Verdict == explore.Gone {
 		return s.result, nil
@@ -125,6 +126,7 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		}
 		return
 	}
+	s.printf("%s", gotest.ChangedServers(kept.File, replayed.Outcome))
 	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
 	inFolder := filepath.Dir(kept.Path) == s.Folder
 	if inFolder && (failure.passes || replayed.Verdict == explore.OtherFailure) {

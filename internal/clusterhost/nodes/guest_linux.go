@@ -1,0 +1,195 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// guestNode is what a node with an installed server keeps over its lives.
+type guestNode struct {
+	program *guest.Program
+	args    []string // that precede those of the request
+	folder  *guest.Folder
+	result  *overlay.Guest
+}
+
+// actOnGuest does what a test asks for that is about installed servers.
+func (c *cluster) actOnGuest(r control.Request) (reply control.Reply, err error) {
+	n := c.named(r.Node)
+	switch {
+	case r.Action == control.Mute, r.Action == control.Unmute:
+		c.guests.muted = r.Action == control.Mute
+	case n == nil:
+		err = fmt.Errorf("no node has the name %q", r.Node)
+	case r.Action == control.Start:
+		began := time.Now()
+		reply.Absent = c.isMigrating(r.Guest.Function)
+		err = c.startGuest(n, r)
+		c.deadline = c.deadline.Add(time.Since(began)) // the first run fills the cache
+		c.fail(err)                                    // it is no failure of the test
+	case r.Action == control.Snapshot:
+		c.fail(c.saveSnapshot(n))
+	default:
+		err = fmt.Errorf("this version of windtunnel does not know the action %q: install it again", r.Action)
+	}
+	return reply, err
+}
+
+// startGuest starts a server on a new node.
+func (c *cluster) startGuest(n *node, r control.Request) (err error) {
+	g := &guestNode{}
+	var snapshot *guest.Snapshot
+	switch r.Guest.Kind {
+	case control.Postgres:
+		g.program, err = guest.FindPostgres()
+		if err == nil {
+			snapshot, err = c.snapshotOf(g, r.Guest)
+		}
+	case control.Redis:
+		g.program, err = guest.FindRedis()
+	default:
+		g.program, err = guest.Find(r.Program, c.Test.Folder)
+	}
+	if err == nil {
+		g.folder, err = guest.NewFolder(snapshot)
+	}
+	if err != nil {
+		return fmt.Errorf("node %s: %w", n.name, err)
+	}
+	g.result = &overlay.Guest{
+		Node: n.name, Cluster: c.cleared, Started: c.passed(), Program: g.program.Name, Version: g.program.Version,
+		Protocol: string(r.Guest.Kind),
+	}
+	if c.guests.byNode == nil {
+		c.guests.byNode = map[*node]*guestNode{}
+	}
+	c.guests.byNode[n], c.guests.all = g, append(c.guests.all, g.result)
+	n.program = r
+	if c.isMigrating(r.Guest.Function) {
+		n.skew = int64(guest.SetupSkew)
+	}
+	c.restart(n)
+	return nil
+}
+
+// snapshotOf returns the files with which PostgreSQL starts, and sets its arguments.
+func (c *cluster) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot, err error) {
+	if g.args, err = guest.SettingArgs(r.Settings); err != nil {
+		return nil, err
+	}
+	var migrations []guest.Migration
+	for i, m := range r.Migrations {
+		read := []guest.Migration{{Name: fmt.Sprint(i + 1), SQL: m.SQL}}
+		if m.Files != "" {
+			if read, err = guest.ReadMigrations(c.Test.Folder, m.Files); err != nil {
+				return nil, err
+			}
+		}
+		migrations = append(migrations, read...)
+	}
+	snapshot, err := g.program.Migrated(c.ctx, g.args, migrations)
+	if err != nil || r.Function == "" || c.isMigrating(r.Function) {
+		return snapshot, err
+	}
+	return guest.Derived(c.Test.Binary+" "+r.Function, func(path string) error {
+		return c.runMigration(migration{r.Function, path})
+	})
+}
+
+// migration is the purpose of a run in which the test calls a migration function. It is a value of the run's context.
+type migration struct {
+	function string // see control.Guest
+	path     string // for the snapshot
+}
+
+type migrationKey struct{}
+
+// errSaved ends the run of a migration.
+var errSaved = errors.New("the snapshot is saved")
+
+const maxMigrationTime = 10 * time.Minute
+
+func (c *cluster) isMigrating(function string) bool {
+	m, ok := c.ctx.Value(migrationKey{}).(migration)
+	return ok && m.function == function
+}
+
+// runMigration runs the test once more, with the default choices, until its migration function has returned. So the
+// function leaves no trace in the runs of the search, and the snapshot is the same whichever seed needs it first.
+func (c *cluster) runMigration(m migration) error {
+	t := c.Test
+	run := Run{
+		Test: overlay.Run{
+			Binary: t.Binary, Folder: t.Folder, Test: t.Test, Args: t.Args, Env: t.Env, Timeout: maxMigrationTime,
+		},
+		Chooser: choice.NewReplayer(nil, nil), Programs: c.Programs, Strategy: c.Strategy,
+	}
+	result, err := run.Start(context.WithValue(c.ctx, migrationKey{}, m))
+	switch {
+	case errors.Is(err, errSaved):
+		return nil
+	case err != nil:
+		return err
+	}
+	_, output := control.CutFailed(string(result.Output))
+	return fmt.Errorf("its migration function has not succeeded:\n%s", output)
+}
+
+func (c *cluster) saveSnapshot(n *node) error {
+	m, ok := c.ctx.Value(migrationKey{}).(migration)
+	if !ok || n.process == nil {
+		return fmt.Errorf("node %s: the server must run when its migration function returns", n.name)
+	}
+	runner, ok := n.process.link.(*guestRunner)
+	if !ok {
+		return fmt.Errorf("node %s runs no PostgreSQL", n.name)
+	}
+	if err := runner.machine.Save(m.path); err != nil {
+		return err
+	}
+	return errSaved
+}
+
+// bootGuest starts the server of a node, and lets it run until it waits.
+func (c *cluster) bootGuest(n *node) error {
+	memory, err := newMemory()
+	if err != nil {
+		return err
+	}
+	g, p := c.guests.byNode[n], &process{began: c.now, memory: memory, ended: make(chan struct{})}
+	r := &guestRunner{c: c, node: n, guest: g.result, process: p, conns: map[uint64]*guestConn{}}
+	p.link = r
+	c.lives[n.name]++
+	c.beginOutput(n)
+	r.machine, err = guest.Start(c.ctx, guest.Config{
+		Program: g.program, Args: slices.Concat(g.args, n.program.Args), Env: n.env, Folder: g.folder,
+		Output:  n.output,
+		Seed:    choice.Mix(choice.HashString(c.Test.Seed, n.name), c.lives[n.name]),
+		Address: uint32(n.address), Life: int(c.lives[n.name]), Now: c.now, Skew: n.skew, Send: r.take,
+	})
+	if err != nil {
+		memory.close()
+		return err
+	}
+	n.process, n.off, n.paused, n.ending, n.result = p, false, false, false, nil
+	c.record.booted(n)
+	c.await(n)
+	c.route(n)
+	return nil
+}
+
+// freeGuest gives up the files of a node whose process has ended.
+func (c *cluster) freeGuest(n *node) {
+	if g := c.guests.byNode[n]; g != nil {
+		delete(c.guests.byNode, n)
+		c.fail(g.folder.Release())
+	}
+}

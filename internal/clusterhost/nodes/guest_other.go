@@ -1,0 +1,18 @@
+//go:build !linux
+
+package nodes
+
+import (
+	"errors"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+)
+
+type guestNode struct{}
+
+func (*cluster) actOnGuest(control.Request) (control.Reply, error) {
+	return control.Reply{}, errors.ErrUnsupported
+}
+
+func (*cluster) bootGuest(*node) error { return errors.ErrUnsupported }
+func (*cluster) freeGuest(*node)       {}

@@ -1,0 +1,264 @@
+package nodes
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// guestRunner does for one life of an installed server what the runtime of a Go node does by itself: it takes the
+// frames of a window from the memory of the process, runs the window, and leaves there what was sent.
+type guestRunner struct {
+	c       *cluster
+	node    *node
+	guest   *overlay.Guest
+	process *process
+	machine *guest.Machine
+
+	conns   map[uint64]*guestConn
+	outbox  []frame
+	lost    []uint64 // connections that a fault has ended, and the server has yet to notice
+	granted bool
+	stopped bool
+	hash    uint64 // of all that the server has sent, and when
+}
+
+// guestConn is a connection to the server.
+type guestConn struct {
+	id      uint64
+	client  *node
+	taken   int    // bytes of which the client does not know that they were read
+	request []byte // what it has sent last
+	ends    int    // how many of its two directions have ended
+	stall   *stall // nil: its replies leave at once
+}
+
+// maxUnconfirmed is how many bytes a Go node reads before it lets its peer send more.
+const maxUnconfirmed = 16 << 10
+
+// maxTraffic is how many bytes a run that is described keeps of the traffic of its guests.
+const maxTraffic = 64 << 20
+
+func (r *guestRunner) run()   { r.granted = true }
+func (r *guestRunner) stop()  { r.stopped = true }
+func (r *guestRunner) close() {}
+
+// wait runs the window. The Go nodes run theirs meanwhile.
+func (r *guestRunner) wait() bool {
+	m, memory := r.machine, r.process.memory
+	if r.granted && !r.stopped {
+		r.runWindow()
+	}
+	r.granted = false
+	err := errors.Join(m.Err(), r.flush())
+	if err == nil && !r.stopped && !m.Ended() {
+		next := m.Next()
+		for _, conn := range r.conns {
+			if conn.stall != nil {
+				next = min(next, conn.stall.until)
+			}
+		}
+		memory.set(fieldNext, uint64(next))
+		return true
+	}
+	p := r.process
+	p.err, p.result = err, overlay.Result{Hash: r.hash, Order: r.hash}
+	if m.Refused() {
+		p.result.Notes = []string{fmt.Sprintf("refused a connection from %s on node %s", r.guest.Program, r.node.name)}
+	}
+	p.command = m.Stop()
+	close(p.ended)
+	return false
+}
+
+func (r *guestRunner) runWindow() {
+	shared := r.process.memory.node()
+	r.machine.SetSkew(shared.Skew)
+	r.machine.Skip(int64(shared.Now))
+	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0; {
+		var f frame
+		f, inbox = decodeFrame(inbox)
+		f.at = max(f.at, int64(shared.Now))
+		r.runTimers(f.at + 1)
+		r.machine.Skip(f.at)
+		r.deliver(f)
+		r.closeLost()
+	}
+	r.runTimers(int64(shared.Until))
+}
+
+// runTimers runs the server's timers, and ends the stalls, that are due before a moment.
+func (r *guestRunner) runTimers(before int64) {
+	for !r.machine.Ended() && r.machine.Next() < before {
+		r.endStalls(r.machine.Next())
+		r.machine.RunTimers(r.machine.Next() + 1)
+		r.closeLost()
+	}
+	r.endStalls(before - 1)
+}
+
+// deliver hands a frame to the server, which does all that follows from it.
+func (r *guestRunner) deliver(f frame) {
+	respond := func(kind, port uint64) {
+		r.outbox = append(r.outbox, frame{kind: kind, at: f.at, conn: f.conn, peer: f.peer, port: port})
+	}
+	conn := r.conns[f.conn]
+	switch {
+	case f.kind == frameSignal:
+		r.machine.Signal(syscall.Signal(f.port))
+	case f.kind == frameDial:
+		client := r.c.byAddress[f.peer]
+		if client == nil || !r.machine.Dial(f.conn, uint32(f.port), uint32(f.peer), uint32(f.from)) {
+			respond(frameRefused, 0)
+			return
+		}
+		r.conns[f.conn] = &guestConn{id: f.conn, client: client}
+		respond(frameAccepted, 0)
+		r.machine.Accept()
+	case f.kind == frameData && conn == nil:
+		respond(frameReset, 0)
+	case conn == nil:
+	case f.kind == frameData:
+		r.record(conn, overlay.Segment{Data: f.data, At: sinceEpoch(f.at)})
+		conn.request, conn.taken = f.data, conn.taken+len(f.data)
+		if conn.taken >= maxUnconfirmed {
+			respond(frameTaken, uint64(conn.taken))
+			conn.taken = 0
+		}
+		r.machine.Receive(guest.Event{Kind: frameData, Conn: f.conn, Data: f.data})
+	case f.kind == frameEnd:
+		r.record(conn, overlay.Segment{At: sinceEpoch(f.at)})
+		r.machine.Receive(guest.Event{Kind: frameEnd, Conn: f.conn})
+		r.noteEnd(conn)
+	case f.kind == frameReset, f.kind == frameTimedOut:
+		r.record(conn, overlay.Segment{At: sinceEpoch(f.at)})
+		delete(r.conns, f.conn)
+		r.machine.Receive(guest.Event{Kind: frameReset, Conn: f.conn})
+	}
+}
+
+// take receives what the server does to a connection.
+func (r *guestRunner) take(e guest.Event) {
+	conn := r.conns[e.Conn]
+	if conn == nil {
+		return
+	}
+	f := frame{kind: e.Kind, at: e.At, conn: e.Conn, peer: conn.client.address, data: e.Data}
+	if e.Kind == frameTimeouts {
+		f.data = bytesOf(&e.Timeouts)
+		r.outbox = append(r.outbox, f)
+		return
+	}
+	r.hash = choice.HashString(choice.Mix(choice.Mix(r.hash, uint64(e.At)), e.Conn+e.Kind), string(e.Data))
+	out := outgoing{frame: f, segment: -1}
+	if e.Kind == frameData {
+		out.segment = r.record(conn, overlay.Segment{Reply: true, Data: e.Data, At: sinceEpoch(e.At)})
+		if r.disturbReply(conn, f) {
+			return
+		}
+	}
+	if conn.stall != nil {
+		conn.stall.held = append(conn.stall.held, out)
+		return
+	}
+	r.send(conn, out)
+}
+
+// outgoing is a frame of the server, with its index in the recorded traffic or -1.
+type outgoing struct {
+	frame
+	segment int
+}
+
+// maxSegment is the most data in one frame: it must fit into the inbox of a node.
+const maxSegment = 1 << 20
+
+func (r *guestRunner) send(conn *guestConn, out outgoing) {
+	if out.segment >= 0 {
+		r.guest.Traffic[out.segment].Sent = sinceEpoch(out.at)
+	}
+	f := out.frame
+	for len(out.data) > maxSegment {
+		f.data, out.data = out.data[:maxSegment], out.data[maxSegment:]
+		r.outbox = append(r.outbox, f)
+	}
+	r.outbox = append(r.outbox, out.frame)
+	switch out.kind {
+	case frameEnd:
+		r.noteEnd(conn)
+	case frameReset:
+		delete(r.conns, conn.id)
+	}
+}
+
+// noteEnd forgets a connection when both sides have ended it.
+func (r *guestRunner) noteEnd(conn *guestConn) {
+	conn.ends++
+	if conn.ends == 2 {
+		delete(r.conns, conn.id)
+	}
+}
+
+// endStalls sends what was held on the connections whose stall has ended by a moment.
+func (r *guestRunner) endStalls(now int64) {
+	var due []*guestConn
+	for _, conn := range r.conns {
+		if conn.stall != nil && conn.stall.until <= now {
+			due = append(due, conn)
+		}
+	}
+	slices.SortFunc(due, func(a, b *guestConn) int {
+		return cmp.Or(cmp.Compare(a.stall.until, b.stall.until), cmp.Compare(a.id, b.id))
+	})
+	for _, conn := range due {
+		s := conn.stall
+		conn.stall = nil
+		for _, out := range s.held {
+			out.at = max(out.at, s.until, r.node.resumed)
+			r.send(conn, out)
+		}
+	}
+}
+
+// closeLost lets the server notice the connections that faults have ended while it ran.
+func (r *guestRunner) closeLost() {
+	for len(r.lost) > 0 {
+		id := r.lost[0]
+		r.lost = r.lost[1:]
+		r.machine.Receive(guest.Event{Kind: frameReset, Conn: id})
+	}
+}
+
+// record keeps a segment if the run is described. It returns its index, or -1.
+func (r *guestRunner) record(conn *guestConn, s overlay.Segment) int {
+	g := &r.c.guests
+	if r.c.record == nil || g.muted || g.bytes > maxTraffic || r.guest.Protocol == "" {
+		return -1
+	}
+	g.bytes += len(s.Data)
+	s.Conn, s.Client = conn.id, conn.client.name
+	r.guest.Traffic = append(r.guest.Traffic, s)
+	return len(r.guest.Traffic) - 1
+}
+
+// flush moves the outbox to the memory of the process.
+func (r *guestRunner) flush() error {
+	shared := r.process.memory.node()
+	for _, f := range r.outbox {
+		room := shared.Outbox[shared.Sent:]
+		if f.size() > len(room) {
+			return fmt.Errorf("%s sends more than %d MiB at once", r.guest.Program, shm.MaxFrameBytes>>20)
+		}
+		f.encode(room)
+		shared.Sent += uint64(f.size())
+	}
+	r.outbox = nil
+	return nil
+}

@@ -1,0 +1,130 @@
+package cluster
+
+import (
+	"fmt"
+	"net"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+)
+
+// Postgres is a node that runs the installed PostgreSQL.
+type Postgres struct{ *Node }
+
+// PostgresOption is a setting of PostgreSQL, or something that prepares its data.
+type PostgresOption struct {
+	settings   []string
+	migrations []control.Migration
+	function   func(url string) error
+}
+
+// Setting sets a parameter of the server, such as max_connections.
+func Setting(name, value string) PostgresOption {
+	return PostgresOption{settings: []string{name + "=" + value}}
+}
+
+// Migrations runs the SQL files that match a pattern, such as "migrations/*.sql", which starts at the folder of the
+// test. Each is sent as one query, in the order of their names; numbers count by their value. Files named *.down.sql
+// are left out, and so are the down sections of goose, sql-migrate, dbmate and tern.
+func Migrations(pattern string) PostgresOption {
+	return PostgresOption{migrations: []control.Migration{{Files: pattern}}}
+}
+
+// SQL runs statements as one more migration.
+func SQL(statements string) PostgresOption {
+	return PostgresOption{migrations: []control.Migration{{SQL: statements}}}
+}
+
+// MigrateFunc calls a function with the server's URL, after Migrations and SQL. It may use any migration library, or
+// run a program by Cluster.Run. It is called once for each test of a search, in a run of its own that ends when it
+// returns: it must leave its results in the database only, and should not depend on random numbers.
+func MigrateFunc(migrate func(url string) error) PostgresOption {
+	return PostgresOption{function: migrate}
+}
+
+// Postgres adds a machine and starts the installed PostgreSQL on it, as StartServer does. It accepts connections on
+// port 5432 when this returns, and has the usual databases and one named app. The superuser postgres needs no password;
+// other roles need theirs.
+//
+// Migrations run in app, in the order of the options, and only once: each run starts from a snapshot, which is cached
+// until they change. An error in them stops the search of the test.
+func (c *Cluster) Postgres(name string, options ...PostgresOption) *Postgres {
+	c.t.Helper()
+	guest := &control.Guest{Kind: control.Postgres}
+	var functions []func(string) error
+	for _, o := range options {
+		guest.Settings = append(guest.Settings, o.settings...)
+		guest.Migrations = append(guest.Migrations, o.migrations...)
+		if o.function != nil {
+			_, file, line, _ := runtime.Caller(1)
+			guest.Function = fmt.Sprintf("%s %s %s:%d", c.t.Name(), name, file, line)
+			functions = append(functions, o.function)
+		}
+	}
+	p := &Postgres{c.Add(name)}
+	if p.do(control.Request{Action: control.Start, Guest: guest}).Absent {
+		for _, migrate := range functions {
+			if err := migrate(p.URL()); err != nil {
+				c.t.Fatalf("cluster: migrate %s: %v", name, err)
+			}
+		}
+		p.do(control.Request{Action: control.Snapshot, Guest: guest})
+	}
+	return p
+}
+
+func (p *Postgres) address() string {
+	return net.JoinHostPort(p.name, strconv.Itoa(control.PostgresPort))
+}
+
+// URL returns "postgres://postgres@NAME:5432/app?sslmode=disable".
+func (p *Postgres) URL() string {
+	return fmt.Sprintf("postgres://postgres@%s/%s?sslmode=disable", p.address(), control.Database)
+}
+
+// Query runs statements in the database app, on a new connection. It returns the rows of the last one that has a
+// result, as psql prints their values; NULL is "NULL". An error ends the test, so call Calm first.
+func (p *Postgres) Query(sql string) [][]string {
+	p.c.t.Helper()
+	session, conn := p.connect()
+	defer conn.Close()
+	results := p.query(session, sql)
+	if len(results) == 0 {
+		return nil
+	}
+	return results[len(results)-1].Values
+}
+
+// maxQueryTime is how long the statements on one connection may wait, in virtual time.
+const maxQueryTime = 5 * time.Minute
+
+// connect also waits for a server that is starting.
+func (p *Postgres) connect() (*dbwire.Session, net.Conn) {
+	p.c.t.Helper()
+	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(100 * time.Millisecond) {
+		conn, err := net.DialTimeout("tcp", p.address(), recoveryTime)
+		if err == nil {
+			_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // it is open
+			var session *dbwire.Session
+			if session, err = dbwire.Connect(conn, control.Database); err == nil {
+				return session, conn
+			}
+			conn.Close()
+		}
+		if time.Now().After(deadline) {
+			p.c.t.Fatalf("cluster: connect to %s: %v", p.name, err)
+		}
+	}
+}
+
+func (p *Postgres) query(session *dbwire.Session, sql string) []dbwire.Rows {
+	p.c.t.Helper()
+	results, err := session.Query(sql)
+	if err != nil {
+		p.c.t.Fatalf("cluster: query %s: %v", p.name, err)
+	}
+	return results
+}

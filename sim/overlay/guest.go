@@ -1,0 +1,25 @@
+package overlay
+
+import "time"
+
+// Guest is a node of a cluster that runs an installed server, such as PostgreSQL.
+type Guest struct {
+	Node     string
+	Cluster  int           // from 0: a test may have several, one after another
+	Started  time.Duration // virtual time since the test began
+	Program  string        // "PostgreSQL"
+	Version  string
+	Protocol string    // "postgres" or "redis"; empty if it is not known
+	Traffic  []Segment // if the run was described, by time
+}
+
+// Segment is what a connection of a Guest has carried at one moment. One without data is the end of the connection, as
+// the server notices it.
+type Segment struct {
+	Conn   uint64
+	Client string // the node
+	Reply  bool
+	Data   []byte
+	At     time.Duration // when the server has received or written it
+	Sent   time.Duration // when a reply has left the server's node; 0: never
+}
