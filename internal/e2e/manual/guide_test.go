@@ -36,6 +36,9 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	}
 	environment := outside(t)
 	guides := []string{"docs/simulation/tutorial.md", "docs/testing/types.md", "docs/testing/clusters.md"}
+	if *withDatabases {
+		guides = append(guides, "docs/testing/databases.md")
+	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, environment) })
 	}
@@ -132,6 +135,12 @@ func outside(t *testing.T) []string {
 	// go test has fetched only what this package's test needs; the command needs more modules.
 	fetched, err := exec.Command("go", "mod", "download").CombinedOutput()
 	require.NoError(t, err, "go mod download: %s", fetched)
+	if *withDatabases {
+		fetch := exec.Command("go", "mod", "download", guideDriver)
+		fetch.Dir = t.TempDir() // our go.sum stays as it is
+		fetched, err = fetch.CombinedOutput()
+		require.NoError(t, err, "go mod download: %s", fetched)
+	}
 	out, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	require.NoError(t, err)
 	cache := filepath.ToSlash(strings.TrimSpace(string(out))) + "/cache/download"

@@ -1,0 +1,37 @@
+package servers
+
+import (
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+func TestRedisHasVirtualTimeAndKeepsWhatItSaves(t *testing.T) {
+	server, ctx := cluster.New(t).Redis("cache"), t.Context()
+	options, err := redis.ParseURL(server.URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache := redis.NewClient(options)
+	defer cache.Close()
+	cache.Set(ctx, "key", "value", 10*time.Second)
+	time.Sleep(9 * time.Second)
+	equal(t, cache.Exists(ctx, "key").Val(), 1)
+	takes(t, 2*time.Second, func() { cache.BLPop(ctx, 2*time.Second, "nothing") })
+	equal(t, cache.Exists(ctx, "key").Val(), 0)
+
+	cache.SAdd(ctx, "set", "a", "b", "c", "d", "e", "f")
+	cache.SMembers(ctx, "set") // their order follows from the seed
+	cache.SPop(ctx, "set")
+	equal(t, cache.BgSave(ctx).Err(), nil)
+	time.Sleep(time.Second)
+	cache.Set(ctx, "late", "value", 0)
+	server.Kill()
+	server.Restart()
+	server.WaitForPort(6379)
+	equal(t, cache.SCard(ctx, "set").Val(), 5)
+	equal(t, cache.Exists(ctx, "late").Val(), 0)
+}

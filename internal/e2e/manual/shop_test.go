@@ -1,0 +1,117 @@
+package manual_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	withDatabases = flag.Bool("databases", false, "also run what needs PostgreSQL, Redis and a C compiler")
+	shopSeeds     = flag.Int("shop.seeds", 4, "runs of each test of the corrected shop")
+)
+
+// guideDriver is the module that docs/testing/databases.md needs.
+const guideDriver = "github.com/lib/pq@v1.12.3"
+
+// shopBugs has the tests of examples/shop that must fail, each with a part of a statement that its report must show.
+var shopBugs = map[string]string{
+	"TestBugLostUpdate":     "UPDATE accounts SET balance = 110 WHERE name = 'ann'",
+	"TestBugWriteSkew":      "UPDATE clerks SET present = false",
+	"TestBugDeadlock":       "UPDATE accounts SET balance = balance + -1",
+	"TestBugExhaustedPool":  "begin",
+	"TestBugDoubleCharge":   "INSERT INTO charges",
+	"TestBugNoOutbox":       "INSERT INTO orders",
+	"TestBugAsyncCommit":    "SET LOCAL synchronous_commit = off",
+	"TestBugStaleCache":     "price old",
+	"TestBugExpiredLease":   "UPDATE invoices SET latest",
+	"TestReadyLostUpdate":   "UPDATE accounts SET balance = 110 WHERE name = 'ann'",
+	"TestReadyWriteSkew":    "UPDATE clerks SET present = false",
+	"TestReadyDoubleCharge": "INSERT INTO charges",
+}
+
+// searchLine is a line that windtunnel test --json prints.
+type searchLine struct {
+	Type, Test, Reason, Message, File string
+	Runs                              int
+	Statements                        struct{ Shown []struct{ Text string } }
+}
+
+// shopCopy is a copy of examples/shop, into which failure files are written.
+type shopCopy struct{ folder, windtunnel string }
+
+func copyShop(t *testing.T) shopCopy {
+	root, err := filepath.Abs(".")
+	require.NoError(t, err)
+	s := shopCopy{t.TempDir(), filepath.Join(t.TempDir(), "windtunnel")}
+	require.NoError(t, os.CopyFS(s.folder, os.DirFS("examples/shop")))
+	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
+	for _, args := range [][]string{
+		{"build", "-o", s.windtunnel, "./cmd/windtunnel"},
+		{"mod", "edit", "-replace", module + "=" + root, filepath.Join(s.folder, "go.mod")},
+	} {
+		printed, err := exec.Command("go", args...).CombinedOutput()
+		require.NoError(t, err, "%s", printed)
+	}
+	return s
+}
+
+// search returns the failures that it finds. Every test must be searchable.
+func (s shopCopy) search(t *testing.T, args ...string) (failures []searchLine) {
+	command := exec.Command(s.windtunnel, append([]string{"test", "--json", "--shrink=0", "--for=2h"}, args...)...)
+	var messages bytes.Buffer
+	command.Dir, command.Stderr = s.folder, &messages
+	printed, _ := command.Output() // the lines say more than the exit code
+	var line searchLine
+	for text := range bytes.Lines(printed) {
+		line = searchLine{}
+		require.NoError(t, json.Unmarshal(text, &line))
+		require.Empty(t, line.Reason, line.Test)
+		require.NotEqual(t, "problem", line.Type, line.Message)
+		if line.Type == "failure" {
+			failures = append(failures, line)
+		}
+	}
+	require.Equal(t, "end", line.Type, "%s", &messages)
+	require.Positive(t, line.Runs+len(failures), "%s", &messages)
+	t.Logf("%d runs, %d failures: %s", line.Runs, len(failures), strings.Join(args, " "))
+	return failures
+}
+
+func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
+	if !*withDatabases {
+		t.Skip("needs PostgreSQL and Redis; .ci/run databases runs it")
+	}
+	s := copyShop(t)
+	t.Run("servers", func(t *testing.T) { require.Empty(t, s.search(t, "./servers", "--seed=1", "--seeds=1")) })
+	t.Run("corrected", func(t *testing.T) {
+		require.Empty(t, s.search(t, "--run=^TestFixed", "--seed=1", fmt.Sprint("--seeds=", *shopSeeds)))
+	})
+	t.Run("bugs", func(t *testing.T) {
+		const maxRounds = 8
+		left := maps.Clone(shopBugs)
+		for round := 1; len(left) > 0 && round <= maxRounds; round++ {
+			tests := "--run=^(" + strings.Join(slices.Sorted(maps.Keys(left)), "|") + ")$"
+			for _, f := range s.search(t, tests, fmt.Sprint("--seed=", round), fmt.Sprint("--seeds=", 5*round)) {
+				if strings.Contains(fmt.Sprint(f.Statements.Shown), shopBugs[f.Test]) {
+					delete(left, f.Test)
+				}
+				file, err := os.ReadFile(filepath.Join(s.folder, f.File))
+				require.NoError(t, err)
+				require.Regexp(t, `"server db": "PostgreSQL \d+`, string(file))
+			}
+			require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
+		}
+		require.Empty(t, left, "not found, or not explained")
+	})
+}
