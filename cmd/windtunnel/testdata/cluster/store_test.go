@@ -339,7 +339,7 @@ func TestTwoClustersAtOnce(t *testing.T) {
 func TestBrokenAssertionWithoutACluster(*testing.T) { assert.Unreachable("it is reached at once") }
 
 func openSockets() {
-	_, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	_, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_RAW, syscall.IPPROTO_UDP)
 	fmt.Println(err)
 	_, err = net.ListenPacket("ip4:icmp", "127.0.0.1")
 	fmt.Println(errors.Is(err, syscall.EPERM))

@@ -42,7 +42,7 @@ func memoryUnbind(s *memorySocket) {
 }
 
 func memoryLocal(ip IP) bool {
-	return ip == nil || ip.IsLoopback() || ip.IsUnspecified() || nodeIsSelf(ip)
+	return memoryIsWildcard(ip) || ip.IsLoopback() || nodeIsSelf(ip)
 }
 
 // memoryRefuse reports that the run does not allow a connection, and returns the error for it.
@@ -77,50 +77,54 @@ func memoryServes(network string, ip IP, port int) (bool, error) {
 
 func memoryKey(protocol string, port int) string { return protocol + ":" + memoryNumber(port) }
 
-// memoryIP returns the address to which a socket is bound, and nil if that is all of them.
-func (fd *netFD) memoryIP() (ip IP) {
-	switch local := fd.laddr.(type) {
-	case *TCPAddr:
-		ip = local.IP
-	case *UDPAddr:
-		ip = local.IP
-	}
-	if ip.IsUnspecified() {
-		return nil
-	}
-	return ip
+// memoryIP returns the address to which a socket is bound.
+func (fd *netFD) memoryIP() IP { return memoryEndOf(fd.laddr).ip }
+
+//go:norace
+func (fd *netFD) memoryOnlyIPv6() bool {
+	return fd.memory.in.options.onlyIPv6 != 0 || fd.memory.in.boundToIPv6
 }
 
 // memoryCovers reports whether a socket is bound to an address, or to all of its family.
 func (fd *netFD) memoryCovers(ip IP) bool {
-	if own := fd.memoryIP(); own != nil {
+	switch own := fd.memoryIP(); {
+	case !own.IsUnspecified():
 		return own.Equal(ip)
+	case memoryIs6(own):
+		return memoryIs6(ip) || !fd.memoryOnlyIPv6()
 	}
-	family := fd.net[len(fd.net)-1]
-	return family != '4' && family != '6' || family == '4' == (ip.To4() != nil)
+	return !memoryIs6(ip) || seededFirstModel()
 }
 
-// memoryFind returns who receives what is sent to an address. The sender's port selects one of several sockets that
-// share it. memoryNetwork is locked.
-func memoryFind(protocol string, ip IP, port, from int) *netFD {
-	tried := []IP{ip}
+// memoryRank says how well a socket fits what is sent from one address to another: 0 if it does not receive it.
+func (fd *netFD) memoryRank(from memoryEnd, to IP) int {
 	switch {
-	case ip.Equal(IPv6unspecified):
-		tried = []IP{IPv4(127, 0, 0, 1), IPv6loopback}
-	case ip == nil || ip.IsUnspecified():
-		tried = []IP{IPv4(127, 0, 0, 1)}
+	case fd.memory.in.idle, !fd.memoryCovers(to), fd.raddr != nil && !memoryEndOf(fd.raddr).equal(from):
+		return 0
+	case fd.memoryIP().IsUnspecified():
+		return 1
+	case fd.raddr == nil:
+		return 2
 	}
-	for _, ip := range tried {
-		found := memoryBound(memoryKey(protocol, port))
-		found = slices.DeleteFunc(found, func(fd *netFD) bool { return !fd.memoryCovers(ip) })
-		if slices.ContainsFunc(found, func(fd *netFD) bool { return fd.memoryIP() != nil }) {
-			found = slices.DeleteFunc(found, func(fd *netFD) bool { return fd.memoryIP() == nil })
-		}
-		if len(found) > 0 {
-			return found[from%len(found)]
+	return 3
+}
+
+// memoryFind returns who receives what is sent to an address, or nil. The sender's port selects one of several sockets
+// that share it. memoryNetwork is locked.
+func memoryFind(protocol string, from, to memoryEnd) *netFD {
+	var found []*netFD
+	best := 1
+	for _, fd := range memoryBound(memoryKey(protocol, to.port)) {
+		if rank := fd.memoryRank(from, to.ip); rank > best {
+			found, best = []*netFD{fd}, rank
+		} else if rank == best {
+			found = append(found, fd)
 		}
 	}
-	return nil
+	if len(found) == 0 {
+		return nil
+	}
+	return found[from.port%len(found)]
 }
 
 // memoryOther reports whether another process listens on a port of this machine. memoryNetwork is locked.
@@ -150,38 +154,51 @@ func memoryOther(network string, port int) bool {
 	return false
 }
 
-// memoryBind gives a socket its address, whose port is replaced by a free one if it is 0. memoryNetwork is locked.
-func memoryBind(fd *netFD, port *int) error {
-	protocol := fd.laddr.Network()
-	for tries := memoryLastPort - memoryFirstPort; *port == 0 && tries > 0; tries-- {
+// memoryBind gives a socket its address, with a free port in place of 0. memoryNetwork is locked.
+func (fd *netFD) memoryBind(address memoryEnd) error {
+	protocol, unbound := fd.laddr.Network(), fd.laddr
+	if address.port < 0 || address.port > memoryLastPort {
+		return syscall.EINVAL
+	}
+	for tries := memoryLastPort - memoryFirstPort; address.port == 0 && tries > 0; tries-- {
 		if next := memoryNextPort(); len(memoryBound(memoryKey(protocol, next))) == 0 {
-			*port = next
+			address.port = next
 		}
 	}
-	key := memoryKey(protocol, *port)
-	if *port == 0 || slices.ContainsFunc(memoryBound(key), fd.memoryCollides) {
-		return os.NewSyscallError("bind", syscall.EADDRINUSE)
+	key := memoryKey(protocol, address.port)
+	fd.laddr = address.addr(fd.sotype, fd.family)
+	if address.port == 0 || slices.ContainsFunc(memoryBound(key), fd.memoryCollides) {
+		fd.laddr = unbound
+		return syscall.EADDRINUSE
 	}
-	fd.memory.key = key
+	fd.memory.key, fd.memory.in.boundToIPv6 = key, memoryIsOne6(address.ip)
 	memoryNetwork.bound[key] = append(memoryNetwork.bound[key], fd)
 	return nil
 }
 
-// memoryCollides reports whether two sockets cannot have the same port.
+// memoryCollides reports whether a socket cannot have the port that another one has.
 func (fd *netFD) memoryCollides(other *netFD) bool {
 	a, b := fd.memory.getOptions(), other.memory.getOptions()
+	listens := other.sotype == syscall.SOCK_STREAM && !other.memory.in.idle
 	if fd.memory.in == other.memory.in || a.reusePort != 0 && b.reusePort != 0 ||
-		fd.sotype == syscall.SOCK_DGRAM && a.reuseAddress != 0 && b.reuseAddress != 0 {
+		!listens && a.reuseAddress != 0 && b.reuseAddress != 0 {
 		return false
 	}
-	return slices.ContainsFunc([]IP{fd.memoryIP(), other.memoryIP(), IPv4zero, IPv6unspecified}, func(ip IP) bool {
-		return ip != nil && fd.memoryCovers(ip) && other.memoryCovers(ip)
+	return slices.ContainsFunc([]IP{fd.memoryIP(), other.memoryIP()}, func(ip IP) bool {
+		return fd.memoryCovers(ip) && other.memoryCovers(ip)
 	})
+}
+
+// bind opens a listener or a datagram socket. memoryNetwork is locked.
+func (p memoryPlan) bind() (*netFD, error) {
+	fd := newMemoryFD(p.kind, p.network, memoryEnd{}.addr(p.kind, p.family), nil, &memorySocket{in: newMemoryQueue()})
+	fd.family, fd.memory.in.options = p.family, p.options
+	return fd, os.NewSyscallError("bind", fd.memoryBind(p.local))
 }
 
 func newMemoryFD(kind int, network string, local, remote Addr, s *memorySocket) *netFD {
 	family := syscall.AF_INET
-	s.options = memoryDefaults()
+	s.in.options = memoryDefaults()
 	_, s.unix = local.(*UnixAddr)
 	if s.unix {
 		family = syscall.AF_UNIX
@@ -193,49 +210,39 @@ func newMemoryFD(kind int, network string, local, remote Addr, s *memorySocket) 
 }
 
 func memoryListen(network string, local *TCPAddr, setup memorySetup) (fd *netFD, err error, ok bool) {
-	address := TCPAddr{}
-	if local != nil {
-		address = *local
-	}
-	options, err := setup.options(network, address.IP, &address)
+	own := memoryEndOf(local)
+	plan, err := setup.plan(syscall.SOCK_STREAM, network, own, memoryEnd{}, true)
 	if err != nil {
 		return nil, err, true
 	}
-	if ok, err = memoryServes("tcp", address.IP, address.Port); err != nil || !ok {
+	if ok, err = memoryServes("tcp", own.ip, own.port); err != nil || !ok {
 		return nil, err, ok
 	}
 	defer memoryNetwork.Unlock()
-	switch {
-	case address.IP == nil && network == "tcp4":
-		address.IP = IPv4zero
-	case address.IP == nil:
-		address.IP = IPv6unspecified
-	}
-	fd = newMemoryFD(syscall.SOCK_STREAM, network, &address, nil, &memorySocket{in: newMemoryQueue()})
-	fd.memory.options = options
-	return fd, memoryBind(fd, &address.Port), true
+	fd, err = plan.bind()
+	return fd, err, true
 }
 
 func memoryDial(
 	ctx context.Context, network string, local, remote *TCPAddr, setup memorySetup,
 ) (fd *netFD, err error, ok bool) {
-	options, err := setup.options(network, remote.IP, remote)
+	plan, err := setup.plan(syscall.SOCK_STREAM, network, memoryEndOf(local), memoryEndOf(remote), false)
 	switch {
 	case err != nil:
 		return nil, err, true
 	case nodeIsOther(remote.IP):
-		fd, err = nodeDial(ctx, network, local, remote)
+		fd, err = nodeDial(ctx, plan)
 		ok = true
 	default:
-		fd, err, ok = memoryDialLocal(ctx, network, local, remote)
+		fd, err, ok = memoryDialLocal(ctx, plan, remote)
 	}
 	if fd != nil {
-		err = fd.memory.setOptions(func(o *memoryOptions) { *o = options })
+		err = fd.memory.setOptions(func(o *memoryOptions) { *o = plan.options })
 	}
 	return fd, err, ok
 }
 
-func memoryDialLocal(ctx context.Context, network string, local, remote *TCPAddr) (fd *netFD, err error, ok bool) {
+func memoryDialLocal(ctx context.Context, p memoryPlan, remote *TCPAddr) (fd *netFD, err error, ok bool) {
 	if ok, err = memoryServes("tcp", remote.IP, remote.Port); err != nil || !ok {
 		return nil, err, ok
 	}
@@ -243,7 +250,13 @@ func memoryDialLocal(ctx context.Context, network string, local, remote *TCPAddr
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err), true
 	}
-	listener := memoryFind("tcp", remote.IP, remote.Port, memoryNetwork.port)
+	client, server := p.local, p.remote
+	client.ip, server.ip = memoryRoute(client.ip, server.ip)
+	onlyIPv6 := p.options.onlyIPv6 != 0 || memoryIsOne6(p.local.ip)
+	if err := memoryRouteError(onlyIPv6, p.local.ip, server.ip); err != nil {
+		return nil, os.NewSyscallError("connect", err), true
+	}
+	listener := memoryFind("tcp", memoryEnd{client.ip, memoryNetwork.port}, server)
 	switch {
 	case listener != nil:
 	case !memoryOther("tcp", remote.Port):
@@ -253,25 +266,19 @@ func memoryDialLocal(ctx context.Context, network string, local, remote *TCPAddr
 	default:
 		return nil, memoryRefuse("tcp", remote.String(), syscall.ECONNREFUSED), true
 	}
-	server := &TCPAddr{IP: remote.IP, Port: remote.Port, Zone: remote.Zone}
-	if server.IP == nil || server.IP.IsUnspecified() {
-		server.IP = IPv4(127, 0, 0, 1)
+	if client.port == 0 {
+		client.port = memoryNextPort()
 	}
-	client := &TCPAddr{IP: server.IP}
-	if local != nil && local.Port != 0 {
-		client.Port = local.Port
-	} else {
-		client.Port = memoryNextPort()
-	}
-	return memoryConnect(listener, network, client, server), nil, true
+	toServer, toClient := newMemoryQueue(), newMemoryQueue()
+	listener.memory.connect(newMemoryConnection(listener.net, listener.family, server, client, toServer, toClient))
+	return newMemoryConnection(p.network, p.family, client, server, toClient, toServer), nil, true
 }
 
-// memoryConnect adds a connection to those that a listener accepts, and returns the client's side.
-func memoryConnect(listener *netFD, network string, client, server Addr) *netFD {
-	toServer, toClient := newMemoryQueue(), newMemoryQueue()
-	accepted := newMemoryFD(syscall.SOCK_STREAM, network, server, client, &memorySocket{in: toServer, out: toClient})
-	listener.memory.connect(accepted)
-	return newMemoryFD(syscall.SOCK_STREAM, network, client, server, &memorySocket{in: toClient, out: toServer})
+// newMemoryConnection returns one side of a TCP connection, with the addresses of a family.
+func newMemoryConnection(network string, family int, local, remote memoryEnd, in, out *memoryQueue) *netFD {
+	const kind = syscall.SOCK_STREAM
+	s := &memorySocket{in: in, out: out}
+	return newMemoryFD(kind, network, local.addr(kind, family), remote.addr(kind, family), s)
 }
 
 // connect adds a connection to those that a listener accepts. It is reset if the listener has been closed meanwhile.

@@ -51,17 +51,12 @@ func init() {
 	}
 }
 
-// nodeSocket opens a real socket for this package, which has decided that the node may have it. Package syscall refuses
-// those of others, and raw ones.
+// nodeSocket opens a real socket for this package, which has decided that the node may have it. Raw ones are refused.
 func nodeSocket(family, kind, protocol int) (int, error) {
 	if kind&^(syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC) == syscall.SOCK_RAW {
 		return syscall.Socket(family, kind, protocol)
 	}
-	fd, _, errno := syscall.RawSyscall6(syscall.SYS_SOCKET, uintptr(family), uintptr(kind), uintptr(protocol), 0, 0, 0)
-	if errno != 0 {
-		return -1, errno
-	}
-	return int(fd), nil
+	return memoryKernelCall(syscall.SYS_SOCKET, uintptr(family), uintptr(kind), uintptr(protocol))
 }
 
 func nodeIP(address uint64) IP {
@@ -223,41 +218,41 @@ func (c *nodeConnection) reset(timedOut bool) {
 	}
 }
 
+// nodeEnds returns the addresses of the sender and the receiver of a frame that has arrived.
+func nodeEnds(f *shm.Frame) (from, to memoryEnd) {
+	return memoryEnd{nodeIP(f.Peer), int(f.From)}, memoryEnd{nodeIP(uint64(seededAddress())), int(f.Port)}
+}
+
 // nodeAccept answers another node that dials.
 func nodeAccept(f *shm.Frame) {
-	own := nodeIP(uint64(seededAddress()))
+	client, server := nodeEnds(f)
 	memoryNetwork.Lock()
-	listener := memoryFind("tcp", own, int(f.Port), int(f.From))
+	listener := memoryFind("tcp", client, server)
 	memoryNetwork.Unlock()
 	if listener == nil {
 		seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: f.Conn, Peer: f.Peer}, nil)
 		return
 	}
 	c := newNodeConnection(f.Conn, f.Peer)
-	server, client := &TCPAddr{IP: own, Port: int(f.Port)}, &TCPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}
-	accepted := newMemoryFD(syscall.SOCK_STREAM, "tcp", server, client, &memorySocket{in: c.in, out: c.out})
-	listener.memory.connect(accepted)
+	listener.memory.connect(newMemoryConnection(listener.net, listener.family, server, client, c.in, c.out))
 	c.send(shm.FrameAccepted, 0, nil)
 }
 
 // nodeDial connects to another node.
-func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*netFD, error) {
-	client := &TCPAddr{IP: nodeIP(uint64(seededAddress()))}
-	if local != nil {
-		client.Port = local.Port
-	}
-	if client.Port == 0 {
+func nodeDial(ctx context.Context, p memoryPlan) (*netFD, error) {
+	client := memoryEnd{nodeIP(uint64(seededAddress())), p.local.port}
+	if client.port == 0 {
 		memoryNetwork.Lock()
-		client.Port = memoryNextPort()
+		client.port = memoryNextPort()
 		memoryNetwork.Unlock()
 	}
 	nodeConnections.Lock()
 	nodeConnections.dialed++
 	id := uint64(seededAddress())<<32 | uint64(seededPid())<<20&0xfff00000 | nodeConnections.dialed&0xfffff
 	nodeConnections.Unlock()
-	c := newNodeConnection(id, nodeAddress(remote.IP))
+	c := newNodeConnection(id, nodeAddress(p.remote.ip))
 	seededSend(&shm.Frame{
-		Kind: shm.FrameDial, Conn: id, Peer: c.peer, Port: uint64(remote.Port), From: uint64(client.Port),
+		Kind: shm.FrameDial, Conn: id, Peer: c.peer, Port: uint64(p.remote.port), From: uint64(client.port),
 	}, nil)
 	late := time.NewTimer(nodeDialTime)
 	defer late.Stop()
@@ -265,7 +260,7 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 	select {
 	case answer := <-c.answer:
 		if answer == shm.FrameAccepted {
-			return newMemoryFD(syscall.SOCK_STREAM, network, client, remote, &memorySocket{in: c.in, out: c.out}), nil
+			return newMemoryConnection(p.network, p.family, client, p.remote, c.in, c.out), nil
 		}
 	case <-late.C:
 		reason = syscall.ETIMEDOUT
@@ -279,14 +274,15 @@ func nodeDial(ctx context.Context, network string, local, remote *TCPAddr) (*net
 
 // nodeReceive takes a datagram, or the reply that one had no receiver.
 func nodeReceive(f *shm.Frame, data []byte) {
+	from, to := nodeEnds(f)
 	memoryNetwork.Lock()
-	receiver := memoryFind("udp", nodeIP(uint64(seededAddress())), int(f.Port), int(f.From))
+	receiver := memoryFind("udp", from, to)
+	connected := receiver != nil && receiver.raddr != nil
 	memoryNetwork.Unlock()
-	from := &UDPAddr{IP: nodeIP(f.Peer), Port: int(f.From)}
-	switch hears := receiver != nil && receiver.memoryHears(from); {
-	case hears && f.Kind == shm.FrameDatagram:
-		receiver.memory.in.deliver(data, from)
-	case hears && receiver.isConnected:
+	switch {
+	case receiver != nil && f.Kind == shm.FrameDatagram:
+		receiver.memory.in.deliver(memoryDatagram{data, &UDPAddr{IP: from.ip, Port: from.port}, to.ip})
+	case connected:
 		receiver.memory.in.refuse()
 	case f.Conn == shm.Connected:
 		seededSend(&shm.Frame{Kind: shm.FrameUnreachable, Peer: f.Peer, Port: f.From, From: f.Port}, nil)

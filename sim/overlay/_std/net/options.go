@@ -10,21 +10,21 @@ import (
 	"internal/poll"
 	"os"
 	"syscall"
-	"time"
 	"unsafe"
 )
 
 // memoryOptions are the options that have an effect.
 type memoryOptions struct {
 	shm.Timeouts
-	reusePort, reuseAddress int64
-	sendDeadline            time.Time // of a datagram socket
+	reusePort, reuseAddress, onlyIPv6 int64
+	packetInfo4, packetInfo6, segment int64 // of a UDP socket
 }
 
 // The numbers of options that package syscall lacks, and the largest buffer that Linux allows by default.
 const (
 	memoryReusePort   = 15
 	memoryUserTimeout = 18
+	memorySegment     = 103
 	memoryMaxBuffer   = 208 << 10
 )
 
@@ -34,22 +34,22 @@ func memoryDefaults() memoryOptions {
 }
 
 //go:norace
-func (s *memorySocket) getOptions() memoryOptions { return s.options }
+func (s *memorySocket) getOptions() memoryOptions { return s.in.options }
 
 // setOptions changes the options. The host runs the timers of connections between nodes, and learns of the change.
 //
 //go:norace
 func (s *memorySocket) setOptions(change func(*memoryOptions)) error {
-	if s.closed {
+	if s.refusesSettings() {
 		return poll.ErrNetClosing
 	}
-	options := s.options
+	options := s.in.options
 	change(&options)
-	if node := s.in.node; node != nil && options.Timeouts != s.options.Timeouts {
+	if node := s.in.node; node != nil && options.Timeouts != s.in.options.Timeouts {
 		timeouts := options.Timeouts
 		node.send(shm.FrameTimeouts, 0, unsafe.Slice((*byte)(unsafe.Pointer(&timeouts)), unsafe.Sizeof(timeouts)))
 	}
-	s.options = options
+	s.in.options = options
 	return nil
 }
 
@@ -61,7 +61,7 @@ func (s *memorySocket) ignoreOption() error { return s.setOptions(func(*memoryOp
 //go:norace
 func (s *memorySocket) setBuffer(bytes int, writes bool) error {
 	switch {
-	case s.closed:
+	case s.refusesSettings():
 		return poll.ErrNetClosing
 	case writes && s.out != nil:
 		s.out.buffers[0] = min(bytes, memoryMaxBuffer)
@@ -74,28 +74,42 @@ func (s *memorySocket) setBuffer(bytes int, writes bool) error {
 //go:norace
 func (q *memoryQueue) capacity() int { return max(memoryBuffer, q.buffers[0]+q.buffers[1]) }
 
-// exchange gives a real socket the options, calls f, which may change them, and takes them back.
-func (o *memoryOptions) exchange(socket int, tcp bool, f func()) {
-	all := []struct {
-		level, name int
-		value       *int64
-	}{
+type memoryOption struct {
+	level, name int
+	value       *int64
+}
+
+// list returns the options of a type of socket.
+func (o *memoryOptions) list(kind int) []memoryOption {
+	all := []memoryOption{
 		{syscall.SOL_SOCKET, memoryReusePort, &o.reusePort},
 		{syscall.SOL_SOCKET, syscall.SO_REUSEADDR, &o.reuseAddress},
-		{syscall.SOL_SOCKET, syscall.SO_KEEPALIVE, &o.KeepAlive},
-		{syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, &o.Idle},
-		{syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL, &o.Interval},
-		{syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT, &o.Count},
-		{syscall.IPPROTO_TCP, memoryUserTimeout, &o.User},
+		{syscall.IPPROTO_IPV6, syscall.IPV6_V6ONLY, &o.onlyIPv6},
 	}
-	if !tcp {
-		all = all[:2]
+	if kind == syscall.SOCK_DGRAM {
+		return append(all,
+			memoryOption{syscall.IPPROTO_IP, syscall.IP_PKTINFO, &o.packetInfo4},
+			memoryOption{syscall.IPPROTO_IPV6, syscall.IPV6_RECVPKTINFO, &o.packetInfo6},
+			memoryOption{syscall.IPPROTO_UDP, memorySegment, &o.segment})
 	}
-	for _, option := range all {
+	return append(all,
+		memoryOption{syscall.SOL_SOCKET, syscall.SO_KEEPALIVE, &o.KeepAlive},
+		memoryOption{syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, &o.Idle},
+		memoryOption{syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL, &o.Interval},
+		memoryOption{syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT, &o.Count},
+		memoryOption{syscall.IPPROTO_TCP, memoryUserTimeout, &o.User})
+}
+
+// store gives a real socket the options that it can have.
+func (o memoryOptions) store(socket, kind int) {
+	for _, option := range o.list(kind) {
 		syscall.SetsockoptInt(socket, option.level, option.name, int(*option.value))
 	}
-	f()
-	for _, option := range all {
+}
+
+// load takes over the options that a real socket has.
+func (o *memoryOptions) load(socket, kind int) {
+	for _, option := range o.list(kind) {
 		if value, err := syscall.GetsockoptInt(socket, option.level, option.name); err == nil {
 			*option.value = int64(value)
 		}
@@ -114,28 +128,55 @@ func (sd *sysDialer) memorySetup(ctx context.Context) memorySetup {
 	}
 }
 
-// options returns those of a new socket with an address. The function sets them on a real socket, which is not used.
-func (setup memorySetup) options(network string, ip IP, address Addr) (memoryOptions, error) {
-	o := memoryDefaults()
-	if setup == nil || !seededInBubble() || !memoryLocal(ip) && !nodeIsOther(ip) {
-		return o, nil
+// memoryPlan is a TCP or UDP socket that is about to be bound or connected.
+type memoryPlan struct {
+	kind, family  int
+	network       string
+	local, remote memoryEnd
+	options       memoryOptions
+}
+
+// plan returns that of a new socket, or nothing if it is not served in memory. The function sets its options on a real
+// socket, which is not used.
+func (setup memorySetup) plan(
+	kind int, network string, local, remote memoryEnd, listens bool,
+) (p memoryPlan, err error) {
+	named := remote
+	if listens {
+		named = local
 	}
-	family, kind, name := syscall.AF_INET, syscall.SOCK_DGRAM, address.Network()+"4"
-	if network[len(network)-1] == '6' || len(ip) > 0 && ip.To4() == nil {
-		family, name = syscall.AF_INET6, address.Network()+"6"
+	if !seededInBubble() || !memoryLocal(named.ip) && !nodeIsOther(named.ip) {
+		return p, nil
 	}
-	if address.Network() == "tcp" {
-		kind = syscall.SOCK_STREAM
+	p = memoryPlan{kind: kind, family: memoryFamily(network, local.ip, remote.ip, listens), network: network}
+	p.options = memoryDefaults()
+	p.options.onlyIPv6 = int64(boolint(network[len(network)-1] == '6'))
+	p.options.reuseAddress = int64(boolint(listens && kind == syscall.SOCK_STREAM))
+	if p.local, err = local.checked(p.family); err != nil {
+		return p, err
 	}
-	socket, err := socketFunc(family, kind|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK, 0)
+	if p.remote, err = remote.checked(p.family); err != nil {
+		return p, err
+	}
+	if p.options.onlyIPv6 != 0 && !memoryIs6(p.local.ip) {
+		return p, os.NewSyscallError("bind", syscall.EINVAL)
+	}
+	if setup == nil {
+		return p, nil
+	}
+	socket, err := memoryPlaceholder(p.family, kind|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK)
 	if err != nil {
-		return o, os.NewSyscallError("socket", err)
+		return p, os.NewSyscallError("socket", err)
 	}
 	defer syscall.Close(socket)
-	o.exchange(socket, kind == syscall.SOCK_STREAM, func() {
-		err = setup(name, address.String(), memoryNewSocket(socket))
-	})
-	return o, err
+	name := named.addr(kind, p.family).Network() + "6"
+	if p.family == syscall.AF_INET {
+		name = name[:len(name)-1] + "4"
+	}
+	p.options.store(socket, kind)
+	err = setup(name, (&TCPAddr{IP: named.ip, Port: named.port}).String(), memoryNewSocket(socket))
+	p.options.load(socket, kind)
+	return p, err
 }
 
 // memoryNewSocket is the syscall.RawConn of a socket that is neither bound nor connected.

@@ -7,10 +7,14 @@ import (
 	"internal/poll"
 	"os"
 	"syscall"
+	"time"
 )
 
 // memoryReal is a real socket. If it is connected, what is written to peer can be read from it.
-type memoryReal struct{ socket, peer int }
+type memoryReal struct {
+	socket, peer int
+	users        int // the socket in memory, and the calls of its syscall.RawConn that have not returned
+}
 
 // memoryRealAddress is on loopback, and has ports of its own. Other programs may use up those of 127.0.0.1, and a run
 // would then differ from the next one.
@@ -18,44 +22,76 @@ var memoryRealAddress = [4]byte{127, 87, 84, 1}
 
 // newMemoryReal opens a socket that looks like fd. A connection over loopback is one of the socket with itself.
 func newMemoryReal(fd *netFD) (*memoryReal, error) {
-	kind := fd.sotype | syscall.SOCK_CLOEXEC
-	if fd.isConnected && fd.memory.unix {
+	s, kind := fd.memory, fd.sotype|syscall.SOCK_CLOEXEC
+	if fd.isConnected && s.unix {
 		pair, err := syscall.Socketpair(fd.family, kind|syscall.SOCK_NONBLOCK, 0)
-		if err != nil {
-			return nil, os.NewSyscallError("socketpair", err)
-		}
-		return &memoryReal{pair[0], pair[1]}, nil
+		return &memoryReal{pair[0], pair[1], 1}, os.NewSyscallError("socketpair", err)
 	}
-	socket, err := socketFunc(fd.family, kind, 0)
-	if err != nil {
+	if s.out == nil {
+		kind |= syscall.SOCK_NONBLOCK
+	}
+	socket, err := memoryPlaceholder(fd.family, kind)
+	switch {
+	case err != nil:
 		return nil, os.NewSyscallError("socket", err)
+	case s.hasDescriptor():
+		s.getOptions().store(socket, fd.sotype)
+		return &memoryReal{socket, -1, 1}, os.NewSyscallError("socket", memoryAddDescriptor(socket, fd, false))
+	case s.unix:
+		return &memoryReal{socket, -1, 1}, nil
 	}
-	r := &memoryReal{socket, -1}
-	if fd.isConnected {
-		r.peer = socket
-		reset := &syscall.Linger{Onoff: 1} // the system keeps its address for a minute otherwise
-		syscall.SetsockoptLinger(socket, syscall.SOL_SOCKET, syscall.SO_LINGER, reset)
-		err = syscall.Bind(socket, &syscall.SockaddrInet4{Addr: memoryRealAddress})
-		var address syscall.Sockaddr
-		if err == nil {
-			address, err = syscall.Getsockname(socket)
-		}
-		if err == nil {
-			err = syscall.Connect(socket, address)
-		}
-	}
-	if err == nil {
-		err = syscall.SetNonblock(socket, true)
-	}
-	if err != nil {
-		r.close()
+	if err := memoryConnectToItself(socket); err != nil {
+		syscall.Close(socket)
 		return nil, os.NewSyscallError("connect", err)
 	}
-	return r, nil
+	return &memoryReal{socket, socket, 1}, nil
 }
 
-func (r *memoryReal) close() {
+func memoryConnectToItself(socket int) error {
+	reset := &syscall.Linger{Onoff: 1} // the system keeps its address for a minute otherwise
+	syscall.SetsockoptLinger(socket, syscall.SOL_SOCKET, syscall.SO_LINGER, reset)
+	if err := syscall.Bind(socket, &syscall.SockaddrInet4{Addr: memoryRealAddress}); err != nil {
+		return err
+	}
+	address, err := syscall.Getsockname(socket)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Connect(socket, address); err != nil {
+		return err
+	}
+	return syscall.SetNonblock(socket, true)
+}
+
+// memoryAcquire returns the real socket, which stays open until release. It is the same one each time, so that options
+// which were set can be read. It takes no lock, which would be another point.
+//
+//go:norace
+func (fd *netFD) memoryAcquire() (socket, peer int, err error) {
+	s := fd.memory
+	if s.closed {
+		return -1, -1, poll.ErrNetClosing
+	}
+	if s.real == nil {
+		opened, err := newMemoryReal(fd)
+		if err != nil {
+			seededNote("a socket that the machine did not have: " + err.Error())
+			return -1, -1, err
+		}
+		s.real = opened
+	}
+	s.real.users++
+	return s.real.socket, s.real.peer, nil
+}
+
+//go:norace
+func (s *memorySocket) release() {
+	r := s.real
 	if r == nil {
+		return
+	}
+	r.users--
+	if r.users > 0 {
 		return
 	}
 	syscall.Close(r.socket)
@@ -64,37 +100,37 @@ func (r *memoryReal) close() {
 	}
 }
 
-// memoryControl calls f with a real socket. It is the same one each time, so that options which were set can be read.
-// Programs look there, too, whether an idle connection has ended or has data that nobody has asked for.
-func (fd *netFD) memoryControl(f func(uintptr)) (err error) {
+// memoryControl calls f with the real socket. Programs look there, too, whether an idle connection has ended or has
+// data that nobody has asked for.
+func (fd *netFD) memoryControl(f func(uintptr)) error {
 	s := fd.memory
 	s.in.mu.Lock()
-	closed, ended, waiting := s.closed, s.in.writerClosed, len(s.in.data) > 0
+	ended, waiting := s.in.writerClosed, len(s.in.data) > 0
 	var first [1]byte
 	copy(first[:], s.in.data)
 	s.in.mu.Unlock()
-	if closed {
-		return poll.ErrNetClosing
+	socket, peer, err := fd.memoryAcquire()
+	if err != nil {
+		return err
 	}
-	if s.real == nil {
-		if s.real, err = newMemoryReal(fd); err != nil {
-			seededNote("a socket that the machine did not have: " + err.Error())
-			return err
-		}
+	defer s.release()
+	if s.out == nil {
+		f(uintptr(socket))
+		return nil
 	}
 	if waiting {
-		syscall.Write(s.real.peer, first[:])
+		syscall.Write(peer, first[:])
 	} else if ended {
-		syscall.Shutdown(s.real.peer, syscall.SHUT_WR)
+		syscall.Shutdown(peer, syscall.SHUT_WR)
 	}
 	for visible := !waiting && !ended; !visible; { // the system may take a moment
-		_, _, err := syscall.Recvfrom(s.real.socket, first[:], syscall.MSG_PEEK)
+		_, _, err := syscall.Recvfrom(socket, first[:], syscall.MSG_PEEK)
 		visible = err != syscall.EAGAIN
 	}
-	options := s.getOptions()
-	options.exchange(s.real.socket, fd.sotype == syscall.SOCK_STREAM && !s.unix, func() { f(uintptr(s.real.socket)) })
-	s.setOptions(func(o *memoryOptions) { o.Timeouts = options.Timeouts })
-	if waiting && len(memoryDrain(s.real.socket)) == 0 { // f has read it
+	s.getOptions().store(socket, fd.sotype)
+	f(uintptr(socket))
+	s.setOptions(func(o *memoryOptions) { o.load(socket, fd.sotype) })
+	if waiting && len(memoryDrain(socket)) == 0 { // f has read it
 		s.in.mu.Lock()
 		s.in.data = s.in.data[min(1, len(s.in.data)):]
 		s.in.mu.Unlock()
@@ -106,6 +142,13 @@ func (fd *netFD) memoryControl(f func(uintptr)) (err error) {
 func memoryPair() ([2]int, error) {
 	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK, 0)
 	return pair, os.NewSyscallError("socketpair", err)
+}
+
+// memoryResetPair makes the first socket read ECONNRESET after its data: the second one is closed with unread data.
+func memoryResetPair(pair *[2]int) {
+	syscall.Write(pair[0], []byte{0})
+	syscall.Close(pair[1])
+	pair[1] = -1
 }
 
 // memoryDrain returns what can be read from a socket now.
@@ -125,12 +168,13 @@ func memoryDrain(socket int) []byte {
 // Data that f leaves there is read next.
 func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 	if fd.memory.out == nil {
-		return memoryNoRawDatagrams()
+		return fd.memoryRawDatagrams(f, fd.memory.awaitArrival)
 	}
 	q := fd.memory.in
 	for {
 		q.mu.Lock()
-		closed, passed, ended, data := fd.memory.closed, q.readDeadline.passed, q.writerClosed || q.readerShut, q.data
+		closed, passed := fd.memory.closed, fd.memory.readDeadline.passed
+		data, ended, reset := q.data, q.writerClosed || q.readerShut, q.reset
 		q.data = nil
 		q.mu.Unlock()
 		if closed {
@@ -145,14 +189,18 @@ func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 			return err
 		}
 		syscall.Write(pair[1], data)
-		if ended {
+		if reset {
+			memoryResetPair(&pair)
+		} else if ended {
 			syscall.Shutdown(pair[1], syscall.SHUT_WR)
 		}
 		done := f(uintptr(pair[0]))
+		pending, _ := syscall.GetsockoptInt(pair[0], syscall.SOL_SOCKET, syscall.SO_ERROR)
 		left := memoryDrain(pair[0])
 		q.unread(left)
 		q.mu.Lock()
 		q.took(len(data) - len(left))
+		q.reset = q.reset && (!reset || pending != 0)
 		q.mu.Unlock()
 		syscall.Close(pair[0])
 		syscall.Close(pair[1])
@@ -160,7 +208,8 @@ func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 			return nil
 		}
 		q.mu.Lock()
-		for len(q.data) <= len(data) && !q.readerClosed && !q.readerShut && !q.writerClosed && !q.readDeadline.passed {
+		for len(q.data) <= len(data) && !q.readerClosed && !q.readerShut && !q.writerClosed &&
+			!fd.memory.readDeadline.passed {
 			q.changed.Wait()
 		}
 		q.mu.Unlock()
@@ -178,7 +227,7 @@ func (q *memoryQueue) unread(data []byte) {
 // memoryRawWrite calls f with a real socket, and sends what f writes there.
 func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 	if fd.memory.out == nil {
-		return memoryNoRawDatagrams()
+		return fd.memoryRawDatagrams(f, fd.memory.awaitRoom)
 	}
 	q := fd.memory.out
 	for {
@@ -189,7 +238,8 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 		for q.room() <= 0 && !q.readerClosed && !q.writerClosed && !q.writeDeadline.passed {
 			q.changed.Wait()
 		}
-		closed, passed, gone := fd.memory.isClosed(), q.writeDeadline.passed, q.readerClosed || q.writerClosed
+		closed, passed := fd.memory.isClosed(), q.writeDeadline.passed
+		gone := q.writerClosed || q.readerClosed && q.answered
 		q.mu.Unlock()
 		if closed {
 			return poll.ErrNetClosing
@@ -203,6 +253,9 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 		}
 		if gone {
 			syscall.Close(pair[1])
+			if !fd.memory.unix {
+				fd.memory.in.takeReset()
+			}
 		}
 		done := f(uintptr(pair[0]))
 		syscall.Close(pair[0])
@@ -210,7 +263,9 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 			written := memoryDrain(pair[1])
 			syscall.Close(pair[1])
 			q.mu.Lock()
-			q.add(written)
+			if len(written) > 0 && !fd.memory.provokesReset() {
+				q.add(written)
+			}
 			q.mu.Unlock()
 			q.changed.Broadcast()
 		}
@@ -220,8 +275,45 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 	}
 }
 
-// memoryNoRawDatagrams is the error for programs that receive or send datagrams with system calls of their own.
-func memoryNoRawDatagrams() error {
-	seededNote("refused system calls on a datagram socket")
-	return syscall.EOPNOTSUPP
+// memoryRawDatagrams calls f with the descriptor of a UDP socket, again and again until f is done. await returns when
+// the next call is due. It gets its own previous result, and -1 at first.
+func (fd *netFD) memoryRawDatagrams(f func(uintptr) bool, await func(previous int) (int, error)) error {
+	if fd.memory.unix {
+		return memoryRefuseCall("system calls on a unixgram socket")
+	}
+	socket, _, err := fd.memoryAcquire()
+	if err != nil {
+		return err
+	}
+	defer fd.memory.release()
+	for state := -1; ; {
+		if state, err = await(state); err != nil || f(uintptr(socket)) {
+			return err
+		}
+	}
+}
+
+// awaitArrival waits until the number of arrivals is another one, and returns it.
+func (s *memorySocket) awaitArrival(known int) (int, error) {
+	q := s.in
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for ; ; q.changed.Wait() {
+		switch {
+		case s.closed:
+			return 0, poll.ErrNetClosing
+		case s.readDeadline.passed:
+			return 0, poll.ErrDeadlineExceeded
+		case q.arrivals != known:
+			return q.arrivals, nil
+		}
+	}
+}
+
+// awaitRoom lets some time pass before each further attempt to send: a datagram socket always has room.
+func (s *memorySocket) awaitRoom(previous int) (int, error) {
+	if previous >= 0 {
+		time.Sleep(time.Millisecond)
+	}
+	return 0, s.sendError(0)
 }

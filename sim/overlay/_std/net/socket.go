@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 	_ "unsafe"
 )
@@ -22,15 +23,16 @@ func seededAllowsOutside() bool
 //go:linkname seededPoint runtime.seededPoint
 func seededPoint()
 
+//go:linkname seededFirstModel runtime.seededFirstModel
+func seededFirstModel() bool
+
 //go:linkname seededNote runtime.seededNote
 func seededNote(line string)
 
 const (
-	memoryFirstPort    = 20000
-	memoryBuffer       = 64 << 10 // bytes that are sent and not yet read
-	memoryMaxDatagrams = 1000     // later ones are lost
-	memoryMaxDatagram  = 65507
-	memorySentPoints   = 8
+	memoryFirstPort  = 20000
+	memoryBuffer     = 64 << 10 // bytes that are sent and not yet read
+	memorySentPoints = 8
 )
 
 // memorySocket is the state of a netFD that is served in memory: a connection, a listener or a datagram socket.
@@ -39,12 +41,14 @@ type memorySocket struct {
 	out *memoryQueue // the peer's in; nil unless it is a connection
 	key string       // in memoryNetwork; empty for a connection
 
+	peer   *memorySocket // to which a unixgram socket is connected
 	unix   bool
 	closed bool
 	abort  bool        // SetLinger(0): the peer is not to get an orderly end
 	real   *memoryReal // for system calls of the program; nil until there is one
 
-	options memoryOptions
+	readDeadline memoryDeadline // in.mu guards it
+	sendDeadline time.Time      // of a datagram socket
 }
 
 // isClosed reports whether Close has begun. From then on every call fails, as with a real socket, though Close has
@@ -52,6 +56,10 @@ type memorySocket struct {
 //
 //go:norace
 func (s *memorySocket) isClosed() bool { return s.closed }
+
+// refusesSettings reports whether deadlines, options and shutdowns fail. Under the first model they succeeded after
+// Close, and recorded delays count their points.
+func (s *memorySocket) refusesSettings() bool { return s.isClosed() && !seededFirstModel() }
 
 // memoryQueue is what waits to be read: bytes, connections to accept, or datagrams.
 type memoryQueue struct {
@@ -66,7 +74,11 @@ type memoryQueue struct {
 	readerShut     bool // by CloseRead: it reads what arrives, and does not wait for more
 	writing        bool // a write has begun and is not finished: see memoryTurn
 	waitingWriters int
-	copies         int             // further listeners that accept these connections: see memoryFileListener
+	copies         int             // further sockets that read from this queue: see memoryCopy
+	options        memoryOptions   // of the sockets that read
+	idle           bool            // a TCP socket does not listen yet; memoryNetwork guards it
+	boundToIPv6    bool            // to one address of it, which rules out IPv4
+	arrivals       int             // of datagrams and refusals so far
 	buffers        [2]int          // of the writer and the reader, in bytes, if they are set
 	answered       bool            // the writer was notified that the reader is closed
 	timedOut       bool            // the error is not that of a reset
@@ -74,13 +86,7 @@ type memoryQueue struct {
 	node           *nodeConnection // of a connection to another node; nil for others
 	sent           int             // bytes that the other node has not read, as far as it has said
 	taken          int             // bytes that were read here, which it does not know of
-	readDeadline   memoryDeadline
 	writeDeadline  memoryDeadline
-}
-
-type memoryDatagram struct {
-	data []byte
-	from Addr
 }
 
 type memoryDeadline struct {
@@ -123,25 +129,44 @@ func (q *memoryQueue) setDeadline(d *memoryDeadline, t time.Time) error {
 }
 
 func (s *memorySocket) setReadDeadline(t time.Time) error {
-	if s.isClosed() {
+	if s.refusesSettings() {
 		return poll.ErrNetClosing
 	}
-	return s.in.setDeadline(&s.in.readDeadline, t)
+	return s.in.setDeadline(&s.readDeadline, t)
 }
 
+//go:norace
 func (s *memorySocket) setWriteDeadline(t time.Time) error {
-	if s.isClosed() || s.out == nil {
-		return s.setOptions(func(o *memoryOptions) { o.sendDeadline = t })
+	switch {
+	case s.refusesSettings():
+		return poll.ErrNetClosing
+	case s.out == nil:
+		s.sendDeadline = t
+		return nil
 	}
 	return s.out.setDeadline(&s.out.writeDeadline, t)
 }
 
+// shutdownError returns the result of CloseRead and CloseWrite: they fail when a TCP connection has ended. It takes no
+// lock, which would be another point.
+//
+//go:norace
+func (s *memorySocket) shutdownError() error {
+	if s.unix || s.out == nil || seededFirstModel() {
+		return nil
+	}
+	if s.out.readerClosed && s.out.answered || s.out.node == nil && s.in.writerClosed && s.out.writerClosed {
+		return os.NewSyscallError("shutdown", syscall.ENOTCONN)
+	}
+	return nil
+}
+
 // shutRead is CloseRead. The peer of a TCP connection does not notice it.
 func (s *memorySocket) shutRead() error {
-	if s.isClosed() {
+	if s.refusesSettings() {
 		return poll.ErrNetClosing
 	}
-	q := s.in
+	q, err := s.in, s.shutdownError()
 	q.mu.Lock()
 	q.readerShut = true
 	if s.unix {
@@ -149,16 +174,17 @@ func (s *memorySocket) shutRead() error {
 	}
 	q.mu.Unlock()
 	q.changed.Broadcast()
-	return nil
+	return err
 }
 
 // shutWrite is CloseWrite.
 func (s *memorySocket) shutWrite() error {
-	if s.isClosed() {
+	if s.refusesSettings() {
 		return poll.ErrNetClosing
 	}
+	err := s.shutdownError()
 	s.closeWrite()
-	return nil
+	return err
 }
 
 func (s *memorySocket) closeRead() {
@@ -166,8 +192,8 @@ func (s *memorySocket) closeRead() {
 	q.mu.Lock()
 	waiting := q.connections
 	q.readerClosed, q.connections = true, nil
-	if q.readDeadline.timer != nil {
-		q.readDeadline.timer.Stop()
+	if s.readDeadline.timer != nil {
+		s.readDeadline.timer.Stop()
 	}
 	q.mu.Unlock()
 	q.changed.Broadcast()
@@ -195,8 +221,8 @@ func (s *memorySocket) closeWrite() {
 	q.changed.Broadcast()
 }
 
-// reset makes the peer's next call fail, after it has read what was sent. A peer that knows the end already reads it
-// again.
+// reset makes the peer's next call fail, after it has read what was sent. A TCP peer that knows the end already
+// reads it again.
 func (s *memorySocket) reset() {
 	if node := s.out.node; node != nil {
 		node.send(shm.FrameReset, 0, nil)
@@ -206,7 +232,7 @@ func (s *memorySocket) reset() {
 		return
 	}
 	s.out.mu.Lock()
-	s.out.reset = !s.out.writerClosed
+	s.out.reset = s.out.reset || s.unix || !s.out.writerClosed
 	s.out.mu.Unlock()
 	s.in.mu.Lock()
 	s.in.answered = true
@@ -241,24 +267,31 @@ func (s *memorySocket) close() error {
 	memoryNetwork.Lock()
 	memoryUnbind(s)
 	memoryNetwork.Unlock()
-	s.real.close()
+	s.release()
 	return nil
 }
 
 // setLinger makes close end a connection by an error if sec is 0.
 func (s *memorySocket) setLinger(sec int) error {
-	if s.isClosed() {
+	if s.refusesSettings() {
 		return poll.ErrNetClosing
 	}
 	s.abort = sec == 0 && !s.unix
 	return nil
 }
 
-func (s *memorySocket) read(p []byte) (int, error) {
-	if s.out == nil {
-		n, _, err := s.receive(p)
-		return n, err
+func (fd *netFD) memoryRead(p []byte) (int, error) {
+	switch s := fd.memory; {
+	case s.out != nil || len(p) == 0:
+		return s.read(p)
+	case fd.sotype == syscall.SOCK_STREAM:
+		return 0, os.NewSyscallError(readSyscallName, syscall.ENOTCONN)
 	}
+	n, _, _, err := fd.memoryReceive(readSyscallName, p, nil, nil)
+	return n, err
+}
+
+func (s *memorySocket) read(p []byte) (int, error) {
 	q := s.in
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -266,10 +299,10 @@ func (s *memorySocket) read(p []byte) (int, error) {
 		switch {
 		case s.closed:
 			return 0, poll.ErrNetClosing
-		case q.readDeadline.passed:
-			return 0, poll.ErrDeadlineExceeded
 		case len(p) == 0:
 			return 0, nil
+		case s.readDeadline.passed:
+			return 0, poll.ErrDeadlineExceeded
 		case len(q.data) > 0:
 			n := copy(p, q.data)
 			q.data = q.data[n:]
@@ -300,6 +333,9 @@ func (q *memoryQueue) took(n int) {
 	}
 }
 
+//go:norace
+func (q *memoryQueue) isIdle() bool { return q.idle }
+
 func (s *memorySocket) accept() (*netFD, error) {
 	q := s.in
 	q.mu.Lock()
@@ -308,8 +344,10 @@ func (s *memorySocket) accept() (*netFD, error) {
 		switch {
 		case s.closed:
 			return nil, poll.ErrNetClosing
-		case q.readDeadline.passed:
+		case s.readDeadline.passed:
 			return nil, poll.ErrDeadlineExceeded
+		case q.isIdle():
+			return nil, os.NewSyscallError("accept4", syscall.EINVAL)
 		case len(q.connections) > 0:
 			fd := q.connections[0]
 			q.connections = q.connections[1:]

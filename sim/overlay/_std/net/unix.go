@@ -11,11 +11,14 @@ import (
 // memoryMaxUnixName is the length of the longest path of a socket.
 const memoryMaxUnixName = 107
 
-// memoryUnixKey names a unix socket in memoryNetwork: by its file, so that all paths to it are the same, or by its name
-// if it has no file.
-func memoryUnixKey(name string) (string, error) {
+// memoryUnnamed is the name that package syscall shows for a socket that is not bound.
+const memoryUnnamed = "@"
+
+// memoryUnixKey names a unix socket in memoryNetwork: by its file, so that all paths to it are the same, or by its type
+// and its name if it has no file.
+func memoryUnixKey(network, name string) (string, error) {
 	if name == "" || name[0] == '@' {
-		return "unix" + name, nil
+		return network + name, nil
 	}
 	var file syscall.Stat_t
 	if err := syscall.Stat(name, &file); err != nil {
@@ -42,7 +45,7 @@ func memoryBindUnix(network string, local *UnixAddr, fd *netFD) error {
 			return os.NewSyscallError("bind", err)
 		}
 	}
-	key, err := memoryUnixKey(local.Name)
+	key, err := memoryUnixKey(network, local.Name)
 	if err != nil {
 		return os.NewSyscallError("bind", err)
 	}
@@ -75,7 +78,7 @@ func memoryListenUnix(network string, local *UnixAddr) (fd *netFD, err error, ok
 
 // memoryFindUnix returns the socket with a name. If another process has it, ok is false if the run allows that.
 func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
-	key, err := memoryUnixKey(name)
+	key, err := memoryUnixKey(network, name)
 	if err != nil {
 		return nil, os.NewSyscallError("connect", err), true
 	}
@@ -85,6 +88,8 @@ func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
 	switch open := memoryBound(key); {
 	case len(open) > 0 && open[0].net == network:
 		return open[0], nil, true
+	case len(open) > 0:
+		return nil, os.NewSyscallError("connect", syscall.EPROTOTYPE), true
 	case known || name == "" || name[0] == '@':
 		return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED), true
 	case seededAllowsOutside():
@@ -104,16 +109,21 @@ func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr
 	if err != nil || !ok {
 		return nil, err, ok
 	}
-	client, server := &UnixAddr{Net: network}, &UnixAddr{Net: network, Name: remote.Name}
-	if local != nil {
+	client := &UnixAddr{Net: network, Name: memoryUnnamed}
+	server := &UnixAddr{Net: network, Name: peer.laddr.(*UnixAddr).Name}
+	if local != nil && local.Name != "" {
 		client.Name = local.Name
 	}
 	if network == "unixgram" {
 		fd = newMemoryFD(syscall.SOCK_DGRAM, network, client, server, &memorySocket{in: newMemoryQueue()})
+		fd.memory.peer = peer.memory
 	} else {
-		fd = memoryConnect(peer, network, client, server)
+		toServer, toClient := newMemoryQueue(), newMemoryQueue()
+		accepted := newMemoryFD(peer.sotype, network, server, client, &memorySocket{in: toServer, out: toClient})
+		peer.memory.connect(accepted)
+		fd = newMemoryFD(peer.sotype, network, client, server, &memorySocket{in: toClient, out: toServer})
 	}
-	if client.Name == "" {
+	if client.Name == memoryUnnamed {
 		return fd, nil, true
 	}
 	memoryNetwork.Lock()
@@ -131,25 +141,42 @@ func (fd *netFD) memorySendUnix(data []byte, to *UnixAddr) (int, error) {
 	if fd.memory.out != nil {
 		return fd.memoryWrite(data)
 	}
-	if err := fd.memory.sendError(); err != nil {
+	if err := fd.memory.sendError(0); err != nil {
 		return 0, err
 	}
-	if to == nil {
-		to, _ = fd.raddr.(*UnixAddr)
-	}
-	if to == nil {
-		return 0, os.NewSyscallError("sendto", syscall.ENOTCONN)
-	}
-	receiver, err, ok := memoryFindUnix("unixgram", to.Name)
+	receiver, err := fd.memory.unixReceiver(to)
 	if err != nil {
-		return 0, err
+		return 0, os.NewSyscallError("sendto", err)
 	}
-	if !ok {
-		return 0, os.NewSyscallError("sendto", syscall.ECONNREFUSED)
-	}
-	receiver.memory.in.deliver(data, fd.laddr)
+	receiver.in.deliver(memoryDatagram{data: data, from: fd.laddr})
 	memorySent()
 	return len(data), nil
+}
+
+// unixReceiver returns the socket with an address or, for nil, the one that this one is connected to.
+//
+//go:norace
+func (s *memorySocket) unixReceiver(to *UnixAddr) (*memorySocket, error) {
+	switch peer := s.peer; {
+	case to != nil:
+	case peer == nil:
+		return nil, syscall.ENOTCONN
+	case peer.closed:
+		s.peer = nil
+		return nil, syscall.ECONNREFUSED
+	default:
+		memoryNetwork.Lock() // recorded delays count this point
+		defer memoryNetwork.Unlock()
+		return peer, nil
+	}
+	receiver, err, ok := memoryFindUnix("unixgram", to.Name)
+	switch {
+	case err != nil:
+		return nil, err.(*os.SyscallError).Err
+	case !ok:
+		return nil, syscall.ECONNREFUSED
+	}
+	return receiver.memory, nil
 }
 
 // memoryReceiveUnix takes a datagram. On a connection it reads.
@@ -158,8 +185,9 @@ func (fd *netFD) memoryReceiveUnix(p []byte) (int, *UnixAddr, error) {
 		n, err := fd.memory.read(p)
 		return n, nil, err
 	}
-	n, from, err := fd.memory.receive(p)
-	if from, _ := from.(*UnixAddr); from != nil && from.Name != "" {
+	datagram, err := fd.memory.nextDatagram(0)
+	n := copy(p, datagram.data)
+	if from, _ := datagram.from.(*UnixAddr); from != nil && from.Name != memoryUnnamed {
 		return n, from, err
 	}
 	return n, nil, err

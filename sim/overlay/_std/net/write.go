@@ -20,6 +20,7 @@ func memorySent() {
 // memoryTurn is the state of one Write or writev. No other one on the socket comes between its parts.
 type memoryTurn struct {
 	more bool // another buffer follows
+	lost bool // it has reset the connection; it succeeds all the same
 	held bool // it has set writing of the queue
 }
 
@@ -51,7 +52,8 @@ func (fd *netFD) memoryWritePart(p []byte, turn *memoryTurn) (int, error) {
 		return fd.memorySendUnix(p, nil)
 	}
 	if fd.memory.out == nil {
-		return fd.memorySend(p, nil)
+		n, _, err := fd.memorySendTo(writeSyscallName, p, nil, nil)
+		return n, err
 	}
 	n, err := fd.memory.write(p, turn)
 	if err == syscall.EPIPE && !fd.memory.unix {
@@ -100,7 +102,7 @@ func (s *memorySocket) write(p []byte, turn *memoryTurn) (n int, err error) {
 		q.awaitTurn()
 	}
 	q.writing = true
-	n, err = s.writeInTurn(p)
+	n, err = s.writeInTurn(p, turn)
 	turn.held = turn.more && err == nil
 	q.writing = turn.held
 	if !q.writing && q.waitingWriters > 0 {
@@ -117,22 +119,24 @@ func (q *memoryQueue) awaitTurn() {
 }
 
 // writeInTurn writes, and waits for room. The queue is locked.
-func (s *memorySocket) writeInTurn(p []byte) (n int, err error) {
+func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error) {
 	q := s.out
 	for {
 		room := q.room()
 		switch {
 		case s.isClosed():
 			return n, poll.ErrNetClosing
+		case turn.lost:
+			return len(p), nil
 		case q.writeDeadline.passed:
 			return n, poll.ErrDeadlineExceeded
 		case q.writerClosed, q.readerClosed && q.answered:
 			return n, syscall.EPIPE
-		case q.readerClosed: // as with a real connection, the first write after the peer is gone succeeds
-			q.answered = true
-			return n + len(p), nil
 		case len(p) == 0:
 			return n, nil
+		case s.provokesReset():
+			turn.lost = true
+			return n + len(p), nil
 		case room > 0:
 			part := min(room, len(p))
 			q.add(p[:part])
@@ -142,4 +146,17 @@ func (s *memorySocket) writeInTurn(p []byte) (n int, err error) {
 			q.changed.Wait()
 		}
 	}
+}
+
+// provokesReset reports whether data that is written now resets the connection, and notes that: the peer is closed, or
+// is on this machine and has called CloseRead and CloseWrite. As on Linux, that write succeeds. Only s.out is locked.
+//
+//go:norace
+func (s *memorySocket) provokesReset() bool {
+	q := s.out
+	if !q.readerClosed && q.readerShut && s.in.writerClosed {
+		q.readerClosed, q.writerClosed, q.reset = true, true, true
+	}
+	q.answered = q.answered || q.readerClosed
+	return q.readerClosed
 }

@@ -8,14 +8,23 @@ import (
 	"unsafe"
 )
 
-// seededDiskRaw makes a call of syscall.RawSyscall if it names, syncs or could leave the disk. Others are left to the
-// caller: reads and writes, and all in a signal handler, between fork and exec, or on behalf of syscall.Syscall.
+// seededMayRunGo reports whether the caller of a system call is an ordinary goroutine of the program. It is not in a
+// signal handler, between fork and exec, or within syscall.Syscall.
+//
+//go:linkname seededMayRunGo
+//go:nosplit
+func seededMayRunGo() bool {
+	gp := getg()
+	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0 && gp.syscallsp == 0
+}
+
+// seededDiskRaw makes a call of syscall.RawSyscall if it names, syncs or could leave the disk. Others, such as reads
+// and writes, are left to the caller.
 //
 //go:linkname seededDiskRaw
 //go:nosplit
 func seededDiskRaw(call *[7]uintptr) (result, errno uintptr, done bool) {
-	gp := getg()
-	if gp != gp.m.curg || gp.m.locks != 0 || gp.syscallsp != 0 {
+	if !seededMayRunGo() {
 		return 0, 0, false
 	}
 	systemstack(func() {

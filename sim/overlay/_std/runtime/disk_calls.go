@@ -107,12 +107,14 @@ const (
 	errNoEntry       = 2
 	errInputOutput   = 5
 	errBadDescriptor = 9
+	errBusy          = 16
 	errNoFolder      = 20
 	errInvalid       = 22
 	errNoSpace       = 28
 	errReadOnly      = 30
 	errNameTooLong   = 36
 	errNoSystemCall  = 38
+	errNotEmpty      = 39
 	errLoop          = 40
 	errNotSupported  = 95
 )
@@ -144,6 +146,7 @@ const (
 	seededHereNumber = -100 // AT_FDCWD: paths begin at the working folder
 	seededHere       = ^uintptr(-seededHereNumber - 1)
 	seededNoFollow   = 0x100 // AT_SYMLINK_NOFOLLOW
+	seededFolderOnly = 0x200 // AT_REMOVEDIR
 )
 
 // seededDiskModernise replaces system calls that only amd64 has by those that both architectures have.
@@ -151,7 +154,7 @@ func seededDiskModernise(call *[7]uintptr) {
 	if goarch.IsAmd64 == 0 {
 		return
 	}
-	const noFollow, folder, creates = seededNoFollow, 0x200, openCreate | openTruncate | _O_WRONLY
+	const noFollow, folder, creates = seededNoFollow, seededFolderOnly, openCreate | openTruncate | _O_WRONLY
 	a, b, c := call[1], call[2], call[3]
 	switch call[0] {
 	case 2: // open

@@ -37,6 +37,7 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 		w := seededWalk{
 			path: &seededDisk.paths[buffer], last: seededDiskLast(call, i),
 			modifies: seededDiskModifies(call), opens: call[0] == diskOpenat,
+			removesFolder: call[0] == diskUnlinkat && call[3] == seededFolderOnly,
 		}
 		buffer++
 		if text := seededText(call[i]); text != "" {
@@ -87,9 +88,10 @@ func seededDiskLinkTarget(target uintptr, buffer *[seededMaxPath]byte) (stored, 
 
 // seededWalk resolves one path.
 type seededWalk struct {
-	last     seededLast
-	modifies bool // the call may change what the path leads to
-	opens    bool
+	last          seededLast
+	modifies      bool // the call may change what the path leads to
+	opens         bool
+	removesFolder bool
 
 	path      *[seededMaxPath]byte // the disk's folder until root, then what is resolved until end
 	root, end int
@@ -101,14 +103,16 @@ func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 	if errno := w.begin(from, text); errno != 0 {
 		return 0, errno
 	}
-	for links := 0; ; {
+	for links, dots := 0, 0; ; {
 		name := w.take()
 		switch name {
 		case "":
-			return w.finish("/.") // the call must not remove or rename the root, or a folder that "." stands for
+			return w.finishAtFolder(dots)
 		case ".":
+			dots = 1
 			continue
 		case "..":
+			dots = 2
 			if s, ok := seededDiskStatAt(seededHere, w.real(), false); !ok || s.mode()&typeMask != typeFolder {
 				return w.finish("/_") // the kernel knows the error
 			}
@@ -246,6 +250,17 @@ func (w *seededWalk) finish(ending string) (path, errno uintptr) {
 		return 0, errNameTooLong
 	}
 	return w.real(), 0
+}
+
+// finishAtFolder ends a path that is the root, or whose last name has only dots. No call may remove or rename that.
+func (w *seededWalk) finishAtFolder(dots int) (path, errno uintptr) {
+	switch {
+	case w.removesFolder && dots == 0:
+		return 0, errBusy
+	case w.removesFolder && dots == 2:
+		return 0, errNotEmpty
+	}
+	return w.finish("/.")
 }
 
 // mayBorrow reports whether the program may read from the machine what its disk lacks: programs and settings.

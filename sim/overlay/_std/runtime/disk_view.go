@@ -118,6 +118,8 @@ func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 		if s.isOurs() && s.mode()&typeMask == typeLink {
 			s[6] = uint64(len(seededDiskShowLink(call[1], call[2])))
 		}
+	case diskStatx:
+		seededDiskShowExtended(call)
 	case diskStatfs, diskFstatfs:
 		const size, blocks, free, available, files, freeFiles = 1, 2, 3, 4, 5, 6
 		s := (*[15]uint64)(unsafe.Pointer(call[2]))
@@ -136,6 +138,26 @@ func seededDiskTimes(s *seededDiskStatus) {
 	if s.isOurs() {
 		s[9], s[10] = s[11], s[12]
 		s[13], s[14] = s[11], s[12]
+	}
+}
+
+// seededDiskShowExtended does for statx what seededDiskShow does for fstatat.
+func seededDiskShowExtended(call *[7]uintptr) {
+	const size, accessed, modified = 5, 8, 14 // the times of birth and of the latest change are between these
+	path := call[2]
+	if seededText(path) == "" {
+		path = 0
+	}
+	s := seededDiskStatEither(call[1], path, false) // the path is resolved
+	if !s.isOurs() {
+		return
+	}
+	shown := (*[modified + 2]uint64)(unsafe.Pointer(call[5]))
+	for at := accessed; at < modified; at += 2 {
+		shown[at], shown[at+1] = shown[modified], shown[modified+1]
+	}
+	if s.mode()&typeMask == typeLink {
+		shown[size] = uint64(len(seededDiskShowLink(call[1], call[2])))
 	}
 }
 

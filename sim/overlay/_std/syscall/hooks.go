@@ -49,18 +49,6 @@ func init() {
 	}
 }
 
-//go:linkname seededAllowsOutside runtime.seededAllowsOutside
-func seededAllowsOutside() bool
-
-// seededRefusesSocket reports whether a node may not have a socket of the real machine, and notes that it wanted one.
-func seededRefusesSocket() bool {
-	if seededAllowsOutside() {
-		return false
-	}
-	seededNote("refused a raw socket")
-	return true
-}
-
 const seededTimerCreate = 283*goarch.IsAmd64 + 85*goarch.IsArm64 // timerfd_create
 
 // seededMachine is what sysinfo says of a node's machine: it has run for an hour, and has half of its 16 GiB.
@@ -77,8 +65,6 @@ func seededMachineCall(trap, a1 uintptr) (r1 uintptr, err Errno, done bool) {
 	case seededPid() == 0:
 	case trap == seededTimerCreate:
 		return 0, ENOSYS, true
-	case trap == SYS_SOCKET && seededRefusesSocket():
-		return ^uintptr(0), EPERM, true
 	case trap == SYS_UNAME:
 		r1, _, errno := seededKernelCall(&[7]uintptr{trap, a1})
 		if errno == 0 {
