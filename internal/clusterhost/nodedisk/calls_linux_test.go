@@ -20,14 +20,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-var (
-	sequences = flag.Int("sequences", 40, "sequences of 300 random calls that are compared with the kernel")
-	isolated  = flag.String("isolated", "", "set by the tests: the program calls, in a private mount namespace")
-)
+var isolated = flag.String("isolated", "", "set by the tests: a program of testdata, in a private mount namespace")
 
 // isolate runs the test again in a private mount namespace, where only its temporary folder can be changed. There it
-// returns the program calls. Here it returns nothing, when the test has ended there.
-func isolate(t *testing.T) (binary string) {
+// returns a program of testdata. Here it returns nothing, when the test has ended there.
+func isolate(t *testing.T, program string) (binary string) {
 	t.Helper()
 	if *isolated != "" {
 		private := &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY, Propagation: unix.MS_PRIVATE}
@@ -38,7 +35,7 @@ func isolate(t *testing.T) (binary string) {
 		return *isolated
 	}
 	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$",
-		"-isolated", build(t, "calls"), "-sequences", strconv.Itoa(*sequences))
+		"-isolated", build(t, program), "-sequences", strconv.Itoa(*sequences), "-first", strconv.Itoa(*first))
 	command.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), "GOTMPDIR=")
 	command.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS,
@@ -66,7 +63,7 @@ func stamps(t *testing.T, folder string) (all []string) {
 }
 
 func TestNothingOutsideTheDiskChanges(t *testing.T) {
-	binary := isolate(t)
+	binary := isolate(t, "calls")
 	if binary == "" {
 		return
 	}
@@ -95,31 +92,13 @@ func TestNothingOutsideTheDiskChanges(t *testing.T) {
 	require.Equal(t, before, stamps(t, outside))
 }
 
-// Random calls have the results that they have after chroot, and the records know all that they have done.
-func TestPathsResolveAsInTheKernel(t *testing.T) {
-	binary := isolate(t)
-	if binary == "" {
-		return
-	}
-	for seed := range *sequences {
-		native := exec.CommandContext(t.Context(), binary, "random natively", strconv.Itoa(seed), t.TempDir())
-		want, err := native.CombinedOutput()
-		require.NoError(t, err, "%s", want)
-		n := newNode(t, binary, 1, nodedisk.Options{})
-		require.Equal(t, string(want), n.run("random", strconv.Itoa(seed)), "seed %d", seed)
-		lost, err := n.Crash(everythingLost{})
-		require.NoError(t, err)
-		require.Empty(t, lost, "seed %d", seed)
-		require.Equal(t, string(want[strings.Index(string(want), "tree:"):]), n.run("tree"), "seed %d", seed)
-	}
-}
-
 func TestCalls(t *testing.T) {
 	binary := build(t, "calls")
 	for _, way := range []string{
 		"unnamed", "unnamed and mapped", "second link", "second link, mapped and closed", "through a link", "remapped",
 		"partly unmapped", "copied with O_SYNC", "unix.Sync", "raw fsync", "attribute", "removed attribute",
 		"chmod before a synced name", "unsynced chmod", "unsynced attribute", "unsynced beside O_DSYNC",
+		"long write within a page",
 	} {
 		t.Run("power cut/"+way, func(t *testing.T) {
 			n := newNode(t, binary, 1, nodedisk.Options{})

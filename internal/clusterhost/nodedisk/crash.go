@@ -158,7 +158,8 @@ func (c *crash) leave(i *inode, name string) *inode {
 		names = i.stored
 	}
 	for _, entry := range slices.Sorted(maps.Keys(names)) {
-		if names[entry] == nil {
+		// Of two renamings of a folder, the first may be lost. It still has only one name.
+		if file := names[entry]; file == nil || file.isFolder() && c.left[file] != nil {
 			continue
 		}
 		file := c.leave(names[entry], path.Join(name, entry))

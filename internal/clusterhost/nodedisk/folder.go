@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// differences returns the size of a file of the machine, and the pages between two offsets that differ from a content,
-// with their sorted numbers.
+// differences returns the size of a file of the machine, and the whole pages between two offsets that differ from a
+// content, with their sorted numbers.
 func differences(file *os.File, known *content, from, until int64) (
 	size int64, numbers []int64, pages map[int64]*page, err error,
 ) {
@@ -21,7 +21,7 @@ func differences(file *os.File, known *content, from, until int64) (
 		return 0, nil, nil, err
 	}
 	size, pages = info.Size(), map[int64]*page{}
-	from, until = from/pageSize*pageSize, min(until, size)
+	from, until = from/pageSize*pageSize, min((until+pageSize-1)/pageSize*pageSize, size)
 	seen := map[int64]bool{}
 	err = eachData(file, from, until, func(number int64, data []byte) {
 		is, was := new(page), known.pages[number]

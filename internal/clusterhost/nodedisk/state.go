@@ -174,6 +174,32 @@ func (s *state) keepNames(number uint64) {
 	s.names = slices.Delete(s.names, 0, at)
 }
 
+// keepNamesIn brings the changes of a folder's names up to an operation to the disk. A renaming has a name in another
+// folder, too: earlier changes of that name come first, or they would undo it later.
+func (s *state) keepNamesIn(folder *inode, number uint64) {
+	needed := map[entry]bool{} // without files
+	kept := make([]bool, len(s.names))
+	for i, c := range slices.Backward(s.names) {
+		kept[i] = c.number <= number && slices.ContainsFunc(c.entries, func(e entry) bool {
+			return e.folder == folder || needed[entry{folder: e.folder, name: e.name}]
+		})
+		for _, e := range c.entries {
+			if kept[i] {
+				needed[entry{folder: e.folder, name: e.name}] = true
+			}
+		}
+	}
+	var left []nameChange
+	for i, c := range s.names {
+		if kept[i] {
+			c.store()
+		} else {
+			left = append(left, c)
+		}
+	}
+	s.names = left
+}
+
 // sync follows a sync of a file or folder.
 //
 // ext4 writes changes of names to its journal in their order. A sync writes the journal up to the latest change of the
@@ -194,14 +220,7 @@ func (s *state) sync(r record, file *inode) {
 	}
 	switch {
 	case s.strict && file.isFolder():
-		isThere := func(e entry) bool { return e.folder == file }
-		s.names = slices.DeleteFunc(s.names, func(c nameChange) bool {
-			kept := c.number <= r.Number && slices.ContainsFunc(c.entries, isThere)
-			if kept {
-				c.store()
-			}
-			return kept
-		})
+		s.keepNamesIn(file, r.Number)
 	case s.strict:
 	case allocates:
 		s.keepNames(r.Number)

@@ -287,9 +287,31 @@ func missingSyncsOfNames() []missingSync {
 	}
 }
 
+func missingSyncsOfSeveralFolders() []missingSync {
+	return []missingSync{
+		{
+			"a renaming whose new folder is synced first", func(p *program) {
+				p.create("x", typeFolder)
+				p.create("x/a", typeFile)
+				p.rename("x/a", "b")
+				p.sync("")
+				p.sync("x")
+			}, []string{"b= x/="}, nil,
+		},
+		{
+			"two renamings of a folder", func(p *program) {
+				p.create("a", typeFolder)
+				p.sync("")
+				p.rename("a", "b")
+				p.rename("b", "c")
+			}, []string{"a/=", "b/=", "c/="}, nil,
+		},
+	}
+}
+
 // A loss of power must be able to show everything that a missing sync allows, and nothing else.
 func TestALossOfPowerShowsWhatAMissingSyncAllows(t *testing.T) {
-	for _, c := range append(missingSyncsOfContent(), missingSyncsOfNames()...) {
+	for _, c := range slices.Concat(missingSyncsOfContent(), missingSyncsOfNames(), missingSyncsOfSeveralFolders()) {
 		if c.strict == nil {
 			c.strict = c.ext4
 		}

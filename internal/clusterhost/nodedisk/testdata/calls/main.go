@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -16,13 +15,6 @@ func main() {
 	switch os.Args[1] {
 	case "escape":
 		escape(os.Args[2])
-	case "random", "random natively":
-		if os.Args[1] != "random" {
-			check(unix.Chroot(os.Args[3]))
-		}
-		random(must(strconv.ParseUint(os.Args[2], 10, 64)))
-	case "tree":
-		tree()
 	case "store":
 		ways[os.Args[2]]()
 	case "describe":

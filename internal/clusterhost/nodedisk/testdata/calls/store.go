@@ -27,6 +27,11 @@ var ways = map[string]func(){
 		check(unix.Msync(memory, unix.MS_SYNC))
 		publish(f)
 	},
+	"long write within a page": func() {
+		f := synced(long + 100)
+		must(f.WriteAt(data(long), 0))
+		check(f.Sync())
+	},
 	"second link": func() {
 		f := synced(0)
 		snapshot()
@@ -110,7 +115,8 @@ func describe() {
 		return
 	}
 	size, _ := unix.Getxattr("f", "user.sum", make([]byte, 9))
-	fmt.Println(len(content), bytes.Count(content, data(1)), must(os.Stat("f")).Mode(), size)
+	fmt.Println(len(content), bytes.Count(content, data(1)), bytes.Count(content, []byte{0}),
+		must(os.Stat("f")).Mode(), size)
 }
 
 // full writes to the file that way "remapped" has left.
