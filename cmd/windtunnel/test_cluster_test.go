@@ -70,6 +70,7 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 	require.Contains(t, out, "not so within 1s: not yet")
 	_, seen := debugged(t, file)
 	require.Contains(t, seen, "not so within 1s: not yet", "the test has its cluster in the debugger")
+	debugsNodeA(t, file)
 }
 
 func TestClustersWhoseProgramDoesNotBuildCannotRun(t *testing.T) {

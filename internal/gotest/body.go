@@ -48,6 +48,7 @@ type Test struct {
 
 	firstModel bool            // see overlay.Run
 	prepare    func(*exec.Cmd) // the same
+	debugger   nodes.Debugger  // see nodes.Run
 	// saw is called with each run, the seed of its delays, and the real time that it took; nil: nobody wants to know.
 	saw func(seed uint64, r overlay.Result, took time.Duration)
 }

@@ -25,7 +25,7 @@ func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser
 	run.Env = append(run.Env, control.TestVariable+"=1")
 	result, err := nodes.Run{
 		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
-		Strategy: clusterStrategy,
+		Strategy: clusterStrategy, Debugger: t.debugger,
 	}.Start(ctx)
 	hideChecks(result.Events)
 	hideChecks(result.Delays)

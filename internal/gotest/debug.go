@@ -1,15 +1,24 @@
 package gotest
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io"
+	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // DebugFlags returns the flags of go test with which a debugger shows all variables of the module. The standard library
@@ -40,13 +49,66 @@ func (t Test) Debug(ctx context.Context, choices explore.Choices, flags []string
 	if err != nil {
 		return err
 	}
-	t.Timeout = maxDebug
 	t.prepare = func(test *exec.Cmd) {
 		test.Args = slices.Concat([]string{"dlv", "exec", test.Path}, flags, []string{"--"}, test.Args[1:])
 		test.Path, test.Stdin, test.Stdout, test.Stderr = debugger, os.Stdin, os.Stdout, os.Stderr
 	}
+	return t.runInDebugger(ctx, choices)
+}
+
+// DebugNode is Debug for a node of the test's cluster. Delve attaches to each process of that node before its first
+// goroutine runs. flags are for `dlv attach`. A line on out says when a process waits.
+func (t Test) DebugNode(
+	ctx context.Context, choices explore.Choices, node string, flags []string, out io.Writer,
+) error {
+	debugger, err := FindDebugger()
+	if err != nil {
+		return err
+	}
+	t.Servers = &nodes.Programs{
+		Overlay: t.Servers.Overlay, Folder: filepath.Join(t.Servers.Folder, "debug"), Building: t.Servers.Building,
+		Flags: slices.Concat(t.Servers.Flags, t.Package.DebugFlags()),
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	starts := map[string]int{}
+	t.debugger = func(name string) func(int) {
+		starts[name]++
+		if name != node {
+			return nil
+		}
+		start := starts[name]
+		return func(pid int) {
+			fmt.Fprintf(out, "\nnode %s waits at its start number %d: set breakpoints, then continue\n", node, start)
+			dlv := exec.CommandContext(ctx, debugger, slices.Concat([]string{"attach", strconv.Itoa(pid)}, flags)...)
+			dlv.Stdin, dlv.Stdout, dlv.Stderr = os.Stdin, os.Stdout, os.Stderr
+			if err := dlv.Run(); err != nil {
+				stop(fmt.Errorf("dlv attach to node %s: %w", node, err))
+			}
+		}
+	}
+	err = t.runInDebugger(ctx, choices)
+	switch err := cmp.Or(context.Cause(ctx), err, t.Servers.Err()); {
+	case err != nil:
+		return err
+	case len(starts) == 0:
+		return fmt.Errorf("%s has no cluster, and so no node %s: use --debug", t.Name, node)
+	case starts[node] == 0:
+		return fmt.Errorf("%s starts no node %s in this run; it has %s", t.Name, node,
+			strings.Join(slices.Sorted(maps.Keys(starts)), ", "))
+	}
+	return nil
+}
+
+func (t Test) runInDebugger(ctx context.Context, choices explore.Choices) error {
+	t.Timeout = maxDebug
+	_, err := t.replay(ctx, choices)
+	return err
+}
+
+// replay runs the test once with recorded choices.
+func (t Test) replay(ctx context.Context, choices explore.Choices) (overlay.Result, error) {
 	chooser := choice.NewReplayer(choices, nil)
 	schedule, _, _ := choice.ScheduleOf(chooser)
-	_, err = t.run(ctx, chooser, schedule, false)
-	return err
+	return t.run(ctx, chooser, schedule, false)
 }

@@ -23,6 +23,7 @@ type Node struct {
 	Stuck    uint64 // 1: nothing will ever happen in the cluster
 	Received uint64 // bytes of frames that arrive before Until
 	Sent     uint64 // from the node: bytes of frames for others
+	Debugger uint64 // not 0: the process waits at its start for a debugger, which descends from this process number
 	NameLen  uint64
 	Name     [MaxName + 1]byte // the host name
 	Inbox    [MaxFrameBytes]byte

@@ -160,6 +160,7 @@ func (c *cluster) boot(n *node) error {
 	c.openLog(p, run.Binary)
 	run.Started = p.started.Store
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
+	c.Debugger.prepare(n.name, memory, &run)
 	memory.set(fieldPid, firstPid+c.lives[n.name])
 	memory.set(fieldAddress, n.address)
 	memory.set(fieldNow, uint64(c.now))

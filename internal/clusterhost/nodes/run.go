@@ -23,6 +23,7 @@ type Run struct {
 	Chooser  choice.Chooser // draws how long messages take
 	Programs *Programs      // that the test starts
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
+	Debugger Debugger       // nil: no node is debugged
 	// Assertions knows the binaries that have some; nil: they are not judged.
 	Assertions *assertions.Binaries
 	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.

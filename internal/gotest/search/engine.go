@@ -24,9 +24,10 @@ type Config struct {
 	Changed          string // a git commit: only tests that may differ since then; empty: all
 	Tags             string
 	Race, Short      bool
-	Outside          bool // connections to other machines are allowed
-	Leaks            bool // goroutines that every run leaves behind are failures
-	Debug            bool // build for a debugger
+	Outside          bool   // connections to other machines are allowed
+	Leaks            bool   // goroutines that every run leaves behind are failures
+	Debug            bool   // build for a debugger
+	DebugNode        string // with Debug: the node that runs in it; empty: the test does
 
 	Base     uint64 // seed
 	Resume   bool   // continue where earlier searches have ended; otherwise Base decides all runs

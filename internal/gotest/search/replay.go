@@ -29,6 +29,7 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (gotest.Result, e
 	if err != nil {
 		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
 	}
+	kept.File = test.Rekey(s.ctx, kept.File)
 	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests)
 	if err := cmp.Or(s.programsErr(), err, s.ctx.Err()); err != nil {
 		return s.result, err
@@ -75,7 +76,13 @@ func (s *Engine) debug(test gotest.Test, choices explore.Choices, finding gotest
 	signal.Reset(os.Interrupt) // Ctrl-C stops the test, and the debugger continues
 	signal.Notify(ignored, os.Interrupt)
 	defer signal.Stop(ignored)
-	if err := test.Debug(s.ctx, choices, flags); err != nil {
+	var err error
+	if s.DebugNode == "" {
+		err = test.Debug(s.ctx, choices, flags)
+	} else {
+		err = test.DebugNode(s.ctx, choices, s.DebugNode, flags, s.Out)
+	}
+	if err != nil {
 		return err
 	}
 	// The test's own process prints PASS if the failure is a leak, a broken assertion, or that of a node.
@@ -119,6 +126,7 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		return
 	}
 	test = test.ForReplay(s.ctx, kept.File)
+	kept.File = test.Rekey(s.ctx, kept.File)
 	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests/5)
 	if err != nil {
 		if s.ctx.Err() == nil {

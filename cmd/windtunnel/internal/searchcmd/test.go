@@ -40,6 +40,7 @@ type TestCommand struct {
 	Out      string        `help:"Directory for failure files, corpus and counts." placeholder:"DIR"`
 	Replay   string        `help:"Replay a failure file instead of searching." placeholder:"FILE"`
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
+	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
 	simReports
 }
@@ -59,6 +60,7 @@ func (*TestCommand) Help() string {
 
 // Run executes the command.
 func (t *TestCommand) Run(c *console.Console) error {
+	t.Debug = t.Debug || t.Node != ""
 	if err := t.validate(); err != nil {
 		return err
 	}
@@ -111,7 +113,7 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
-		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug,
+		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink,
 	}, c)
@@ -169,7 +171,7 @@ func (t *TestCommand) validate() error {
 		}
 	}
 	if t.Debug && t.Replay == "" {
-		return exitcode.With(exitcode.Usage, errors.New("--debug needs --replay FILE"))
+		return exitcode.With(exitcode.Usage, errors.New("--debug and --debug-node need --replay FILE"))
 	}
 	if t.Debug {
 		if _, err := gotest.FindDebugger(); err != nil {

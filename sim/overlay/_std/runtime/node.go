@@ -9,6 +9,7 @@ package runtime
 import (
 	"internal/goarch"
 	shm "internal/goos"
+	"internal/stringslite"
 	"unsafe"
 )
 
@@ -41,6 +42,31 @@ func seededNodeInit() {
 	const fcntl, setFlags, closeOnExec = 72*goarch.IsAmd64 + 25*goarch.IsArm64, 2, 1
 	seededSystemCall(fcntl, uintptr(seededNode.Link), setFlags, closeOnExec, 0)
 	seededSystemCall(fcntl, uintptr(seededNode.Link+1), setFlags, closeOnExec, 0)
+	if seededNode.Debugger != 0 {
+		seededAwaitDebugger()
+	}
+}
+
+// seededAwaitDebugger returns when a debugger has attached to this process, and lets it continue, or when the host has
+// given that up.
+func seededAwaitDebugger() {
+	const setTracer, untraced = 0x59616d61, "\nTracerPid:\t0\n"
+	seededSystemCall(diskPrctl, setTracer, uintptr(seededNode.Debugger), 0, 0) // Yama allows only ancestors
+	text := seededDisk.link[:]
+	for seededNode.Debugger != 0 {
+		copy(text, "/proc/self/status\x00")
+		fd := open(&text[0], _O_RDONLY|_O_CLOEXEC, 0)
+		n := read(fd, unsafe.Pointer(&text[0]), int32(len(text)))
+		closefd(fd)
+		status := seededString(text[:max(n, 0)])
+		for status != "" && !stringslite.HasPrefix(status, untraced) {
+			status = status[1:]
+		}
+		if status == "" {
+			return
+		}
+		usleep(10_000)
+	}
 }
 
 // seededNodeBegin is called when all packages are initialised, before the main function.

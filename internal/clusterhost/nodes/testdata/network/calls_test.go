@@ -26,8 +26,8 @@ func ownSocket(kind, port int) int {
 	return fd
 }
 
-// greets makes its listener as the package reuseport of fasthttp does.
-func greets() {
+// servesOwnListener makes its listener as the package reuseport of fasthttp does.
+func servesOwnListener() {
 	fd := ownSocket(syscall.SOCK_STREAM, 80)
 	must(0, syscall.Listen(fd, 16))
 	file := os.NewFile(uintptr(fd), "listener")
@@ -42,7 +42,7 @@ func greets() {
 }
 
 func TestAListenerFromSystemCallsServesOtherNodes(t *testing.T) {
-	cluster.New(t).StartFunc("a", greets)
+	cluster.New(t).StartFunc("a", servesOwnListener)
 	time.Sleep(time.Second)
 	for range 2 {
 		if got, err := io.ReadAll(must(net.Dial("tcp", "a:80"))); string(got) != "hello" {

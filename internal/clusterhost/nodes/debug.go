@@ -1,0 +1,32 @@
+package nodes
+
+import (
+	"os"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Debugger is asked before each process of a node starts, and returns nil if that is to run as usual. Otherwise the
+// process waits before its first goroutine runs, until attach has attached a debugger to it or has returned. The run
+// does not go beyond the end of the process until attach has returned.
+type Debugger func(node string) (attach func(pid int))
+
+const fieldDebugger = unsafe.Offsetof(shm.Node{}.Debugger)
+
+// prepare changes the run of a process that is to be debugged. The watchdog does not learn of that process.
+func (d Debugger) prepare(node string, m *memory, run *overlay.Run) {
+	if d == nil {
+		return
+	}
+	attach := d(node)
+	if attach == nil {
+		return
+	}
+	m.set(fieldDebugger, uint64(os.Getpid()))
+	run.Started = func(process *os.Process) {
+		attach(process.Pid)
+		m.set(fieldDebugger, 0)
+	}
+}
