@@ -15,14 +15,17 @@ import (
 )
 
 // confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that
-// the power cut has left.
+// the power cut has left, or also panics when a sync fails.
 func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
-	if f.Disks == "" || f.Store == nil {
+	if f.EndedNode == "" && (f.Disks == "" || f.Store == nil) {
 		return false, nil
 	}
 	program := filepath.Join(s.folder, of.name)
 	if _, err := goCommand(ctx, ".", "build", "-o", program, "./stores/"+of.name); err != nil {
 		return false, err
+	}
+	if f.EndedNode != "" {
+		return s.confirmPanic(ctx, program, noSync)
 	}
 	disk, err := os.MkdirTemp(s.folder, "disk")
 	if err == nil {
@@ -41,6 +44,33 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 	})
 	fmt.Printf("    with an ordinary build, the store %s\n", how)
 	return how == f.Store.Verdict, nil
+}
+
+// maxFailedSync is the number of the latest sync that confirmPanic fails.
+const maxFailedSync = 10
+
+// confirmPanic reports whether a program panics on an empty disk when strace makes one of its first syncs fail.
+func (s settings) confirmPanic(ctx context.Context, program string, noSync bool) (bool, error) {
+	strace, err := exec.LookPath("strace")
+	if err != nil {
+		return false, fmt.Errorf("confirm a panic: %w", err)
+	}
+	for number := 1; number <= maxFailedSync; number++ {
+		for _, call := range []string{"fsync", "fdatasync"} {
+			command := exec.CommandContext(ctx, strace, "-f", "-o", os.DevNull, "-e", "trace="+call,
+				"-e", fmt.Sprintf("inject=%s:error=EIO:when=%d", call, number),
+				program, fmt.Sprint("-nosync=", noSync), "write", "0")
+			if command.Dir, err = os.MkdirTemp(s.folder, "disk"); err != nil {
+				return false, err
+			}
+			out, _ := command.CombinedOutput() // it may fail in other ways, too
+			if strings.HasPrefix(string(out), "panic: ") || strings.Contains(string(out), "\npanic: ") {
+				fmt.Printf("    an ordinary build panics when %s number %d fails\n", call, number)
+				return true, nil
+			}
+		}
+	}
+	return false, nil
 }
 
 var (

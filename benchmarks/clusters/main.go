@@ -1,12 +1,13 @@
 // Command clusters runs stores and servers that others have written under `windtunnel test`, and prints the tables of
 // docs/start/bugs-found.md. Run it in its folder:
 //
-//	go run . stores              ten embedded stores, by cluster.Store
+//	go run . stores              eleven embedded stores, by cluster.Store
 //	go run . -only bbolt stores  those whose name contains one of these texts
 //	go run . servers             four servers, each with a cluster test
 //
 // go.mod pins their versions. Each has two tests: one with the setting that promises the most, and one without. The
-// failure files and disks of the latest search of a test stay in testdata/failures of its package.
+// failure files and disks of the latest search of a test stay in testdata/failures of its package. Confirming a panic
+// needs strace.
 package main
 
 import (
@@ -33,7 +34,7 @@ func main() {
 	flag.StringVar(&s.only, "only", "", "those whose name contains one of these texts, with commas")
 	flag.IntVar(&s.seeds, "seeds", 0, fmt.Sprintf("runs of each test; 0: %d for stores, %d for servers",
 		storeSeeds, serverSeeds))
-	flag.IntVar(&s.runs, "runs", 30, "how often one seed of each server is run")
+	flag.IntVar(&s.runs, "runs", 10, "how often one seed of each server is run")
 	flag.Parse()
 	if err := run(s, flag.Args()); err != nil {
 		fmt.Fprintf(os.Stderr, "clusters: %v\n", err)

@@ -31,6 +31,7 @@ func pair(test, module, with, without string) subject {
 var stores = []subject{
 	pair("Badger", "github.com/dgraph-io/badger/v4", "`SyncWrites`", "default"),
 	pair("Bbolt", "go.etcd.io/bbolt", "default", "`NoSync`"),
+	pair("Bleve", "github.com/blevesearch/bleve/v2", "default", "`unsafe_batch`"),
 	pair("BuntDB", "github.com/tidwall/buntdb", "`Always`", "default"),
 	pair("EtcdWAL", "go.etcd.io/etcd/server/v3", "default", "`SetUnsafeNoFsync`"),
 	pair("Goleveldb", "github.com/syndtr/goleveldb", "`Sync`", "default"),

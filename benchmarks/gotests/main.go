@@ -1,6 +1,6 @@
 // Command gotests measures `windtunnel test` on tests that other people have written.
 //
-//	go run ./gotests                    the test suites of well-known modules; 25 minutes or more
+//	go run ./gotests                    the test suites of well-known modules, 20 runs of each test
 //	go run ./gotests -only yamux,raft   those whose module contains one of these texts
 //	go run ./gotests -table             the table of the results so far, without running anything
 //	go run ./gotests -goker DIR         the kernels in a checkout of github.com/timmyyuan/gobench
@@ -29,7 +29,9 @@ func main() {
 	var s settings
 	flag.StringVar(&s.only, "only", "", "modules or kernels whose name contains one of these texts, with commas")
 	flag.StringVar(&s.out, "out", filepath.Join(os.TempDir(), "windtunnel-gotests"), "folder of copies and results")
-	flag.DurationVar(&s.search, "for", time.Minute, "how long to search each module")
+	flag.DurationVar(&s.search, "for", 3*time.Minute, "the longest search of a module")
+	flag.IntVar(&s.runs, "runs", 20, "schedules for each test of a module")
+	flag.BoolVar(&s.native, "native", false, "also run the tests of each module with plain go test")
 	flag.Uint64Var(&s.seed, "seed", 1, "base seed of the searches")
 	flag.StringVar(&s.windtunnel, "windtunnel", "", "the windtunnel command; by default it is built")
 	table := flag.Bool("table", false, "only print the results so far")
@@ -61,6 +63,8 @@ type settings struct {
 	search     time.Duration
 	seed       uint64
 	seeds      int
+	runs       int
+	native     bool
 	windtunnel string
 	corrected  bool
 }
@@ -106,8 +110,8 @@ func runSuites(ctx context.Context, s settings) error {
 
 // prepare makes the folder of results, checks that tests can be kept from the network, and builds the command.
 func (s *settings) prepare(ctx context.Context) error {
-	if s.search <= 0 || s.seeds <= 0 {
-		return errors.New("-for and -seeds must be positive")
+	if s.search <= 0 || s.seeds <= 0 || s.runs <= 0 {
+		return errors.New("-for, -runs and -seeds must be positive")
 	}
 	folder, err := filepath.Abs(s.out)
 	if err != nil {

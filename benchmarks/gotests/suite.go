@@ -65,22 +65,19 @@ type finding struct {
 	Replays  bool   `json:"replays"` // its file gives a failure again
 }
 
-// run copies a module, and runs its tests with plain go test and with windtunnel.
+// run copies a module, and runs its tests with windtunnel, and with plain go test if -native is set.
 func (m module) run(ctx context.Context, s settings) (result, error) {
 	r := result{Module: m.path, Version: m.version, Machine: machine.Describe()}
 	folder, err := m.copyTo(ctx, s.out)
 	if err != nil {
 		return r, err
 	}
-	if before, err := readResult(s.out, m); err == nil && before.Native.Seconds > 0 {
-		r.Native = before.Native // the same version: another run would show the same
-	} else if r.Native, err = m.runNative(ctx, folder); err != nil {
-		return r, err
+	if s.native {
+		if r.Native, err = m.runNative(ctx, folder); err != nil {
+			return r, err
+		}
+		fmt.Printf("  go test: %d pass, %d fail, in %.1f s\n", r.Native.Passed, len(r.Native.Failed), r.Native.Seconds)
 	}
-	if err := r.write(s.out); err != nil { // the search may be interrupted
-		return r, err
-	}
-	fmt.Printf("  go test: %d pass, %d fail, in %.1f s\n", r.Native.Passed, len(r.Native.Failed), r.Native.Seconds)
 	err = m.runSearch(ctx, s, folder, &r)
 	for i := range r.Found {
 		r.Found[i].Replays = m.replay(ctx, s, folder, r.Found[i].File)
@@ -205,6 +202,7 @@ func (m module) runNative(ctx context.Context, folder string) (native, error) {
 func (m module) runSearch(ctx context.Context, s settings, folder string, r *result) error {
 	args := []string{
 		s.windtunnel, "test", "--json", "--for", s.search.String(), "--seed", fmt.Sprint(s.seed),
+		"--seeds", fmt.Sprint(s.runs), "--parallel", "1", "--shrink", "5s",
 	}
 	if m.skip != "" {
 		args = append(args, "--skip", m.skip)

@@ -13,6 +13,9 @@ func TestBadgerWithoutSync(t *testing.T) { cluster.New(t).Store("./badger", "-no
 func TestBbolt(t *testing.T)            { cluster.New(t).Store("./bbolt") }
 func TestBboltWithoutSync(t *testing.T) { cluster.New(t).Store("./bbolt", "-nosync") }
 
+func TestBleve(t *testing.T)            { cluster.New(t).Store("./bleve") }
+func TestBleveWithoutSync(t *testing.T) { cluster.New(t).Store("./bleve", "-nosync") }
+
 func TestBuntDB(t *testing.T)            { cluster.New(t).Store("./buntdb") }
 func TestBuntDBWithoutSync(t *testing.T) { cluster.New(t).Store("./buntdb", "-nosync") }
 
