@@ -17,7 +17,7 @@ import (
 // confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that
 // the power cut has left, or also panics when a sync fails.
 func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
-	if f.EndedNode == "" && (f.Disks == "" || f.Store == nil) {
+	if f.EndedNode == "" && f.Store == nil {
 		return false, nil
 	}
 	program := filepath.Join(s.folder, of.name)
@@ -28,7 +28,7 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 		return s.confirmPanic(ctx, program, noSync)
 	}
 	disk, err := os.MkdirTemp(s.folder, "disk")
-	if err == nil {
+	if err == nil && f.Disks != "" { // otherwise it fails without a power cut
 		err = os.CopyFS(disk, os.DirFS(filepath.Join("stores", f.Disks, "store")))
 	}
 	if err != nil {

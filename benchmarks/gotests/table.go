@@ -13,19 +13,26 @@ import (
 const (
 	differs = "two runs with one seed were different"
 	noTime  = "no time was left for it"
+	tooSlow = "a run takes longer than" // in real time, which depends on the load of the machine
 )
 
 // counts are the tests of a module by what windtunnel says of them.
 type counts struct {
 	run, pass, repeat int     // no time was left to run the others
 	seconds           float64 // of one run of each test
+	failures          int     // that replay: a time-out on a busy machine does not
 }
 
 func (r result) counts() counts {
 	var c counts
+	for _, f := range r.Found {
+		if f.Replays {
+			c.failures++
+		}
+	}
 	for _, t := range r.Tests {
 		c.seconds += t.Seconds
-		if t.Reason == noTime && t.Seconds == 0 {
+		if t.Reason == noTime && t.Seconds == 0 || strings.HasPrefix(t.Reason, tooSlow) {
 			continue
 		}
 		c.run++
@@ -62,11 +69,14 @@ func printSuites(out io.Writer, folder string) error {
 	var tests, run, pass, repeat, runs, failures int
 	for _, r := range all {
 		c := r.counts()
-		fmt.Fprintf(out, "| %s %s | %d | %d | %d | %d | %.1f s | %.1f s | %s | %d | %.0f s |\n", r.Module, r.Version,
-			len(r.Tests), c.run, c.pass, c.repeat, r.Native.Seconds, c.seconds, thousands(r.Runs), len(r.Found),
-			r.Verdict)
+		native := "not run"
+		if r.Native.Passed+len(r.Native.Failed) > 0 {
+			native = fmt.Sprintf("%.1f s", r.Native.Seconds)
+		}
+		fmt.Fprintf(out, "| %s %s | %d | %d | %d | %d | %s | %.1f s | %s | %d | %.0f s |\n", r.Module, r.Version,
+			len(r.Tests), c.run, c.pass, c.repeat, native, c.seconds, thousands(r.Runs), c.failures, r.Verdict)
 		tests, run, pass, repeat = tests+len(r.Tests), run+c.run, pass+c.pass, repeat+c.repeat
-		runs, failures = runs+r.Runs, failures+len(r.Found)
+		runs, failures = runs+r.Runs, failures+c.failures
 	}
 	fmt.Fprintf(out, "| all | %s | %s | %s | %s | | | %s | %d | |\n\n",
 		thousands(tests), thousands(run), thousands(pass), thousands(repeat), thousands(runs), failures)

@@ -22,11 +22,12 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 		if json.Unmarshal([]byte(text), &line) != nil {
 			continue // a message for people
 		}
-		if line.Type == "failure" {
+		switch line.Type {
+		case "failure":
 			for _, name := range append(line.Also, line.Test) {
 				failures[name] += line.Key + "\n"
 			}
-		} else if line.Type == "test" {
+		case "test":
 			runs[line.Test] = line.Runs
 		}
 	}

@@ -33,7 +33,8 @@ import (
 // creates them. Then it has it write on and reads again, because many a store opens after a power cut, and breaks
 // later. The run decides at which operation of the program the power fails, if at all, what the disk loses, and whether
 // a sync fails before that. A program whose sync has failed may end with any code, as long as it has not printed that
-// the record is stored.
+// the record is stored. A panic always fails the run; if the store panics on purpose, list that failure in
+// testdata/failures/accepted.yaml.
 //
 // In half of the runs the disk is strict (see DiskOptions), so that a missing sync of a folder is found. A failure on
 // such a disk says so. To choose the disk yourself, use Cluster.Store.
