@@ -94,7 +94,7 @@ func (t Test) DebugNode(
 	case len(starts) == 0:
 		return fmt.Errorf("%s has no cluster, and so no node %s: use --debug", t.Name, node)
 	case starts[node] == 0:
-		return fmt.Errorf("%s starts no node %s in this run; it has %s", t.Name, node,
+		return fmt.Errorf("%s starts no Go program on node %s in this run, only on %s", t.Name, node,
 			strings.Join(slices.Sorted(maps.Keys(starts)), ", "))
 	}
 	return nil
