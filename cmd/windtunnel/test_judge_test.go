@@ -52,7 +52,7 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	for _, text := range []string{
 		`"nodes":\["test","shop","world"\]`, `"test → shop GET /0"`, `"200 OK: 1 from shop"`, `"the power fails`,
 		`"spans":\[{"kind":"down","nodes":\[1\]`, `"messages":\[\[\d+,\d+,0\]`, `"failed":\d+`,
-		`"fault disturb/power cut/episode \d+=1"`,
+		`"fault (disturb/power cut/episode|aim/shop [^"]+/fault) \d+=1"`,
 	} {
 		require.Regexp(t, text, string(drawn))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -45,12 +46,16 @@ type Test struct {
 	keep    string          // a folder for their disks; see nodes.Run
 
 	Assertions *assertions.Binaries // nil: those of its programs are not judged
+	Cover      *cover.Counters      // gets the blocks that its runs reach; nil: its code has no counters
 
 	firstModel bool            // see overlay.Run
 	prepare    func(*exec.Cmd) // the same
 	debugger   nodes.Debugger  // see nodes.Run
-	// saw is called with each run, the seed of its delays, and the real time that it took; nil: nobody wants to know.
-	saw func(seed uint64, r overlay.Result, took time.Duration)
+
+	Plans   *Plans    // gets those of its search; nil: they are forgotten when that ends
+	saw     func(ran) // is called with each run of a search; nil: this is none
+	watched *ran      // gets the triggers and the time of the run; nil: nobody wants to know
+	visits  bool      // the run records them
 }
 
 // Scenario returns the test as a scenario. Runs end when ctx does.
@@ -72,7 +77,7 @@ func (t Test) body(ctx context.Context) explore.Body {
 		if _, changes := chooser.(choice.Follower); !ok || changes && !hasNodes.Load() {
 			return explore.Outcome{Unknown: []string{"this schedule cannot be passed to another process"}}
 		}
-		result, err := t.run(ctx, chooser, schedule, keep)
+		result, err := t.runPlanned(ctx, chooser, schedule, answered, keep)
 		if err != nil {
 			return explore.Outcome{Unknown: []string{err.Error()}}
 		}
@@ -95,11 +100,15 @@ func (t Test) run(ctx context.Context, chooser choice.Chooser, schedule choice.S
 		defer t.Package.alone.Unlock()
 	}
 	run := t.runOf(uint64(choice.NewStream(choice.Seed, "program").Ask(chooser, seeds, nil)), schedule)
-	run.Describe = describe
+	run.Describe, run.Blocks = describe, t.Cover.Len()
+	if t.visits {
+		run.Module = t.Package.Module
+	}
 	began := time.Now()
 	result, err := t.start(ctx, run, chooser)
-	if t.saw != nil {
-		t.saw(run.DelaySeed, result, time.Since(began))
+	t.Cover.Add(result.Covered)
+	if t.watched != nil {
+		t.watched.took = time.Since(began)
 	}
 	if t.Programs && onlyLeavesGoroutines(result.Output) {
 		result.Passed = true

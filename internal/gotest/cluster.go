@@ -23,10 +23,14 @@ func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser
 		}
 	}
 	run.Env = append(run.Env, control.TestVariable+"=1")
-	result, err := nodes.Run{
+	cluster := nodes.Run{
 		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
 		Strategy: clusterStrategy, Debugger: t.debugger,
-	}.Start(ctx)
+	}
+	if t.watched != nil {
+		cluster.Saw = func(triggers []nodes.Trigger) { t.watched.triggers = triggers }
+	}
+	result, err := cluster.Start(ctx)
 	hideChecks(result.Events)
 	hideChecks(result.Delays)
 	return result, err

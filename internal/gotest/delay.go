@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -14,7 +15,7 @@ import (
 
 // choiceOf returns the choice that a delay is.
 func choiceOf(d overlay.Delay) choice.Choice {
-	kind, alternatives := choice.Stall, int(overlay.MaxStall)+1
+	kind, alternatives := choice.Stall, int(overlay.MaxLongStall)+1
 	if d.Point == 0 {
 		kind, alternatives = choice.Pick, overlay.MaxRank+1
 	}
@@ -38,4 +39,14 @@ func delayOf(key string, answer int) (overlay.Delay, bool) {
 	d := overlay.Delay{Goroutine: uint32(goroutine), Point: uint32(point), Kind: overlay.Kind(answer)}
 	c := choiceOf(d)
 	return d, c.Key() == key && answer > 0 && answer < c.Alternatives
+}
+
+// NeedsLongDelay reports whether choices delay a goroutine for longer than a search does by default.
+func NeedsLongDelay(choices explore.Choices) bool {
+	for key, answer := range choices {
+		if d, ok := delayOf(key, answer); ok && d.Point != 0 && d.Kind > overlay.MaxStall {
+			return true
+		}
+	}
+	return false
 }

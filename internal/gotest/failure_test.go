@@ -175,6 +175,6 @@ func TestRecordedChoicesAreDelays(t *testing.T) {
 		_, ok := delayOf(key, 1)
 		require.False(t, ok, key)
 	}
-	_, ok = delayOf("stall g123 17", int(overlay.MaxStall)+1)
+	_, ok = delayOf("stall g123 17", int(overlay.MaxLongStall)+1)
 	require.False(t, ok)
 }

@@ -46,6 +46,8 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	s := symptomOf(f)
 	crash := s == panics || s == fatalError || s == callPanics || s == processCrashes
 	switch {
+	case NeedsLongDelay(choices): // correct code may have a shorter time limit
+		return Timing
 	case f.Blocked, s == outOfSteps:
 		return NoEnd
 	case f.Invariant:

@@ -28,7 +28,7 @@ func (t Test) pausesOf(a Account) []pause {
 	var all []pause
 	for i, d := range a.delays {
 		operation, _ := t.place(d)
-		p := pause{at: d, where: before, place: a.Held[i].Place, length: nativeSleep}
+		p := pause{at: d, where: before, place: a.Held[i].Place, length: max(nativeSleep, longStall(d.Delay))}
 		switch {
 		case d.Point == 0:
 			p.where = inGoroutine
@@ -43,6 +43,14 @@ func (t Test) pausesOf(a Account) []pause {
 		}
 	}
 	return all
+}
+
+// longStall returns how long a delay lasts that has to outlast a sleep or a timeout of the test, or 0.
+func longStall(d overlay.Delay) time.Duration {
+	if d.Point == 0 || d.Kind <= overlay.MaxStall {
+		return 0
+	}
+	return d.Kind.Stall()
 }
 
 // ofDelays returns the pauses at which the failing run has held a goroutine back.

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/junit"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -24,7 +26,9 @@ type Result struct {
 	// Assertions has those of the programs that must hold in some run.
 	Assertions []assertions.Count
 	// Total has the counts of all calls with the same folder; nil without one.
-	Total *shards.Tally
+	Total   *shards.Tally
+	Novelty guide.Novelty
+	Cover   *cover.Summary // nil if code coverage was not measured
 }
 
 // Searchable is a test of a search, or a package whose tests could not even be listed.
@@ -120,8 +124,13 @@ func JSON(out io.Writer, r Result) error {
 		Seconds  float64  `json:"seconds"`
 		Coverage Coverage `json:"coverage"`
 
-		Total *shards.Tally `json:"total,omitempty"`
-	}{"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(), r.Total})
+		Total   *shards.Tally  `json:"total,omitempty"`
+		Novelty guide.Novelty  `json:"novelty"`
+		Cover   *cover.Summary `json:"code_coverage,omitempty"`
+	}{
+		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
+		r.Total, r.Novelty, r.Cover,
+	})
 }
 
 // Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.

@@ -3,21 +3,27 @@ package gotest
 import (
 	"cmp"
 	"context"
+	"maps"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// Search runs tests under many schedules. Tests with more to find get more time.
+// Search runs tests under many schedules. Tests with more to find get more time. The runs of a test, in their order,
+// follow from Base, LongDelays and the corpus.
 type Search struct {
-	Base     uint64 // seed
-	Seeds    int    // maximum number of runs of each test
-	For      time.Duration
-	Parallel int // 0: one run per core
+	Base       uint64 // seed
+	Seeds      int    // maximum number of runs of each test
+	For        time.Duration
+	Parallel   int        // 0: one run per core
+	LongDelays bool       // goroutines may be delayed for longer than overlay.MaxStall
+	UntilQuiet int        // a test ends after this many runs without anything new; 0: it does not
+	Knowledge  *Knowledge // has the corpus, and gets what is learned; nil: there is none
 	// Each is called with every run when it ends, by one goroutine at a time.
 	Each func(explore.Ran)
 	// NewFailure is called with the first failure of every key of a test, never concurrently with Each.
@@ -39,6 +45,37 @@ type Report struct {
 	Progress Progress // of this search
 }
 
+// Knowledge is what a search learns. Its methods may be called while the search runs.
+type Knowledge struct {
+	Stored guide.Corpus // from which it starts
+
+	mu     sync.Mutex // also guards the sharing of the search
+	guides map[string]*guide.Guide
+}
+
+// Corpus returns the corpus for the next search. It has the stored entries of tests that were not searched, too.
+func (k *Knowledge) Corpus() guide.Corpus {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	corpus := guide.Corpus{}
+	maps.Copy(corpus, k.Stored)
+	for test, g := range k.guides {
+		corpus[test] = g.Corpus()
+	}
+	maps.DeleteFunc(corpus, func(_ string, entries []guide.Entry) bool { return len(entries) == 0 })
+	return corpus
+}
+
+// Novelty returns when the runs of all tests had something new.
+func (k *Knowledge) Novelty() (sum guide.Novelty) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, g := range k.guides {
+		sum = sum.Plus(g.Novelty())
+	}
+	return sum
+}
+
 // Explore returns the reports of the tests, in their order. Those that got no run have none in their report.
 func (s Search) Explore(ctx context.Context, tests []Searched) ([]Report, error) {
 	if len(tests) == 0 {
@@ -50,27 +87,33 @@ func (s Search) Explore(ctx context.Context, tests []Searched) ([]Report, error)
 		Each: s.Each, NewFailure: s.NewFailure, Choose: shared.choose,
 	}
 	for i, test := range tests {
-		test.Test.saw = func(seed uint64, r overlay.Result, took time.Duration) { shared.saw(i, seed, r, took) }
+		test.Test.Plans, test.Test.saw = shared.seen[i].plans, func(r ran) { shared.saw(i, r) }
 		campaign.Scenarios = append(campaign.Scenarios, test.Test.Scenario(ctx))
 	}
 	found, err := campaign.Explore(ctx)
 	if err != nil {
 		return nil, err
 	}
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
 	reports := make([]Report, len(found))
 	for i, report := range found {
+		shared.seen[i].guide.Finish()
 		reports[i] = Report{report, shared.tests[i].minus(tests[i].Before)}
 	}
 	return reports, nil
 }
 
-// sharing divides the runs of a search.
+// sharing divides the runs of a search, and has them planned.
 type sharing struct {
-	until    time.Time
-	parallel int           // runs at a time
-	share    time.Duration // of each test
+	base       uint64
+	untilQuiet int
+	until      time.Time
+	parallel   int           // runs at a time
+	share      time.Duration // of each test
 
-	mu    sync.Mutex
+	mu    *sync.Mutex
+	ended *sync.Cond // a run has
 	tests []contender
 	seen  []seen
 	tally *assertions.Tally
@@ -78,51 +121,112 @@ type sharing struct {
 
 // seen is what the runs of a test had.
 type seen struct {
-	seeds  map[uint64]bool
-	orders map[uint64]int // number of runs
+	guide   *guide.Guide
+	plans   *Plans
+	running map[uint64]running // by the seed of their schedule
+	orders  map[uint64]int     // number of runs
+}
+
+// running is a run that has not ended.
+type running struct {
+	index int
+	plan  guide.Plan
 }
 
 func (s Search) share(tests []Searched) *sharing {
-	parallel := cmp.Or(s.Parallel, runtime.GOMAXPROCS(0))
+	parallel, known := cmp.Or(s.Parallel, runtime.GOMAXPROCS(0)), cmp.Or(s.Knowledge, &Knowledge{})
 	shared := &sharing{
+		base: s.Base, untilQuiet: s.UntilQuiet, mu: &known.mu, ended: sync.NewCond(&known.mu),
 		until: time.Now().Add(s.For), parallel: parallel, tally: cmp.Or(s.Tally, &assertions.Tally{}),
 		share: s.For * time.Duration(parallel) / time.Duration(len(tests)),
 	}
+	known.mu.Lock()
+	defer known.mu.Unlock()
+	known.guides = map[string]*guide.Guide{}
 	for _, test := range tests {
+		t := test.Test
+		g := guide.New(guide.Options{
+			Cluster: t.Cluster, LongDelays: s.LongDelays, Corpus: known.Stored[t.ScenarioName()],
+			OnlyBlind: t.Programs, // one run has many programs, and each of them under many schedules
+		})
+		known.guides[t.ScenarioName()] = g
 		shared.tests = append(shared.tests, contender{Progress: test.Before, alone: test.Alone, took: test.Took})
-		shared.seen = append(shared.seen, seen{map[uint64]bool{}, map[uint64]int{}})
+		shared.seen = append(shared.seen, seen{g, cmp.Or(t.Plans, &Plans{}), map[uint64]running{}, map[uint64]int{}})
 	}
 	return shared
 }
 
-// choose returns the test that gets the next run.
+// choose returns the test that gets the next run, and plans that. It waits if the plan needs runs that have not ended.
 func (s *sharing) choose(open []int) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	left := time.Until(s.until) * time.Duration(s.parallel)
-	chosen := next(open, s.tests, budget{s.share, left})
-	if chosen >= 0 {
-		s.tests[chosen].begun++
-		s.tests[chosen].active++
+	for {
+		chosen, wait := s.ready(open)
+		if wait {
+			s.ended.Wait()
+			if time.Now().After(s.until) {
+				return -1
+			}
+			continue
+		}
+		if chosen >= 0 {
+			s.begin(chosen)
+		}
+		return chosen
 	}
-	return chosen
+}
+
+// ready returns the test that gets the next run, or -1 if none needs one, or that this is not known yet.
+func (s *sharing) ready(open []int) (chosen int, wait bool) {
+	var ready []int
+	for _, i := range open {
+		if g := s.seen[i].guide; g.Ready() {
+			ready = append(ready, i)
+			s.tests[i].quiet = s.untilQuiet > 0 && g.Quiet() >= s.untilQuiet
+		}
+	}
+	b := budget{s.share, time.Until(s.until) * time.Duration(s.parallel)}
+	chosen = next(open, s.tests, b)
+	if chosen < 0 || slices.Contains(ready, chosen) {
+		return chosen, false
+	}
+	// Another test uses the core meanwhile, unless it would keep it for long.
+	chosen = next(slices.DeleteFunc(ready, func(i int) bool { return s.tests[i].took > s.share }), s.tests, b)
+	return chosen, chosen < 0
+}
+
+// begin plans the next run of a test.
+func (s *sharing) begin(test int) {
+	t, seen := &s.tests[test], s.seen[test]
+	seed := explore.SeedAt(s.base, t.begun)
+	index, plan := seen.guide.Next(seed)
+	seen.plans.add(seed, plan)
+	seen.running[scheduleSeed(seed)] = running{index, plan}
+	t.begun++
+	t.active++
 }
 
 // saw notes a run that has ended. Some seeds run more than once.
-func (s *sharing) saw(test int, seed uint64, r overlay.Result, took time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (s *sharing) saw(test int, r ran) {
 	t, seen := &s.tests[test], s.seen[test]
-	t.Spent += took
-	if seen.seeds[seed] {
+	s.mu.Lock()
+	t.Spent += r.took
+	run, first := seen.running[r.seed]
+	delete(seen.running, r.seed)
+	s.mu.Unlock()
+	if !first {
 		return
 	}
-	seen.seeds[seed] = true
+	observed := guide.Observe(run.plan, r.result, r.triggers)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seen.guide.Ended(run.index, observed)
+	s.ended.Broadcast()
 	t.active--
 	t.Runs++
-	s.tally.Add(r.Assertions)
-	seen.orders[r.Order]++
-	switch seen.orders[r.Order] {
+	s.tally.Add(r.result.Assertions)
+	seen.orders[r.result.Order]++
+	switch seen.orders[r.result.Order] {
 	case 1:
 		t.Once++
 	case 2:

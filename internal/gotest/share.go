@@ -40,13 +40,14 @@ func (p Progress) minus(before Progress) Progress {
 type contender struct {
 	Progress
 	alone  bool          // it has one schedule
+	quiet  bool          // its runs no longer have anything new
 	took   time.Duration // a run without delays
 	begun  int           // runs of this search, with those that have not ended
 	active int           // runs that have not ended
 }
 
 // finished reports whether more runs of the test would show nothing.
-func (c contender) finished() bool { return c.alone && max(c.Runs, c.begun) >= aloneRuns }
+func (c contender) finished() bool { return c.quiet || c.alone && max(c.Runs, c.begun) >= aloneRuns }
 
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.
 // One with a single schedule waits until others of its speed were searched.

@@ -17,13 +17,16 @@ const (
 	MaxNotes  = 4096 // bytes
 	MaxText   = 472  // bytes that describe a Point
 	MaxRank   = 255
+	MaxVisits = 1 << 17
+	MaxModule = 1024    // bytes of the folder of the module under test
+	MaxBlocks = 1 << 20 // of code whose coverage is measured
 )
 
 // RunVariable is the environment variable that has the descriptor of a Run.
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e05
+const RunMagic = 0x77696e6474756e06
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -33,6 +36,9 @@ type Run struct {
 	GivenDelays [MaxDelays]Delay // sorted by goroutine and point
 	TakenDelays [MaxDelays]Point
 	FirstEvents [MaxEvents]Point
+	Module      [MaxModule]byte // the folder of the module under test, with a slash at its end
+	FirstVisits [MaxVisits]Visit
+	Covered     [MaxBlocks]byte // 1: the block of this number has run
 }
 
 // Schedule is what the host writes before the process starts.
@@ -48,6 +54,7 @@ type Schedule struct {
 	MaxSpin   uint64 // ns of CPU time without a point, until the watchdog ends the process
 	Flags     uint64
 	Given     uint64 // the number of given delays
+	ModuleLen uint64 // bytes of Run.Module; 0: no visits are recorded
 }
 
 // The flags of a Schedule.
@@ -72,6 +79,7 @@ type Results struct {
 	Taken   uint64 // the number of delays that took place
 	Noted   uint64 // bytes of notes
 	Events  uint64 // the number of recorded events
+	Visits  uint64 // the number of recorded visits
 
 	Exhausted uint64 // 1: the test has used up its steps
 	Spinning  uint64 // 1: the watchdog has ended the process
@@ -88,6 +96,7 @@ const (
 	MinStall     = 2     // also while timers fire, for up to MinStallTime
 	Stalls       = 7     // the number of stalls; each is twice as long as the one before
 	MinStallTime = 78125 // ns; the longest stall is 5 ms
+	LongStalls   = 8     // further stalls that no seed draws, of up to 1.28 s
 )
 
 // Point is a point that a goroutine has reached: a delay that took place or, with kind 0, an event.
@@ -97,3 +106,29 @@ type Point struct {
 	TextLen uint64
 	Text    [MaxText]byte // the goroutine's function, then a line for each frame of its stack
 }
+
+// Visit is a point at which the module under test is on the stack, or the moment at which a goroutine becomes runnable.
+type Visit struct {
+	Goroutine, Point uint32
+	// Site is a hash of the two innermost lines of the module on the stack; 0: there is none. It depends neither on the
+	// folder of the module nor on what the compiler has inlined.
+	Site uint32
+	// Inner is a hash of the line outside of the module that synchronises, modulo 1<<16; 0: the module itself does.
+	Inner  uint16
+	Access Access
+	Object uint64 // the address of the lock, channel or atomic; 0: none. For Wakes, the waking goroutine; 0: a timer
+	At     uint64 // ns of virtual time
+}
+
+// Access says what a Visit does with its object.
+type Access uint16
+
+// The kinds of accesses.
+const (
+	Writes   Access = iota // locks, sends, selects, stores
+	Reads                  // loads, or takes a read lock
+	Releases               // unlocks
+	Signals                // closes a channel or counts a WaitGroup: that happens before whatever awaits it returns
+	Awaits                 // receives, or waits for a WaitGroup
+	Wakes                  // no point: the goroutine is started or woken
+)

@@ -19,7 +19,7 @@ func atomics(text []byte) ([]byte, error) {
 		receiver := strings.Index(line, ") ")
 		if body := strings.Index(line[receiver:], " {"); body >= 0 {
 			body += receiver + len(" {")
-			lines[i] = line[:body] + " seededPoint();" + line[body:]
+			lines[i] = line[:body] + " " + atomicPoint(line[receiver+len(") "):], "x") + line[body:]
 			found++
 		}
 	}
@@ -27,6 +27,15 @@ func atomics(text []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: has %d methods, expected %d", file, found, methods)
 	}
 	return []byte(strings.Join(lines, "")), nil
+}
+
+// atomicPoint returns the statement that is the point of an operation on a variable, which is a pointer.
+func atomicPoint(operation, variable string) string {
+	hook := "seededWrites"
+	if strings.HasPrefix(operation, "Load") {
+		hook = "seededReads"
+	}
+	return hook + "(uintptr(unsafe.Pointer(" + variable + ")));"
 }
 
 // pointPrefix is what the names of atomicFunctions begin with.
@@ -65,7 +74,7 @@ import "unsafe"
 			if result != "" {
 				call = "return " + call
 			}
-			fmt.Fprintf(file, "\nfunc %s%s { seededPoint(); %s }\n", pointPrefix, signature, call)
+			fmt.Fprintf(file, "\nfunc %s%s { %s %s }\n", pointPrefix, signature, atomicPoint(function, "addr"), call)
 			found++
 		}
 	}

@@ -40,11 +40,13 @@ const (
 	Yield    Kind = shm.Yield                 // until no other goroutine can run
 	MinStall Kind = shm.MinStall              // also while timers fire, for up to 78.125 µs of virtual time
 	MaxStall Kind = MinStall + shm.Stalls - 1 // the same for 5 ms; each kind is twice as long as the one before
+	// MaxLongStall is the same for 1.28 s. No seed draws a stall above MaxStall.
+	MaxLongStall Kind = MaxStall + shm.LongStalls
 )
 
 // Stall returns for how much virtual time timers may fire before a goroutine with such a delay continues.
 func (k Kind) Stall() time.Duration {
-	if k < MinStall || k > MaxStall {
+	if k < MinStall || k > MaxLongStall {
 		return 0
 	}
 	return shm.MinStallTime << (k - MinStall)
@@ -69,6 +71,10 @@ type Run struct {
 	// DelaySeed adds random delays, as Strategy says. Zero adds none.
 	DelaySeed uint64
 	Strategy  Strategy
+
+	// Module is the folder of the module under test, for Result.Visits. Empty: they are not recorded.
+	Module string
+	Blocks int // the length of Result.Covered
 
 	Describe bool          // fill in Result.Events, and Taken.Function and Taken.Stack
 	Outside  bool          // allow connections to other machines
@@ -117,6 +123,11 @@ type Result struct {
 	Delays  []Taken
 	Events  []Taken  // the points, of kind 0, if the run was described; at most 8192
 	Notes   []string // "refused tcp 192.0.2.1:80": what the test wanted from outside
+	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type belongs to
+	// the windtunnel command, and may change.
+	Visits []shm.Visit
+	// Covered has a 1 for each n with which the program has called runtime.SeededCover(n), also if it was killed.
+	Covered []byte
 	// Whoever runs the test as one of several nodes sets these.
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
@@ -227,7 +238,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if err != nil && !errors.As(err, &exited) && !errors.Is(err, exec.ErrWaitDelay) && limited.Err() == nil {
 		return Result{}, err
 	}
-	result, readErr := readShared(memory)
+	result, readErr := r.readShared(memory)
 	result.Passed, result.TimedOut, result.Output = err == nil, limited.Err() != nil, output.Bytes()
 	return result, readErr
 }
@@ -260,6 +271,11 @@ func (r Run) share(memory *os.File) error {
 	if r.FirstModel {
 		s.Flags |= shm.FlagFirstModel
 	}
+	var module []byte
+	if r.Module != "" && len(r.Module) < shm.MaxModule {
+		module = []byte(r.Module + "/")
+	}
+	s.ModuleLen = uint64(len(module))
 	delays := slices.SortedFunc(slices.Values(r.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
 	})
@@ -272,6 +288,7 @@ func (r Run) share(memory *os.File) error {
 		memory.Truncate(int64(unsafe.Sizeof(*run))),
 		binary.Write(io.NewOffsetWriter(memory, 0), binary.NativeEndian, s),
 		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.GivenDelays))), binary.NativeEndian, given),
+		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.Module))), binary.NativeEndian, module),
 	)
 }
 
@@ -282,32 +299,35 @@ func readAt[T any](memory *os.File, offset uintptr, values []T) error {
 	return err
 }
 
-func readShared(memory *os.File) (Result, error) {
+func (r Run) readShared(memory *os.File) (Result, error) {
 	var run *shm.Run
 	var results [1]shm.Results
 	if err := readAt(memory, unsafe.Offsetof(run.Results), results[:]); err != nil {
 		return Result{}, err
 	}
 	s := results[0]
-	r := Result{
+	result := Result{
 		Ran: s.Started > 0, Steps: s.Steps, Points: s.Points, Hash: s.Hash, Order: s.Order, Changes: s.Changes,
 		Virtual: time.Duration(s.Virtual), Left: int(s.Left), Blocked: int(s.Blocked),
 		Exhausted: s.Exhausted != 0, Spinning: s.Spinning != 0,
+		Visits: make([]shm.Visit, s.Visits), Covered: make([]byte, min(max(r.Blocks, 0), shm.MaxBlocks)),
 	}
 	notes, delays, events := make([]byte, s.Noted), make([]shm.Point, s.Taken), make([]shm.Point, s.Events)
 	err := errors.Join(
 		readAt(memory, unsafe.Offsetof(run.Notes), notes),
 		readAt(memory, unsafe.Offsetof(run.TakenDelays), delays),
 		readAt(memory, unsafe.Offsetof(run.FirstEvents), events),
+		readAt(memory, unsafe.Offsetof(run.FirstVisits), result.Visits),
+		readAt(memory, unsafe.Offsetof(run.Covered), result.Covered),
 	)
 	if err != nil {
 		return Result{}, err
 	}
 	if noted := strings.TrimSuffix(string(notes), "\n"); noted != "" {
-		r.Notes = strings.Split(noted, "\n")
+		result.Notes = strings.Split(noted, "\n")
 	}
-	r.Delays, r.Events = decodePoints(delays), decodePoints(events)
-	return r, nil
+	result.Delays, result.Events = decodePoints(delays), decodePoints(events)
+	return result, nil
 }
 
 func decodePoints(points []shm.Point) []Taken {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/sim"
@@ -21,6 +22,7 @@ const PowerCut = "power cut"
 // has a stream of choices for each question, in which the number of a choice is that of the slot.
 type disturbance struct {
 	*cluster
+	kinds []string // of faults that the test has asked for
 	ended bool
 	undo  map[*overlay.Fault]func() // of episodes that last
 	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
@@ -98,7 +100,7 @@ func (c *cluster) disturb(names []string) error {
 		return errors.New("the cluster is disturbed already: use Calm first")
 	}
 	d := &disturbance{cluster: c, undo: map[*overlay.Fault]func(){}, count: map[*overlay.Fault]func(){}}
-	c.disturbed = d
+	c.disturbed, d.kinds = d, names
 	for _, name := range names {
 		if len(names) == 1 || c.choose(choice.Config, "disturb/"+name+"/on", 2) == 1 {
 			d.on = append(d.on, name)
@@ -158,7 +160,7 @@ func (d *disturbance) slot(kind string, length time.Duration) {
 		return
 	}
 	if e := d.drawEpisode(kind, length); e != nil {
-		d.record.drawn(e)
+		d.record.drawn(e, "disturb/"+kind+"/")
 		d.after(e.when, func() { d.begin(e) })
 	}
 	d.after(length, func() { d.slot(kind, min(2*length, maxSlot)) })
@@ -167,7 +169,7 @@ func (d *disturbance) slot(kind string, length time.Duration) {
 // drawEpisode returns nil if the slot has no fault, which is the default.
 func (d *disturbance) drawEpisode(kind string, slot time.Duration) *episode {
 	label := "disturb/" + kind + "/"
-	hits := d.choose(choice.Fault, label+"episode", 2) == 1
+	hits := d.choose(choice.Fault, label+episodeQuestion, 2) == 1
 	draw := func(what string, alternatives int) int {
 		if !hits {
 			d.stream(choice.Fault, label+what).Skip()
@@ -190,6 +192,15 @@ func (d *disturbance) drawEpisode(kind string, slot time.Duration) *episode {
 		return nil
 	}
 	return e
+}
+
+// episodeQuestion ends the label of the choice whether a slot has a fault.
+const episodeQuestion = "episode"
+
+// DrawsFault reports whether a choice decides that a fault begins at a random moment. Those that are aimed have others.
+func DrawsFault(c choice.Choice) bool {
+	label, drawn := strings.CutPrefix(c.Stream.Label(), "disturb/")
+	return drawn && strings.Contains(label, "/"+episodeQuestion)
 }
 
 func (d *disturbance) begin(e *episode) {

@@ -56,6 +56,7 @@ func (c *cluster) route(n *node) {
 			c.arrive(n, frame{kind: frameRefused, at: f.at + 2*int64(c.minimum), conn: f.conn, peer: to})
 		}
 	}
+	c.noteWrites(n)
 	if n.result != nil {
 		c.gone(n)
 	}
@@ -74,6 +75,7 @@ func (c *cluster) send(from, to *node, f frame) {
 		w.extra = (c.maximum - c.minimum) * time.Duration(level) / (latencyLevels - 1)
 	}
 	f.event = c.record.sent(from, to, f)
+	sent := f.at
 	f.at += int64(c.minimum + w.extra + from.slow + to.slow)
 	from.frames++
 	to.frames++
@@ -98,6 +100,9 @@ func (c *cluster) send(from, to *node, f frame) {
 			c.delivered(to, f)
 		}
 		c.countTraffic(from, to)
+		if c.disturbed != nil && (f.kind == frameData || f.kind == frameDatagram) {
+			c.noteMessage(message{from: from, to: to, kind: c.kindOf(from, to, f), sent: sent, arrives: f.at})
+		}
 		c.arrive(to, f)
 	}
 }

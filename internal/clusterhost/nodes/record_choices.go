@@ -70,14 +70,14 @@ type drawnEpisode struct {
 	calm    int64 // when the test ended all faults; 0: it did not
 }
 
-// drawn records that the latest choices have made an episode.
-func (r *record) drawn(e *episode) {
+// drawn records that the latest choices whose labels begin alike have made an episode.
+func (r *record) drawn(e *episode, label string) {
 	if r == nil {
 		return
 	}
 	d := drawnEpisode{episode: e}
 	for i := len(r.choices) - 1; i >= 0 && r.choices[i].Step == r.c.step; i-- {
-		if strings.HasPrefix(r.choices[i].Key, "fault disturb/"+e.kind+"/") {
+		if strings.HasPrefix(r.choices[i].Key, "fault "+label) {
 			d.choices = append(d.choices, i)
 		}
 	}

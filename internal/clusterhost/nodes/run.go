@@ -28,6 +28,8 @@ type Run struct {
 	Assertions *assertions.Binaries
 	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
 	Strategy func(seed uint64) overlay.Strategy
+	// Saw is called at the end with the events at which a fault could have been aimed. It may be nil.
+	Saw func([]Trigger)
 }
 
 const (
@@ -74,6 +76,9 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	if ctx.Err() != nil {
 		return overlay.Result{}, ctx.Err()
 	}
+	if r.Saw != nil {
+		r.Saw(c.triggers.all())
+	}
 	return c.result()
 }
 
@@ -108,6 +113,7 @@ type cluster struct {
 	streams   map[string]*choice.Stream // of the choices about faults
 	faults    []*overlay.Fault
 	guests    guests
+	triggers  triggers
 }
 
 // passed returns the virtual time since the run began.
@@ -245,6 +251,7 @@ func (c *cluster) result() (overlay.Result, error) {
 		all.Blocked += r.Blocked
 		all.Delays = append(all.Delays, r.Delays...)
 		all.Events = append(all.Events, r.Events...)
+		addLearned(&all, r)
 		for _, note := range r.Notes {
 			if !slices.Contains(all.Notes, note) {
 				all.Notes = append(all.Notes, note)
@@ -256,6 +263,23 @@ func (c *cluster) result() (overlay.Result, error) {
 	}
 	c.record.complete(&all)
 	return all, nil
+}
+
+// addLearned adds the visits and the coverage of a process to those of the others. Their addresses are kept apart.
+func addLearned(all *overlay.Result, r overlay.Result) {
+	process := uint64(len(all.Visits)+1) << 40
+	for _, v := range r.Visits[:min(len(r.Visits), 2*shm.MaxVisits-len(all.Visits))] {
+		if v.Access != shm.Wakes && v.Object != 0 {
+			v.Object += process
+		}
+		all.Visits = append(all.Visits, v)
+	}
+	if len(all.Covered) < len(r.Covered) {
+		all.Covered = make([]byte, len(r.Covered))
+	}
+	for block, ran := range r.Covered {
+		all.Covered[block] |= ran
+	}
 }
 
 // fail ends the run: it is the fault of this machine, or of how the command was called.

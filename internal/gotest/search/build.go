@@ -58,6 +58,9 @@ func (s *Engine) build(patterns []string) error {
 	if err := s.prepare(patterns); err != nil || len(s.packages) == 0 {
 		return err
 	}
+	if err := s.instrument(); err != nil {
+		return err
+	}
 	s.programs = &nodes.Programs{Overlay: s.overlay, Folder: s.folder, Flags: s.flags(), Building: s.sayProgram}
 	started := time.Now()
 	stop := s.sayBuilding()
@@ -129,6 +132,7 @@ func (t Config) flags() []string {
 // test returns a test with the flags of this search, whose nodes run its programs.
 func (s *Engine) test(p gotest.Package, name string) gotest.Test {
 	test := gotest.Test{Package: p, Name: name, Outside: s.Outside, Servers: s.programs, Assertions: &s.binaries}
+	test.Plans, test.Cover = &gotest.Plans{}, s.counters
 	if s.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+s.Without)
 	}

@@ -35,6 +35,7 @@ type Config struct {
 	Seeds    int           // maximum number of runs of each test
 	Parallel int           // 0: one run per core
 	Shrink   time.Duration // for each failure; 0: it stays as found
+	Guidance
 
 	Shard    shards.Shard     // decides which of the tests are searched; Base is that of the shard
 	Folder   string           // for new failure files, absolute; empty: testdata/failures of each package
@@ -65,6 +66,7 @@ type Engine struct {
 	spent    time.Duration    // of For, to examine the tests
 	early    []string         // failure files that were written before they were shrunk
 	result   gotest.Result
+	learning
 }
 
 // New returns an engine that stops early when ctx ends. Close it after use.
@@ -97,6 +99,9 @@ func (s *Engine) searchAll(packages []string) error {
 	}
 	all, err := s.listTests()
 	if err != nil {
+		return err
+	}
+	if err := s.useFolder(all); err != nil {
 		return err
 	}
 	if s.Shard.Count() > 1 {

@@ -81,7 +81,7 @@ func (s *Engine) recordEarly(scenario string, found explore.Found) {
 	}
 	test := s.tests[scenario]
 	f := s.finding(test, cause, nil)
-	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", s.seedCommand(test, found.Seed)
+	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", s.repeatCommand(test, found)
 	if !cause.Blocked {
 		path, err := found.File.Write(s.Folder)
 		if err != nil {

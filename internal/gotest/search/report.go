@@ -149,7 +149,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 	f := s.finding(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
 	if cause.Blocked { // its run was ended from outside: there is no file to replay
-		f.Replay = s.seedCommand(test, found.Seed)
+		f.Replay = s.repeatCommand(test, found.Found)
 		return f
 	}
 	e := gotest.Explanation{Test: test, Cause: cause, File: found.File}
@@ -160,7 +160,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		explainer := gotest.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
 		e, err = explainer.Explain(s.ctx, test, found.Found, s.failing.others(found.scenario, found.Found), limit)
 		if err != nil && s.ctx.Err() == nil {
-			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), s.seedCommand(test, found.Seed)
+			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), s.repeatCommand(test, found.Found)
 			return f
 		}
 		reduced = err == nil
@@ -170,6 +170,9 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		f.Remark = "not shrunk to the delays that matter: " + s.whyNotReduced()
 	} else { // only a reduced failure shows that it depends on timing
 		f.Kind = gotest.KindOf(e.Cause, e.File.Choices)
+	}
+	if gotest.NeedsLongDelay(e.File.Choices) {
+		f.Kind = gotest.Timing
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native

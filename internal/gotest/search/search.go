@@ -46,6 +46,7 @@ func (s *Engine) search(tests []gotest.Searched) error {
 	reports, err := gotest.Search{
 		Base: s.Base, Seeds: s.Seeds, For: max(s.For-s.spent, s.For/4), Parallel: s.Parallel,
 		Each: watch.saw, NewFailure: watch.newFailure, Tally: &s.tally,
+		LongDelays: s.LongDelays, UntilQuiet: s.UntilQuiet, Knowledge: &s.knowledge,
 	}.Explore(s.ctx, tests)
 	if err != nil {
 		return err
@@ -61,6 +62,7 @@ func (s *Engine) search(tests []gotest.Searched) error {
 		s.problem(err)
 	}
 	s.printf("%s%s", faultsOf(all), assertions.Describe(s.result.Assertions, s.tally.Runs))
+	s.reportLearned()
 	s.printf("%s\n%s of %s in %v from base seed %d\n", s.result.Coverage(),
 		campaign.Plural(watch.runs, "run"), campaign.Plural(s.result.Searched(), "test"),
 		s.result.Took.Round(time.Second), s.Base)
@@ -173,7 +175,7 @@ func (s *Engine) notice(scenario string, found explore.Found, after time.Duratio
 	test, cause := s.tests[scenario], found.Outcome.Failure
 	message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 	fmt.Fprintf(s.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", after.Round(time.Second), scenario,
-		cause.Key, message, s.seedCommand(test, found.Seed))
+		cause.Key, message, s.repeatCommand(test, found))
 }
 
 // seedCommand returns the command that repeats the run of a seed.
@@ -209,7 +211,7 @@ func (t Config) withFlags(command string) string {
 	for _, flag := range []struct {
 		name string
 		set  bool
-	}{{"race", t.Race}, {"short", t.Short}, {"outside", t.Outside}} {
+	}{{"race", t.Race}, {"short", t.Short}, {"outside", t.Outside}, {"long-delays", t.LongDelays}} {
 		if flag.set {
 			command += " --" + flag.name
 		}

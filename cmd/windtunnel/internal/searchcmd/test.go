@@ -42,16 +42,17 @@ type TestCommand struct {
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
+	testGuidance
 	simReports
 }
 
 // Help returns what --help prints besides the flags.
 func (*TestCommand) Help() string {
 	return "The tests need no changes. Each runs in a process of its own, with virtual time and with loopback " +
-		"connections in memory. The seed of a run decides which goroutines are delayed, and where. A failure is " +
+		"connections in memory. Goroutines are delayed at random, and where earlier runs had races. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
-		"Tests need Linux, and no -cover, -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
+		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run, 4 fewer tests were searched than " +
@@ -115,7 +116,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
-		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink,
+		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
@@ -170,6 +171,9 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.Usage, fmt.Errorf("%s: %w", pattern.flag, err))
 		}
 	}
+	if err := t.validateGuidance(t.Replay != ""); err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
 	if t.Debug && t.Replay == "" {
 		return exitcode.With(exitcode.Usage, errors.New("--debug and --debug-node need --replay FILE"))
 	}
@@ -190,9 +194,10 @@ func GoTestFlags(args []string) []string {
 		return args
 	}
 	spelled := slices.Clone(args)
+	known := []string{"run", "skip", "race", "tags", "short", "cover", "coverprofile"}
 	for i, arg := range spelled {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "-"), "=")
-		if strings.HasPrefix(arg, "-") && slices.Contains([]string{"run", "skip", "race", "tags", "short"}, name) {
+		if strings.HasPrefix(arg, "-") && slices.Contains(known, name) {
 			spelled[i] = "-" + arg
 		}
 	}

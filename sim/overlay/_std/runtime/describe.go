@@ -38,7 +38,7 @@ func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, 
 func (t *seededTaken) describe(gp *g, point uint32, pc, sp uintptr) {
 	t.write(funcname(findfunc(gp.startpc)))
 	var stack unwinder
-	var pcs [20]uintptr
+	var pcs [21]uintptr
 	n := 0
 	if point != 0 {
 		stack.initAt(pc, sp, 0, gp, unwindSilentErrors)

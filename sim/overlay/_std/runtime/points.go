@@ -6,7 +6,7 @@ import (
 	shm "internal/goos"
 	"internal/runtime/sys"
 	"internal/stringslite"
-	_ "unsafe"
+	"unsafe"
 )
 
 const seededMaxPoints = 1000 // after so many, another goroutine may run
@@ -43,7 +43,7 @@ func seededKind(gp *g, point uint32) uint64 {
 	if run.DelaySeed == 0 || run.Taken == shm.MaxDelays || run.Started == 0 {
 		return 0
 	}
-	if run.MaxSteps != 0 && run.Steps > run.MaxSteps/2 { // a test that does not end now does not end by itself
+	if run.MaxSteps != 0 && seededUsed() > run.MaxSteps/2 { // a test that does not end now does not end by itself
 		return 0
 	}
 	drawn := seededHash(run.DelaySeed, id, uint64(point))
@@ -60,10 +60,31 @@ func seededKind(gp *g, point uint32) uint64 {
 	return shm.Yield
 }
 
-// seededPoint is called at each operation by which goroutines synchronise.
+// seededPoint is the point of an operation whose object is not known, such as one on a file.
 //
 //go:linkname seededPoint
-func seededPoint() {
+func seededPoint() { seededPointAt(0, shm.Writes, nil) }
+
+//go:linkname seededWrites
+func seededWrites(object uintptr) { seededPointAt(object, shm.Writes, nil) }
+
+//go:linkname seededReads
+func seededReads(object uintptr) { seededPointAt(object, shm.Reads, nil) }
+
+//go:linkname seededReleases
+func seededReleases(object uintptr) { seededPointAt(object, shm.Releases, nil) }
+
+//go:linkname seededSignals
+func seededSignals(object uintptr) { seededPointAt(object, shm.Signals, nil) }
+
+//go:linkname seededAwaits
+func seededAwaits(object uintptr) { seededPointAt(object, shm.Awaits, nil) }
+
+func seededSelects(first *scase, n int) { seededPointAt(0, shm.Writes, unsafe.Slice(first, n)) }
+
+// seededPointAt is called at each operation by which goroutines synchronise. A select statement has cases in place of
+// an object.
+func seededPointAt(object uintptr, access shm.Access, cases []scase) {
 	gp := getg()
 	b := gp.bubble
 	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
@@ -95,12 +116,28 @@ func seededPoint() {
 			}
 		})
 	}
+	if kind != 0 {
+		seededTake(gp, b, gp.seeded.points, kind)
+	}
+	if seededGivesWay(gp, b, kind) {
+		seeded.preempted = gp.seeded.id
+		mcall(gosched_m)
+	}
+	if run.ModuleLen != 0 && !gp.seeded.exempt {
+		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
+		frame := getfp()
+		systemstack(func() { seededVisit(gp, frame, object, access, cases) })
+	}
+}
+
+// seededGivesWay delays a goroutine by a kind, if that is not 0. It reports whether others may run before it continues.
+func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 	switch {
 	case kind == shm.Yield:
 		gp.seeded.delay(seededYielded)
 	case kind != 0:
 		gp.seeded.delay(b.now + shm.MinStallTime<<(kind-shm.MinStall))
-	case run.Points%seededMaxPoints == 0:
+	case seeded.run.Points%seededMaxPoints == 0:
 		// A goroutine that never waits must not keep the others, or time, from moving.
 		if gp.seeded.rank != 0 {
 			gp.seeded.delay(seededYielded)
@@ -110,22 +147,16 @@ func seededPoint() {
 			b.now += seededMaxPoints * seededPointTime
 			unlock(&b.mu)
 		}
-		mcall(gosched_m)
-		return
-	case gp.seeded.rank != 0 && seededOutranked(gp, b):
-		mcall(gosched_m)
-		return
 	default:
-		return
+		return gp.seeded.rank != 0 && seededOutranked(gp, b)
 	}
-	seededTake(gp, b, gp.seeded.points, kind)
-	mcall(gosched_m)
+	return true
 }
 
 // seededOutranked reports whether a goroutine that can run goes before one with a rank.
 func seededOutranked(gp *g, b *synctestBubble) bool {
 	for other := b.seeded.runnable.head.ptr(); other != nil; other = other.schedlink.ptr() {
-		if other.seeded.delayed <= seeded.run.Steps || other.seeded.place < int64(gp.seeded.rank) {
+		if other.seeded.delayed <= seededUsed() || other.seeded.place < int64(gp.seeded.rank) {
 			return true
 		}
 	}

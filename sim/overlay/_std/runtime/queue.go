@@ -22,7 +22,12 @@ func seededEnqueue(gp *g) {
 	if gp.seeded.id == 0 {
 		seededIdentify(gp, b)
 	}
-	if gp.seeded.rank != 0 && seeded.run.Steps >= seededMaxRanked {
+	if seeded.preempted == gp.seeded.id {
+		seeded.preempted = 0
+	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 {
+		systemstack(func() { seededWake(gp) })
+	}
+	if gp.seeded.rank != 0 && seededUsed() >= seededMaxRanked {
 		gp.seeded.rank = 0
 	}
 	if gp.seeded.rank != 0 && gp.seeded.delayed == 0 {
@@ -31,13 +36,22 @@ func seededEnqueue(gp *g) {
 	b.seeded.runnable.pushBack(gp)
 }
 
+// seededUsed returns the steps by which delays are limited. Points count, too: a goroutine that polls without waiting
+// has a thousand in a step, and a delay beside it must not use up all that the test may have.
+func seededUsed() uint64 {
+	if seededFirstModel() {
+		return seeded.run.Steps
+	}
+	return seeded.run.Steps + seeded.run.Points/seededStepPoints
+}
+
 // delay lets others run before the goroutine.
 func (s *seededG) delay(place int64) {
 	limit := uint64(seededMaxYield)
 	if seeded.expired >= seededMaxExpired {
 		limit = seededMinYield
 	}
-	s.delayed = seeded.run.Steps + limit
+	s.delayed = seededUsed() + limit
 	s.place = place
 }
 
@@ -124,7 +138,7 @@ func seededPick(b *synctestBubble) *g {
 	for {
 		var before, first, beforeFirst *g
 		for gp := queue.head.ptr(); gp != nil; before, gp = gp, gp.schedlink.ptr() {
-			if gp.seeded.delayed <= seeded.run.Steps {
+			if gp.seeded.delayed <= seededUsed() {
 				if gp.seeded.delayed != 0 {
 					seeded.expired++
 				}

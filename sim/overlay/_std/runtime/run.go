@@ -29,6 +29,7 @@ var seeded struct {
 	watchedCPU int64           // the processor time that the process had used a second later, in ns
 	watchdogOn bool
 	expired    uint64 // delays that others, which can always run, have kept from ending earlier
+	preempted  uint32 // the goroutine that is about to give way at a point; 0: none
 }
 
 const (

@@ -2,12 +2,24 @@
 
 package sync
 
-import (
-	_ "unsafe"
-)
+import "unsafe"
 
-//go:linkname seededPoint runtime.seededPoint
-func seededPoint()
+//go:linkname seededWrites runtime.seededWrites
+func seededWrites(object uintptr)
+
+//go:linkname seededReads runtime.seededReads
+func seededReads(object uintptr)
+
+//go:linkname seededReleases runtime.seededReleases
+func seededReleases(object uintptr)
+
+//go:linkname seededSignals runtime.seededSignals
+func seededSignals(object uintptr)
+
+//go:linkname seededAwaits runtime.seededAwaits
+func seededAwaits(object uintptr)
 
 //go:linkname seededOn runtime.seededOn
 func seededOn() bool
+
+func (m *Mutex) seededAddress() uintptr { return uintptr(unsafe.Pointer(m)) }

@@ -6,5 +6,8 @@ import (
 	_ "unsafe"
 )
 
-//go:linkname seededPoint runtime.seededPoint
-func seededPoint()
+//go:linkname seededWrites runtime.seededWrites
+func seededWrites(object uintptr)
+
+//go:linkname seededReads runtime.seededReads
+func seededReads(object uintptr)

@@ -1,0 +1,45 @@
+package nodes
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// Failure files have these kinds in the keys of their choices.
+func TestKindsOfMessagesLeaveOutIdsAndValues(t *testing.T) {
+	for data, want := range map[string]messageKind{
+		"POST /v1/orders/17/pay?at=3 HTTP/1.1\r\nHost: a": "POST /v1/orders/*",
+		"GET / HTTP/1.1\r\n":                              "GET /",
+		"GET /\xff\n":                                     "GET /*",
+		"HTTP/1.1 503 Service Unavailable\r\n":            "status 503",
+		"PING\r\n":                                        "PING",
+		"set key 17\n":                                    "set",
+		"\x17\x03\x03 sealed":                             "0x17 (under 16 bytes)",
+		"\n":                                              "0x0a (under 4 bytes)",
+		"":                                                "no data",
+	} {
+		require.Equal(t, want, guessKind([]byte(data)), "%q", data)
+	}
+}
+
+func TestOnlyAnAimAsksForAFaultAtAnEvent(t *testing.T) {
+	question := func(trigger string, n uint64) choice.Choice {
+		stream := choice.NewStream(choice.Fault, aimLabel(trigger)+aimQuestion)
+		return choice.Choice{Kind: choice.Fault, Stream: stream, N: n, Alternatives: 2, Weights: neverDrawn}
+	}
+	aim := Aim{Trigger: "a after writing for GET /episode", N: 3}
+	answer, ok := aim.Answer(question(aim.Trigger, 3))
+	require.True(t, ok)
+	require.Equal(t, 1, answer)
+	require.False(t, DrawsFault(question(aim.Trigger, 3)))
+	for _, other := range []choice.Choice{question(aim.Trigger, 2), question(aim.Trigger+"/more", 3)} {
+		_, ok = aim.Answer(other)
+		require.False(t, ok, other.Key())
+	}
+	for seed := range uint64(100) {
+		require.Zero(t, choice.NewSeeded(seed).Choose(question(aim.Trigger, 3)))
+	}
+}

@@ -1,0 +1,104 @@
+package nodes
+
+import (
+	"bytes"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+)
+
+// A messageKind is what similar messages have in common, without their ids and values: "GET /orders/*". It is part of
+// the keys of choices, so a change makes failure files lose their aimed faults.
+type messageKind string
+
+const (
+	maxKindsOfLink = 32  // further kinds from one node to another are "other data": they may be random
+	maxKindBytes   = 256 // of a message that are looked at
+	maxKindWord    = 24  // bytes
+	maxKindPath    = 3   // elements
+)
+
+// messageKinds is what is known of the messages of a run.
+type messageKinds struct {
+	ofLink   map[[2]*node][]messageKind
+	requests map[uint64]messageKind // what the client of each connection has sent last
+	latest   map[uint64][]byte      // the beginning of that, if it was for an installed server
+}
+
+// kindOf returns the kind of a frame with data. That of a reply names the request.
+func (c *cluster) kindOf(from, to *node, f frame) messageKind {
+	known := &c.triggers.kinds
+	if known.ofLink == nil {
+		known.ofLink, known.requests = map[[2]*node][]messageKind{}, map[uint64]messageKind{}
+		known.latest = map[uint64][]byte{}
+	}
+	kind, link := guessKind(f.data), [2]*node{from, to}
+	conn := c.conns[f.conn]
+	onConnection := f.kind == frameData && conn != nil
+	if request := known.requests[f.conn]; onConnection && conn.sockets[0].node != from && request != "" {
+		kind += " for " + request
+	}
+	if guest := from.program.Guest; guest != nil && onConnection {
+		if _, name := dbwire.ClassifyReply(dbwire.Protocol(guest.Kind), known.latest[f.conn], f.data); name != "" {
+			kind = messageKind("the reply to " + name)
+		}
+	}
+	if to.program.Guest != nil && onConnection {
+		known.latest[f.conn] = bytes.Clone(f.data[:min(len(f.data), maxKindBytes)])
+	}
+	if !slices.Contains(known.ofLink[link], kind) {
+		if len(known.ofLink[link]) == maxKindsOfLink {
+			kind = "other data"
+		} else {
+			known.ofLink[link] = append(known.ofLink[link], kind)
+		}
+	}
+	if onConnection && conn.sockets[0].node == from {
+		known.requests[f.conn] = kind
+	}
+	return kind
+}
+
+// guessKind returns the kind of a message whose protocol is not known: the method and path or the status of HTTP, the
+// first word of other text, or else the first byte and the magnitude of the size.
+func guessKind(data []byte) messageKind {
+	if len(data) == 0 {
+		return "no data"
+	}
+	line, _, _ := bytes.Cut(data[:min(len(data), maxKindBytes)], []byte("\n"))
+	first, rest, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
+	second, _, _ := strings.Cut(rest, " ")
+	switch {
+	case strings.HasPrefix(first, "HTTP/1.") && len(second) == 3 && strings.Trim(second, "0123456789") == "":
+		return messageKind("status " + second)
+	case isWord(first) && strings.HasPrefix(second, "/"):
+		return messageKind(first + " " + pathPattern(second))
+	case isWord(first) && len(first) > 1:
+		return messageKind(first)
+	}
+	return messageKind(fmt.Sprintf("0x%02x (under %d bytes)", data[0], 1<<((bits.Len(uint(len(data)))+1)&^1)))
+}
+
+// pathPattern returns the beginning of a path, with a * for each element that may be an id.
+func pathPattern(path string) string {
+	path, _, _ = strings.Cut(path, "?")
+	elements := strings.Split(path[1:], "/")
+	elements = elements[:min(len(elements), maxKindPath)]
+	for i, element := range elements {
+		version := len(element) == 2 && element[0] == 'v' && element[1] >= '0' && element[1] <= '9'
+		if element != "" && !version && !isWord(element) {
+			elements[i] = "*"
+		}
+	}
+	return "/" + strings.Join(elements, "/")
+}
+
+// isWord reports whether a text is short, and has only letters and what joins them.
+func isWord(text string) bool {
+	return text != "" && len(text) <= maxKindWord && !strings.ContainsFunc(text, func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && r != '-' && r != '_' && r != '.'
+	})
+}

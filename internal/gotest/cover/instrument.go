@@ -1,0 +1,231 @@
+package cover
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Tested is a package whose tests are searched.
+type Tested struct {
+	Path   string // import path
+	Module string // the folder of its module
+}
+
+// listed is a package as go list describes it.
+type listed struct {
+	ImportPath, Dir                    string
+	GoFiles, CgoFiles                  []string
+	Imports, TestImports, XTestImports []string
+}
+
+// instrumenter is the state of Instrument.
+type instrumenter struct {
+	ctx      context.Context
+	tool     string            // the cover tool
+	scratch  string            // for the changed files
+	replace  map[string]string // of the overlay
+	counters *Counters
+}
+
+// Instrument returns an overlay in which the modules of some packages have counters, except in their tests. tags are
+// build tags. The files are written to scratch, and needed as long as the overlay is.
+func Instrument(
+	ctx context.Context, o overlay.Overlay, tested []Tested, tags, scratch string,
+) (overlay.Overlay, *Counters, error) {
+	text, err := os.ReadFile(o.File)
+	if err != nil {
+		return o, nil, err
+	}
+	var list struct{ Replace map[string]string }
+	if err := errors.Join(json.Unmarshal(text, &list), os.MkdirAll(scratch, 0o700)); err != nil {
+		return o, nil, err
+	}
+	tool, err := output(o.Command(ctx, ".", "tool", "-n", "cover"))
+	if err != nil {
+		return o, nil, err
+	}
+	in := instrumenter{ctx, strings.TrimSpace(string(tool)), scratch, list.Replace, &Counters{}}
+	var modules []string
+	for _, t := range tested {
+		if t.Module == "" || strings.HasPrefix(t.Module, o.Toolchain.Modules+string(filepath.Separator)) {
+			return o, nil, fmt.Errorf("%s is in no module that can be changed: search a copy of it", t.Path)
+		}
+		modules = append(modules, t.Module)
+	}
+	slices.Sort(modules)
+	for _, module := range slices.Compact(modules) {
+		packages, err := listPackages(ctx, o, module, tags)
+		if err != nil {
+			return o, nil, err
+		}
+		for _, p := range packages {
+			searched := slices.Contains(tested, Tested{p.ImportPath, module})
+			if err := in.addPackage(p, module, searched); err != nil {
+				return o, nil, err
+			}
+		}
+	}
+	if text, err = json.Marshal(list); err != nil {
+		return o, nil, err
+	}
+	o.File = filepath.Join(scratch, "overlay.json")
+	return o, in.counters, os.WriteFile(o.File, text, 0o600)
+}
+
+// output runs a command. Its error has what the command has printed.
+func output(command *exec.Cmd) ([]byte, error) {
+	var messages bytes.Buffer
+	command.Stderr = &messages
+	out, err := command.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%v: %w\n%s", command, err, bytes.TrimSpace(messages.Bytes()))
+	}
+	return out, nil
+}
+
+func listPackages(ctx context.Context, o overlay.Overlay, module, tags string) ([]listed, error) {
+	const fields = "-json=ImportPath,Dir,GoFiles,CgoFiles,Imports,TestImports,XTestImports"
+	out, err := output(o.Command(ctx, module, "list", "-e", fields, "-tags="+tags, "./..."))
+	if err != nil {
+		return nil, err
+	}
+	var all []listed
+	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
+		var p listed
+		if err := decoder.Decode(&p); err == io.EOF {
+			return all, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("go list: %w", err)
+		}
+		all = append(all, p)
+	}
+}
+
+func (in instrumenter) addPackage(p listed, module string, searched bool) error {
+	added := pkg{path: p.ImportPath, imports: p.Imports, searched: searched}
+	if searched {
+		added.imports = slices.Concat(p.Imports, p.TestImports, p.XTestImports)
+	}
+	for _, name := range slices.Concat(p.GoFiles, p.CgoFiles) {
+		path := filepath.Join(p.Dir, name)
+		f, err := in.addFile(path)
+		if err != nil {
+			return err
+		}
+		f.name, f.shown = p.ImportPath+"/"+name, filepath.ToSlash(strings.TrimPrefix(path, module)[1:])
+		added.files = append(added.files, f)
+	}
+	in.counters.packages = append(in.counters.packages, added)
+	return nil
+}
+
+// addFile replaces a file by one with counters. One that does not parse has none: the compiler reports it.
+func (in instrumenter) addFile(path string) (file, error) {
+	f := file{first: len(in.counters.ran)}
+	positions := token.NewFileSet()
+	syntax, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		return f, nil //nolint:nilerr // see above
+	}
+	counted, err := in.runTool(path)
+	if err != nil {
+		return f, err
+	}
+	if f.blocks, err = blocksOf(counted); err != nil || len(f.blocks) == 0 {
+		return f, err
+	}
+	if f.first+len(f.blocks) > shm.MaxBlocks {
+		return f, fmt.Errorf("the modules have more than %d blocks of code", shm.MaxBlocks)
+	}
+	f.functions = functionsOf(positions, syntax, f.blocks)
+	if changed := in.replace[path]; changed != "" { // it has the same blocks, in other columns
+		if counted, err = in.runTool(changed); err != nil {
+			return f, err
+		}
+	}
+	text, err := withCalls(counted, f.first)
+	if err != nil {
+		return f, fmt.Errorf("%s: %w", path, err)
+	}
+	in.counters.ran = append(in.counters.ran, make([]bool, len(f.blocks))...)
+	in.replace[path] = filepath.Join(in.scratch, strconv.Itoa(f.first)+".go")
+	return f, os.WriteFile(in.replace[path], text, 0o600)
+}
+
+// variable is the name under which the cover tool declares the counters of a file. It then becomes that of an import.
+const variable = "windtunnel_cover_"
+
+func (in instrumenter) runTool(path string) ([]byte, error) {
+	return output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+variable, path))
+}
+
+// What the cover tool adds: a line directive, a statement in each block, and a declaration with their positions and
+// numbers of statements.
+var (
+	counter     = regexp.MustCompile(variable + `\.Count\[(\d+)\] = 1`)
+	declaration = []byte("\nvar " + variable + " = struct {")
+	rangeRow    = regexp.MustCompile(`(?m)^\t\t(\d+), (\d+), (0x[0-9a-f]+), // \[\d+\]$`)
+	countRow    = regexp.MustCompile(`(?m)^\t\t(\d+), // \d+$`)
+
+	errOtherTool = errors.New("the output of go tool cover has a form that this version of windtunnel does not know")
+)
+
+// blocksOf reads the blocks from the output of the cover tool.
+func blocksOf(counted []byte) ([]block, error) {
+	code, table, ok := bytes.Cut(counted, declaration)
+	ranges, counts := rangeRow.FindAllSubmatch(table, -1), countRow.FindAllSubmatch(table, -1)
+	if !ok || len(ranges) != len(counts) || len(ranges) != len(counter.FindAllIndex(code, -1)) {
+		return nil, errOtherTool
+	}
+	var blocks []block
+	for i, row := range ranges {
+		columns := number(row[3])
+		blocks = append(blocks, block{
+			from: position{number(row[1]), columns & 0xffff}, to: position{number(row[2]), columns >> 16},
+			statements: number(counts[i][1]),
+		})
+	}
+	return blocks, nil
+}
+
+// number converts digits that a regular expression has matched.
+func number(digits []byte) int {
+	n, _ := strconv.ParseInt(string(digits), 0, 64)
+	return int(n)
+}
+
+// withCalls returns the output of the cover tool with calls of the runtime in place of its counters, which are numbered
+// from first on. Each line has the number that it has in the original.
+func withCalls(counted []byte, first int) ([]byte, error) {
+	code, _, _ := bytes.Cut(counted, declaration)
+	directive, code, _ := bytes.Cut(code, []byte("\n"))
+	if !bytes.HasPrefix(directive, []byte("//line ")) {
+		return nil, errOtherTool
+	}
+	code = counter.ReplaceAllFunc(code, func(statement []byte) []byte {
+		return fmt.Appendf(nil, "%s.SeededCover(%d)", variable, first+number(counter.FindSubmatch(statement)[1]))
+	})
+	positions := token.NewFileSet()
+	head, err := parser.ParseFile(positions, "", code, parser.PackageClauseOnly)
+	if err != nil {
+		return nil, err
+	}
+	end := positions.Position(head.Name.End()).Offset
+	return slices.Insert(code, end, []byte("; import "+variable+` "runtime"`)...), nil
+}

@@ -1,0 +1,103 @@
+package guide
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// A Feature is the hash of something that a run has seen.
+type Feature uint32
+
+// The kinds of features.
+const (
+	siteFeature = iota
+	pairFeature
+	triggerFeature
+	assertionFeature
+	faultFeature
+)
+
+func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64(kind), hash)) }
+
+// An Observation is what a Guide needs to know of a run. The zero value is that of a run without a result.
+type Observation struct {
+	features  []Feature
+	mutations []mutation
+}
+
+// A mutation is a way to continue a run differently.
+type mutation struct {
+	feature Feature // the pair, site or trigger
+	arm     arm
+	weight  float64 // up to 1; high for what is rare
+	// follows says that it comes after the latest change of the run's plan, and depends on it.
+	follows bool
+	places  []place // for a delay: some of the points at which the run had the feature
+	seen    int     // how many there were
+	trigger nodes.Trigger
+}
+
+// A place is a point at which a goroutine can be delayed.
+type place struct {
+	goroutine, point uint32
+	least            overlay.Kind // the shortest delay by which the other goroutine overtakes it
+}
+
+// timingWeights prefer the faults that interrupt a node between two steps of its own.
+var timingWeights = [...]float64{
+	nodes.AfterSending: 1, nodes.BeforeReceiving: 0.7, nodes.AfterReceiving: 0.4, nodes.AfterWriting: 0.7,
+}
+
+// Observe finds the features of a run, and its mutations. A run that has failed has no mutations: most would only fail
+// again.
+func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
+	var o Observation
+	if r.TimedOut { // how far it came depends on the machine
+		return o
+	}
+	o.mutations = findRaces(p, r)
+	for _, t := range triggers {
+		m := mutation{
+			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
+			weight: timingWeights[t.Timing] * rarity(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,
+		}
+		o.mutations = append(o.mutations, m)
+	}
+	for _, m := range o.mutations {
+		o.features = append(o.features, m.feature)
+	}
+	for _, a := range r.Assertions {
+		held := uint64(0)
+		if a.Held {
+			held = 1
+		}
+		o.features = append(o.features, featureOf(assertionFeature, choice.HashString(held, a.Name)))
+	}
+	for _, f := range r.Faults {
+		if f.Effects > 0 {
+			o.features = append(o.features, featureOf(faultFeature, choice.HashString(0, f.Kind+" "+f.Node)))
+		}
+	}
+	slices.Sort(o.features)
+	o.features = slices.Compact(o.features)
+	if !r.Passed || p.depth() >= maxDepth {
+		o.mutations = nil
+	}
+	return o
+}
+
+// rarity is the weight of something that a run has had several times.
+func rarity(times int) float64 { return 1 / float64(min(times, 32)) }
+
+// stallFor returns the shortest stall that outlasts a time, or a kind above MaxLongStall if none does.
+func stallFor(gap time.Duration) overlay.Kind {
+	kind := overlay.MinStall
+	for kind <= overlay.MaxLongStall && kind.Stall() <= gap {
+		kind++
+	}
+	return kind
+}

@@ -1,0 +1,88 @@
+package guide
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// A Plan decides a run.
+type Plan struct {
+	// Seed draws the random numbers of the program, the latencies of a cluster, and what its disks lose.
+	Seed uint64 `json:"seed"`
+	// Quiet says that the seed draws no delays, and no faults at random moments.
+	Quiet  bool        `json:"quiet,omitempty"`
+	Delays []Delay     `json:"delays,omitempty"` // in the order in which they were added
+	Aims   []nodes.Aim `json:"aims,omitempty"`   // the same
+}
+
+// Delay is an overlay.Delay, as a corpus stores it.
+type Delay struct {
+	Goroutine uint32       `json:"goroutine"`
+	Point     uint32       `json:"point"`
+	Kind      overlay.Kind `json:"kind"`
+}
+
+// maxDepth is the number of delays and aims up to which a plan grows.
+const maxDepth = 6
+
+func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
+
+// Blind reports whether the plan is the ordinary run of its seed.
+func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 }
+
+// cost orders plans: a failure of one with a lower cost is easier to shrink, and its mutations are more exact.
+func (p Plan) cost() int {
+	if p.Quiet {
+		return p.depth()
+	}
+	return maxDepth + 1 + p.depth()
+}
+
+// id is the same for equal plans.
+func (p Plan) id() string {
+	text, _ := json.Marshal(p) // it has only numbers and strings
+	return string(text)
+}
+
+func (p Plan) hasLongDelay() bool {
+	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind > overlay.MaxStall })
+}
+
+// withDelay returns the plan with one more delay, or with another kind for one that it has.
+func (p Plan) withDelay(d Delay) Plan {
+	p.Delays = append(slices.DeleteFunc(slices.Clone(p.Delays), func(other Delay) bool {
+		return other.Goroutine == d.Goroutine && other.Point == d.Point
+	}), d)
+	return p
+}
+
+func (p Plan) withAim(a nodes.Aim) Plan {
+	p.Aims = append(slices.Clone(p.Aims), a)
+	return p
+}
+
+// DelaySeed returns the seed of the delays that the plan does not list; 0: there are none.
+func (p Plan) DelaySeed() uint64 {
+	if p.Quiet {
+		return 0
+	}
+	schedule, _ := choice.NewSeeded(p.Seed).Schedule()
+	return schedule.Seed
+}
+
+// Choose answers the questions of the run, except those about delays.
+func (p Plan) Choose(c choice.Choice) int {
+	for _, aim := range p.Aims {
+		if answer, ok := aim.Answer(c); ok {
+			return answer
+		}
+	}
+	if p.Quiet && nodes.DrawsFault(c) {
+		return 0
+	}
+	return choice.NewSeeded(p.Seed).Choose(c)
+}

@@ -1,0 +1,246 @@
+package guide
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Two visits of one object race unless the first has caused the second: by a chain of goroutines that started or woke
+// each other, closed a channel or counted a WaitGroup down. Taking a free lock is no cause, because the other order was
+// possible, too. Vector clocks follow the causes.
+
+const (
+	clockSlots = 64 // goroutines beyond these share a slot, which hides some races
+	timerSlot  = 0  // the latest timer among the causes
+
+	maxRecent       = 24 // accesses of an object that are compared with the next one
+	maxRecentOfSite = 3
+	maxPlaces       = 4
+	hotVisits       = 32 // after so many visits of both sites, only some of their races are looked at
+)
+
+// A clock has, for each goroutine, the position of its latest visit among the causes of something.
+type clock [clockSlots]int32
+
+func (c *clock) join(other *clock) {
+	for i := range c {
+		c[i] = max(c[i], other[i])
+	}
+}
+
+// goroutine is what is known of one, up to a visit.
+type goroutine struct {
+	clock   clock
+	slot    int          // 0: it has visited no site yet
+	awaited uint64       // the object for which it has waited last
+	stall   overlay.Kind // the longest of its delays in this run
+	call    access       // the first point of its latest call of a library
+}
+
+// access is a visit of an object.
+type access struct {
+	shm.Visit       // Point is where the goroutine is delayed: for a library, at the beginning of the call
+	position  int32 // among the visits, from 1
+	slot      int
+}
+
+// races is the state of findRaces.
+type races struct {
+	goroutines map[uint32]*goroutine
+	slots      int
+	signals    map[uint64]*clock   // by object
+	recent     map[uint64][]access // by object
+	visits     map[uint32]int      // by site
+
+	latest  Delay // of the plan
+	delayed bool  // that one has taken place
+
+	found     []mutation
+	sites     [][2]uint32 // of each of found
+	byFeature map[Feature]int
+}
+
+// findRaces returns a mutation for each pair of sites that race in a run, and for each site.
+func findRaces(p Plan, r overlay.Result) []mutation {
+	s := races{
+		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
+		visits: map[uint32]int{}, byFeature: map[Feature]int{},
+	}
+	if len(p.Delays) > 0 {
+		s.latest = p.Delays[len(p.Delays)-1]
+	}
+	for _, d := range r.Delays {
+		if g := s.goroutine(d.Goroutine); d.Point != 0 {
+			g.stall = max(g.stall, d.Kind)
+		}
+	}
+	for i, v := range r.Visits {
+		s.visit(v, int32(i+1))
+	}
+	for i, sites := range s.sites {
+		s.found[i].weight *= rarity(min(s.visits[sites[0]], s.visits[sites[1]]))
+	}
+	return s.found
+}
+
+// goroutine returns the goroutine with a number.
+func (s *races) goroutine(id uint32) *goroutine {
+	g := s.goroutines[id]
+	if g == nil {
+		g = &goroutine{}
+		s.goroutines[id] = g
+	}
+	return g
+}
+
+// resume returns a goroutine that runs. What it has waited for is among its causes from now on.
+func (s *races) resume(id uint32) *goroutine {
+	g := s.goroutine(id)
+	if g.awaited != 0 && s.signals[g.awaited] != nil {
+		g.clock.join(s.signals[g.awaited])
+	}
+	g.awaited = 0
+	return g
+}
+
+func (s *races) visit(v shm.Visit, position int32) {
+	if v.Access == shm.Wakes {
+		if woken := s.goroutine(v.Goroutine); v.Object == 0 {
+			woken.clock[timerSlot] = position
+		} else {
+			woken.clock.join(&s.resume(uint32(v.Object)).clock)
+		}
+		return
+	}
+	g := s.resume(v.Goroutine)
+	if v.Site != 0 {
+		s.visitSite(g, v, position)
+	}
+	switch v.Access {
+	case shm.Awaits:
+		g.awaited = v.Object
+	case shm.Signals:
+		if s.signals[v.Object] == nil {
+			s.signals[v.Object] = &clock{}
+		}
+		s.signals[v.Object].join(&g.clock)
+	default:
+	}
+}
+
+// visitSite compares a visit in the module's code with the earlier ones of its object.
+func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
+	if g.slot == 0 {
+		g.slot = 1 + s.slots%(clockSlots-1)
+		s.slots++
+	}
+	s.delayed = s.delayed || v.Goroutine == s.latest.Goroutine && v.Point == s.latest.Point
+	a := access{v, position, g.slot}
+	if v.Site == g.call.Site && (v.Point == g.call.Point || v.Inner != g.call.Inner) {
+		a.Point, a.position = g.call.Point, g.call.position // a select statement, or a library, has more objects
+	} else {
+		g.call, g.clock[g.slot] = a, position
+		s.visits[v.Site]++
+		s.note(featureOf(siteFeature, uint64(v.Site)), a, a, overlay.Yield, siteArm)
+	}
+	if v.Object == 0 {
+		return
+	}
+	recent := s.recent[v.Object]
+	hot := s.visits[v.Site] > hotVisits && position%16 != 0
+	ofSite, oldest := 0, 0
+	for i, earlier := range slices.Backward(recent) {
+		if earlier.Site == v.Site {
+			if earlier.position == a.position && earlier.Access == a.Access {
+				return // this call has had the object already
+			}
+			ofSite, oldest = ofSite+1, i
+		}
+		racing := earlier.Goroutine != v.Goroutine && g.clock[earlier.slot] < earlier.position
+		if racing && conflict(earlier.Access, v.Access) && (!hot || s.visits[earlier.Site] <= hotVisits) {
+			s.race(earlier, a, g)
+		}
+	}
+	if ofSite < maxRecentOfSite {
+		oldest = 0
+	}
+	if ofSite >= maxRecentOfSite || len(recent) == maxRecent {
+		recent = slices.Delete(recent, oldest, oldest+1)
+	}
+	s.recent[v.Object] = append(recent, a)
+}
+
+// conflict reports whether the order of two accesses of an object matters. To unlock later than another goroutine says
+// nothing that the order of their locks does not.
+func conflict(first, second shm.Access) bool {
+	commute := first == second && (first == shm.Reads || first == shm.Signals)
+	return !commute && second != shm.Releases
+}
+
+// race notes two accesses that could have had the other order. g is the goroutine of the second.
+func (s *races) race(first, second access, g *goroutine) {
+	least := max(overlay.Yield, g.stall) // of two delayed goroutines, the one with the shorter delay continues first
+	if g.clock[timerSlot] > first.position && second.At > first.At {
+		least = max(least, stallFor(time.Duration(second.At-first.At)))
+	}
+	pair, a := uint64(first.Site)<<32|uint64(second.Site), pairArm
+	switch {
+	case least > overlay.MaxLongStall:
+		return
+	case least > overlay.MaxStall:
+		pair, a = ^pair, longArm
+	case least > nearStall && least > g.stall:
+		pair = choice.Mix(pair, 0) // those that are far apart must not hide a close one
+	}
+	s.note(featureOf(pairFeature, pair), first, second, least, a)
+}
+
+// nearStall is the longest delay for which two visits count as close: 0.6 ms.
+const nearStall = overlay.MinStall + 3
+
+// note adds a place to the mutation of a feature.
+func (s *races) note(f Feature, first, second access, least overlay.Kind, a arm) {
+	at, known := s.byFeature[f]
+	if !known {
+		at, s.byFeature[f] = len(s.found), len(s.found)
+		s.found = append(s.found, mutation{feature: f, arm: a, weight: weightOf(first, least, a)})
+		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
+	}
+	m, p := &s.found[at], place{first.Goroutine, first.Point, least}
+	involved := first.Goroutine == s.latest.Goroutine || second.Goroutine == s.latest.Goroutine
+	follows := s.delayed && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
+	if follows && !m.follows { // these places are better than any before the delay
+		m.follows, m.places, m.seen = true, nil, 0
+	}
+	if follows != m.follows || slices.Contains(m.places, p) {
+		return
+	}
+	m.seen++
+	if len(m.places) < maxPlaces {
+		m.places = append(m.places, p)
+	} else if replaced := choice.Mix(uint64(f), uint64(m.seen)) % uint64(m.seen); replaced < maxPlaces {
+		m.places[replaced] = p // each place is kept with the same probability
+	}
+}
+
+// weightOf says how promising a delay before an access is, apart from how rare it is.
+func weightOf(first access, least overlay.Kind, a arm) float64 {
+	weight := 1.0
+	if first.Access == shm.Releases {
+		weight /= 2
+	}
+	if first.Inner != 0 {
+		weight *= 0.7
+	}
+	if least > nearStall && a != longArm {
+		weight /= 2
+	}
+	if a == siteArm {
+		weight *= siteWeight
+	}
+	return weight
+}

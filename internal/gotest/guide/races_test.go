@@ -1,0 +1,60 @@
+package guide
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// touch is a point of a goroutine at a site of its own.
+func touch(goroutine, point uint32, access shm.Access, object uint64) shm.Visit {
+	return shm.Visit{Goroutine: goroutine, Point: point, Site: 100*goroutine + point, Access: access, Object: object}
+}
+
+func wake(goroutine uint32, by uint64) shm.Visit {
+	return shm.Visit{Goroutine: goroutine, Access: shm.Wakes, Object: by}
+}
+
+func TestRacesAreConflictsWithoutACause(t *testing.T) {
+	write := func(goroutine uint32) shm.Visit { return touch(goroutine, 1, shm.Writes, 7) }
+	late := func(v shm.Visit, by time.Duration) shm.Visit { v.At = uint64(by); return v }
+	inLibrary := func(point uint32, object uint64) shm.Visit {
+		return shm.Visit{Goroutine: 1, Point: point, Site: 5, Inner: uint16(point), Object: object}
+	}
+	for name, c := range map[string]struct {
+		visits []shm.Visit
+		want   []place
+	}{
+		"two writes":       {[]shm.Visit{write(1), write(2)}, []place{{1, 1, overlay.Yield}}},
+		"one goroutine":    {[]shm.Visit{write(1), touch(1, 2, shm.Writes, 7)}, nil},
+		"two objects":      {[]shm.Visit{write(1), touch(2, 1, shm.Writes, 8)}, nil},
+		"two reads":        {[]shm.Visit{touch(1, 1, shm.Reads, 7), touch(2, 1, shm.Reads, 7)}, nil},
+		"woken by a chain": {[]shm.Visit{write(1), wake(3, 1), wake(2, 3), write(2)}, nil},
+		"woken before":     {[]shm.Visit{wake(2, 1), write(1), write(2)}, []place{{1, 1, overlay.Yield}}},
+		"waited for": {
+			[]shm.Visit{
+				write(1), {Goroutine: 1, Access: shm.Signals, Object: 9}, touch(2, 1, shm.Awaits, 9),
+				touch(2, 2, shm.Writes, 7),
+			}, nil,
+		},
+		"after a timer of 1 ms": {
+			[]shm.Visit{write(1), wake(2, 0), late(write(2), time.Millisecond)}, []place{{1, 1, overlay.MinStall + 4}},
+		},
+		"after a timer of a minute": {[]shm.Visit{write(1), wake(2, 0), late(write(2), time.Minute)}, nil},
+		"within a library, which is delayed before it is called": {
+			[]shm.Visit{inLibrary(3, 6), inLibrary(4, 7), write(2)}, []place{{1, 3, overlay.Yield}},
+		},
+	} {
+		var got []place
+		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}) {
+			if m.arm != siteArm {
+				got = append(got, m.places...)
+			}
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}

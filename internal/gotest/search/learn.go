@@ -1,0 +1,105 @@
+package search
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Guidance says how a search is steered, and what it measures.
+type Guidance struct {
+	LongDelays   bool   // goroutines may be delayed for longer than overlay.MaxStall
+	UntilQuiet   int    // a test ends after this many runs without anything new; 0: it does not
+	Cover        bool   // measure code coverage
+	CoverProfile string // the file for it; empty: none
+}
+
+// learning is what an Engine learns from its runs, besides failures.
+type learning struct {
+	knowledge gotest.Knowledge
+	counters  *cover.Counters // nil without Cover
+}
+
+// instrument adds counters to the modules of the packages, if coverage is measured.
+func (s *Engine) instrument() error {
+	if !s.Cover {
+		return nil
+	}
+	var tested []cover.Tested
+	for _, p := range s.packages {
+		tested = append(tested, cover.Tested{Path: p.Path, Module: p.Module})
+	}
+	var err error
+	s.overlay, s.counters, err = cover.Instrument(s.ctx, s.overlay, tested, s.Tags, filepath.Join(s.folder, "cover"))
+	if err != nil {
+		return fmt.Errorf("--cover: %w", err)
+	}
+	return nil
+}
+
+// useFolder reads the corpus of the folder, if there is one, and has the corpus and the coverage saved there. A shard
+// takes only its own part of it: what the others learn of theirs replaces the rest when the folders are merged.
+func (s *Engine) useFolder(all []gotest.Test) error {
+	if s.Folder == "" {
+		return nil
+	}
+	stored, err := guide.ReadFolder(s.Folder)
+	if err != nil {
+		return err
+	}
+	s.knowledge.Stored = stored
+	if s.Shard.Count() > 1 {
+		s.knowledge.Stored = guide.Corpus{}
+		for _, test := range shards.Share(s.Shard, all) {
+			name := test.ScenarioName()
+			s.knowledge.Stored[name] = shards.Part(s.Shard, len(all), stored[name])
+		}
+	}
+	s.Recorder.OnSave(func() error { return s.knowledge.Corpus().WriteFolder(s.Folder) })
+	if s.counters != nil {
+		profile := filepath.Join(s.Folder, "cover.out")
+		s.Recorder.OnSave(func() error { return outfile.Write(profile, s.counters.Profile()) })
+	}
+	return nil
+}
+
+// reportLearned adds novelty and code coverage to the result, and prints them if they were asked for.
+func (s *Engine) reportLearned() {
+	s.result.Novelty = s.knowledge.Novelty()
+	if s.UntilQuiet > 0 || s.Cover {
+		s.printf("%v\n", s.result.Novelty)
+	}
+	if s.counters == nil {
+		return
+	}
+	summary := s.counters.Summary()
+	s.result.Cover = &summary
+	s.printf("%v", summary)
+	if s.CoverProfile == "" {
+		return
+	}
+	if err := outfile.Write(s.CoverProfile, s.counters.Profile()); err != nil {
+		s.problem(fmt.Errorf("--coverprofile: %w", err))
+	}
+}
+
+// repeatCommand returns the command that repeats a failing run: its seed, or the search up to it if earlier runs have
+// guided it.
+func (s *Engine) repeatCommand(test gotest.Test, found explore.Found) string {
+	if !test.Plans.Has(found.Seed) {
+		return s.seedCommand(test, found.Seed)
+	}
+	command := s.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds %d --for %v",
+		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For))
+	if len(s.knowledge.Stored[test.ScenarioName()]) > 0 {
+		command += "  # with --out and the corpus that this search started from"
+	}
+	return command
+}
