@@ -25,6 +25,8 @@ type generatedRun struct {
 	clients []*generatedClient
 	// mostlyComplete is for Jobs.MostlyComplete.
 	mostlyComplete bool
+	// pause is added to those between the actions of a client.
+	pause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
 	slowReaders bool
 	// durations and margins are as in generate.NewJobs.
@@ -144,7 +146,7 @@ func (a *generatedClient) use(own knownJob, session *client.Session, reader *slo
 	const ms = time.Millisecond
 	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
 		label := own.spec.Name + " action " + number(n)
-		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms))
+		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms)+a.pause)
 		job := own
 		if len(a.known) > 1 && check.Draw(a.Run, label+" is about another job", false, false, true) {
 			job = a.known[a.env.Rand().IntN(len(a.known))]

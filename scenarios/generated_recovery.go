@@ -58,7 +58,7 @@ func generatedRecovery() *Scenario {
 		Vary: func(s *Stage) {
 			const second, silence = time.Second, 3 * time.Second
 			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
-			g.durations = []time.Duration{12 * second, 12 * second, 2 * second}
+			g.durations, g.pause = []time.Duration{12 * second, 12 * second, 2 * second}, second
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []aimedKind{crashWorker, stopWorker, isolateWorker}
@@ -69,7 +69,7 @@ func generatedRecovery() *Scenario {
 				case isolateWorker:
 					f.lasts, f.recovery = check.Draw(s.Run, label+" lasts", 4*second, silence), 2*second
 				case stopWorker, crashWorker:
-					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood)
+					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood, forGood)
 				default:
 					kinds = kinds[:4] // after another interruption, all workers might have stopped
 				}

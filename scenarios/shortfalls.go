@@ -18,7 +18,7 @@ const shortfallFamily = "jobs that cannot run everywhere"
 
 // shortfalls returns the scenarios in which a job cannot complete, and must say why.
 func shortfalls() []*Scenario {
-	return []*Scenario{unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost()}
+	return []*Scenario{unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost(), remainderWaits()}
 }
 
 // mustEnd requires the state of a job's result, and a part of its message.
@@ -105,6 +105,38 @@ func lastEntriesAreLost() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.audit.Disturbed = 3 * time.Second
 				s.run(env, c, s.job("j", 10, time.Second))
+			})
+		},
+	}
+}
+
+func remainderWaits() *Scenario {
+	return &Scenario{
+		ID: "remainder-waits", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "no worker is left for the rest of a plan, until a cancel, the plan's end, or a worker's return",
+		Shape:      shortTimeoutShape(1, 1),
+		Invariants: []string{invariant.Reference},
+		Sometimes:  []string{"a job was CANCELLED", "a job was FAILED", "a successor was opened"},
+		Body: func(s *Stage) {
+			s.audit.Model.ExpectRecovery()
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec, worker := s.job("j", 10, 10*time.Second), s.World.Node(topo.Worker(0, 0))
+				spec.ResultWait = 20 * time.Second
+				session := s.mustSubmit(env, c, spec)
+				s.sleep(env, time.Second)
+				recovered := s.audit.Model.Disturb(worker.Name(), false)
+				s.disturb(env, func() {
+					worker.Crash()
+					s.sleep(env, 3*time.Second)
+				})
+				recovered()
+				switch check.Draw(s.Run, "then", "it is cancelled", "nothing happens", "the worker returns") {
+				case "it is cancelled":
+					s.cancelUntilAnswered(env, c, session.Job())
+				case "the worker returns":
+					worker.Restart()
+				}
+				s.await(env, session, longEnough)
 			})
 		},
 	}

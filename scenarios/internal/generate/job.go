@@ -117,7 +117,8 @@ func (g *Jobs) Job(name string) protocol.JobSpec {
 func (g *Jobs) limit(spec *protocol.JobSpec) {
 	const s = time.Second
 	takes := jobspec.LoadDuration(spec.Workflows)
-	spec.Deadline, spec.ResultWait = takes+check.Draw(g.run, g.label+" margin", g.margins...), 20*s
+	margin := check.Draw(g.run, g.label+" margin", g.margins...)
+	spec.Deadline, spec.ResultWait = takes+margin, max(20*s, margin-5*s)
 	switch with(g, limits, "deadline", "ample", "the gate's", "near", "extended", "extended", "extended in vain") {
 	case "the gate's":
 		spec.Deadline, spec.ResultWait = 0, 0

@@ -150,16 +150,24 @@ func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
 // checkRanOut requires that an engine runs to the end of its plan, unless it breaks, its job is ended early, or the
 // result names it as lost.
 func (m *Model) checkRanOut(j *job, last *protocol.JobResult) error {
-	if len(j.cancels)+len(j.changes) > 0 || j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 {
+	if j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 {
 		return nil
 	}
 	for _, a := range j.attempts {
 		ranOut := a.ended != never && (a.err == nil || errors.Is(a.err, load.ErrBroken))
-		if !ranOut && !a.Plan.Closed && lostAs(last, a.Stream) == nil {
+		hasRest := !a.Plan.Closed && (len(j.changes) == 0 || a.hasRest())
+		if !ranOut && hasRest && j.cancelledBefore(a.ended) == nil && lostAs(last, a.Stream) == nil {
 			return fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err))
 		}
 	}
 	return nil
+}
+
+// hasRest reports whether an attempt has left arrivals of the plan that it followed.
+func (a *attempt) hasRest() bool {
+	plan := a.Plan
+	plan.Changes = a.followed
+	return a.ended != never && a.asked > 0 && plan.HasRest(a.ended-a.origin())
 }
 
 // sessionLag is how long a session that has its result may take to notice a broken connection.
