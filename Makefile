@@ -12,6 +12,8 @@ BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 
+export WINDTUNNEL_LONG = 1
+
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 

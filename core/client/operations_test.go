@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 	"github.com/windtunnel/windtunnel/transport/transporttest"
@@ -48,6 +49,7 @@ func receive(s *Session, push protocol.Push) (uint64, error) {
 }
 
 func TestOperationsOfSession(t *testing.T) {
+	effort.Long(t)
 	ops.Check(t, func() *Session { return newLoopedSession(t) },
 		ops.Returns(ops.Named("Status", func(s *Session) (uint64, error) { return receive(s, status(1)) })),
 		ops.Returns(ops.Named("Final", func(s *Session) (uint64, error) { return receive(s, ending(2)) })),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 	"github.com/windtunnel/windtunnel/transport/transporttest"
@@ -30,6 +31,7 @@ func (c *caller) Notify(ctx context.Context) error {
 }
 
 func TestOperationsOfNode(t *testing.T) {
+	effort.Long(t)
 	ops.Check(t, func() *caller {
 		node, err := transport.New(transport.Config{Name: "a"})
 		require.NoError(t, err)

@@ -1,23 +1,20 @@
 package doctor_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/simvet"
 )
-
-var long = flag.Bool("long", false, "run the tests that take many seconds")
 
 // diagnose examines a body in this process and in others, which run the same test and serve the request here.
 func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
@@ -31,7 +28,7 @@ func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
 	test := strings.ReplaceAll(t.Name(), "/", "$/^")
 	d, err := doctor.Diagnose(t.Context(), doctor.Case{
 		Name: t.Name(), Body: body, Strategy: explore.Random, Seed: 1,
-		Args: []string{"-test.run=^" + test + "$", "-long=" + strconv.FormatBool(*long)},
+		Args: []string{"-test.run=^" + test + "$"},
 	})
 	require.NoError(t, err)
 	return d
@@ -54,9 +51,7 @@ func planted(t *testing.T, name string) string {
 }
 
 func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
-	if !*long {
-		t.Skip("loads packages for each cause; .ci/run long runs it")
-	}
+	effort.Long(t)
 	for _, plant := range []struct {
 		name     string
 		body     func(*check.Run)

@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,10 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/program"
 )
-
-var long = flag.Bool("long", false, "run the tests that take many seconds")
 
 // TestMain functions that look for goroutines after a success would need many seconds for those of all runs.
 func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
@@ -115,6 +113,7 @@ func TestLeakIsFound(t *testing.T) {
 
 // Virtual time does not pass while a goroutine waits for a lock, so one that sleeps with the lock keeps it for ever.
 func TestSleepWithALockIsNoDeadlock(t *testing.T) {
+	effort.Long(t)
 	var mu sync.Mutex
 	Check(t, func() *correct { return &correct{} }, Named("Slow", func(*correct) {
 		mu.Lock()
@@ -255,9 +254,7 @@ func (p *pooled) Close() {
 
 // Goroutines from before the test have no virtual time.
 func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
-	if !*long {
-		t.Skip("waits for a race in real time; .ci/run long runs it")
-	}
+	effort.Long(t)
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
 	require.Equal(t, program.Panics, found.Kind)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/program"
 )
 
@@ -51,6 +52,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 }
 
 func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
+	effort.Long(t)
 	found, _ := find(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
 		End((*sessions).Logins))
 	require.Equal(t, program.WrongResult, found.Kind)

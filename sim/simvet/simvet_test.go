@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/analysis/analysistest"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestEveryBanHasACause(t *testing.T) {
@@ -44,6 +46,7 @@ func TestFindingsNameWhatTheyAreAbout(t *testing.T) {
 // writes may stay, and an exception needs a reason and something to excuse. The packages are loaded together:
 // loading takes most of the time, because their dependencies are checked from source.
 func TestFindingsAreThoseThatTestdataExpects(t *testing.T) {
+	effort.Long(t)
 	analysistest.Run(t, analysistest.TestData(), Analyzer, "planted", "maps1", "vars", "excused")
 }
 

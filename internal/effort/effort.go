@@ -1,0 +1,30 @@
+// Package effort keeps go test ./... short. With WINDTUNNEL_LONG=1, which CI and the Makefile set, tests try more
+// cases, and those run that take many seconds.
+//
+//simvet:outside it reads the environment of a test
+package effort
+
+import (
+	"os"
+	"testing"
+)
+
+const variable = "WINDTUNNEL_LONG"
+
+func isLong() bool { return os.Getenv(variable) != "" }
+
+// Of returns how many cases a test tries.
+func Of[N ~int | ~uint64](short, long N) N {
+	if isLong() {
+		return long
+	}
+	return short
+}
+
+// Long skips a test in a short run.
+func Long(t *testing.T) {
+	t.Helper()
+	if !isLong() {
+		t.Skip("set " + variable + "=1 to run it")
+	}
+}
