@@ -61,6 +61,8 @@ const (
 	stopManager   aimedKind = "the manager leaves"
 	cutLink       aimedKind = "a connection breaks"
 	holdLink      aimedKind = "a link stalls"
+	delayClass    aimedKind = "messages overtake each other"
+	rejectAll     aimedKind = "the manager is overloaded"
 	crashWorker   aimedKind = "the worker crashes"
 	stopWorker    aimedKind = "the worker leaves"
 	isolateWorker aimedKind = "the worker is cut off"
@@ -92,7 +94,7 @@ const momentWait = 5 * time.Second
 func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
 	a := &aimer{Stage: s, draw: draw, total: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
 	s.World.Observe(a.observe)
-	s.World.After(400*time.Millisecond, "aim", func() { a.prepare(firstMoments()) }) // all nodes have booted
+	s.World.After(s.generated.idle+400*time.Millisecond, "aim", func() { a.prepare(firstMoments()) }) // after all boots
 }
 
 func (a *aimer) label() string { return "fault " + number(a.number) }
@@ -179,6 +181,15 @@ func (a *aimer) inject(f aimedFault, near place) {
 		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(f, worker))
 	case isolateWorker:
 		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
+	case rejectAll:
+		healed := a.begin(f, "")
+		a.generated.overloads++
+		a.World.After(f.lasts, "relief", func() {
+			a.generated.overloads--
+			healed()
+		})
+	case delayClass:
+		a.delay(f.lasts, a.begin(f, ""))
 	case cutLink, holdLink:
 		link := check.Draw(a.Run, a.label()+" affects", sim.Link{From: gate, To: manager},
 			sim.Link{From: manager, To: gate}, sim.Link{From: manager, To: worker}, sim.Link{From: worker, To: manager},
@@ -235,6 +246,22 @@ func (a *aimer) restart(name string, leaves bool, down time.Duration, healed fun
 		})
 	}
 	poll()
+}
+
+// delay has all messages of one class take longer than the others, for a time.
+func (a *aimer) delay(lasts time.Duration, healed func()) {
+	const by = 400 * time.Millisecond
+	class := check.Draw(a.Run, a.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
+	rule := a.World.AddRule("late class", func(p sim.Packet) sim.Verdict {
+		if p.Class == class && p.Link.From != topo.Ledger && p.Link.To != topo.Ledger {
+			return sim.DeliverAfter(by / 2)
+		}
+		return sim.NextRule()
+	})
+	a.World.After(lasts+by, "release", func() {
+		rule.Remove()
+		healed()
+	})
 }
 
 // hold stalls links for a time.

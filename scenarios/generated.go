@@ -28,7 +28,7 @@ const generatedFamily = "generated jobs, policies and faults"
 func generated() []*Scenario {
 	return []*Scenario{
 		generatedCalm(), generatedWorkerLoss(), generatedGateAway(), generatedInterruptions(), generatedRecovery(),
-		everything(),
+		generatedQueue(), everything(),
 	}
 }
 
@@ -45,9 +45,7 @@ func generatedCalm() *Scenario {
 		},
 		Vary: func(s *Stage) {
 			g := s.generate(check.Draw(s.Run, "gates", oneGate, gateWithDisk))
-			if g.policy != nil && check.Draw(s.Run, "c2 changes its team", false, true) {
-				s.World.After(2500*time.Millisecond, "policy", func() { g.policy.Moved = true })
-			}
+			s.mayChangeTeam(2500 * time.Millisecond)
 			g.unattended = check.Draw(s.Run, "unattended jobs are cancelled", false, false, false, true)
 			s.audit.Unattended = g.unattended
 			g.slowReaders = check.Draw(s.Run, "callbacks are slow", false, false, true)
@@ -149,7 +147,7 @@ const (
 // generate draws the size of the cluster, the behavior of its target, and who may do what.
 func (s *Stage) generate(gates string) *generatedRun {
 	const ms = time.Millisecond
-	g, shape := &generatedRun{}, &s.Shape
+	g, shape := &generatedRun{counts: []int{1, 2, 3}}, &s.Shape
 	s.generated = g
 	s.audit.Model.Declare()
 	shape.Datacenters = check.Draw(s.Run, "datacenters", 2, 2, 1, 3)
@@ -201,12 +199,19 @@ func (s *Stage) generate(gates string) *generatedRun {
 	return g
 }
 
+// mayChangeTeam moves a client to another team after a time, in some runs.
+func (s *Stage) mayChangeTeam(after time.Duration) {
+	if policy := s.generated.policy; policy != nil && check.Draw(s.Run, "c2 changes its team", false, true) {
+		s.World.After(after, "policy", func() { policy.Moved = true })
+	}
+}
+
 // playGenerated is the body of a scenario that has called generate.
 func playGenerated(s *Stage) {
 	g := s.generated
 	g.jobs = generate.NewJobs(s.Run, s.audit.Shape, g.durations, g.margins)
-	if g.mostlyComplete {
-		g.jobs.MostlyComplete()
+	if g.narrow != nil {
+		g.narrow(g.jobs)
 	}
 	g.actions = []action{askStatus}
 	for _, more := range check.Swarm(s.Run, "clients' actions", []action{listJobs}, []action{setRate, setRate, setRate},

@@ -23,8 +23,13 @@ type generatedRun struct {
 	actions []action
 	known   []knownJob
 	clients []*generatedClient
-	// mostlyComplete is for Jobs.MostlyComplete.
-	mostlyComplete bool
+	// narrow changes the features of the jobs; it may be nil.
+	narrow func(*generate.Jobs)
+	// counts are how many jobs a client may submit, and idle how long it waits before the first.
+	counts []int
+	idle   time.Duration
+	// overloads is the number of faults that have the managers reject entries at the moment.
+	overloads int
 	// pause is added to those between the actions of a client.
 	pause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
@@ -71,6 +76,9 @@ type generatedClient struct {
 
 // play submits a few jobs, one after another or together, acts on them while they run, and waits for all.
 func (a *generatedClient) play() {
+	if a.idle > 0 {
+		a.sleep(a.env, a.idle)
+	}
 	users := core.NewGroup(a.env, a.env.Context())
 	if a.index == 0 && a.faults != nil {
 		users.Go("faults", func(context.Context) error {
@@ -78,7 +86,7 @@ func (a *generatedClient) play() {
 			return nil
 		})
 	}
-	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), 1, 2, 3) {
+	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), a.counts...) {
 		spec := a.jobs.Job("j-" + number(a.index) + "-" + number(n))
 		job, err := a.audit.Register(a.env, a.client, spec)
 		if err != nil {
@@ -100,7 +108,9 @@ func (a *generatedClient) play() {
 		})
 		a.followed[job.Job] = true
 		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session, reader) })
-		a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
+		if len(a.counts) > 1 { // otherwise they compete
+			a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
+		}
 	}
 	_ = users.Wait()
 	if a.audit.Ran(lateWorkerName) {

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -28,14 +29,15 @@ func generatedInterruptions() *Scenario {
 			if gates == threeOfThem {
 				recovery += 3 * second // for the lease to end
 			}
-			s.generateRecovering(gates, 500*time.Millisecond, 20*second).durations = []time.Duration{
-				2 * second, second, 4 * second, 9 * second,
-			}
+			g := s.generateRecovering(gates, 500*time.Millisecond, 20*second)
+			g.durations, g.pause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
+			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // longer than its timeouts
+			s.mayChangeTeam(g.idle + 600*time.Millisecond)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind: check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager, crashManager,
-						stopManager, cutLink, holdLink, userActs),
+						stopManager, cutLink, holdLink, delayClass, rejectAll, userActs),
 					lasts: check.Draw(s.Run, label+" lasts", 0, 0, second, 4*second), recovery: recovery,
 				}
 			}, 1, 2, 2, 3)
@@ -80,12 +82,37 @@ func generatedRecovery() *Scenario {
 	}
 }
 
+func generatedQueue() *Scenario {
+	return &Scenario{
+		ID: "generated-queue", Family: generatedFamily, InWorld: true, Usual: true,
+		Line:       "many short jobs compete for cores and targets, also across a restart: each starts in its turn",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2},
+		Invariants: []string{invariant.Reference, invariant.InTurn},
+		Sometimes: []string{
+			model.CalmRun, model.Interrupted, "a start waited for its turn", "a start waited for its target",
+			"a start overtook an earlier one",
+		},
+		Vary: func(s *Stage) {
+			const second = time.Second
+			g := s.generateRecovering(gateWithDisk, 500*time.Millisecond, 20*second)
+			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Cores = 2, 1, min(s.Shape.Cores, 2)
+			s.Shape.Clients = min(s.Shape.Clients, 2)
+			g.narrow, g.counts, g.idle, g.pause = (*generate.Jobs).Compete, []int{4}, 3*second, second
+			g.durations, g.margins = []time.Duration{second, 2 * second}, []time.Duration{4 * second}
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{kind: check.Draw(s.Run, label, crashGate, crashManager), recovery: 3 * second}
+			}, 0, 1)
+		},
+		Body: playGenerated,
+	}
+}
+
 // generateRecovering is generate for a cluster that retries quickly, and whose jobs have time for that. Its workers
 // send a heartbeat at an interval, and stop after a silence.
 func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
 	const timeout, retry = 500 * time.Millisecond, 300 * time.Millisecond
 	g, shape := s.generate(gates), &s.Shape
-	g.mostlyComplete, g.margins = true, []time.Duration{40 * time.Second}
+	g.narrow, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}
 	s.audit.Model.ExpectRecovery()
 	s.keepFor(time.Minute)
 	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
@@ -95,6 +122,7 @@ func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duratio
 	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
 		c.Heartbeat, c.Suspected, c.Dead, c.Grace = heartbeat, 3*heartbeat, silence, 0
 		c.CallTimeout, c.RetryMost = timeout, retry
+		c.ExtraFill = func() float64 { return float64(min(g.overloads, 1)) }
 	})
 	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.CallTimeout, c.RetryMost = heartbeat, silence, 0, timeout, retry

@@ -23,7 +23,7 @@ const interruptionFamily = "interruptions that clients must not notice"
 func interruptions() []*Scenario {
 	return []*Scenario{
 		responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
-		managerRestartsBeforeOpen(), sharedCoreIsAdopted(),
+		managerRestartsBeforeOpen(), sharedCoreIsAdopted(), unattendedAcrossRestart(),
 	}
 }
 
@@ -198,6 +198,34 @@ func sharedCoreIsAdopted() *Scenario {
 				s.disturb(env, func() { s.crashFor(env, topo.Manager(0), 0) })
 				s.run(env, c, s.job("next", 5, time.Second))
 				s.await(env, first, longEnough)
+			})
+		},
+	}
+}
+
+func unattendedAcrossRestart() *Scenario {
+	shape := durableShape()
+	shape.Client = func(c *client.Config) {
+		c.Silence, c.CallTimeout, c.CancelUnattended = time.Second, time.Second, 4*time.Second
+	}
+	return &Scenario{
+		ID: "unattended-across-restart", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "a gate is down for longer than jobs may be without a client: only the one without is cancelled",
+		Shape:      shape,
+		Invariants: []string{invariant.OneOutcome},
+		Sometimes:  []string{"a job was CANCELLED", "a job was COMPLETED"},
+		Vary:       func(s *Stage) { s.audit.Unattended, s.Shape.Cores = true, 2 },
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				followed, left := s.mustSubmit(env, c, s.job("followed", 2, 16*time.Second)),
+					s.mustSubmit(env, c, s.job("left", 2, time.Minute))
+				s.audit.ExpectCompleted(followed.Job())
+				left.Close()
+				s.disturb(env, func() { s.crashFor(env, topo.Gate, 6*time.Second) })
+				s.await(env, followed, longEnough)
+				if !s.audit.Ended(left.Job()) {
+					s.Run.Errorf("job %s still runs without a client", left.Job())
+				}
 			})
 		},
 	}

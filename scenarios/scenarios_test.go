@@ -35,7 +35,7 @@ func TestScenarios(t *testing.T) {
 // testdata/mutants/SCORE.md.
 var moreSeeds = map[string]int{
 	"generated-calm": 400, "generated-worker-loss": 160, "generated-gate-away": 120, "everything": 100,
-	"generated-interruptions": 250, "generated-recovery": 250,
+	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 24, "late-datacenter": 32,

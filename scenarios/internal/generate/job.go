@@ -75,6 +75,9 @@ func (g *Jobs) MostlyComplete() {
 	}
 }
 
+// Compete leaves only the features that decide when jobs start, and has all of them.
+func (g *Jobs) Compete() { g.features = []feature{placement, queueing} }
+
 // with draws one of the values if the run has a feature, and otherwise returns the first one.
 func with[T any](g *Jobs, f feature, name string, values ...T) T {
 	if !slices.Contains(g.features, f) {
@@ -91,11 +94,14 @@ func (g *Jobs) Job(name string) protocol.JobSpec {
 	for dc := range g.shape.Datacenters {
 		spec.Datacenters = append(spec.Datacenters, topo.Datacenter(dc))
 	}
-	switch with(g, placement, "runs", "everywhere", "in reverse order", "in the last", "where the gate says") {
+	switch with(g, placement, "runs", "everywhere", "in reverse order", "in the last", "in the first",
+		"where the gate says") {
 	case "in reverse order":
 		slices.Reverse(spec.Datacenters)
 	case "in the last":
 		spec.Datacenters = spec.Datacenters[len(spec.Datacenters)-1:]
+	case "in the first":
+		spec.Datacenters = spec.Datacenters[:1]
 	case "where the gate says":
 		spec.Datacenters = nil
 	}

@@ -11,10 +11,12 @@ import (
 
 // drained is the part of capacity about workers that leave: once a worker has an answer to a heartbeat that it
 // sent after it began to leave, no manager assigns a new attempt to that process, not even one that shares cores. Load
-// that runs there already may get cores that others of its job have freed.
+// that runs there already may get cores that others of its job have freed. Nor does a manager assign one to a worker
+// that it suspects.
 type drained struct {
 	world   *sim.World // nil over TCP, where the process behind a worker's name is unknown
 	workers orderedMap[life, shutdownNotice]
+	health  orderedMap[workerOf, string] // without the worker's incarnation
 }
 
 // shutdownNotice records whether a worker that leaves has notified its manager.
@@ -40,9 +42,20 @@ func (d *drained) observe(o check.Observation) error {
 		case f.Answered && w.sent != 0 && f.At >= w.sent:
 			w.notified = true
 		}
+	case fact.WorkerHealth:
+		*d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, 0}) = f.Health
+	case fact.Leads:
+		d.health = orderedMap[workerOf, string]{}
 	case fact.Assigned:
 		node := d.world.Node(f.Worker)
-		if node == nil || !node.Up() {
+		if node == nil {
+			return nil
+		}
+		health := *d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, 0})
+		if health == "suspected" && node.Incarnation() == 0 { // a new process of that name is live without a note
+			return fmt.Errorf("%s assigned %v to %s, which it suspects", o.Node, f.Stream, f.Worker)
+		}
+		if !node.Up() {
 			return nil
 		}
 		if w := d.workers.find(life{f.Worker, node.Incarnation()}); w != nil && w.notified {

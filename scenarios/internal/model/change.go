@@ -142,9 +142,10 @@ func applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChan
 // and no other request was under way.
 func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
 	attempts := j.of(w.Name, "")
-	return m.isCalm() && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
+	return m.isUndisturbed(&c.call) && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
 		!slices.ContainsFunc(j.changes, func(other *change) bool {
-			return other != c && other.began <= c.ended && other.ended >= c.began
+			unknown := other.err != nil && !m.isUndisturbed(&other.call)
+			return other != c && other.began <= c.ended && (other.ended >= c.began || unknown)
 		}) &&
 		!slices.ContainsFunc(attempts, func(a *attempt) bool {
 			from := m.before(a.began, reaction)
@@ -158,7 +159,7 @@ func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
 // checkRefusedChange requires a reason for a refusal.
 func (m *Model) checkRefusedChange(j *job, c *change) error {
 	targets, before := j.targets(&c.request), j.confirmed(c.began)
-	if !m.isCalm() || c.moved || j.submitted.moved || !m.mayUse(&c.call, j, gate.ShareCancel) {
+	if !m.isUndisturbed(&c.call) || c.moved || j.submitted.moved || !m.mayUse(&c.call, j, gate.ShareCancel) {
 		return nil
 	}
 	if errors.Is(c.err, rpc.NotPermitted) {

@@ -13,7 +13,7 @@
 //	ending.go     a job that could complete does, and nothing ends too early
 //	reasons.go    a job says why it fell short, and shows failed requests as they were
 //	recovery.go   faults cost no more than their time, and what failed workers had not delivered
-//	pace.go       nothing starts, stops, ends or is forgotten too late
+//	pace.go       nothing starts, stops, ends or is forgotten too late; order.go: nothing starts out of turn
 //
 // Most rules hold under all faults. Those about exact times and complete outcomes need a run in which the model knows
 // all that happened, and say which faults they tolerate. A run over TCP has no times.

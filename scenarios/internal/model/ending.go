@@ -58,10 +58,14 @@ func (m *Model) checkNotEarly(j *job, end *protocol.JobStatus) error {
 			}
 		}
 	}
-	if wait := min(m.maxWait(j, true), m.maxWait(j, false)); end.State == protocol.JobTimeout && ran == 0 {
-		return between("its wait", end.Waited, wait, never)
+	if end.State != protocol.JobTimeout || ran != 0 {
+		return nil
 	}
-	return nil
+	wait := m.maxWait(j, false)
+	if !m.losesNothing() || m.lacksRoom(j) || m.faults.disturbed(0, never) >= m.maxWait(j, true) {
+		wait = min(wait, m.maxWait(j, true))
+	}
+	return between("its wait", end.Waited, wait, never)
 }
 
 // The time that the cluster needs to deliver all results, once a gate can write again or has been restarted.

@@ -81,7 +81,7 @@ func (m *Model) Booted(node string, env core.Env) {
 // RecordManager records the configuration of a manager.
 func (m *Model) RecordManager(c *manager.Config) {
 	m.locked(func() {
-		m.faults.pressure = m.faults.pressure || c.ExtraFill != nil
+		m.faults.pressure = m.faults.pressure || c.ExtraFill != nil && !m.faults.aimed
 		m.faults.silence = max(m.faults.silence, c.Dead+c.Grace)
 	})
 }
@@ -94,16 +94,19 @@ func (m *Model) sample() {
 	d := delay{at: m.now()}
 	for _, node := range m.world.Nodes() {
 		d.sum += node.Delayed()
-		m.faults.down[node.Name()] = !node.Up()
+		m.faults.down[node.Name()] = !node.Up() || m.faults.aimed && !node.HasTasks()
 	}
 	m.faults.delays = append(m.faults.delays, d)
 }
+
+// maxStall is how late a task may be. That is counted when it begins.
+const maxStall = 100 * time.Millisecond
 
 // took returns the time from one moment to another without the delays of all nodes, and without episodes. It errs on
 // the short side.
 func (m *Model) took(from, to time.Duration) time.Duration {
 	all, before := m.faults.delays, time.Duration(0)
-	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from })
+	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from-maxStall })
 	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > to })
 	if first > 0 {
 		before = all[first-1].sum
@@ -135,7 +138,7 @@ func (m *Model) settleFaults() {
 	f.gateRestarted = f.gateRestarted || crashed['g']
 	away := crashed['g'] || f.outages > 0
 	switch {
-	case f.aimed && !other:
+	case f.aimed && !other && (len(f.episodes) > 0 || m.shape.Gates+m.shape.Standbys > 0):
 		f.kind = interrupted
 		if slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker != "" }) {
 			f.kind = workersFailed

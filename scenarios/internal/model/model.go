@@ -129,7 +129,7 @@ func (m *Model) End() error {
 	m.settleFaults()
 	rules := []func(*job) error{
 		m.checkRequests, m.checkResults, m.checkLosses, m.checkStatuses, m.checkAccess, m.checkChanges,
-		m.checkEnding, m.checkExclusive, m.checkPace, m.checkRecovery, m.checkRemoved,
+		m.checkEnding, m.checkExclusive, m.checkOrder, m.checkPace, m.checkRecovery, m.checkRemoved,
 	}
 	for _, j := range m.known() {
 		for _, rule := range rules {

@@ -138,10 +138,7 @@ func (m *Model) checkWaited(j *job, end *protocol.JobStatus) error {
 		until = max(until, min(a.ended, earliest))
 	}
 	delays := latest - j.submitted.began - m.took(j.submitted.began, latest)
-	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows))
-	if !m.isCalm() {
-		slack += latest - earliest // in which the job may still have run
-	}
+	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - earliest
 	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
 }
 

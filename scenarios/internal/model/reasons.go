@@ -1,6 +1,7 @@
 package model
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // checkMessage requires that a job which has ended by itself names every datacenter that fell short, with its error.
@@ -62,6 +64,26 @@ func (a *attempt) explain(s *load.Sample) {
 	}
 	a.examples = append(a.examples, e)
 	s.Exchange = &load.Exchange{Exchange: stats.Exchange{Method: "GET", URL: e.url, Status: uint16(s.Status)}}
+	s.Exchange.Answer.Body = secretsOf(&a.Target)
+}
+
+// secretsOf returns the secrets of a target, as a response or an error might repeat them.
+func secretsOf(t *load.Target) (text string) {
+	for _, secret := range t.Secrets {
+		text += secret.Value
+	}
+	return text
+}
+
+// checkSecrets requires that a result shows no secret of its job.
+func (j *job) checkSecrets(r *protocol.JobResult) error {
+	for i := range j.spec.Workflows {
+		if secret := secretsOf(&j.spec.Workflows[i].Target); secret != "" &&
+			bytes.Contains(wire.Marshal(r), []byte(secret)) {
+			return fmt.Errorf("it shows the secret %q", secret)
+		}
+	}
+	return nil
 }
 
 // checkExamples requires that the failures of a result happened, and that one which counts all requests has some.

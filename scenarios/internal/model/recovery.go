@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -59,16 +60,38 @@ func (m *Model) hasFailed(node string, since time.Duration) bool {
 // hasTime reports whether the limits of a job are so wide that the faults of the run are no reason to reach one.
 func (m *Model) hasTime(j *job) bool {
 	end := j.end().value
-	if !m.recovers() || end == nil || m.lacksRoom(j) || slices.ContainsFunc(j.attempts, hangs) {
+	if !m.recovers() || end == nil || m.lacksRoom(j) || !m.waitsForResults(j) {
 		return false
 	}
 	margin := m.deadline(j)
 	for _, w := range j.spec.Workflows {
 		margin -= w.Plan.Duration + w.Target.Timeout
 	}
-	lost := m.now() - m.took(0, m.now())
-	return min(margin, m.resultWait(j), m.stuck(j)) > lost+4*reaction &&
-		end.Waited < min(m.maxWait(j, true), m.maxWait(j, false))
+	return margin > m.timeLost() && end.Waited < min(m.maxWait(j, true), m.maxWait(j, false))
+}
+
+// timeLost returns by how much faults and the cluster may have delayed anything.
+func (m *Model) timeLost() time.Duration { return m.now() - m.took(0, m.now()) + 4*reaction }
+
+// waitsForResults reports whether a job has no reason to give up a datacenter before its deadline.
+func (m *Model) waitsForResults(j *job) bool {
+	return min(m.resultWait(j), m.stuck(j)) > m.timeLost() && !slices.ContainsFunc(j.attempts, hangs)
+}
+
+// mayBeOverdue reports whether a job may have passed, at some time, the deadline that its workers had to know then.
+func (m *Model) mayBeOverdue(j *job, at time.Duration) bool {
+	deadline := m.deadline(j)
+	for _, s := range j.statuses() {
+		if s.at < at && m.took(s.at, at) > reaction {
+			deadline = max(deadline, s.value.Deadline)
+		}
+	}
+	return at-m.before(j.attempts[0].began, reaction)+m.gate.Heartbeat >= deadline
+}
+
+// isUndisturbed reports whether no fault can have affected a call.
+func (m *Model) isUndisturbed(c *call) bool {
+	return m.isCalm() || m.losesNothing() && m.faults.disturbed(c.began-reaction, c.ended) == 0
 }
 
 // checkRecovery requires that faults cost a job no more than their time, and what failed workers had not delivered.
@@ -78,16 +101,22 @@ func (m *Model) checkRecovery(j *job) error {
 	}
 	err := cmp.Or(m.checkStops(j, j.end().value), m.checkFollowed(j))
 	if m.losesNothing() {
-		err = cmp.Or(err, m.checkStarts(j), m.checkWaited(j, j.end().value))
+		err = cmp.Or(err, m.checkWaited(j, j.end().value))
+	}
+	if !slices.Contains(slices.Collect(maps.Values(m.faults.down)), true) {
+		err = cmp.Or(err, m.checkStarts(j))
 	}
 	last := j.lastResult()
+	if last != nil {
+		err = cmp.Or(err, m.checkRanOut(j, last))
+	}
 	if err != nil || !m.hasTime(j) {
 		return err
 	}
 	if last == nil {
 		return errors.New("no client has its result")
 	}
-	return cmp.Or(m.checkEndsSoon(j, last), m.checkRanOut(j, last), m.checkAnswered(last))
+	return cmp.Or(m.checkEndsSoon(j, last), m.checkAnswered(last))
 }
 
 // lastResult returns the newest revision of a job's result that a client was told, or nil.
@@ -147,16 +176,17 @@ func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
 	return nil
 }
 
-// checkRanOut requires that an engine runs to the end of its plan, unless it breaks, its job is ended early, or the
-// result names it as lost.
+// checkRanOut requires that an engine runs to the end of its plan, unless it breaks, its job is ended early or
+// reaches its deadline, or the result names it as lost.
 func (m *Model) checkRanOut(j *job, last *protocol.JobResult) error {
-	if j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 {
+	if j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 || !m.waitsForResults(j) {
 		return nil
 	}
 	for _, a := range j.attempts {
 		ranOut := a.ended != never && (a.err == nil || errors.Is(a.err, load.ErrBroken))
 		hasRest := !a.Plan.Closed && (len(j.changes) == 0 || a.hasRest())
-		if !ranOut && hasRest && j.cancelledBefore(a.ended) == nil && lostAs(last, a.Stream) == nil {
+		if !ranOut && hasRest && j.cancelledBefore(a.ended) == nil && lostAs(last, a.Stream) == nil &&
+			!m.mayBeOverdue(j, a.ended) {
 			return fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err))
 		}
 	}

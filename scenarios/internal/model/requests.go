@@ -39,7 +39,7 @@ func (m *Model) checkRequests(j *job) error {
 // checkContent compares the requests of an attempt with those of its workflow, with the values that earlier workflows
 // have provided. All attempts of a workflow send the same.
 func (m *Model) checkContent(j *job, w *protocol.WorkflowSpec, a *attempt) error {
-	got, known := wire.Marshal(&a.Target), true
+	got, known := wire.Marshal(&a.Target), !j.submitted.moved // a team may add restrictions
 	if first := j.of(w.Name, "")[0]; first != a {
 		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
 			return fmt.Errorf("it sends %s, and %v sends %s", describe(&a.Target), first.Stream,
@@ -175,7 +175,7 @@ const changeNotice = 2 * time.Second
 // when the plan with its changes has it: never in a pause, for example. A workflow that ran to its end has sent all.
 func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) error {
 	attempts, end := j.of(w.Name, ""), j.end().value
-	if kind := m.faults.kind; kind != calm && kind != workersCrashed || len(attempts) == 0 || end == nil {
+	if !m.losesNothing() && !m.onlyWorkersFail() || len(attempts) == 0 || end == nil {
 		return nil
 	}
 	plan := w.Plan

@@ -37,7 +37,8 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
 		equal("the number of workflows", len(r.Workflows), len(j.spec.Workflows)),
-		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r), j.checkMessage(r))
+		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r), j.checkMessage(r),
+		j.checkSecrets(r))
 	if end := j.end().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),

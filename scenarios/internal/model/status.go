@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -172,6 +173,9 @@ func (m *Model) checkQuery(j *job, q *query) error {
 	}
 	if m.isCalm() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
 		err = between("its place", int(s.Place), 1, math.MaxInt)
+	}
+	if m.isUndisturbed(&q.call) {
+		err = cmp.Or(err, equal("its level", s.Level, backpressure.None))
 	}
 	ended := uint64(0) // so long ago that the gate has counted them
 	for _, a := range j.attempts {

@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -91,6 +92,9 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	}
 	err := e.Engine.Run(ctx, env, given, &recorder{requests, m, a})
 	m.locked(func() { a.ended, a.err = m.now(), err })
+	if secrets := secretsOf(&a.Target); secrets != "" && errors.Is(err, load.ErrBroken) {
+		return fmt.Errorf("%w: %s", err, secrets)
+	}
 	return err
 }
 

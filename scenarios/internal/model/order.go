@@ -1,0 +1,45 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+)
+
+// checkOrder requires that a job does not begin before an earlier one of its team with at least its priority, with
+// which it has a datacenter or a target in common. That one may be overtaken while it waits for a target.
+func (m *Model) checkOrder(j *job) error {
+	if !m.isCalm() || len(j.attempts) == 0 || j.submitted.moved {
+		return nil
+	}
+	for _, first := range m.known() {
+		began, _ := span(first.attempts)
+		ended, _ := m.lifetime(first)
+		if c := first.cancelledBefore(ended); c != nil {
+			ended = c.began
+		}
+		waits := first.submitted.ended < j.submitted.began && first.submitted.began > registered &&
+			min(began, ended) > j.attempts[0].began && m.took(j.attempts[0].began, min(began, ended)) > reaction
+		precedes := first.spec.Priority >= j.spec.Priority && !first.submitted.moved &&
+			first.submitted.rights.Group == j.submitted.rights.Group
+		if waits && precedes && competes(first, j) && !m.lacksRoom(first) && !m.mayWaitForTarget(first, j) {
+			return fmt.Errorf("it began at +%v, before job %s", j.attempts[0].began, first.id)
+		}
+	}
+	return nil
+}
+
+// competes reports whether two jobs certainly need the same datacenter or target.
+func competes(a, b *job) bool {
+	return excludes(a, b) || slices.ContainsFunc(a.spec.Datacenters, func(name string) bool {
+		return slices.Contains(b.spec.Datacenters, name)
+	})
+}
+
+// mayWaitForTarget reports whether a third job may have had a target of a job, until a later one began.
+func (m *Model) mayWaitForTarget(j, later *job) bool {
+	return slices.ContainsFunc(m.known(), func(other *job) bool {
+		_, ended := m.lifetime(other)
+		return other != j && other != later && excludes(j, other) &&
+			other.submitted.began < later.attempts[0].began && ended > m.before(later.submitted.began, reaction)
+	})
+}
