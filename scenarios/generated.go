@@ -179,6 +179,7 @@ func (s *Stage) generate(gates string) *generatedRun {
 			c.ClientJobs, c.ClientRate = generate.Budget(s.Run, "a client")
 		case "no certificates":
 			c.ActiveJobs = check.Draw(s.Run, "active jobs", c.ActiveJobs, c.ActiveJobs, 2)
+			c.Jobs = check.Draw(s.Run, "kept jobs", c.Jobs, c.Jobs, c.Jobs, 3)
 		}
 		if g.policy != nil {
 			c.Policy = g.policy

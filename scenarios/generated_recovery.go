@@ -33,7 +33,7 @@ func generatedInterruptions() *Scenario {
 			g.durations, g.pause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
 			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // longer than its timeouts
 			s.mayChangeTeam(g.idle + 600*time.Millisecond)
-			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
+			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 1)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind: check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager, crashManager,

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -23,7 +24,7 @@ const interruptionFamily = "interruptions that clients must not notice"
 func interruptions() []*Scenario {
 	return []*Scenario{
 		responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
-		managerRestartsBeforeOpen(), sharedCoreIsAdopted(), unattendedAcrossRestart(),
+		managerRestartsBeforeOpen(), sharedCoreIsAdopted(), unattendedAcrossRestart(), keysOfTeams(),
 	}
 }
 
@@ -227,6 +228,40 @@ func unattendedAcrossRestart() *Scenario {
 					s.Run.Errorf("job %s still runs without a client", left.Job())
 				}
 			})
+		},
+	}
+}
+
+func keysOfTeams() *Scenario {
+	return &Scenario{
+		ID: "keys-of-teams", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "clients of two teams use one key, before and after a restart: each team has its own job",
+		Shape:      durableShape(),
+		Invariants: []string{invariant.Conservation},
+		Sometimes:  []string{"a key was known", "a restarted gate continued a job"},
+		Vary: func(s *Stage) {
+			s.audit.KeysOfTeams, s.Shape.Clients, s.Shape.Certificates = true, 3, true
+			s.Shape.Gate = func(c *gate.Config) { c.Policy, c.Retention = generate.OpenPolicy(), time.Minute }
+			s.audit.Disturbed = 3 * time.Second
+		},
+		Body: func(s *Stage) {
+			s.World.After(2*time.Second, "restart", s.World.Node(topo.Gate).Restart)
+			teamOf := map[string]bool{} // by job: whether it is the first team's
+			for i := range s.Shape.Clients {
+				s.Client(i, func(env core.Env, c *client.Client) {
+					for range 2 {
+						job, err := c.Submit(env.Context(), "key", s.job("j", 2, 2*time.Second))
+						if first, known := teamOf[job.Job]; err != nil || known && first != (i < 2) {
+							s.Run.Errorf("%s gets job %q, and the error %v", topo.Client(i), job.Job, err)
+						}
+						teamOf[job.Job] = i < 2
+						s.sleep(env, 4*time.Second)
+					}
+					if len(teamOf) != 2 {
+						s.Run.Errorf("two teams have made %d jobs of one key", len(teamOf))
+					}
+				})
+			}
 		},
 	}
 }

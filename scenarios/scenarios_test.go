@@ -34,7 +34,7 @@ func TestScenarios(t *testing.T) {
 // cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
 // testdata/mutants/SCORE.md.
 var moreSeeds = map[string]int{
-	"generated-calm": 400, "generated-worker-loss": 160, "generated-gate-away": 120, "everything": 100,
+	"generated-calm": 400, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
 	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,

@@ -168,13 +168,15 @@ func lateWorkerThenDependent() *Scenario {
 func waitsWithASplit() *Scenario {
 	return &Scenario{
 		ID: "waits-with-a-split", Family: "capacity and core allocation", InWorld: true, Usual: true,
-		Line:       "a job has cores in one datacenter, and waits for another for longer than its deadline",
-		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 1},
+		Line: "a job has cores in one datacenter, and waits for another for longer than its deadline",
+		Shape: Shape{
+			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
+		},
 		Invariants: []string{invariant.Liveness},
 		Sometimes:  []string{"a start waited for room"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				first := s.job("first", 10, check.Draw(s.Run, "it waits for", 2*time.Second, 2800*time.Millisecond))
+				first := s.job("first", 10, check.Draw(s.Run, "it waits for", 3*time.Second, 3800*time.Millisecond))
 				first.Datacenters = first.Datacenters[1:]
 				second := s.job("second", 40, 100*time.Millisecond)
 				second.Deadline = 700 * time.Millisecond

@@ -45,7 +45,11 @@ func attachesAtTheNewest() *Scenario {
 					s.Run.Errorf("a session after a push that was never made has the error %v", err)
 				}
 				ahead.Close()
-				s.await(env, s.attach(c, job, newest), longEnough)
+				session := s.attach(c, job, newest)
+				s.await(env, session, longEnough)
+				if books := session.Books(); books.From != newest+1 || c.Attach(job, 0) != session {
+					s.Run.Errorf("a session after push %d begins with %d, or is not the only one", newest, books.From)
+				}
 			})
 		},
 	}

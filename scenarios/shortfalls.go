@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -18,7 +19,10 @@ const shortfallFamily = "jobs that cannot run everywhere"
 
 // shortfalls returns the scenarios in which a job cannot complete, and must say why.
 func shortfalls() []*Scenario {
-	return []*Scenario{unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost(), remainderWaits()}
+	return []*Scenario{
+		unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost(), remainderWaits(),
+		stopOvertakesRun(), successorMissesAPause(),
+	}
 }
 
 // mustEnd requires the state of a job's result, and a part of its message.
@@ -136,6 +140,58 @@ func remainderWaits() *Scenario {
 				case "the worker returns":
 					worker.Restart()
 				}
+				s.await(env, session, longEnough)
+			})
+		},
+	}
+}
+
+func stopOvertakesRun() *Scenario {
+	return &Scenario{
+		ID: "stop-overtakes-run", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "a job is cancelled while the request to run it is on its way to a worker: nothing is sent",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.NoStrayLoad},
+		Sometimes:  []string{"a job was CANCELLED"},
+		Vary:       func(s *Stage) { s.keepFor(time.Minute) },
+		Body: func(s *Stage) {
+			s.World.AddRule("late requests to run", func(p sim.Packet) sim.Verdict {
+				if p.Class == core.Normal && p.Link.To == topo.Worker(0, 0) {
+					return sim.DeliverAfter(3 * time.Second)
+				}
+				return sim.NextRule()
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				session := s.mustSubmit(env, c, s.job("j", 10, 8*time.Second))
+				s.sleep(env, time.Second)
+				s.cancelUntilAnswered(env, c, session.Job())
+				result, _ := s.await(env, session, longEnough)
+				if sent := s.audit.Released(); sent+result.Books.Sum.Unknown+result.Books.Sum.Missing > 0 {
+					s.Run.Errorf("%d requests were sent, and the job has %+v", sent, result.Books.Sum)
+				}
+			})
+		},
+	}
+}
+
+func successorMissesAPause() *Scenario {
+	shape := shortTimeoutShape(2, 1)
+	shape.Script.Latency = 400 * time.Millisecond
+	return &Scenario{
+		ID: "successor-misses-a-pause", Family: shortfallFamily, InWorld: true, Usual: true,
+		Line:       "a job is paused and cancelled after it has lost a worker: what that has sent stays unknown",
+		Shape:      shape,
+		Invariants: []string{invariant.Conservation},
+		Sometimes:  []string{"a successor was opened", "a job was CANCELLED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				session := s.mustSubmit(env, c, s.job("j", 8, 20*time.Second))
+				s.sleep(env, time.Second)
+				s.disturb(env, s.World.Node(topo.Worker(0, 0)).Crash)
+				s.sleep(env, 3*time.Second)
+				_, _ = s.audit.Model.Change(env.Context(), c, protocol.Change{Job: session.Job(), Action: load.Pause})
+				s.sleep(env, check.Draw(s.Run, "it is cancelled after", 2*time.Second, 0))
+				s.cancelUntilAnswered(env, c, session.Job())
 				s.await(env, session, longEnough)
 			})
 		},

@@ -37,6 +37,9 @@ func NewPolicy(r *check.Run) *Policy {
 	return p
 }
 
+// OpenPolicy returns a Policy whose teams have no limits.
+func OpenPolicy() *Policy { return &Policy{teams: [2]gate.Rights{{Group: "red"}, {Group: "blue"}}} }
+
 // Budget draws the number of jobs and the rate that a client or team may have.
 func Budget(r *check.Run, of string) (jobs, rate uint32) {
 	return check.Draw(r, of+" has jobs", uint32(0), 0, 1, 2), check.Draw(r, of+" has a rate of", uint32(0), 48, 64, 100)

@@ -71,6 +71,8 @@ type Audit struct {
 
 	// Unattended says that the gate cancels jobs which no client follows.
 	Unattended bool
+	// KeysOfTeams says that several teams use one key, which facts do not show. The script checks the keys.
+	KeysOfTeams bool
 
 	leaders leaders
 
@@ -156,6 +158,9 @@ func (a *Audit) Hold() {
 	for _, invariant := range a.All() {
 		if invariant.Name() == SingleOwner || invariant.Name() == Reference {
 			a.Run.Hold(invariant) // it sees all gates as they are
+			continue
+		}
+		if a.KeysOfTeams && invariant.Name() == OneKeyOneJob {
 			continue
 		}
 		if a.Shape.Durable() {

@@ -100,7 +100,7 @@ func (m *Model) checkSubmission(s *submission) error {
 		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
-	case m.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) &&
+	case m.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
 		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
 		lastTry := call{began: m.before(s.ended, reaction), ended: s.ended}
 		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {

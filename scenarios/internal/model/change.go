@@ -152,7 +152,8 @@ func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
 			elapsed := c.ended - from + m.gate.Heartbeat
 			plan := a.Plan
 			plan.Changes = protocol.ChangesOf(j.confirmed(c.began), w.Name)
-			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed)
+			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed) ||
+				hangs(a)
 		})
 }
 

@@ -112,13 +112,19 @@ func (m *Model) checkExclusive(j *job) error {
 	return nil
 }
 
-// checkStops requires that load stops after a cancel, at the deadline, and at the end of its job.
+// checkStops requires that load stops after a cancel, at the deadline, at the end of its job, and after a loss that
+// fails the job.
 func (m *Model) checkStops(j *job, end *protocol.JobStatus) error {
 	_, stop := m.lifetime(j)
 	stop = min(stop, j.submitted.ended+end.Waited+end.Deadline)
 	for _, c := range j.cancels {
 		if c.err == nil && c.response.Accepted {
 			stop = min(stop, c.ended)
+		}
+	}
+	if last := j.lastResult(); last != nil && j.spec.LostWorkers == protocol.LostFail {
+		for i := range last.Lost {
+			stop = min(stop, m.closedAt(&last.Lost[i]))
 		}
 	}
 	for _, a := range j.attempts {
@@ -207,4 +213,16 @@ func (m *Model) checkRetention(j *job) error {
 		}
 	}
 	return nil
+}
+
+// checkElapsed requires that the result of a workflow has the time from the acceptance of its job until it was made.
+func (m *Model) checkElapsed(j *job, r told[protocol.WorkflowResult]) error {
+	if !m.losesNothing() {
+		return nil
+	}
+	ended := j.submitted.ended
+	if r.value.State == protocol.EndCompleted {
+		_, ended = span(j.of(r.value.Workflow, ""))
+	}
+	return between("its duration", r.value.Elapsed, ended-j.submitted.ended, r.at-j.submitted.began)
 }

@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -116,7 +117,7 @@ func (m *Model) checkRecovery(j *job) error {
 	if last == nil {
 		return errors.New("no client has its result")
 	}
-	return cmp.Or(m.checkEndsSoon(j, last), m.checkAnswered(last))
+	return cmp.Or(m.checkEndsSoon(j, last), m.checkAnswered(last), m.checkLeft(j))
 }
 
 // lastResult returns the newest revision of a job's result that a client was told, or nil.
@@ -198,6 +199,21 @@ func (a *attempt) hasRest() bool {
 	plan := a.Plan
 	plan.Changes = a.followed
 	return a.ended != never && a.asked > 0 && plan.HasRest(a.ended-a.origin())
+}
+
+// checkLeft requires that a worker which leaves runs its load for half of the time that it has for that.
+func (m *Model) checkLeft(j *job) error {
+	if len(m.faults.episodes) != 1 || len(j.cancels) > 0 || j.spec.LostWorkers == protocol.LostFail {
+		return nil
+	}
+	e := m.faults.episodes[0]
+	for _, a := range j.attempts {
+		if a.node == e.worker && !e.survives && errors.Is(a.err, context.Canceled) && a.began < e.from &&
+			a.ended < e.from+a.stopWithin/2 {
+			return fmt.Errorf("%s was asked to leave at +%v, and stopped %v at +%v", a.node, e.from, a.Stream, a.ended)
+		}
+	}
+	return nil
 }
 
 // sessionLag is how long a session that has its result may take to notice a broken connection.

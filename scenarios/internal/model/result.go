@@ -22,7 +22,7 @@ func (m *Model) checkResults(j *job) error {
 	for _, f := range j.followers {
 		for i := range f.workflows {
 			r := &f.workflows[i].value
-			if err := m.checkWorkflow(j, r); err != nil {
+			if err := cmp.Or(m.checkWorkflow(j, r), m.checkElapsed(j, f.workflows[i])); err != nil {
 				return in(fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow), err)
 			}
 		}
@@ -37,7 +37,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
 		equal("the number of workflows", len(r.Workflows), len(j.spec.Workflows)),
-		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), j.checkState(r), j.checkMessage(r),
+		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), m.checkState(j, r), j.checkMessage(r),
 		j.checkSecrets(r))
 	if end := j.end().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
@@ -134,7 +134,7 @@ func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uin
 }
 
 // checkState requires that the state of a job is what the ends of its workflows make it.
-func (j *job) checkState(r *protocol.JobResult) error {
+func (m *Model) checkState(j *job, r *protocol.JobResult) error {
 	ends := map[protocol.EndState]int{}
 	for i := range r.Workflows {
 		ends[r.Workflows[i].State]++
@@ -148,6 +148,8 @@ func (j *job) checkState(r *protocol.JobResult) error {
 		return equal("its state", r.State, protocol.JobCompleted)
 	case ends[protocol.EndCompleted]+ends[protocol.EndStopped] > 0:
 		want[0] = protocol.JobPartial
+	case ends[protocol.EndFailed] == 0 && m.isCalm():
+		want[0] = protocol.JobTimeout
 	case ends[protocol.EndFailed] == 0:
 		want = append(want, protocol.JobTimeout)
 	}
@@ -275,12 +277,14 @@ func (m *Model) CheckSoFar(session *client.Session) {
 		return
 	}
 	status, windowed := &books.Status, books.Windowed()
+	requests, _, _ := status.InRequests()
 	err := cmp.Or(equal("its state", r.State, status.State),
 		equal("what it counts", r.Books.Sum.Applied, status.Totals),
 		equal("what it plans", r.Planned, status.Planned), equal("its duration", r.Elapsed, status.Elapsed),
 		equal("what is unknown", r.Books.Sum.Unknown, status.Planned-min(status.Planned, status.Totals.Planned())),
 		equal("the number of workflows", len(r.Workflows), len(status.Workflows)),
-		equal("whether it is balanced", r.Books.Balanced(), false))
+		equal("whether it is balanced", r.Books.Balanced(), false), equal("its message", r.Message, status.Message),
+		sameCauses(r.Causes, status.Causes), equal("its requests", r.InRequests().Counts, requests))
 	if len(books.Gaps) == 0 && len(books.Windows()) < 200 { // the session sums older ones
 		var totals stats.Counts
 		for i := range r.Workflows {

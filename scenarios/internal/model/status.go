@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
@@ -24,7 +25,8 @@ func (m *Model) checkStatuses(j *job) error {
 	}
 	for _, f := range j.followers {
 		for i := 1; i < len(f.statuses); i++ {
-			if err := checkProgress(&f.statuses[i-1].value, &f.statuses[i].value); err != nil {
+			earlier, s := &f.statuses[i-1].value, &f.statuses[i]
+			if err := cmp.Or(checkProgress(earlier, &s.value), m.checkFresh(j, f, earlier, s.at)); err != nil {
 				return in(fmt.Sprintf("its status at +%v", f.statuses[i].at), err)
 			}
 		}
@@ -58,6 +60,9 @@ func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
 		}
 		waiting = waiting || w.State < protocol.WorkflowRunning
 		iterations = iterations || j.spec.Workflows[i].HasIterations()
+	}
+	if s.State < protocol.JobRunning && s.Waited != s.Elapsed {
+		return equal("its wait", s.Waited, s.Elapsed)
 	}
 	if s.Place > 0 && !waiting {
 		return fmt.Errorf("it is at place %d of the queue, and no workflow waits", s.Place)
@@ -122,6 +127,13 @@ func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
 	if j.isObserved() {
 		err = cmp.Or(err, atMost("it", s.Totals, received.Counts))
 	}
+	if requests, _, _ := s.InRequests(); j.isObserved() && seen(s.Totals) == seen(received.Counts) {
+		var want stats.Counts
+		for _, w := range j.spec.Workflows {
+			want, _ = want.Add(sum(j.of(w.Name, "")).InRequests().Counts)
+		}
+		err = cmp.Or(err, equal("what it counts in requests", seen(requests), seen(want)))
+	}
 	return err
 }
 
@@ -177,14 +189,26 @@ func (m *Model) checkQuery(j *job, q *query) error {
 	if m.isUndisturbed(&q.call) {
 		err = cmp.Or(err, equal("its level", s.Level, backpressure.None))
 	}
-	ended := uint64(0) // so long ago that the gate has counted them
+	return cmp.Or(err, m.checkCounted(j, s, q.began))
+}
+
+// checkFresh requires that the status which a session has had until some time was not stale by then.
+func (m *Model) checkFresh(j *job, f *follower, s *protocol.JobStatus, until time.Duration) error {
+	if !m.losesNothing() || f.by != j.submitted.by || s.State.Terminal() {
+		return nil
+	}
+	config := cmp.Or(j.spec.Windows, m.gate.Windows)
+	return m.checkCounted(j, s, m.before(until, config.DriftTolerance+config.ClosingTolerance+m.gate.PushInterval))
+}
+
+// checkCounted requires that a status has the arrivals that the gate had to have counted at some time.
+func (m *Model) checkCounted(j *job, s *protocol.JobStatus, at time.Duration) error {
+	ended := 0
 	for _, a := range j.attempts {
 		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, m.gate.Windows).Size + reaction
-		for _, x := range a.arrivals {
-			if x.at < q.began && m.took(x.at, q.began) > lag {
-				ended++
-			}
-		}
+		ended += sort.Search(len(a.arrivals), func(i int) bool {
+			return a.arrivals[i].at >= at || m.took(a.arrivals[i].at, at) <= lag
+		})
 	}
-	return cmp.Or(err, between("the number of arrivals that it counts", s.Totals.Planned(), ended, math.MaxUint64))
+	return between("the number of arrivals that it counts", s.Totals.Planned(), uint64(ended), math.MaxUint64)
 }

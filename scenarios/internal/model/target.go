@@ -27,6 +27,7 @@ type attempt struct {
 	last                 time.Duration
 	followed             []load.Change
 	asked                time.Duration // for changes, last
+	stopWithin           time.Duration // of its worker
 	examples             []example
 	provided             []load.Value
 	tally                stats.Tally
@@ -66,7 +67,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	m, e := o.model, &o.of
 	a := &attempt{
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
-		began: m.now() - env.Now().Sub(given.Start), ended: never,
+		began: m.now() - env.Now().Sub(given.Start), ended: never, stopWithin: e.Config.StopWithin,
 	}
 	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
 	if given.Drain != 0 || !m.tookRareBranch("worker/no-drain") {

@@ -45,7 +45,8 @@ func (a *Accounting) Ahead(stream stats.Stream) (sum uint64) {
 }
 
 // Replan corrects what a shard with a changed plan was to do, given its last attempt. What a lost or silent worker may
-// have sent by an earlier plan counts as planned: otherwise the result would understate how many are unknown.
+// have sent by an earlier plan counts as planned, and so does what its successor has counted by one: otherwise the
+// result would understate how many are unknown.
 func (a *Accounting) Replan(p *stats.Plan, last stats.Stream) {
 	o, account := a.openings.of(last), a.Of(last)
 	if !o.plan.Changed() || o.plan.Closed {
@@ -53,8 +54,8 @@ func (a *Accounting) Replan(p *stats.Plan, last stats.Stream) {
 	}
 	p.Arrivals, p.Outdated = o.plan.Arrivals(), account.Final && int(o.followed.Changes) < len(o.plan.Changes)
 	switch {
-	case account.Final:
-	case !account.Closed:
+	case account.Final && last.Attempt == 1:
+	case !account.Final && !account.Closed:
 		p.Arrivals = o.reach(o.plan.Duration)
 	default:
 		p.Arrivals = max(p.Arrivals,
