@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -106,10 +106,10 @@ planted: ## windtunnel test finds the bug in each type with a planted one, and r
 one-seed: ## one seed of an ordinary test gives one schedule: RUNS runs (1000), also when the machine is busy
 	go test -count=1 -timeout=30m ./sim/overlay -run '^TestOneSeedGivesOneRun$$' -programs -runs $(RUNS)
 
-suites: ## the tests of well-known modules under windtunnel test, half an hour; ONLY=yamux,raft for some
+suites: ## the tests of well-known modules under windtunnel test, 20 runs each; ONLY=yamux,raft for some
 	cd benchmarks && go run ./gotests -only "$(ONLY)"
 
-stores: ## ten embedded stores of others under power cuts; ONLY=bbolt,pebble for some
+stores: ## eleven embedded stores of others under power cuts; needs strace; ONLY=bbolt,pebble for some
 	cd benchmarks/clusters && go run . -only "$(ONLY)" stores
 
 servers: ## etcd, nats-server, nsqd and serf under power cuts and partitions; ONLY=etcd for some
@@ -122,6 +122,17 @@ goker: ## the kernels of GoBench: GOKER names a checkout of github.com/timmyyuan
 
 types: ## ops.Check reports nothing about types without known bugs: the standard library's and those of other modules
 	.ci/run types
+
+databases: ## the corrected shop on PostgreSQL and Redis passes RUNS runs (1000) of each test, and one seed with crashes gives one hash
+	go test -count=1 -timeout=0 -v -run TestTheShop ./internal/e2e/manual -databases -shop.seeds $(RUNS)
+	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/shop" \
+		-repeat.test TestFixedNoOutbox -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
+
+kubernetes: ## a real kube-apiserver on loopback accepts deploy/kubernetes; needs it and etcd (conda-forge: kubernetes-server, etcd)
+	go test -count=1 -run '^TestKubernetes' ./cmd/windtunnel -kubernetes
+
+sim-fuzz: ## go test -fuzz on the scenarios, for MINUTES (30)
+	go test ./scenarios -run '^$$' -fuzz FuzzScenarios -fuzztime $(MINUTES)m -sim.out=out
 
 hour: ## an hour of virtual time: jobs come and go, nothing is left over, memory is flat
 	.ci/run hour
