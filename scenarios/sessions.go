@@ -24,19 +24,26 @@ func sessions() []*Scenario {
 func attachesAtTheNewest() *Scenario {
 	return &Scenario{
 		ID: "attaches-at-the-newest", Family: sessionFamily, InWorld: true, Usual: true,
-		Line:       "a client attaches after the newest push of a queued job; a later number is refused",
+		Line:       "clients attach after the newest push of a queued job, beyond it, and again from the start",
 		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 2, Cores: 1},
 		Invariants: []string{invariant.ClientOrder, invariant.PushLog},
 		Sometimes:  []string{"a session began in the middle"},
+		Vary:       func(s *Stage) { s.keepFor(time.Minute) },
 		Body: func(s *Stage) {
 			var id string
 			var newest uint64
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.mustSubmit(env, c, s.job("running", 4, 4*time.Second))
+				s.sleep(env, time.Second)
 				queued := s.mustSubmit(env, c, s.job("queued", 4, time.Second))
 				s.sleep(env, time.Second)
 				id, newest = queued.Job(), queued.Books().Pushes
 				s.await(env, queued, longEnough)
+				queued.Close()
+				again := s.attach(c, id, 0)
+				if _, ok := s.await(env, again, longEnough); !ok || again.Books().Pushes != queued.Books().Pushes {
+					s.Run.Errorf("a second session has %d of %d pushes", again.Books().Pushes, queued.Books().Pushes)
+				}
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
 				job := s.waitForJobID(env, &id)

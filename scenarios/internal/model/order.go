@@ -18,6 +18,7 @@ func (m *Model) checkOrder(j *job) error {
 			ended = c.began
 		}
 		waits := first.submitted.ended < j.submitted.began && first.submitted.began > registered &&
+			m.took(first.submitted.ended, j.attempts[0].began) > engineStep && // its task has had the time to queue it
 			min(began, ended) > j.attempts[0].began && m.took(j.attempts[0].began, min(began, ended)) > reaction
 		precedes := first.spec.Priority >= j.spec.Priority && !first.submitted.moved &&
 			first.submitted.rights.Group == j.submitted.rights.Group
