@@ -1,5 +1,8 @@
-// Package effort keeps go test ./... short. With WINDTUNNEL_LONG=1, which CI and the Makefile set, tests try more
-// cases, and those run that take many seconds.
+// Package effort keeps go test ./... short.
+//
+// With WINDTUNNEL_LONG=1, which CI and the Makefile set, tests try more cases, and those run that take seconds. A
+// mutant that names a test may need that, too. Tests that need other programs, or compile some, have flags and steps of
+// their own in .ci/run.
 //
 //simvet:outside it reads the environment of a test
 package effort

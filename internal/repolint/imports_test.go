@@ -81,10 +81,11 @@ func importRules() []importRule {
 			never:  []string{"core/load/http"},
 			why:    "only programs put a real library behind a seam: the command, and workers of users",
 		}, {
-			of: []string{"..."}, except: []string{"sim/simtest", "sim/ops", "sim/cluster", "core/envtest"},
-			never: []string{"testing", "pgregory.net/rapid"},
-			tests: []string{"testing", "pgregory.net/rapid"},
-			why:   "a scenario's body also runs in the command, where there is no test",
+			of:     []string{"..."},
+			except: []string{"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/effort"},
+			never:  []string{"testing", "pgregory.net/rapid", "internal/effort"},
+			tests:  []string{"testing", "pgregory.net/rapid"},
+			why:    "a scenario's body also runs in the command, where there is no test",
 		}, {
 			of: []string{"..."}, never: testsOnly, tests: testsOnly,
 			why: "it belongs to tests; check.Run takes its place elsewhere",
@@ -159,6 +160,9 @@ func TestTheImportLaw(t *testing.T) {
 			imported, err := strconv.Unquote(spec.Path.Value)
 			require.NoError(t, err)
 			relative, inside := strings.CutPrefix(imported, module+"/")
+			if s.test && relative == "internal/effort" {
+				continue // any test may ask how long it is to take
+			}
 			for _, l := range importRules() {
 				if !l.appliesTo(s) || relative == s.folder() {
 					continue

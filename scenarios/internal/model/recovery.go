@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -104,7 +103,7 @@ func (m *Model) checkRecovery(j *job) error {
 	if m.losesNothing() {
 		err = cmp.Or(err, m.checkWaited(j, j.end().value))
 	}
-	if !slices.Contains(slices.Collect(maps.Values(m.faults.down)), true) {
+	if !slices.ContainsFunc(m.faults.boots, func(b boot) bool { return m.faults.down[b.node] }) {
 		err = cmp.Or(err, m.checkStarts(j))
 	}
 	last := j.lastResult()
