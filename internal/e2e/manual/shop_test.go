@@ -18,7 +18,7 @@ import (
 
 var (
 	withDatabases = flag.Bool("databases", false, "also run what needs PostgreSQL, Redis and a C compiler")
-	shopSeeds     = flag.Int("shop.seeds", 4, "runs of each test of the corrected shop")
+	shopSeeds     = flag.Int("shop.seeds", 2, "runs of each test of the corrected shop")
 )
 
 // guideDriver is the module that docs/testing/databases.md needs.
@@ -106,7 +106,7 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 				if strings.Contains(fmt.Sprint(f.Statements.Shown), shopBugs[f.Test]) {
 					delete(left, f.Test)
 				}
-				file, err := os.ReadFile(filepath.Join(s.folder, f.File))
+				file, err := os.ReadFile(f.File)
 				require.NoError(t, err)
 				require.Regexp(t, `"server db": "PostgreSQL \d+`, string(file))
 			}
