@@ -37,9 +37,6 @@ func handOver(path string) error {
 	return os.Lchown(path, nobody, nobody)
 }
 
-// janitor keeps open the input of the shell that removes the workspace.
-var janitor *os.File
-
 // workspace returns the folder for the files of all guests of this process. It is removed when the process has ended,
 // also by SIGKILL.
 var workspace = sync.OnceValues(func() (string, error) {
@@ -47,12 +44,12 @@ var workspace = sync.OnceValues(func() (string, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return "", os.NewSyscallError("prctl", err)
 	}
-	input, keep, err := os.Pipe()
-	if err != nil {
-		return "", err
+	var pipe [2]int // the end for writing stays open for as long as this process lives
+	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
+		return "", os.NewSyscallError("pipe2", err)
 	}
+	input := os.NewFile(uintptr(pipe[0]), "pipe")
 	defer input.Close()
-	janitor = keep
 	folder := filepath.Join(temporaryFolder(), fmt.Sprintf("windtunnel-guests-%016x", rand.Uint64()))
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return "", err
