@@ -162,13 +162,13 @@ func prices(t *testing.T, bug string) {
 	startShop(c, bug, "-cache="+c.Redis("cache").Address())
 	c.Disturb(cluster.SlowLinks)
 	for n := range 8 {
-		item, changed := fmt.Sprint("tea", n), false
-		concurrently(2, 10*time.Millisecond, func(i int) {
-			if _, err := post(i, []string{"reprice?price=new&item=", "price?item="}[i]+item).Send(); i == 0 {
-				changed = err == nil
-			}
-		})
-		if price, _ := post(0, "price?item="+item).Send(); changed && strings.HasSuffix(price, "old") {
+		item := fmt.Sprint("tea", n)
+		var reader sync.WaitGroup
+		reader.Go(func() { post(n, "price?item="+item).Send() })
+		time.Sleep(3*time.Millisecond + rand.N(10*time.Millisecond))
+		_, err := post(n+1, "reprice?price=new&item="+item).Send()
+		reader.Wait()
+		if price, _ := post(n, "price?item="+item).Send(); err == nil && strings.HasSuffix(price, "old") {
 			t.Fatalf("%s has a new price, and the shop shows the old one", item)
 		}
 	}

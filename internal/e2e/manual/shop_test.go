@@ -98,7 +98,7 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 		require.Empty(t, s.search(t, "--run=^TestFixed", "--seed=1", fmt.Sprint("--seeds=", *shopSeeds)))
 	})
 	t.Run("bugs", func(t *testing.T) {
-		const maxRounds = 8
+		const maxRounds = 10
 		left := maps.Clone(shopBugs)
 		for round := 1; len(left) > 0 && round <= maxRounds; round++ {
 			tests := "--run=^(" + strings.Join(slices.Sorted(maps.Keys(left)), "|") + ")$"
