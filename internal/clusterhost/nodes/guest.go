@@ -1,6 +1,10 @@
 package nodes
 
-import "github.com/windtunnel/windtunnel/sim/overlay"
+import (
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
 
 // A runner runs the windows of a process: a link for a Go program, a guestRunner for an installed server.
 type runner interface {
@@ -23,4 +27,16 @@ func (g *guests) results() (all []overlay.Guest) {
 		all = append(all, *guest)
 	}
 	return all
+}
+
+// databaseKind returns the kind of a reply of PostgreSQL or a command to Redis, and nothing for other messages.
+func databaseKind(from, to *node, data []byte) messageKind {
+	var name string
+	switch {
+	case from.program.Guest != nil && from.program.Guest.Kind == control.Postgres:
+		_, name = dbwire.ClassifyReply(dbwire.Postgres, nil, data)
+	case to.program.Guest != nil && to.program.Guest.Kind == control.Redis:
+		_, name = dbwire.ClassifyReply(dbwire.Redis, data, nil)
+	}
+	return messageKind(name)
 }

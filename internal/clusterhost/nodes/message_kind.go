@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -35,7 +36,7 @@ func (c *cluster) kindOf(from, to *node, f frame) messageKind {
 		known.ofLink, known.requests = map[[2]*node][]messageKind{}, map[uint64]messageKind{}
 		known.latest = map[uint64][]byte{}
 	}
-	kind, link := guessKind(f.data), [2]*node{from, to}
+	kind, link := cmp.Or(databaseKind(from, to, f.data), guessKind(f.data)), [2]*node{from, to}
 	conn := c.conns[f.conn]
 	onConnection := f.kind == frameData && conn != nil
 	if request := known.requests[f.conn]; onConnection && conn.sockets[0].node != from && request != "" {
