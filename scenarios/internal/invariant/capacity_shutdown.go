@@ -14,9 +14,10 @@ import (
 // that runs there already may get cores that others of its job have freed. Nor does a manager assign one to a worker
 // that it suspects.
 type drained struct {
-	world   *sim.World // nil over TCP, where the process behind a worker's name is unknown
-	workers orderedMap[life, shutdownNotice]
-	health  orderedMap[workerOf, string] // without the worker's incarnation
+	world    *sim.World // nil over TCP, where the process behind a worker's name is unknown
+	workers  orderedMap[life, shutdownNotice]
+	health   orderedMap[workerOf, string]
+	assigned *fact.Assigned // if that was the last fact; its cores follow
 }
 
 // shutdownNotice records whether a worker that leaves has notified its manager.
@@ -30,6 +31,8 @@ func (d *drained) observe(o check.Observation) error {
 	if d.world == nil {
 		return nil
 	}
+	assigned := d.assigned
+	d.assigned = nil
 	switch f := o.Event.(type) {
 	case fact.Leaving:
 		d.workers.get(life{o.Node, o.Incarnation}).requested = true
@@ -43,19 +46,18 @@ func (d *drained) observe(o check.Observation) error {
 			w.notified = true
 		}
 	case fact.WorkerHealth:
-		*d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, 0}) = f.Health
+		*d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, f.Incarnation}) = f.Health
 	case fact.Leads:
 		d.health = orderedMap[workerOf, string]{}
+	case fact.Allocated:
+		health := *d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, f.Incarnation})
+		if assigned != nil && assigned.Worker == f.Worker && health == "suspected" {
+			return fmt.Errorf("%s assigned %v to %s, which it suspects", o.Node, assigned.Stream, f.Worker)
+		}
 	case fact.Assigned:
+		d.assigned = &f
 		node := d.world.Node(f.Worker)
-		if node == nil {
-			return nil
-		}
-		health := *d.health.get(workerOf{life{o.Node, o.Incarnation}, f.Worker, 0})
-		if health == "suspected" && node.Incarnation() == 0 { // a new process of that name is live without a note
-			return fmt.Errorf("%s assigned %v to %s, which it suspects", o.Node, f.Stream, f.Worker)
-		}
-		if !node.Up() {
+		if node == nil || !node.Up() {
 			return nil
 		}
 		if w := d.workers.find(life{f.Worker, node.Incarnation()}); w != nil && w.notified {

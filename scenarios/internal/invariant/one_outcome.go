@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -38,6 +39,7 @@ type outcome struct {
 	fails     bool                     // it has lost a worker, and must fail because of that
 	deadline  time.Duration            // from the start of its load, before any extension
 	since     stopwatch                // of its gate, since some load of the job was opened last
+	began     time.Duration            // when some was opened first; 0 before
 	at        time.Duration            // when its cancel was accepted
 	delays    map[string]time.Duration // of every node, at that time
 }
@@ -93,7 +95,8 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 			return fmt.Errorf("%v was opened, but its job has the policy %v for lost workers", f.Stream, policy)
 		}
 		if f.Stream.Attempt == 1 {
-			c.job(f.Stream.Job).since = c.start(o.Node, o.At)
+			j := c.job(f.Stream.Job)
+			j.since, j.began = c.start(o.Node, o.At), cmp.Or(j.began, o.At)
 		}
 	case fact.Extended:
 		c.job(f.Job).extended = true
@@ -120,7 +123,7 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 
 // overdue reports whether a job's deadline has passed while its gate could not end it. Then its managers do.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
-	passed, gates := at-j.since.at, c.taken(j.since, j.gate.node, at) // gates: without the gate's delays
+	passed, gates := at-cmp.Or(j.began, j.since.at), c.taken(j.since, j.gate.node, at) // gates: without the gate's delays
 	return passed >= j.deadline*20/21 && (gates < drifted(j.deadline) || c.audit.Shape.Durable())
 }
 
