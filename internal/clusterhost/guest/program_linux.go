@@ -154,7 +154,7 @@ func unsuitable(binary string) string {
 	if err != nil {
 		return "it is a script, or no program for Linux"
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }()      // it was only read
 	libraries, _ := file.ImportedLibraries() // a static program has none
 	info, err := os.Stat(binary)
 	switch {
