@@ -129,7 +129,8 @@ func (c *noPushUnderReject) overdue(p *pushState, at time.Duration) error {
 	return nil
 }
 
-// Scan implements check.Scanner. It finds pushes that never start.
+// Scan implements check.Scanner. It finds pushes that never start. The job's task may be late right now, which is
+// counted only once it runs.
 func (c *noPushUnderReject) Scan() error {
 	if !c.measured() {
 		return nil
@@ -138,7 +139,7 @@ func (c *noPushUnderReject) Scan() error {
 		if p.gate.node != "" && !c.isRunning(p.gate) {
 			continue // its jobs were lost with it
 		}
-		if err := c.overdue(p, c.now()); err != nil {
+		if err := c.overdue(p, c.now()-maxInitialDelay); err != nil {
 			return err
 		}
 	}

@@ -123,7 +123,8 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 
 // overdue reports whether a job's deadline has passed while its gate could not end it. Then its managers do.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
-	passed, gates := at-cmp.Or(j.began, j.since.at), c.taken(j.since, j.gate.node, at) // gates: without the gate's delays
+	passed := at - cmp.Or(j.began, j.since.at)
+	gates := c.taken(j.since, j.gate.node, at) // without the gate's delays
 	return passed >= j.deadline*20/21 && (gates < drifted(j.deadline) || c.audit.Shape.Durable())
 }
 
