@@ -25,6 +25,7 @@ func interruptions() []*Scenario {
 	return []*Scenario{
 		responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
 		managerRestartsBeforeOpen(), sharedCoreIsAdopted(), unattendedAcrossRestart(), keysOfTeams(),
+		cancelDuringAdoption(),
 	}
 }
 
@@ -91,6 +92,28 @@ func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
 	})
 	if _, err := session.Wait(env.Context()); err != nil {
 		s.Run.Errorf("the client gave up: %v", err)
+	}
+}
+
+func cancelDuringAdoption() *Scenario {
+	shape := durableShape()
+	shape.Disk.Latency = 2 * time.Second
+	return &Scenario{
+		ID: "cancel-during-an-adoption", Family: interruptionFamily, InWorld: true, Usual: true,
+		Line:       "a job is cancelled while its adoption waits for the ledger: no load stops until that is stored",
+		Shape:      shape,
+		Invariants: []string{invariant.OneOutcome},
+		Sometimes:  []string{"a job was CANCELLED", "a manager adopted a job"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				session := s.mustSubmit(env, c, s.job("j", 2, time.Minute))
+				s.sleep(env, 8*time.Second)
+				s.disturb(env, func() { s.crashFor(env, topo.Manager(0), time.Second) })
+				s.sleep(env, check.Draw(s.Run, "cancel after", time.Second, time.Second/2, 2*time.Second))
+				_, _ = s.audit.Cancel(env, c, session.Job(), "enough")
+				s.await(env, session, longEnough)
+			})
+		},
 	}
 }
 

@@ -37,6 +37,7 @@ type driver struct {
 	writing   *checkpoint // nil: none is being written
 	lastPush  uint64      // the newest of the job
 	savedPush uint64      // and of the last checkpoint
+	stopped   atomic.Bool // the job is no longer active, and managers may know that
 }
 
 // promise is what a step has promised, and to whom the response goes.
@@ -49,6 +50,7 @@ type promise struct {
 type checkpoint struct {
 	promises []promise
 	removal  bool
+	stopped  bool // it has a job that is no longer active
 	written  atomic.Bool
 }
 
@@ -117,6 +119,9 @@ func (d *driver) step(l letter) (effects job.Effects) {
 	if effects.DropStarts {
 		d.locked(func() { d.queue.Drop(&d.Job) })
 	}
+	if len(effects.Stops) > 0 || d.writer == nil && d.view.Load().Stage != job.Active {
+		d.stopped.Store(true)
+	}
 	for _, c := range effects.Stops {
 		d.call(c)
 	}
@@ -172,7 +177,7 @@ func (d *driver) keep(p promise) {
 	if p.Err != nil {
 		p.to.Fail(p.Err)
 	} else if p.Answer.Body != nil {
-		p.to.Reply(p.Answer.At(d.now(), d.view.Load().Stage))
+		p.to.Reply(p.Answer.At(d.now(), d.stopped.Load()))
 	}
 }
 
@@ -180,7 +185,7 @@ func (d *driver) keep(p promise) {
 func (d *driver) call(c job.Call) {
 	d.env.Go("job/"+d.ID+"/"+c.Name+"/"+c.Datacenter, func() {
 		for _, m := range c.Requests {
-			request := func() wire.Message { return m.At(d.now(), d.view.Load().Stage) }
+			request := func() wire.Message { return m.At(d.now(), d.stopped.Load()) }
 			err := d.callManager(d.life, c.Datacenter, m.Method, request, func(int) bool {
 				d.counters.dispatchesFailed.Add(1)
 				return d.life.Err() == nil
@@ -216,7 +221,8 @@ func (d *driver) checkpoint() {
 	if d.untilCheckpoint() > 0 {
 		return
 	}
-	c := &checkpoint{promises: d.held, removal: d.view.Load().Stage == job.Expired}
+	stage := d.view.Load().Stage
+	c := &checkpoint{promises: d.held, removal: stage == job.Expired, stopped: stage != job.Active}
 	d.writing, d.held, d.urgent, d.savedAt, d.savedPush = c, nil, false, d.env.Now(), d.lastPush
 	var changes []ledger.Change
 	d.changeLog(func() {
@@ -242,6 +248,9 @@ func (d *driver) finishCheckpoint(c *checkpoint) {
 		c.promises = append(c.promises, d.held...)
 	} else {
 		d.env.Note(fact.Saved{Job: d.ID, Number: d.records.Number})
+	}
+	if c.stopped {
+		d.stopped.Store(true)
 	}
 	for _, p := range c.promises {
 		d.keep(p)

@@ -43,8 +43,8 @@ type Message struct {
 	Made   stats.Time // when the durations in it were right; 0: they do not change with time
 }
 
-// At returns the message for sending at a time, when the job is in a stage.
-func (m Message) At(now stats.Time, stage Stage) wire.Message {
+// At returns the message for sending at a time, when managers may know that the job has stopped, or not.
+func (m Message) At(now stats.Time, stopped bool) wire.Message {
 	if m.Made == 0 {
 		return m.Body
 	}
@@ -63,7 +63,7 @@ func (m Message) At(now stats.Time, stage Stage) wire.Message {
 	case *protocol.Adopt:
 		later := *body
 		later.Deadline, later.Shares = body.Deadline-passed, slices.Clone(body.Shares)
-		later.Ended = stage != Active // the manager may have forgotten an earlier message about that
+		later.Ended = stopped // the manager may have forgotten an earlier message about that
 		for i := range later.Shares {
 			attempts := slices.Clone(later.Shares[i].Attempts)
 			for k := range attempts {
