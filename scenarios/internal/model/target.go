@@ -67,7 +67,10 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	m, e := o.model, &o.of
 	a := &attempt{
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
-		began: m.now() - env.Now().Sub(given.Start), ended: never, stopWithin: e.Config.StopWithin,
+		ended: never, stopWithin: e.Config.StopWithin,
+	}
+	if m.world != nil { // over TCP the model has no clock: all its times are 0
+		a.began = m.now() - env.Now().Sub(given.Start)
 	}
 	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
 	if given.Drain != 0 || !m.tookRareBranch("worker/no-drain") {
