@@ -141,6 +141,9 @@ func (m *Mutant) section(name, text string) error {
 		}
 		e.Func = strings.TrimSpace(text)
 	case "old":
+		if e.Old != "" {
+			return fmt.Errorf("a second section old for %s: each edit begins with a section func", e.Func)
+		}
 		e.Old = text
 	case "new":
 		e.New = text

@@ -152,6 +152,7 @@ func TestAMutantThatIsNotWrittenWellIsRefused(t *testing.T) {
 		"id: a\nwhy: w\n" + edit:                          `header "why"`,
 		"id: a\njunk\n" + edit:                            `header "junk"`,
 		byTest + "-- old --\nx\n":                         "want file first",
+		byTest + edit + "-- old --\nx\n":                  "each edit begins with a section func",
 		byTest + "-- file --\na\n-- olds --\nx\n":         `section "olds"`,
 		"id: a\nwhat: w\n" + byTest + "-- file --\na\n":   "want sections file, func",
 		"id: a\nwhat: w\n" + byTest + outside:             "outside the module",
