@@ -45,6 +45,9 @@ type Test struct {
 	Servers *nodes.Programs // builds the programs of these
 	keep    string          // a folder for their disks; see nodes.Run
 
+	With  *Localhost // nil: it has no servers there
+	local *localRun  // gets what its latest run has done with them; nil: nobody wants to know
+
 	Assertions *assertions.Binaries // nil: those of its programs are not judged
 	Cover      *cover.Counters      // gets the blocks that its runs reach; nil: its code has no counters
 
@@ -143,7 +146,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	o := explore.Outcome{Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults)}
 	o.Faults, o.Config = counts(r.Faults), modelSettings(t.firstModel)
-	o.Config = append(o.Config, serverSettings(r.Guests)...)
+	o.Config = append(o.Config, slices.Concat(serverSettings(r.Guests), t.With.settings(t.Package))...)
 	var details Details
 	switch {
 	case !r.Passed:

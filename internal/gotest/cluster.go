@@ -16,16 +16,31 @@ import (
 
 // start runs the test. One that turns out to start nodes runs again, as a node of their network.
 func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
-	if !t.Cluster {
-		result, err := t.startAlone(ctx, run)
+	if !t.Cluster || t.With != nil {
+		result, err := t.startOrdinary(ctx, run, chooser)
 		if err != nil || !startsNodes(result) {
 			return result, err
 		}
 	}
 	run.Env = append(run.Env, control.TestVariable+"=1")
+	return t.startNodes(ctx, run, chooser, nil)
+}
+
+// startOrdinary runs a test that starts no nodes itself.
+func (t Test) startOrdinary(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
+	if t.With != nil {
+		return t.startWith(ctx, run, chooser)
+	}
+	return t.startAlone(ctx, run)
+}
+
+// startNodes runs the test as the first node of a network.
+func (t Test) startNodes(ctx context.Context, run overlay.Run, chooser choice.Chooser, local *nodes.LocalRun) (
+	overlay.Result, error,
+) {
 	cluster := nodes.Run{
 		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
-		Strategy: clusterStrategy, Debugger: t.debugger,
+		Strategy: clusterStrategy, Debugger: t.debugger, Local: local,
 	}
 	if t.watched != nil {
 		cluster.Saw = func(triggers []nodes.Trigger) { t.watched.triggers = triggers }

@@ -123,6 +123,8 @@ func (t Test) Confirm(
 // cannotConfirm returns why plain go test cannot show a failure, or nil.
 func (t Test) cannotConfirm(a Account, cause *explore.Failure) error {
 	switch {
+	case t.With != nil:
+		return errors.New("it would use the real servers of this machine")
 	case len(a.Notes) > 0: // nothing would refuse it now
 		return fmt.Errorf("it wants connections to other machines: %s", strings.Join(a.Notes, ", "))
 	case a.passed:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -33,6 +34,8 @@ type Examined struct {
 	Cluster bool `json:"cluster,omitempty"`
 	// Assertions has what those of its programs have reported.
 	Assertions []overlay.Assertion `json:"assertions,omitempty"`
+	// Skipped has the test or those of its subtests that skip themselves, if it has servers on localhost.
+	Skipped []nodes.Skip `json:"-"`
 }
 
 // minTimeout is long enough for a test on a busy machine.

@@ -134,17 +134,21 @@ func (p Package) Tests(ctx context.Context, pattern string) ([]string, error) {
 	case err != nil:
 		return nil, fmt.Errorf("its test binary ends before the first test (%w):\n%s", err, clip(string(out), 20))
 	}
-	var names []string
-	for line := range strings.Lines(string(out)) { // among what init functions and TestMain print
+	return selected.listed(string(out)), nil
+}
+
+// listed returns the selected tests in the output of -test.list.
+func (s selection) listed(output string) (names []string) {
+	for line := range strings.Lines(output) { // among what init functions and TestMain print
 		name := strings.TrimSpace(line)
-		if below, ok := selected.below(name); ok && testName.MatchString(name) {
+		if below, ok := s.below(name); ok && testName.MatchString(name) {
 			if below != "" {
 				name += "/" + below
 			}
 			names = append(names, name)
 		}
 	}
-	return names, nil
+	return names
 }
 
 var testName = regexp.MustCompile(`^Test[\pL\pN_]*$`)

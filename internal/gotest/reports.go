@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
@@ -45,6 +46,9 @@ type Searchable struct {
 	Left []string `json:"left,omitempty"`
 	// Faults has those of a cluster, by kind.
 	Faults map[string]shards.Fault `json:"faults,omitempty"`
+	// Skipped reports that the test, or TestMain, skips itself. It is known only if the search has servers.
+	Skipped         bool         `json:"skipped,omitempty"`
+	SkippedSubtests []nodes.Skip `json:"skipped_subtests,omitempty"`
 }
 
 // Name returns the package with the test.
@@ -78,6 +82,17 @@ func (r Result) Searched() int {
 		}
 	}
 	return searched
+}
+
+// Skipped returns the numbers of tests and subtests that skip themselves. A whole package counts as one test.
+func (r Result) Skipped() (tests, subtests int) {
+	for _, t := range r.Tests {
+		subtests += len(t.SkippedSubtests)
+		if t.Skipped {
+			tests++
+		}
+	}
+	return tests, subtests
 }
 
 // JSON writes a line for each test, failure, assertion and problem, and a last one with totals. The field type
@@ -114,6 +129,7 @@ func JSON(out io.Writer, r Result) error {
 			return err
 		}
 	}
+	skipped, skippedSubtests := r.Skipped()
 	return encoder.Encode(struct {
 		Type     string   `json:"type"`
 		Base     uint64   `json:"base_seed"`
@@ -127,9 +143,12 @@ func JSON(out io.Writer, r Result) error {
 		Total   *shards.Tally  `json:"total,omitempty"`
 		Novelty guide.Novelty  `json:"novelty"`
 		Cover   *cover.Summary `json:"code_coverage,omitempty"`
+
+		Skipped         int `json:"skipped,omitempty"`
+		SkippedSubtests int `json:"skipped_subtests,omitempty"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
-		r.Total, r.Novelty, r.Cover,
+		r.Total, r.Novelty, r.Cover, skipped, skippedSubtests,
 	})
 }
 
@@ -164,6 +183,12 @@ func (r Result) Report() findings.Report {
 		}
 		if !failed[t.Name()] {
 			report.Cases = append(report.Cases, c)
+		}
+		for _, skip := range t.SkippedSubtests {
+			report.Cases = append(report.Cases, findings.Case{
+				Class: t.Package, Name: skip.Test, Title: t.Package + "." + skip.Test, Verdict: findings.Skipped,
+				Message: "skipped: " + skip.Reason,
+			})
 		}
 	}
 	for _, problem := range r.Problems {

@@ -15,3 +15,5 @@ func RunAndTell(command *exec.Cmd, _ func(*os.Process)) error { return command.R
 
 // Guard does nothing here: the command may outlive this process.
 func Guard(*exec.Cmd) error { return nil }
+
+func detach(*exec.Cmd) {}

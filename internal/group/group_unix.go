@@ -27,3 +27,6 @@ func RunAndTell(command *exec.Cmd, started func(*os.Process)) error {
 	_ = kill() // the group may have ended
 	return err
 }
+
+// detach keeps signals for the group of this process away from a command.
+func detach(command *exec.Cmd) { command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }

@@ -26,6 +26,7 @@ type Node struct {
 	Debugger uint64 // not 0: the process waits at its start for a debugger, which descends from this process number
 	NameLen  uint64
 	Name     [MaxName + 1]byte // the host name
+	Local    Local
 	Inbox    [MaxFrameBytes]byte
 	Outbox   [MaxFrameBytes]byte
 }

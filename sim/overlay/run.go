@@ -8,10 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -205,9 +203,8 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if err := r.share(memory); err != nil {
 		return Result{}, err
 	}
-	// The name has always the same length, because programs keep it in memory.
-	folder := filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-test-%016x", rand.Uint64()))
-	if err := os.Mkdir(folder, 0o700); err != nil {
+	folder, err := group.TempFolder("test")
+	if err != nil {
 		return Result{}, err
 	}
 	defer os.RemoveAll(folder)

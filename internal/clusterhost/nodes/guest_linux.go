@@ -59,7 +59,7 @@ func (c *cluster) startGuest(n *node, r control.Request) (err error) {
 		g.program, err = guest.Find(r.Program, c.Test.Folder)
 	}
 	if err == nil {
-		g.folder, err = guest.NewFolder(snapshot)
+		g.folder, err = c.newFolder(n, snapshot)
 	}
 	if err != nil {
 		return fmt.Errorf("node %s: %w", n.name, err)

@@ -42,6 +42,7 @@ const restartDelay = 200 * time.Millisecond
 // route takes what a node has sent, and says when it arrives.
 func (c *cluster) route(n *node) {
 	c.readLog(n)
+	c.followLocal(n)
 	for _, f := range n.process.memory.sent() {
 		to := f.peer
 		f.peer = n.address

@@ -167,6 +167,7 @@ func (c *cluster) boot(n *node) error {
 	memory.set(fieldUntil, uint64(c.now))
 	memory.set(fieldSkew, uint64(n.skew))
 	memory.setName(n.name)
+	c.shareLocal(n, memory)
 	n.process, n.off, n.paused, n.ending, n.result = p, false, false, n.program.Ends, nil
 	n.diskErrors = c.diskErrors(n)
 	c.record.booted(n)
@@ -288,6 +289,7 @@ func (c *cluster) await(n *node) {
 	n.next, n.result = never, &p.result
 	c.recordOutput(n, true)
 	c.checkCrash(n)
+	c.endLocal(n)
 	if n != c.test {
 		for _, taken := range [][]overlay.Taken{p.result.Delays, p.result.Events} {
 			for i := range taken {

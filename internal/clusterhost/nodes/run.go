@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -24,6 +23,7 @@ type Run struct {
 	Programs *Programs      // that the test starts
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
 	Debugger Debugger       // nil: no node is debugged
+	Local    *LocalRun      // nil: the localhost of the test has no servers
 	// Assertions knows the binaries that have some; nil: they are not judged.
 	Assertions *assertions.Binaries
 	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
@@ -44,9 +44,8 @@ const (
 // Start runs the test and waits for its end, and for that of all other nodes. The result is that of the test, with the
 // delays, steps and hashes of all nodes. The error means that there was no run.
 func (r Run) Start(ctx context.Context) (overlay.Result, error) {
-	// The name has always the same length, because programs keep it in memory.
-	folder := filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-nodes-%016x", rand.Uint64()))
-	if err := os.Mkdir(folder, 0o700); err != nil {
+	folder, err := group.TempFolder("nodes")
+	if err != nil {
 		return overlay.Result{}, err
 	}
 	defer os.RemoveAll(folder)

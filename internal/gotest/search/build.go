@@ -12,13 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // prepare writes the overlay, and finds the packages that match patterns.
 func (s *Engine) prepare(patterns []string) error {
 	var err error
-	if s.folder, err = os.MkdirTemp("", "windtunnel-"); err != nil {
+	if s.folder, err = group.TempFolder("build"); err != nil {
 		return err
 	}
 	toolchain, err := overlay.FindToolchain(s.ctx, ".")
@@ -132,7 +133,7 @@ func (t Config) flags() []string {
 // test returns a test with the flags of this search, whose nodes run its programs.
 func (s *Engine) test(p gotest.Package, name string) gotest.Test {
 	test := gotest.Test{Package: p, Name: name, Outside: s.Outside, Servers: s.programs, Assertions: &s.binaries}
-	test.Plans, test.Cover = &gotest.Plans{}, s.counters
+	test.Plans, test.Cover, test.With = &gotest.Plans{}, s.counters, s.localhost
 	if s.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+s.Without)
 	}

@@ -29,6 +29,8 @@ type Config struct {
 	Debug            bool   // build for a debugger
 	DebugNode        string // with Debug: the node that runs in it; empty: the test does
 
+	With gotest.With // the servers on localhost
+
 	Base     uint64 // seed
 	Resume   bool   // continue where earlier searches have ended; otherwise Base decides all runs
 	For      time.Duration
@@ -67,6 +69,8 @@ type Engine struct {
 	early    []string         // failure files that were written before they were shrunk
 	result   gotest.Result
 	learning
+
+	localhost *gotest.Localhost // nil without Config.With
 }
 
 // New returns an engine that stops early when ctx ends. Close it after use.
@@ -90,6 +94,9 @@ func (s *Engine) Search(packages []string) (gotest.Result, error) {
 }
 
 func (s *Engine) searchAll(packages []string) error {
+	if err := s.prepareServers(); err != nil { // before the build, which takes longer
+		return err
+	}
 	if err := s.build(packages); err != nil {
 		return err
 	}
@@ -99,6 +106,7 @@ func (s *Engine) searchAll(packages []string) error {
 	}
 	all, err := s.listTests()
 	if err != nil {
+		s.reportSkipped()
 		return err
 	}
 	if err := s.useFolder(all); err != nil {
@@ -113,6 +121,7 @@ func (s *Engine) searchAll(packages []string) error {
 	s.replayKept(all)
 	s.replayFolder(all)
 	searched := s.examine(all)
+	s.reportSkipped()
 	if len(searched)+len(s.known.All())+len(s.atOnce) == 0 && s.ctx.Err() == nil && s.Shard.Count() == 1 {
 		return errors.New("none of these tests can be searched")
 	}

@@ -22,7 +22,11 @@ func (s *Engine) listTests() ([]gotest.Test, error) {
 		var names []string
 		if p.Problem == "" {
 			var err error
-			if names, err = p.Tests(s.ctx, s.Pattern); err != nil {
+			names, err = s.test(p, "").Tests(s.ctx, s.Pattern)
+			if errors.Is(err, gotest.ErrSkipsAll) {
+				s.skip(gotest.Searchable{Package: p.Path}, err.Error())
+				continue
+			} else if err != nil {
 				p.Problem = err.Error()
 			}
 		}
@@ -56,7 +60,7 @@ func (s *Engine) exclude(excluded gotest.Searchable) {
 	s.result.Tests = append(s.result.Tests, excluded)
 	number := 0
 	for _, t := range s.result.Tests {
-		if t.Reason != "" {
+		if t.Reason != "" && !t.Skipped {
 			number++
 		}
 	}
@@ -88,7 +92,7 @@ func (s *Engine) examine(all []gotest.Test) []gotest.Searched {
 	order := rand.New(rand.NewPCG(s.Base, 0)).Perm(len(all))
 	inParallel(s.Parallel, len(all), func(i int) {
 		if left := left(); left > 0 && examined[order[i]] == nil && s.ctx.Err() == nil {
-			e := all[order[i]].Examine(s.ctx, max(left, 10*time.Second))
+			e := all[order[i]].Baseline(s.ctx, max(left, 10*time.Second))
 			examined[order[i]] = &e
 		}
 	})
@@ -118,7 +122,7 @@ func (s *Engine) examineAgain(
 			continue
 		}
 		if left := left(); left > 0 {
-			if again := test.Examine(s.ctx, max(left, 10*time.Second)); again.Problem == "" {
+			if again := test.Baseline(s.ctx, max(left, 10*time.Second)); again.Problem == "" {
 				*e = again
 				reason = cmp.Or(reason, "its tests disturb each other")
 			}
@@ -155,9 +159,13 @@ func (s *Engine) searchable(all []gotest.Test, examined []*gotest.Examined) []go
 		if len(e.Notes) > 0 {
 			s.printf("%s.%s wanted from outside: %s\n", test.Package.Path, test.Name, strings.Join(e.Notes, ", "))
 		}
+		if skip, ok := skipOf(test, *e); ok {
+			s.skip(gotest.Searchable{Package: test.Package.Path, Test: test.Name, Notes: e.Notes}, skip.Reason)
+			continue
+		}
 		if e.Problem != "" {
 			excluded := searchableOf(test, *e)
-			excluded.Reason = e.Problem
+			excluded.Reason, excluded.SkippedSubtests = e.Problem, nil
 			s.exclude(excluded)
 			continue
 		}
@@ -183,7 +191,7 @@ func (s *Engine) searchable(all []gotest.Test, examined []*gotest.Examined) []go
 func searchableOf(test gotest.Test, e gotest.Examined) gotest.Searchable {
 	return gotest.Searchable{
 		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
-		Alone: e.Alone,
+		Alone: e.Alone, SkippedSubtests: e.Skipped,
 	}
 }
 
@@ -249,7 +257,7 @@ func (s *Engine) outOfTime() {
 // recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.
 func (s *Engine) recall() {
 	s.memory = map[string]gotest.Memory{}
-	if !s.Resume {
+	if !s.Resume || s.With.IsSet() { // the data of servers may change while the tests do not
 		return
 	}
 	for _, p := range s.packages {

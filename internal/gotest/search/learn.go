@@ -97,7 +97,7 @@ func (s *Engine) repeatCommand(test gotest.Test, found explore.Found) string {
 		return s.seedCommand(test, found.Seed)
 	}
 	command := s.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds %d --for %v",
-		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For))
+		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For)) + s.With.Flags()
 	if len(s.knowledge.Stored[test.ScenarioName()]) > 0 {
 		command += "  # with --out and the corpus that this search started from"
 	}

@@ -59,8 +59,11 @@ func (s *Engine) Recorded(file explore.File) (gotest.Test, error) {
 	if problem := s.packages[0].Problem; problem != "" {
 		return gotest.Test{}, fmt.Errorf("%s: %s", path, problem)
 	}
+	if err := s.prepareRecordedServers(file, s.packages[0]); err != nil {
+		return gotest.Test{}, err
+	}
 	test := s.test(s.packages[0], name)
-	if names, err := test.Package.Tests(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
+	if names, err := test.Tests(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
 		return test, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
 	}
 	return test.ForReplay(s.ctx, file), nil
@@ -125,6 +128,10 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		s.printf("not replayed: %s: a data race is found only with --race\n", shortPath(kept.Path))
 		return
 	}
+	test, ok := s.forKept(test, kept)
+	if !ok {
+		return
+	}
 	test = test.ForReplay(s.ctx, kept.File)
 	kept.File = test.Rekey(s.ctx, kept.File)
 	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests/5)
@@ -177,7 +184,7 @@ func (s *Engine) replayed(test gotest.Test, r findings.Replayed) gotest.Finding 
 	f := s.finding(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, s.replayCommand(r.Path)
 	if account, err := test.Describe(s.ctx, r.Choices); err == nil {
-		f.Describe(account)
+		describe(&f, account, r.Choices)
 		if r.Verdict != explore.Identical { // which choices matter is not known any more
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}

@@ -176,7 +176,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
-	f.Describe(e.Account)
+	describe(&f, e.Account, e.File.Choices)
 	written := findings.Failure{File: e.File}
 	if err := written.Write(s.failureFolder(test.Package), s.replayCommand); err != nil {
 		s.problem(err)
@@ -185,7 +185,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		s.keepDisks(&f, e)
 		s.writeCluster(&f, findings.Kept{Path: f.File, File: e.File}, e.Account)
 	}
-	if reduced && e.Account.Program != nil && e.NotTried == nil {
+	if reduced && e.Account.Program != nil && e.NotTried == nil && test.With == nil {
 		s.confirmProgram(&f, e)
 	}
 	if e.NotTried != nil {

@@ -181,7 +181,7 @@ func (s *Engine) notice(scenario string, found explore.Found, after time.Duratio
 // seedCommand returns the command that repeats the run of a seed.
 func (t Config) seedCommand(test gotest.Test, seed uint64) string {
 	return t.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds 1",
-		test.Package.Path, findings.ShellQuote(test.Pattern()), seed))
+		test.Package.Path, findings.ShellQuote(test.Pattern()), seed)) + t.With.Flags()
 }
 
 // replayCommand returns the command that replays a failure file.
@@ -198,10 +198,10 @@ func (t Config) Selection(packages []string) string {
 	if t.Changed != "" {
 		selection = append(selection, "--changed-since="+findings.ShellQuote(t.Changed))
 	}
-	return strings.TrimSpace(t.withFlags(strings.Join(selection, " ")))
+	return strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
 }
 
-// withFlags adds the flags that decide what a test does.
+// withFlags adds the flags that decide what a test does, but not those of its servers, which failure files have.
 func (t Config) withFlags(command string) string {
 	for _, flag := range []struct{ name, value string }{{"tags", t.Tags}, {"skip", t.Without}} {
 		if flag.value != "" {

@@ -42,6 +42,7 @@ type TestCommand struct {
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
+	testServers
 	testGuidance
 	simReports
 }
@@ -115,7 +116,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
-		Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
+		With: t.with(), Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 	}, c)
 	if t.JSON {
@@ -171,7 +172,7 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.Usage, fmt.Errorf("%s: %w", pattern.flag, err))
 		}
 	}
-	if err := t.validateGuidance(t.Replay != ""); err != nil {
+	if err := cmp.Or(t.validateGuidance(t.Replay != ""), t.validateServers(t.Outside)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	if t.Debug && t.Replay == "" {

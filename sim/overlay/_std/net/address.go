@@ -215,6 +215,9 @@ func memoryListen(network string, local *TCPAddr, setup memorySetup) (fd *netFD,
 	if err != nil {
 		return nil, err, true
 	}
+	if localServerAt(own) != nil {
+		return nil, os.NewSyscallError("bind", syscall.EADDRINUSE), true
+	}
 	if ok, err = memoryServes("tcp", own.ip, own.port); err != nil || !ok {
 		return nil, err, ok
 	}
@@ -227,9 +230,12 @@ func memoryDial(
 	ctx context.Context, network string, local, remote *TCPAddr, setup memorySetup,
 ) (fd *netFD, err error, ok bool) {
 	plan, err := setup.plan(syscall.SOCK_STREAM, network, memoryEndOf(local), memoryEndOf(remote), false)
-	switch {
+	switch server := localServerAt(plan.remote); {
 	case err != nil:
 		return nil, err, true
+	case server != nil:
+		fd, err = localDial(ctx, plan, server)
+		ok = true
 	case nodeIsOther(remote.IP):
 		fd, err = nodeDial(ctx, plan)
 		ok = true

@@ -105,6 +105,9 @@ func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err), true
 	}
+	if fd, err, ok = localDialUnix(ctx, network, remote.Name); ok {
+		return fd, err, true
+	}
 	peer, err, ok := memoryFindUnix(network, remote.Name)
 	if err != nil || !ok {
 		return nil, err, ok

@@ -71,7 +71,7 @@ func seededAwaitDebugger() {
 
 // seededNodeBegin is called when all packages are initialised, before the main function.
 func seededNodeBegin() {
-	if seededNode == nil {
+	if seededNode == nil || seededLocal() != nil {
 		return
 	}
 	if seededNode.Program != 0 {

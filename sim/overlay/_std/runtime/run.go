@@ -118,6 +118,7 @@ var seededInitDone func()
 // return.
 func seededMain() {
 	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
+	seededLocalBegin()
 	for m := &firstmoduledata; m != nil; m = m.next {
 		doInit(m.inittasks)
 	}

@@ -11,6 +11,17 @@ import (
 //go:linkname seededStarted runtime.seededStarted
 func seededStarted(pid int)
 
+//go:linkname seededRefusesChildren runtime.seededRefusesChildren
+func seededRefusesChildren() bool
+
+// seededMayStart reports whether the program may start another one.
+func seededMayStart(program string) bool {
+	if seededRefusesChildren() {
+		seededNote("refused to start " + program + ", which could reach a real server")
+	}
+	return !seededRefusesChildren()
+}
+
 // seededNotify passes a signal to package signal, and reports whether the program handles it. It is nil in a program
 // without that package, and in one that runs as usual.
 //

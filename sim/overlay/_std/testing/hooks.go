@@ -29,10 +29,10 @@ func seededPid() int
 // seededMaxParallel is how many subtests run at a time, as with go test on a machine with as many cores.
 const seededMaxParallel = 16
 
-// seededParallel reports whether t.Parallel has an effect. The subtests of a node take turns: it has one cluster at a
-// time.
+// seededParallel reports whether t.Parallel has an effect. The subtests of a test with a cluster take turns: it has
+// one cluster at a time.
 func seededParallel(t *T) bool {
-	if t.level == 1 || seededPid() != 0 || seededFirstModel() {
+	if t.level == 1 || seededPid() != 0 && seededLocal() == nil || seededFirstModel() {
 		return false
 	}
 	t.tstate.mu.Lock()
@@ -48,6 +48,7 @@ func seededBefore() (others int, last uint64) {
 		return 0, 0
 	}
 	last = seededBegin()
+	localBegins()
 	return runtime.NumGoroutine(), last
 }
 
@@ -56,6 +57,7 @@ func seededAfter(others int, last uint64) {
 	if !seededOn() {
 		return
 	}
+	localEnds()
 	seededEnd()
 	if runtime.NumGoroutine() <= others {
 		return

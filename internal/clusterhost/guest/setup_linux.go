@@ -1,0 +1,278 @@
+package guest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// Setup is a command for the shell that prepares the data of servers. It is an ordinary process, on real time.
+type Setup struct {
+	Command string
+	Folder  string
+	Env     []string // all of it
+}
+
+// SetupServer is a server that a setup command finds on a port of localhost.
+type SetupServer struct {
+	Program         *Program
+	Kind            control.GuestKind
+	Args            []string
+	LocalPort, Port int
+	Snapshot        *Snapshot // its files, before and after the setup; nil: it has none
+
+	folder  *Folder
+	machine *Machine
+}
+
+// RunSetup runs a command against the servers, and replaces their snapshots by what it leaves. These last as long as
+// this process.
+func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err error) {
+	b := &bridge{conns: map[uint64]*bridged{}, arrivals: make(chan arrival), done: make(chan struct{})}
+	defer b.close()
+	var ports []int
+	for _, s := range servers {
+		defer func() { err = errors.Join(err, s.stop()) }()
+		if err := s.start(ctx, b.reply); err != nil {
+			return fmt.Errorf("start %s: %w", s.Program.Name, err)
+		}
+		ports = append(ports, s.LocalPort)
+	}
+	sh, err := startShell(setup, ports)
+	if err != nil {
+		return err
+	}
+	defer sh.stop()
+	for _, listener := range sh.listeners {
+		address, _ := listener.Addr().(*net.TCPAddr)
+		go b.accept(listener, servers[slices.Index(ports, address.Port)])
+	}
+	if err := b.serve(ctx, sh.ended); err != nil {
+		return err
+	}
+	for _, s := range servers {
+		if err := s.save(); err != nil {
+			return fmt.Errorf("save the data of %s after the setup command: %w", s.Program.Name, err)
+		}
+	}
+	return nil
+}
+
+func (s *SetupServer) start(ctx context.Context, send func(Event)) (err error) {
+	config := Config{Program: s.Program, Args: s.Args, Now: shm.Epoch, Send: send}
+	if s.Kind == control.Redis { // its clock is right, or keys would expire early
+		config.Args = append(slices.Clone(s.Args), "--save", "86400", "1") // so it saves when it is shut down
+		s.folder, err = NewSmallFolder(s.Snapshot)
+	} else {
+		config.Skew = int64(SetupSkew)
+		s.folder, err = NewFolder(s.Snapshot)
+	}
+	if err != nil {
+		return err
+	}
+	config.Folder = s.folder
+	if config.Output, err = os.OpenFile(os.DevNull, os.O_WRONLY, 0); err != nil {
+		return err
+	}
+	defer config.Output.Close()
+	if s.machine, err = Start(ctx, config); err != nil {
+		return err
+	}
+	return s.machine.AwaitListener()
+}
+
+func (s *SetupServer) save() error {
+	root, err := workspace()
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(root, fmt.Sprint("setup-", folderCount.Add(1)))
+	if err := s.machine.Save(path); err != nil {
+		return err
+	}
+	s.Snapshot, err = readSnapshot(path)
+	return err
+}
+
+func (s *SetupServer) stop() error {
+	if s.machine != nil {
+		s.machine.Stop()
+	}
+	if s.folder == nil {
+		return nil
+	}
+	return s.folder.Release()
+}
+
+// AwaitListener lets time pass for a server that has just started, until it accepts connections. Valkey sleeps first.
+func (m *Machine) AwaitListener() error {
+	return m.runUntil(func() bool {
+		return slices.ContainsFunc(m.tasks(), func(t task) bool { return t.state != free && t.listens })
+	})
+}
+
+// NewSmallFolder is NewFolder for a snapshot with few files, or nil. It leaves the spare folders to PostgreSQL.
+func NewSmallFolder(s *Snapshot) (*Folder, error) {
+	f, err := NewFolder(nil)
+	if err != nil || s == nil {
+		return f, err
+	}
+	return f, s.restore(f.Data())
+}
+
+// bridge joins real connections to servers on virtual time. The goroutine that calls serve owns it, and the servers.
+type bridge struct {
+	conns    map[uint64]*bridged
+	dialed   uint64
+	arrivals chan arrival
+	done     chan struct{}
+}
+
+// bridged is a connection of the setup command.
+type bridged struct {
+	id      uint64 // 0 until the server knows it
+	conn    net.Conn
+	server  *SetupServer
+	busy    bool          // the server owes a reply
+	written chan struct{} // closed when all replies so far are written
+}
+
+// arrival is what a client has done: shm.FrameDial, FrameData or FrameEnd.
+type arrival struct {
+	from *bridged
+	kind uint64
+	data []byte
+}
+
+func (b *bridge) accept(listener net.Listener, s *SetupServer) {
+	for {
+		conn, err := listener.Accept()
+		if err != nil { // it is closed when the command has ended
+			return
+		}
+		c := &bridged{conn: conn, server: s, written: make(chan struct{})}
+		close(c.written)
+		go b.read(c)
+	}
+}
+
+func (b *bridge) read(c *bridged) {
+	for a := (arrival{from: c, kind: shm.FrameDial}); ; {
+		select {
+		case b.arrivals <- a:
+		case <-b.done:
+			c.conn.Close()
+			return
+		}
+		if a.kind == shm.FrameEnd {
+			return
+		}
+		data := make([]byte, 32<<10)
+		n, _ := io.ReadAtLeast(c.conn, data, 1) // each error is the end
+		a = arrival{c, shm.FrameData, data[:n]}
+		if n == 0 {
+			a.kind = shm.FrameEnd
+		}
+	}
+}
+
+const (
+	maxSetupTime = 10 * time.Minute
+	// setupPace is the step in which virtual time follows real time. It does so only while a server owes a reply, as
+	// in pg_sleep, so that most commands leave the same timestamps each time.
+	setupPace = 250 * time.Millisecond
+)
+
+// serve carries data until the command has ended, and returns its error.
+func (b *bridge) serve(ctx context.Context, ended <-chan error) error {
+	limit := time.After(maxSetupTime)
+	for {
+		select {
+		case a := <-b.arrivals:
+			if err := b.deliver(a); err != nil {
+				return err
+			}
+		case <-time.After(setupPace):
+			b.passTime()
+		case err := <-ended:
+			return err
+		case <-limit:
+			return fmt.Errorf("the setup command has not ended after %v", maxSetupTime)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (b *bridge) deliver(a arrival) error {
+	const loopback, firstPort, ports = 127<<24 | 1, 32768, 28000
+	c, m := a.from, a.from.server.machine
+	if a.kind != shm.FrameDial {
+		c.busy = a.kind == shm.FrameData
+		m.Receive(Event{Kind: a.kind, Conn: c.id, Data: a.data})
+		return m.Err()
+	}
+	b.dialed++
+	c.id = b.dialed
+	if m.Dial(c.id, uint32(c.server.Port), loopback, uint32(firstPort+c.id%ports)) {
+		b.conns[c.id] = c
+		m.Accept()
+	} else {
+		c.conn.Close()
+	}
+	return m.Err()
+}
+
+func (b *bridge) passTime() {
+	waiting := map[*Machine]bool{}
+	for _, c := range b.conns {
+		if c.busy {
+			waiting[c.server.machine] = true
+		}
+	}
+	for m := range waiting {
+		until := m.now + int64(setupPace)
+		m.RunTimers(until)
+		m.Skip(until)
+	}
+}
+
+// reply passes on what a server does to a connection. It does not wait for the client, which may be writing.
+func (b *bridge) reply(e Event) {
+	c := b.conns[e.Conn]
+	if c == nil || e.Kind == shm.FrameTimeouts {
+		return
+	}
+	const readyForQuery = "Z\x00\x00\x00\x05" // and a byte for the state of the transaction
+	c.busy = c.server.Kind == control.Postgres &&
+		!bytes.HasSuffix(e.Data[:max(len(e.Data)-1, 0)], []byte(readyForQuery))
+	if e.Kind != shm.FrameData {
+		delete(b.conns, e.Conn)
+	}
+	before, written := c.written, make(chan struct{})
+	c.written = written
+	go func() {
+		defer close(written)
+		<-before
+		if _, err := c.conn.Write(e.Data); err != nil || e.Kind != shm.FrameData {
+			c.conn.Close()
+		}
+	}()
+}
+
+func (b *bridge) close() {
+	close(b.done)
+	for _, c := range b.conns {
+		c.conn.Close()
+	}
+}

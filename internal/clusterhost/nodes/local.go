@@ -1,0 +1,155 @@
+package nodes
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// LocalServer is an installed server that an unmodified test finds on a port of localhost.
+type LocalServer struct {
+	Name     string // of its node
+	Kind     control.GuestKind
+	Port     int
+	Logins   []Login // of PostgreSQL
+	Password string  // that Redis requires; empty: none
+}
+
+// Login is a superuser of PostgreSQL that any password admits, with a database that it owns.
+type Login struct{ User, Database string }
+
+func (s LocalServer) ownPort() uint64 {
+	if s.Kind == control.Postgres {
+		return control.PostgresPort
+	}
+	return control.RedisPort
+}
+
+func (s LocalServer) args() []string {
+	if s.Password == "" {
+		return nil
+	}
+	return []string{"--requirepass", s.Password}
+}
+
+// Setup is a command for the shell that prepares the data of local servers.
+type Setup struct {
+	Command string // empty: there is none
+	Folder  string
+	Env     []string // all of it
+}
+
+// Local has servers with the data from which each run starts. PrepareLocal returns it.
+type Local struct {
+	Versions []string // of each server: "PostgreSQL 15.18"
+	// Occupied is a port of theirs that a real program of this machine has, or 0. Tests may start no processes then.
+	Occupied int
+
+	servers   []LocalServer
+	snapshots map[string]*snapshot // by node
+}
+
+// LocalRun gives a Run local servers, and is told what the test has done.
+type LocalRun struct {
+	*Local
+	Faults []string // the kinds that are injected while the test runs, not its TestMain
+
+	RanMain bool // testing.M.Run was called
+	Skipped []Skip
+
+	began, ended int64 // see shm.Local
+}
+
+// Skip is a test or subtest that has skipped itself.
+type Skip struct {
+	Test   string `json:"test"`
+	Reason string `json:"reason,omitempty"` // the latest line of its log
+}
+
+// The latency to a local server is that of loopback on a busy machine: tests were written for it.
+const (
+	localMinimum = 50 * time.Microsecond
+	localMaximum = 350 * time.Microsecond
+)
+
+// shareLocal tells the process of the test where its servers are, before it starts.
+func (c *cluster) shareLocal(n *node, m *memory) {
+	if c.Local == nil || n != c.test {
+		return
+	}
+	c.minimum, c.maximum = localMinimum, localMaximum
+	shared := &m.node().Local
+	shared.Count = uint64(len(c.Local.servers))
+	for i, s := range c.Local.servers {
+		shared.Servers[i] = shm.LocalServer{
+			LocalPort: uint64(s.Port), Address: shm.AddressOf(s.Name), Port: s.ownPort(),
+		}
+	}
+	if c.Local.Occupied != 0 {
+		shared.NoChildren = 1
+	}
+}
+
+// followLocal acts on what the test has done in a window, before its frames are sent. A server starts when it is first
+// dialed, so a test pays only for those that it uses.
+func (c *cluster) followLocal(n *node) {
+	l := c.Local
+	if l == nil || n != c.test {
+		return
+	}
+	shared := &n.process.memory.node().Local
+	for i, s := range l.servers {
+		if shared.Servers[i].Dialed != 0 && c.named(s.Name) == nil && n.result == nil {
+			c.fail(c.startLocal(s))
+		}
+	}
+	if len(l.Faults) > 0 && l.began != int64(shared.Began) {
+		c.at(int64(shared.Began), func() { c.fail(c.disturb(l.Faults)) })
+	}
+	if l.ended != int64(shared.Ended) {
+		c.at(int64(shared.Ended), c.calm)
+	}
+	l.began, l.ended = int64(shared.Began), int64(shared.Ended)
+}
+
+// endLocal reads what the test has left when its process has ended.
+func (c *cluster) endLocal(n *node) {
+	if c.Local == nil || n != c.test {
+		return
+	}
+	shared := &n.process.memory.node().Local
+	c.Local.RanMain, c.Local.Skipped = shared.RanMain != 0, decodeSkips(string(shared.Skipped[:shared.SkippedLen]))
+	adjustTimes(n.result, shared)
+}
+
+func decodeSkips(records string) (skips []Skip) {
+	for fields := strings.Split(records, "\x00"); len(fields) > 2; fields = fields[2:] {
+		skips = append(skips, Skip{fields[0], strings.ToValidUTF8(fields[1], "")})
+	}
+	return skips
+}
+
+// adjustTimes makes those of the test's result count from the start of its process, as those of its servers do: its
+// TestMain may have taken long. It adds when the test has failed, as package sim/cluster does, and leaves out the
+// events of the teardown.
+func adjustTimes(r *overlay.Result, shared *shm.Local) {
+	if shared.Began == 0 {
+		return
+	}
+	before := sinceEpoch(int64(shared.Began))
+	r.Virtual += before
+	for _, taken := range [][]overlay.Taken{r.Delays, r.Events} {
+		for i := range taken {
+			taken[i].At += before
+		}
+	}
+	if shared.Failed != 0 {
+		failed := sinceEpoch(int64(shared.Failed))
+		r.Output = append([]byte(control.Failed(failed)), r.Output...)
+		r.Events = slices.DeleteFunc(r.Events, func(e overlay.Taken) bool { return e.At > failed })
+	}
+}

@@ -1,0 +1,82 @@
+package nodes
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/control"
+)
+
+type snapshot = guest.Snapshot
+
+// PrepareLocal finds the installed servers, creates their logins, and runs the setup command.
+func PrepareLocal(ctx context.Context, servers []LocalServer, setup Setup) (*Local, error) {
+	l := &Local{servers: servers, snapshots: map[string]*snapshot{}}
+	var all []*guest.SetupServer
+	var ports []int
+	for _, s := range servers {
+		found, err := s.find(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all, ports = append(all, found), append(ports, s.Port)
+		l.Versions = append(l.Versions, found.Program.Name+" "+found.Program.Version)
+	}
+	l.Occupied = guest.OccupiedPort(ports)
+	if setup.Command != "" {
+		if err := guest.RunSetup(ctx, guest.Setup(setup), all); err != nil {
+			return nil, err
+		}
+	}
+	for i, s := range servers {
+		l.snapshots[s.Name] = all[i].Snapshot
+	}
+	return l, nil
+}
+
+func (s LocalServer) find(ctx context.Context) (_ *guest.SetupServer, err error) {
+	found := &guest.SetupServer{Kind: s.Kind, LocalPort: s.Port, Port: int(s.ownPort()), Args: s.args()}
+	if s.Kind == control.Redis {
+		found.Program, err = guest.FindRedis()
+		return found, err
+	}
+	if found.Program, err = guest.FindPostgres(); err != nil {
+		return nil, err
+	}
+	var logins []guest.Login
+	for _, login := range s.Logins {
+		logins = append(logins, guest.Login(login))
+	}
+	found.Snapshot, err = found.Program.WithLogins(ctx, logins)
+	return found, err
+}
+
+// startLocal starts a server, and lets it run until it accepts connections.
+func (c *cluster) startLocal(s LocalServer) error {
+	began := time.Now()
+	defer func() { c.deadline = c.deadline.Add(time.Since(began)) }()
+	if err := c.addNamed(s.Name); err != nil {
+		return err
+	}
+	n := c.named(s.Name)
+	r := control.Request{Action: control.Start, Node: s.Name, Args: s.args(), Guest: &control.Guest{Kind: s.Kind}}
+	if err := c.startGuest(n, r); err != nil || n.process == nil {
+		return err
+	}
+	if runner, ok := n.process.link.(*guestRunner); ok {
+		return runner.machine.AwaitListener()
+	}
+	return nil
+}
+
+// newFolder returns the files with which a server starts: those that were prepared for a local one, or else usual.
+func (c *cluster) newFolder(n *node, usual *snapshot) (*guest.Folder, error) {
+	switch {
+	case c.Local == nil:
+		return guest.NewFolder(usual)
+	case usual == nil: // it is not PostgreSQL
+		return guest.NewSmallFolder(c.Local.snapshots[n.name])
+	}
+	return guest.NewFolder(c.Local.snapshots[n.name])
+}

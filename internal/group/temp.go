@@ -1,0 +1,42 @@
+package group
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+)
+
+var (
+	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24) // tells the folders of this process from those of others
+	tempCount atomic.Uint32
+)
+
+// TempFolder makes a temporary folder, which the caller removes. All names of a kind have the same length, because
+// programs keep them in memory.
+func TempFolder(kind string) (string, error) {
+	name := fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24))
+	folder := filepath.Join(os.TempDir(), name)
+	return folder, os.Mkdir(folder, 0o700)
+}
+
+// GuardTempFolders has what is left of them removed when this process has ended, also by SIGKILL. It needs a shell.
+func GuardTempFolders() error {
+	_, err := tempGuard()
+	return err
+}
+
+// tempGuard starts a process whose input ends with this one. Its second attempt is for programs that were still dying.
+var tempGuard = sync.OnceValues(func() (*exec.Cmd, error) {
+	const remove = `rm -rf "$0"/windtunnel-*-"$1"??????`
+	shell := exec.Command("/bin/sh", "-c", "read -r line; "+remove+" || { sleep 1; "+remove+"; }",
+		os.TempDir(), tempOwner)
+	detach(shell)
+	if _, err := shell.StdinPipe(); err != nil { // the command keeps the end that is written to, and is kept here
+		return nil, err
+	}
+	return shell, shell.Start()
+})

@@ -1,0 +1,71 @@
+// Added to package net by windtunnel: ports of localhost that lead to the nodes of simulated servers. See shm.Local.
+
+package net
+
+import (
+	"context"
+	shm "internal/goos"
+	"internal/stringslite"
+	"syscall"
+	_ "unsafe"
+)
+
+//go:linkname seededLocal runtime.seededLocal
+func seededLocal() *shm.Local
+
+func localServers() []shm.LocalServer {
+	if local := seededLocal(); local != nil {
+		return local.Servers[:local.Count]
+	}
+	return nil
+}
+
+// localServerAt returns the server at an address of this machine, or at that of its own node, or nil.
+func localServerAt(to memoryEnd) *shm.LocalServer {
+	servers := localServers()
+	for i := range servers {
+		s := &servers[i]
+		if memoryLocal(to.ip) && uint64(to.port) == s.LocalPort ||
+			nodeAddress(to.ip) == s.Address && uint64(to.port) == s.Port {
+			return s
+		}
+	}
+	return nil
+}
+
+// localDial connects to a server. The connection has the addresses that were asked for.
+func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, mapErr(err)
+	}
+	s.Dialed = 1
+	from, to := memoryRoute(p.local.ip, p.remote.ip)
+	server := memoryEnd{to, p.remote.port}
+	p.remote = memoryEnd{nodeIP(s.Address), int(s.Port)}
+	fd, err := nodeDial(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	client := memoryEnd{from, memoryEndOf(fd.laddr).port}
+	fd.laddr, fd.raddr = client.addr(p.kind, p.family), server.addr(p.kind, p.family)
+	return fd, nil
+}
+
+// localDialUnix connects to PostgreSQL by the name of its socket, in whichever folder. It is not ok for other names.
+func localDialUnix(ctx context.Context, network, name string) (fd *netFD, err error, ok bool) {
+	const postgresPort = 5432
+	servers := localServers()
+	for i := range servers {
+		s := &servers[i]
+		if network != "unix" || s.Port != postgresPort ||
+			!stringslite.HasSuffix(name, "/.s.PGSQL."+memoryNumber(int(s.LocalPort))) {
+			continue
+		}
+		fd, err = localDial(ctx, memoryPlan{kind: syscall.SOCK_STREAM, network: network, family: syscall.AF_INET}, s)
+		if err == nil {
+			fd.laddr, fd.raddr = &UnixAddr{Net: network, Name: memoryUnnamed}, &UnixAddr{Net: network, Name: name}
+		}
+		return fd, err, true
+	}
+	return nil, nil, false
+}

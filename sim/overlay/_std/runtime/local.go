@@ -1,0 +1,42 @@
+// Added to package runtime by windtunnel: a test whose localhost has simulated servers. See shm.Local.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	_ "unsafe"
+)
+
+// seededLocal returns nil in any other process.
+//
+//go:linkname seededLocal
+func seededLocal() *shm.Local {
+	if seededNode == nil || seededNode.Local.Count == 0 {
+		return nil
+	}
+	return &seededNode.Local
+}
+
+// seededLocalBegin is called before the packages are initialised: they may already use the servers.
+func seededLocalBegin() {
+	if seededLocal() != nil {
+		go seededServe()
+	}
+}
+
+// seededLocalMark sets a time of shm.Local to now, unless it is set.
+//
+//go:linkname seededLocalMark
+func seededLocalMark(moment *uint64) {
+	if *moment == 0 {
+		*moment = uint64(seeded.bubble.now)
+	}
+}
+
+// seededRefusesChildren reports whether the program may start no process.
+//
+//go:linkname seededRefusesChildren
+func seededRefusesChildren() bool {
+	local := seededLocal()
+	return local != nil && local.NoChildren != 0
+}
