@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -108,6 +108,9 @@ one-seed: ## one seed of an ordinary test gives one schedule: RUNS runs (1000), 
 
 suites: ## the tests of well-known modules under windtunnel test, 20 runs each; ONLY=yamux,raft for some
 	cd benchmarks && go run ./gotests -only "$(ONLY)"
+
+projects: ## the database tests of four public projects under windtunnel test --with, 5 runs each; ONLY=gue,pq for some
+	cd benchmarks && go run ./projects -only "$(ONLY)"
 
 stores: ## eleven embedded stores of others under power cuts; needs strace; ONLY=bbolt,pebble for some
 	cd benchmarks/clusters && go run . -only "$(ONLY)" stores

@@ -116,6 +116,7 @@ func (commands) Help() string {
 }
 
 func main() {
+	searchcmd.RunSetupIfAsked()
 	c := console.Standard()
 	os.Exit(codeOf(func() int { return execute(c, os.Args[1:]) }))
 }

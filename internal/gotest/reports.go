@@ -59,6 +59,16 @@ func (s Searchable) Name() string {
 	return s.Package + "." + s.Test
 }
 
+func (s Searchable) skippedCases() (cases []findings.Case) {
+	for _, skip := range s.SkippedSubtests {
+		cases = append(cases, findings.Case{
+			Class: s.Package, Name: skip.Test, Title: s.Package + "." + skip.Test, Verdict: findings.Skipped,
+			Message: "skipped: " + skip.Reason,
+		})
+	}
+	return cases
+}
+
 // Failed reports whether anything failed, known failures included, but not those that are accepted.
 func (r Result) Failed() bool {
 	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Accepted == "" })
@@ -86,9 +96,9 @@ func (r Result) Searched() int {
 
 // Skipped returns the numbers of tests and subtests that skip themselves. A whole package counts as one test.
 func (r Result) Skipped() (tests, subtests int) {
-	for _, t := range r.Tests {
-		subtests += len(t.SkippedSubtests)
-		if t.Skipped {
+	for _, s := range r.Tests {
+		subtests += len(s.SkippedSubtests)
+		if s.Skipped {
 			tests++
 		}
 	}
@@ -184,12 +194,7 @@ func (r Result) Report() findings.Report {
 		if !failed[t.Name()] {
 			report.Cases = append(report.Cases, c)
 		}
-		for _, skip := range t.SkippedSubtests {
-			report.Cases = append(report.Cases, findings.Case{
-				Class: t.Package, Name: skip.Test, Title: t.Package + "." + skip.Test, Verdict: findings.Skipped,
-				Message: "skipped: " + skip.Reason,
-			})
-		}
+		report.Cases = append(report.Cases, t.skippedCases()...)
 	}
 	for _, problem := range r.Problems {
 		report.Cases = append(report.Cases,

@@ -122,7 +122,7 @@ func parseServer(text string) (s nodes.LocalServer, err error) {
 		login := nodes.Login{User: user, Database: cmp.Or(strings.TrimPrefix(u.Path, "/"), user)}
 		for _, name := range []string{login.User, login.Database} {
 			if !sqlName.MatchString(name) {
-				return s, fmt.Errorf("the name %q must have up to 63 letters, digits, dots, hyphens or underscores", name)
+				return s, fmt.Errorf("the name %q must have up to 63 letters, digits and any of . - _", name)
 			}
 		}
 		s = nodes.LocalServer{Kind: control.Postgres, Port: control.PostgresPort, Logins: []nodes.Login{login}}

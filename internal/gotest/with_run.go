@@ -99,8 +99,8 @@ type localRun struct {
 	ownCluster bool // it has asked for a cluster, and has run again in that, without the servers
 }
 
-// Tests is Package.Tests. With servers, the binary lists its tests in a simulated run: its TestMain needs them, and must
-// not find real ones.
+// Tests is Package.Tests. With servers, the binary lists its tests in a simulated run: its TestMain needs them, and
+// must not find real ones.
 func (t Test) Tests(ctx context.Context, pattern string) ([]string, error) {
 	if t.With == nil {
 		return t.Package.Tests(ctx, pattern)

@@ -22,7 +22,10 @@ func TestWithHasAServerForEachPort(t *testing.T) {
 			Name: "postgres", Kind: control.Postgres, Port: 5432,
 			Logins: []nodes.Login{login("ann", "shop"), login("bob", "bob")},
 		},
-		{Name: "postgres-5433", Kind: control.Postgres, Port: 5433, Logins: []nodes.Login{login("postgres", "postgres")}},
+		{
+			Name: "postgres-5433", Kind: control.Postgres, Port: 5433,
+			Logins: []nodes.Login{login("postgres", "postgres")},
+		},
 		{Name: "redis", Kind: control.Redis, Port: 6379},
 		{Name: "redis-6380", Kind: control.Redis, Port: 6380, Password: "pw"},
 	}, servers)
@@ -60,8 +63,8 @@ func TestWithReplacesTheVariablesOfARealPostgres(t *testing.T) {
 	servers, err := w.servers()
 	require.NoError(t, err)
 	require.Equal(t, []string{
-		"PGX_TEST_DATABASE=x", "PGHOST=localhost", "PGPORT=5433", "PGUSER=ann", "PGPASSWORD=postgres", "PGDATABASE=shop",
-		"PGSSLMODE=disable", "PGOPTIONS=-c jit=off", "A=b=c",
+		"PGX_TEST_DATABASE=x", "PGHOST=localhost", "PGPORT=5433", "PGUSER=ann", "PGPASSWORD=postgres",
+		"PGDATABASE=shop", "PGSSLMODE=disable", "PGOPTIONS=-c jit=off", "A=b=c",
 	}, w.environ([]string{"PGHOSTADDR=192.0.2.1", "PGSERVICE=live", "PGX_TEST_DATABASE=x"}, servers))
 }
 

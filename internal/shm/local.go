@@ -18,7 +18,7 @@ type Local struct {
 	Began, Ended uint64 // the top-level test, with its cleanups
 	Failed       uint64 // when it, or a subtest, failed first
 	SkippedLen   uint64
-	Skipped      [MaxSkipped]byte // for each skipped test its name and its latest line of log, each ended by a zero byte
+	Skipped      [MaxSkipped]byte // of each such test the name and the latest line of log, each ended by a zero byte
 }
 
 // LocalServer is a node that a test reaches on a port of localhost.

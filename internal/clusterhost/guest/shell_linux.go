@@ -23,7 +23,8 @@ const shellParent = "windtunnel-setup"
 // hostSocket is the descriptor over which it sends the listeners, or why it has none.
 const hostSocket = 3
 
-func init() {
+// RunSetupIfAsked does not return in that process. A program that uses RunSetup must call it first.
+func RunSetupIfAsked() {
 	if len(os.Args) > 1 && os.Args[0] == shellParent {
 		os.Exit(runShell(os.Args[1], os.Args[2:]))
 	}

@@ -53,7 +53,7 @@ type Local struct {
 	snapshots map[string]*snapshot // by node
 }
 
-// LocalRun gives a Run local servers, and is told what the test has done.
+// LocalRun gives a Run local servers, and records what the test has done.
 type LocalRun struct {
 	*Local
 	Faults []string // the kinds that are injected while the test runs, not its TestMain

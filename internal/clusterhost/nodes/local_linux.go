@@ -10,6 +10,9 @@ import (
 
 type snapshot = guest.Snapshot
 
+// RunSetupIfAsked is guest.RunSetupIfAsked.
+func RunSetupIfAsked() { guest.RunSetupIfAsked() }
+
 // PrepareLocal finds the installed servers, creates their logins, and runs the setup command.
 func PrepareLocal(ctx context.Context, servers []LocalServer, setup Setup) (*Local, error) {
 	l := &Local{servers: servers, snapshots: map[string]*snapshot{}}

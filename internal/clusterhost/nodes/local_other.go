@@ -9,6 +9,9 @@ import (
 
 type snapshot struct{}
 
+// RunSetupIfAsked does nothing here.
+func RunSetupIfAsked() {}
+
 // PrepareLocal needs Linux.
 func PrepareLocal(context.Context, []LocalServer, Setup) (*Local, error) {
 	return nil, errors.New("simulated servers need Linux")

@@ -103,7 +103,7 @@ func (b bank) findsLostUpdate(t *testing.T) {
 		`test TestAddresses 20 [{"test":"TestAddresses/TLS","reason":"bank_test.go:79: there is no certificate"}]`,
 		"test TestLocked 20", "test TestUnlocked 20", "TestUnlocked: wrong result: lost update", "end  60 1",
 	}, outcomes, printed)
-	require.Contains(t, printed, "skipped: 2 tests and 1 subtest\n")
+	require.Contains(t, printed, "2 tests and 1 subtest are skipped:\n")
 	require.Contains(t, printed, "SELECT balance FROM accounts WHERE name = 'ann'")
 	require.Regexp(t, `code coverage: [1-9]`, printed)
 	require.Equal(t, 3, strings.Count(b.read(t, "junit.xml"), "<skipped"))

@@ -59,8 +59,8 @@ const maxExcluded = 30
 func (s *Engine) exclude(excluded gotest.Searchable) {
 	s.result.Tests = append(s.result.Tests, excluded)
 	number := 0
-	for _, t := range s.result.Tests {
-		if t.Reason != "" && !t.Skipped {
+	for _, other := range s.result.Tests {
+		if other.Reason != "" && !other.Skipped {
 			number++
 		}
 	}

@@ -100,28 +100,30 @@ func skipOf(test gotest.Test, e gotest.Examined) (_ nodes.Skip, ok bool) {
 
 // skip notes a test, or a whole package, that skips itself.
 func (s *Engine) skip(skipped gotest.Searchable, reason string) {
-	skipped.Skipped, skipped.Reason = true, skippedPrefix+cmp.Or(reason, "it gives no reason")
+	skipped.Skipped, skipped.Reason = true, skipReason(reason)
 	s.result.Tests = append(s.result.Tests, skipped)
 }
+
+func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, "it gives no reason") }
 
 // reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
 func (s *Engine) reportSkipped() {
 	var lines []string
-	for _, t := range s.result.Tests {
-		if t.Skipped {
-			lines = append(lines, t.Name()+": "+strings.TrimPrefix(t.Reason, skippedPrefix))
+	for _, one := range s.result.Tests {
+		if one.Skipped {
+			lines = append(lines, one.Name()+": "+one.Reason)
 		}
 	}
 	tests := len(lines)
 	for _, name := range slices.Sorted(maps.Keys(s.examined)) {
 		for _, skip := range s.examined[name].Skipped {
-			lines = append(lines, strings.TrimSuffix(s.tests[name].Package.Path+"."+skip.Test+": "+skip.Reason, ": "))
+			lines = append(lines, s.tests[name].Package.Path+"."+skip.Test+": "+skipReason(skip.Reason))
 		}
 	}
 	if len(lines) == 0 {
 		return
 	}
-	s.printf("skipped: %s and %s\n", campaign.Plural(tests, "test"), campaign.Plural(len(lines)-tests, "subtest"))
+	s.printf("%s and %s are skipped:\n", campaign.Plural(tests, "test"), campaign.Plural(len(lines)-tests, "subtest"))
 	for _, line := range lines[:min(len(lines), maxExcluded)] {
 		s.printf("  %s\n", line)
 	}
@@ -129,5 +131,3 @@ func (s *Engine) reportSkipped() {
 		s.printf("  and %d more; --json and --junit list all\n", len(lines)-maxExcluded)
 	}
 }
-
-const skippedPrefix = "skipped: "

@@ -1,17 +1,21 @@
 package searchcmd
 
 import (
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 // testServers has the flags of windtunnel test for tests that expect a database on localhost.
 type testServers struct {
-	With    []string `help:"Simulate a server on localhost: postgres, redis, or its URL." placeholder:"SERVER" sep:"none"`
-	Env     []string `help:"With --with: set a variable; NAME alone passes a secret." placeholder:"NAME=VALUE" sep:"none"`
+	With    []string `help:"Simulate postgres, redis or their URL on localhost." placeholder:"SERVER" sep:"none"`
+	Env     []string `help:"With --with: a variable; NAME alone for a secret." placeholder:"NAME=VALUE" sep:"none"`
 	Setup   string   `help:"With --with: a shell command that prepares the data, once." placeholder:"COMMAND"`
 	Disturb []string `help:"With --with: inject cuts, slow-links, pauses or crashes." placeholder:"FAULT"`
 }
+
+// RunSetupIfAsked does not return in a process that windtunnel test has started for its --setup. Call it first.
+func RunSetupIfAsked() { nodes.RunSetupIfAsked() }
 
 func (t testServers) with() gotest.With {
 	return gotest.With{Servers: t.With, Env: t.Env, Setup: t.Setup, Disturb: t.Disturb}
