@@ -96,6 +96,7 @@ type checker struct {
 	patience   time.Duration
 	anyResult  bool
 	mayLeak    bool
+	reduction  reduction
 	// misuse has the calls of a program that panic when they are made one after the other.
 	misuse string
 	// refused reports that the function that makes a value has ended the test instead, by t.Fatal.
@@ -154,7 +155,7 @@ func (c *checker) failure(found *program.Finding, done progress, err error) stri
 
 func newChecker(t *testing.T, construct any, operations []any) *checker {
 	c := &checker{
-		t: t, construct: reflect.ValueOf(construct), patience: defaultPatience,
+		t: t, construct: reflect.ValueOf(construct), patience: defaultPatience, reduction: defaultReduction,
 		values: map[reflect.Type]func(int) reflect.Value{}, separator: ", ",
 	}
 	for _, o := range operations {

@@ -36,10 +36,12 @@ func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
 // maxSearches is how often a search is repeated: on a busy machine, one plays few programs.
 const maxSearches = 30
 
-// find returns what Check would report.
+// find returns what Check would report. The bugs here show whenever calls overlap, so a simpler program needs no more
+// than its first runs; and however busy the machine is, the reduction comes to its end.
 func find(t *testing.T, construct any, operations ...any) (program.Finding, string) {
 	t.Helper()
 	c := newChecker(t, construct, operations)
+	c.reduction = reduction{total: 5 * time.Minute, minTry: 1, maxTry: 1}
 	require.NoError(t, c.validate("", 0))
 	for range maxSearches {
 		found, _, err := c.search(t.Context())
@@ -84,11 +86,12 @@ func TestCrashOfAnotherGoroutineIsFound(t *testing.T) {
 	require.Equal(t, program.Crash, found.Kind)
 	require.Contains(t, text, "panic: send on closed channel\n")
 	require.Contains(t, text, "sendAfterClose).Put.func1()")
+	require.Contains(t, text, "synctest bubble", "it is the crash in virtual time: in real time, it may not come again")
 	requireShort(t, found.Program, "Put", "Close")
 }
 
-// requireShort requires that a program consists of the calls, and at most one more: on a busy machine it may not be
-// reduced completely.
+// requireShort requires that a program consists of the calls, and at most one more: the machine decides in which order
+// goroutines run.
 func requireShort(t *testing.T, program string, calls ...string) {
 	t.Helper()
 	left := strings.FieldsFunc(program, func(r rune) bool { return r == ',' || r == ';' })
@@ -108,7 +111,7 @@ func TestLeakIsFound(t *testing.T) {
 	found, text := find(t, func() *leakOnTimeout { return &leakOnTimeout{} },
 		(*leakOnTimeout).Do, Last((*leakOnTimeout).Close))
 	require.Equal(t, program.Leak, found.Kind)
-	require.Contains(t, text, "1 more goroutines are left")
+	require.Contains(t, text, " more goroutines are left than after any sequential order\n")
 }
 
 // Virtual time does not pass while a goroutine waits for a lock, so one that sleeps with the lock keeps it for ever.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,10 +19,15 @@ const (
 	shortNativeTime = 200 * time.Millisecond // with -short
 	nativeRuns      = 200                    // of each program
 	replayTime      = 2 * time.Second        // for a program that the user repeats
-	reduceTime      = 10 * time.Second
-	minTry          = 20 * time.Millisecond // for a simpler program
-	maxTry          = 300 * time.Millisecond
 )
+
+// reduction bounds the real time in which a finding is reduced.
+type reduction struct {
+	total          time.Duration
+	minTry, maxTry time.Duration // for one simpler program
+}
+
+var defaultReduction = reduction{total: 10 * time.Second, minTry: 20 * time.Millisecond, maxTry: 300 * time.Millisecond}
 
 // search plays programs as they run on this machine, and returns the simplest one that is a finding. A process that
 // was started to play programs ends the test here.
@@ -77,13 +83,17 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 	return &reduced, total, nil
 }
 
+// outsideBubble is a message of the runtime about a goroutine, channel or timer that has no virtual time.
+// Stacks name package synctest, too, whatever the cause of a crash.
+var outsideBubble = regexp.MustCompile(`(panics?|fatal error): .*synctest`)
+
 // needsRealTime reports whether programs failed, or could not be played, because goroutines, channels or timers from
-// before the test do not take part in virtual time. The runtime names package synctest then.
+// before the test do not take part in virtual time.
 func needsRealTime(found *program.Finding, total progress, misuse string) bool {
 	if found != nil {
-		return strings.Contains(found.Text, "synctest")
+		return outsideBubble.MatchString(found.Text)
 	}
-	return total.Undecided > total.Programs/4 || total.Runs == 0 && strings.Contains(misuse, "synctest")
+	return total.Undecided > total.Programs/4 || total.Runs == 0 && outsideBubble.MatchString(misuse)
 }
 
 // searchFor starts processes until there is a finding or the time is over. If there was no concurrent run, misuse is
@@ -170,8 +180,8 @@ func (c *checker) validateProgram(text string) error {
 
 // reduce looks for the simplest program with the same kind of finding.
 func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bool) program.Finding {
-	try := min(max(4*found.Took, minTry), maxTry)
-	for started := time.Now(); time.Since(started) < reduceTime; {
+	try := min(max(4*found.Took, c.reduction.minTry), c.reduction.maxTry)
+	for started := time.Now(); time.Since(started) < c.reduction.total; {
 		p, err := program.Parse(found.Program)
 		if err != nil {
 			panic(err)
@@ -181,7 +191,7 @@ func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bo
 			texts = append(texts, simpler.String())
 		}
 		next := c.tryEach(ctx, texts, program.Work{
-			Each: try, For: reduceTime, Only: found.Kind, RealTime: realTime,
+			Each: try, For: c.reduction.total, Only: found.Kind, RealTime: realTime,
 		})
 		if next == nil {
 			break
