@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -88,19 +89,26 @@ func TestAnOlderManagerGetsNoRemainderThatItWouldRunDifferently(t *testing.T) {
 
 // The manager may know nothing of the cancel, and must not start the load.
 func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.job().Job
-			isCancelled := check.Draw(r, "it is cancelled before", true, false)
-			if isCancelled {
-				s.cancel(job)
+	type state struct{ hasLedger, isCancelled bool }
+	for _, c := range []state{{false, false}, {false, true}, {true, false}, {true, true}} {
+		simtest.CheckWith(t, once, func(r *check.Run) {
+			var disk *memory.Disk
+			if c.hasLedger {
+				disk = &memory.Disk{}
 			}
-			s.register(8)
-			s.sleep(time.Second)
-			require.Len(r, s.adopted, 1)
-			require.Equal(r, isCancelled, s.adopted[0].Ended)
+			playOn(r, disk, nil, func(s *stage) {
+				s.sleep(time.Second)
+				job := s.job().Job
+				if c.isCancelled {
+					s.cancel(job)
+				}
+				s.register(8)
+				s.sleep(time.Second)
+				require.Len(r, s.adopted, 1, "%+v", c)
+				require.Equal(r, c.isCancelled, s.adopted[0].Ended, "%+v", c)
+			})
 		})
-	})
+	}
 }
 
 // The new manager learns from its workers how the load ended, and the result that its predecessor owed still arrives.
