@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
@@ -35,6 +36,7 @@ func get(t *testing.T, url string) string {
 
 // A gate has a list of its jobs, a page for each, and metrics that Prometheus' own linter accepts.
 func TestClusterCanBeWatchedInABrowser(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	up := start(t, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0")
 	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]

@@ -8,10 +8,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 // A guided campaign starts from the runs that the previous one kept, whichever scenarios it has.
 func TestGuidedCampaignContinuesFromKeptRuns(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	out := t.TempDir()
 	path := filepath.Join(out, "guided.jsonl")

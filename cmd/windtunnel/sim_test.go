@@ -9,9 +9,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestOneSeedIsOneTraceInEveryProcess(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	hashes := func(settings ...string) []string {
 		c := command(t, "sim", "everything", "--seeds", "6", "--seed", "7", "--json")
@@ -41,6 +44,7 @@ func TestCampaignPrintsItsSeedAndResults(t *testing.T) {
 }
 
 func TestDoctorFindsNothingIfASeedHasOneTrace(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	code, out, problems := windtunnel(t, "doctor", "everything", "--seed", "7", "--seeds", "1")
 	require.Zero(t, code, "%s%s", out, problems)
