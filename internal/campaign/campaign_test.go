@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -269,3 +270,27 @@ func TestReportThatCannotBeWrittenIsAnError(t *testing.T) {
 type broken struct{}
 
 func (broken) Write([]byte) (int, error) { return 0, errors.New("full") }
+
+func TestAScenarioEndsWhenItsRunsHaveNothingNew(t *testing.T) {
+	runs := map[string]int{}
+	scenario := func(name string, states ...string) explore.Scenario {
+		return explore.Scenario{Name: name, Body: func(choice.Chooser, bool) explore.Outcome {
+			state := states[min(runs[name], len(states)-1)]
+			runs[name]++
+			return explore.Outcome{Reached: []explore.Count{{Name: state, Times: 1}, {Name: "never"}}}
+		}}
+	}
+	search := explore.Campaign{
+		Scenarios: []explore.Scenario{scenario("dull", "a"), scenario("rich", "a", "a", "a", "b", "a", "a", "c")},
+		Seeds:     1000, Parallel: 1, TwinEvery: -1,
+	}
+	quiet := campaign.NewQuiet(search.Scenarios, 3)
+	done := false
+	search.Choose, search.Each = quiet.Choose, func(ran explore.Ran) { done = quiet.Saw(ran) }
+	_, err := search.Explore(t.Context())
+	require.NoError(t, err)
+	require.True(t, done)
+	require.Equal(t, map[string]int{"dull": 4, "rich": 10}, runs)
+	require.Equal(t, "new states: 2 in run 1, 0 from run 2, 2 from run 4, 0 from run 8; the last in run 7",
+		quiet.Novelty().Describe("states"))
+}

@@ -223,7 +223,7 @@ func (g *Guide) learn(r *run) {
 			g.costs[f], fresh = cost, append(fresh, f)
 		}
 	}
-	g.novelty.add(g.learned, novel)
+	g.novelty.Add(g.learned, novel)
 	if r.arm < arms {
 		g.yield[r.arm] += (float64(min(novel, 1)) - g.yield[r.arm]) / 8
 	}

@@ -14,7 +14,8 @@ type Novelty struct {
 	Last int `json:"last_run"`
 }
 
-func (n *Novelty) add(index, features int) {
+// Add counts the new features of the next run, whose index is from 0.
+func (n *Novelty) Add(index, features int) {
 	period := bits.Len(uint(index+1)) - 1
 	if period == len(n.New) {
 		n.New = append(n.New, 0)
@@ -35,15 +36,17 @@ func (n Novelty) Plus(other Novelty) Novelty {
 	return sum
 }
 
-// String describes the novelty in a line.
-func (n Novelty) String() string {
+// String describes the novelty of tests in a line.
+func (n Novelty) String() string { return n.Describe("call sites, races, messages and assertions") }
+
+// Describe describes the novelty in a line that names the kinds of features.
+func (n Novelty) Describe(kinds string) string {
 	if n.Last == 0 {
-		return "new call sites, races, messages and assertions: none"
+		return "new " + kinds + ": none"
 	}
 	periods := []string{fmt.Sprintf("%d in run 1", n.New[0])}
 	for i, features := range n.New[1:] {
 		periods = append(periods, fmt.Sprintf("%d from run %d", features, 2<<i))
 	}
-	return fmt.Sprintf("new call sites, races, messages and assertions: %s; the last in run %d",
-		strings.Join(periods, ", "), n.Last)
+	return fmt.Sprintf("new %s: %s; the last in run %d", kinds, strings.Join(periods, ", "), n.Last)
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -29,7 +30,7 @@ import (
 // SimCommand runs a campaign.
 type SimCommand struct {
 	Scenarios []string      `arg:"" optional:"" help:"Scenarios to run; all by default."`
-	Seeds     int           `help:"Number of runs, divided evenly among the scenarios; 1000 without --for."`
+	Seeds     int           `help:"Number of runs, divided evenly among the scenarios; 1000 without another end."`
 	For       time.Duration `help:"Stop after this real time, instead of after a number of runs."`
 	Seed      uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
 	SeedOf    string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
@@ -41,6 +42,7 @@ type SimCommand struct {
 	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
 	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
 	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
+	simMeasures
 	simReports
 }
 
@@ -64,8 +66,15 @@ func (s *SimCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	if err := s.writable(s.Out); err != nil {
+	if err := cmp.Or(s.validateMeasures(), s.writable(s.Out)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
+	}
+	if s.covers() && campaign.Covered(s.Out) == nil {
+		code, err := campaign.RunCovered(c.Ctx, s.Out)
+		if err != nil {
+			return exitcode.With(exitcode.NotStarted, err)
+		}
+		return exitcode.With(code, nil)
 	}
 	demands := map[string]explore.Demands{}
 	for _, sc := range chosen {
@@ -97,7 +106,11 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 		return explore.Campaign{}, err
 	}
 	search := explore.Campaign{Strategy: strategy, Base: base, For: s.For, Parallel: s.Parallel, Collect: true}
-	if s.Seeds == 0 && s.For == 0 {
+	switch {
+	case s.Seeds > 0 || s.For > 0:
+	case s.UntilQuiet > 0:
+		s.Seeds = math.MaxInt32
+	default:
 		s.Seeds = 1000
 	}
 	if strategy.Name == explore.Guided.Name {
@@ -122,7 +135,9 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		return exitcode.With(exitcode.Usage, err)
 	}
 	corpus := campaign.NewCorpus(s.Out, search.Kept)
+	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.Covered(s.Out)
 	recorder.OnSave(corpus.Save)
+	recorder.OnSave(coverage.Save)
 	recorder.Add(shards.Demanded(demands, scenarios.RareBranches()))
 	search.Base = s.Shard.Base(search.Base)
 	if !s.JSON {
@@ -133,7 +148,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	unreadable := failures.replayKept(search.Scenarios)
 	defer collectLessOften()()
 	started := time.Now()
-	reports, err := s.explore(c, search, demands, failures, corpus)
+	reports, err := s.explore(c, search, demands, failures, corpus, quiet)
 	if err != nil {
 		_, unwritten := recorder.Finish(findings.Report{}, true, err)
 		return exitcode.With(exitcode.NotStarted, errors.Join(err, unwritten))
@@ -152,7 +167,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		}
 	}
 	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
-	unwritten = errors.Join(s.report(c, result), unwritten)
+	unwritten = errors.Join(s.report(c, result), s.reportMeasures(c, quiet, coverage), unwritten)
 	switch {
 	case c.Ctx.Err() != nil:
 		return exitcode.With(exitcode.Cancelled, unwritten)
@@ -178,7 +193,7 @@ func collectLessOften() (restore func()) {
 // explore runs the campaign, shows its progress, and reports each new failure at once.
 func (s *SimCommand) explore(
 	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, failures *simFailures,
-	corpus *campaign.Corpus,
+	corpus *campaign.Corpus, quiet *campaign.Quiet,
 ) ([]explore.Report, error) {
 	ctx, stop := context.WithCancel(c.Ctx)
 	defer stop()
@@ -192,6 +207,9 @@ func (s *SimCommand) explore(
 			fmt.Fprintln(c.Err, "the search continues, and shrinks new failures at its end")
 		}
 	}
+	if s.UntilQuiet > 0 {
+		search.Choose = quiet.Choose
+	}
 	search.Each = func(ran explore.Ran) {
 		failures.recorder.Saw(ran)
 		if ran.Kept != nil {
@@ -203,7 +221,7 @@ func (s *SimCommand) explore(
 			watch.Saw(ran, time.Now())
 		}
 		failure := ran.Outcome.Failure
-		if s.StopEarly && failure != nil && !failures.isKnown(ran.Scenario, failure) {
+		if quiet.Saw(ran) || s.StopEarly && failure != nil && !failures.isKnown(ran.Scenario, failure) {
 			stop()
 		}
 	}

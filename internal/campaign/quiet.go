@@ -1,0 +1,101 @@
+package campaign
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Quiet follows what is new in the runs of each scenario, and ends those that have had nothing new for a while. It is
+// safe for concurrent use.
+type Quiet struct {
+	limit int // runs without anything new after which a scenario ends; 0: it does not
+
+	mu        sync.Mutex
+	scenarios []learned
+	index     map[string]int
+	last      int // the scenario that was chosen last
+}
+
+// learned is what the runs of a scenario have shown.
+type learned struct {
+	seen    map[feature]bool
+	novelty guide.Novelty
+	runs    int
+}
+
+// A feature is a state, a fault with an effect, a rare branch or a failure.
+type feature struct{ kind, name string }
+
+// NewQuiet returns a Quiet for the scenarios of a campaign.
+func NewQuiet(scenarios []explore.Scenario, limit int) *Quiet {
+	q := &Quiet{limit: limit, index: map[string]int{}, last: -1}
+	for i, s := range scenarios {
+		q.scenarios, q.index[s.Name] = append(q.scenarios, learned{seen: map[feature]bool{}}), i
+	}
+	return q
+}
+
+func featuresOf(o explore.Outcome) (all []feature) {
+	for _, state := range o.Reached {
+		if state.Times > 0 {
+			all = append(all, feature{"state", state.Name})
+		}
+	}
+	for _, f := range o.Faults {
+		if f.Biting > 0 {
+			all = append(all, feature{"fault", f.Kind})
+		}
+	}
+	for _, branch := range o.Rare {
+		if branch.Taken > 0 {
+			all = append(all, feature{"rare branch", branch.Point})
+		}
+	}
+	if o.Failure != nil {
+		all = append(all, feature{"failure", o.Failure.Key})
+	}
+	return all
+}
+
+// Saw counts a run, and reports whether all scenarios are quiet now.
+func (q *Quiet) Saw(ran explore.Ran) (done bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	l := &q.scenarios[q.index[ran.Scenario]]
+	before := len(l.seen)
+	for _, f := range featuresOf(ran.Outcome) {
+		l.seen[f] = true
+	}
+	l.novelty.Add(l.runs, len(l.seen)-before)
+	l.runs++
+	return !slices.ContainsFunc(q.scenarios, q.continues)
+}
+
+func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.runs-l.novelty.Last < q.limit }
+
+// Choose is explore.Campaign.Choose: the scenarios that are not quiet take turns.
+func (q *Quiet) Choose(open []int) int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	later, _ := slices.BinarySearch(open, q.last+1)
+	for _, i := range slices.Concat(open[later:], open[:later]) {
+		if q.continues(q.scenarios[i]) {
+			q.last = i
+			return i
+		}
+	}
+	return -1
+}
+
+// Novelty returns when the runs of all scenarios had something new.
+func (q *Quiet) Novelty() (sum guide.Novelty) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, l := range q.scenarios {
+		sum = sum.Plus(l.novelty)
+	}
+	return sum
+}
