@@ -24,11 +24,12 @@ func differences(file *os.File, known *content, from, until int64) (
 	from, until = from/pageSize*pageSize, min((until+pageSize-1)/pageSize*pageSize, size)
 	seen := map[int64]bool{}
 	err = eachData(file, from, until, func(number int64, data []byte) {
-		is, was := new(page), known.pages[number]
+		var is page
 		copy(is[:], data)
 		seen[number] = true
-		if was == nil && *is != (page{}) || was != nil && *is != *was {
-			pages[number] = is
+		if was := known.pages[number]; was == nil && is != (page{}) || was != nil && is != *was {
+			kept := is // only a page that differs is allocated
+			pages[number] = &kept
 		}
 	})
 	for number := range known.pages { // what is a hole now
@@ -41,7 +42,7 @@ func differences(file *os.File, known *content, from, until int64) (
 
 // eachData calls a function with each page of a file between two offsets that is not in a hole.
 func eachData(file *os.File, from, until int64, visit func(number int64, data []byte)) error {
-	buffer := make([]byte, 256*pageSize)
+	buffer := make([]byte, min(max(until-from, 0)+pageSize, 16*pageSize)/pageSize*pageSize)
 	for from < until {
 		start, err := file.Seek(from, seekData)
 		if errors.Is(err, syscall.ENXIO) {

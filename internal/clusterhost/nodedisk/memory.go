@@ -1,8 +1,6 @@
 package nodedisk
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -34,20 +32,18 @@ func newMemory() (memory, error) {
 	return memory{file}, nil
 }
 
+// bytesOf returns the memory of a value without pointers. Package binary would need a hundred times as long for it.
+func bytesOf[T any](value *T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(value)), unsafe.Sizeof(*value))
+}
+
 func (m memory) writeSettings(s shm.DiskSettings) error {
-	var b bytes.Buffer
-	if err := binary.Write(&b, binary.NativeEndian, s); err != nil {
-		return err
-	}
-	_, err := m.file.WriteAt(b.Bytes(), 0)
+	_, err := m.file.WriteAt(bytesOf(&s), 0)
 	return err
 }
 
 func (m memory) status() (s shm.DiskStatus, err error) {
-	b := make([]byte, binary.Size(s))
-	if _, err = m.file.ReadAt(b, statusOffset); err == nil {
-		err = binary.Read(bytes.NewReader(b), binary.NativeEndian, &s)
-	}
+	_, err = m.file.ReadAt(bytesOf(&s), statusOffset)
 	return s, err
 }
 

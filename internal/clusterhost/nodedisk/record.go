@@ -1,10 +1,8 @@
 package nodedisk
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
+	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
@@ -17,12 +15,12 @@ type record struct {
 	data         []byte // valid until the record's memory is used again
 }
 
-var recordHeadSize = binary.Size(shm.Record{})
+const recordHeadSize = int(unsafe.Sizeof(shm.Record{}))
 
 // cutRecord returns the first of some records, and the others.
 func cutRecord(records []byte) (r record, rest []byte, err error) {
-	if err := binary.Read(bytes.NewReader(records), binary.NativeEndian, &r.Record); err != nil {
-		return r, nil, fmt.Errorf("the disk's records end too early: %w", err)
+	if copy(bytesOf(&r.Record), records) < recordHeadSize {
+		return r, nil, errors.New("the disk's records end too early")
 	}
 	part, following := records[recordHeadSize:], uint64(0)
 	next := func(n uint64) []byte {

@@ -180,6 +180,9 @@ func (c *cluster) boot(n *node) error {
 		}
 	}()
 	c.await(n)
+	if n.result == nil {
+		c.affinity.pinProcess(p.started.Load())
+	}
 	c.route(n)
 	return nil
 }

@@ -58,6 +58,8 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 		network:  newNetwork(),
 	}
 	c.follower, _ = r.Chooser.(choice.Follower)
+	c.affinity = newAffinity()
+	defer c.affinity.release()
 	c.startRecord()
 	go c.watchdog.watch(ctx)
 	c.Test.Timeout = processTime
@@ -90,6 +92,7 @@ type cluster struct {
 	deadline  time.Time
 	timedOut  bool
 	watchdog  watchdog
+	affinity  *affinity
 	now       int64   // virtual time, in ns since 1970
 	test      *node   // the first of the nodes
 	nodes     []*node // in the order in which they were added
@@ -137,6 +140,7 @@ func (c *cluster) plan(e event) {
 
 // play runs the nodes until the test ends, or the run.
 func (c *cluster) play() {
+	defer c.affinity.unpin()
 	for c.test.process != nil && c.failed == nil && c.err == nil && c.ctx.Err() == nil {
 		if time.Now().After(c.deadline) {
 			c.timedOut = true
@@ -164,6 +168,7 @@ func (c *cluster) play() {
 }
 
 func (c *cluster) doNextEvent() {
+	c.affinity.unpin() // it may build or start a program
 	e := c.later[0]
 	c.later, c.now = c.later[1:], max(c.now, e.at)
 	e.do()
@@ -198,6 +203,7 @@ func (c *cluster) window(next int64) {
 			running = append(running, n)
 		}
 	}
+	c.affinity.pin()
 	for _, n := range running {
 		c.grant(n, n.until)
 	}
