@@ -18,6 +18,10 @@ type Trigger struct {
 	Timing Timing
 	Times  int // how often it happened
 	Before int // how many of these were before the latest aimed fault
+
+	Node  string
+	Kinds []string      // of the faults that the test has asked for
+	Left  time.Duration // of the disturbance when it first happened; if it can, after the latest aimed fault
 }
 
 // Timing says when a fault begins, relative to its trigger.
@@ -35,7 +39,8 @@ const (
 type Aim struct {
 	Trigger string `json:"trigger"` // its name
 	N       uint64 `json:"n"`       // how many of its kind pass before it
-	Seed    uint64 `json:"seed"`    // draws the kind of the fault, its length and its strength
+	Seed    uint64 `json:"seed"`    // draws what Form does not say
+	Form    *Form  `json:"form,omitempty"`
 }
 
 const (
@@ -62,6 +67,11 @@ func (a Aim) Answer(c choice.Choice) (answer int, ok bool) {
 	case question == aimQuestion:
 		return 1, true
 	}
+	if a.Form != nil {
+		if answer, ok := a.Form.answer(question); ok {
+			return int(answer) % c.Alternatives, true // the test may have changed since a corpus was stored
+		}
+	}
 	return choice.NewSeeded(a.Seed).Choose(c), true
 }
 
@@ -71,6 +81,7 @@ type triggers struct {
 	ordered []*trigger
 	kinds   messageKinds
 	writes  map[*node]writes
+	latest  int64 // the moment of the latest event
 }
 
 // triggerEvent identifies a trigger.
@@ -83,17 +94,20 @@ type triggerEvent struct {
 type trigger struct {
 	Trigger
 	stream *choice.Stream
+	first  int64 // the moment from which Left counts
 }
 
 // writes is what a node had done at the end of its latest window.
 type writes struct {
 	operations, syncs uint64
 	received          messageKind // last
+	life              uint64      // of the node
 }
 
 func (t *triggers) all() []Trigger {
 	var all []Trigger
 	for _, one := range t.ordered {
+		one.Left = time.Duration(t.latest - one.first)
 		all = append(all, one.Trigger)
 	}
 	return all
@@ -121,7 +135,7 @@ func (c *cluster) noteMessage(m message) {
 }
 
 // noteWrites lets faults be aimed at the end of a window in which a node has written or synced. Writes are told apart
-// by the latest message for the node.
+// by the latest message for the node, or its restart.
 func (c *cluster) noteWrites(n *node) {
 	if c.disturbed == nil || !n.isServer() {
 		return
@@ -132,7 +146,10 @@ func (c *cluster) noteWrites(n *node) {
 	if c.triggers.writes == nil {
 		c.triggers.writes = map[*node]writes{}
 	}
-	c.triggers.writes[n] = writes{status.Operations, status.Syncs, before.received}
+	if known && before.life != c.lives[n.name] {
+		before.received = "its restart"
+	}
+	c.triggers.writes[n] = writes{status.Operations, status.Syncs, before.received, c.lives[n.name]}
 	if !known || status.Operations == before.operations {
 		return
 	}
@@ -176,10 +193,16 @@ func (d *disturbance) trigger(e triggerEvent, at int64) {
 			all.byEvent = map[triggerEvent]*trigger{}
 		}
 		name := d.label(e.node.name) + " " + e.String()
-		t = &trigger{Trigger{Name: name, Timing: e.timing}, choice.NewStream(choice.Fault, aimLabel(name)+aimQuestion)}
+		t = &trigger{
+			Trigger: Trigger{Name: name, Timing: e.timing, Node: e.node.name, Kinds: d.kinds},
+			stream:  choice.NewStream(choice.Fault, aimLabel(name)+aimQuestion),
+		}
 		all.byEvent[e], all.ordered = t, append(all.ordered, t)
 	}
-	t.Times++
+	if t.Times == t.Before {
+		t.first = at
+	}
+	t.Times, all.latest = t.Times+1, max(all.latest, at)
 	if t.stream.Ask(d.Chooser, len(neverDrawn), neverDrawn) == 0 {
 		return
 	}
@@ -211,7 +234,10 @@ func (d *disturbance) aimedEpisode(t *trigger) *episode {
 		kind: d.kinds[draw("kind", len(d.kinds))], lasts: shortest << draw("length", lengths),
 		side: draw("side", sides/2), strength: draw("strength", strengths), // other sides select the busiest node
 	}
-	if e.kind == sim.FaultPartition.String() {
+	switch e.kind {
+	case PowerCut:
+		e.operation = draw("operation", operations)
+	case sim.FaultPartition.String():
 		e.shape = draw("shape", shapes)
 	}
 	if e.shape == shapeBusiest {

@@ -1,7 +1,10 @@
 package nodes
 
 import (
+	"cmp"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -41,5 +44,25 @@ func TestOnlyAnAimAsksForAFaultAtAnEvent(t *testing.T) {
 	}
 	for seed := range uint64(100) {
 		require.Zero(t, choice.NewSeeded(seed).Choose(question(aim.Trigger, 3)))
+	}
+}
+
+func TestFormsFitTheTimeThatIsLeft(t *testing.T) {
+	trigger := Trigger{Kinds: []string{"crash", "partition"}, Left: 3 * time.Second}
+	best := func(kind int) Form {
+		forms := trigger.Forms(kind)
+		require.EqualValues(t, 5, forms[len(forms)-1].Length, "one that outlasts the disturbance is enough")
+		return slices.MaxFunc(forms, func(a, b WeightedForm) int { return cmp.Compare(a.Weight, b.Weight) }).Form
+	}
+	require.Equal(t, Form{}, best(0), "the node is back after 100 ms")
+	require.Equal(t, Form{Kind: 1, Length: 4, Shape: shapeSplit}, best(1), "it is alone for 1.6 s")
+}
+
+func TestFormOfAnotherTestGivesValidAnswers(t *testing.T) {
+	aim := Aim{Trigger: "a", Form: &Form{Kind: 7, Length: 2}}
+	for question, want := range map[string]int{"kind": 1, "length": 2} {
+		stream := choice.NewStream(choice.Fault, aimLabel("a")+question)
+		answer, _ := aim.Answer(choice.Choice{Kind: choice.Fault, Stream: stream, Alternatives: 3})
+		require.Equal(t, want, answer)
 	}
 }

@@ -101,7 +101,7 @@ func (c *cluster) send(from, to *node, f frame) {
 			c.delivered(to, f)
 		}
 		c.countTraffic(from, to)
-		if c.disturbed != nil && (f.kind == frameData || f.kind == frameDatagram) {
+		if c.disturbed != nil && (f.kind == frameData && c.conns[f.conn] != nil || f.kind == frameDatagram) {
 			c.noteMessage(message{from: from, to: to, kind: c.kindOf(from, to, f), sent: sent, arrives: f.at})
 		}
 		c.arrive(to, f)

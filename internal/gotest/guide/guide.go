@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -50,6 +51,8 @@ type Guide struct {
 	made    map[string]bool
 
 	costs   map[Feature]int // of the simplest plan that has had a feature
+	usual   map[Feature]int // how often a run without delays and faults has had it, at most
+	orders  map[uint64]bool // of the runs without random delays
 	pools   [arms]pool
 	yield   [arms]float64 // the recent part of its runs that had a new feature
 	credit  [arms]float64
@@ -67,7 +70,10 @@ type run struct {
 
 // New returns a guide that has planned no run.
 func New(o Options) *Guide {
-	g := &Guide{options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{}}
+	g := &Guide{
+		options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{}, usual: map[Feature]int{},
+		orders: map[uint64]bool{},
+	}
 	if !o.OnlyBlind {
 		g.stored = slices.DeleteFunc(slices.Clone(o.Corpus), func(e Entry) bool {
 			return e.hasLongDelay() && !o.LongDelays
@@ -107,7 +113,7 @@ func (g *Guide) Next(seed uint64) (index int, p Plan) {
 	g.planned++
 	g.open[index] = r
 	if !r.plan.Blind() {
-		g.made[r.plan.id()] = true
+		g.made[r.plan.runID()] = true
 	}
 	return index, r.plan
 }
@@ -166,7 +172,7 @@ func (g *Guide) plan(index int, seed uint64) *run {
 	for range 8 {
 		c := pool.pick(random)
 		p := pool.try(c, random, shortest, longest)
-		if !g.made[p.id()] {
+		if !g.made[p.runID()] {
 			return &run{plan: p, arm: a, weight: c.weight}
 		}
 	}
@@ -209,8 +215,18 @@ func (g *Guide) nextArm() arm {
 // learn takes the features and the mutations of the run g.learned.
 func (g *Guide) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
+	deviation, repeated := g.deviation(r.plan, o.mutations), g.orders[o.order]
+	if r.plan.Quiet && o.order != 0 {
+		g.orders[o.order] = true
+	}
 	for _, m := range o.mutations {
-		g.consider(m, r)
+		if repeated {
+			m.weight *= repeatedWeight
+		}
+		if cost == 0 {
+			g.usual[m.feature] = max(g.usual[m.feature], m.times)
+		}
+		g.consider(m, r, deviation)
 	}
 	var fresh []Feature // new, or reached by a simpler plan than before
 	novel := 0
@@ -235,29 +251,81 @@ func (g *Guide) learn(r *run) {
 	}
 }
 
+// maxRareTimes is how often a run may have a feature that counts as rare.
+const maxRareTimes = 4
+
+// deviates reports whether the latest fault of a run has brought a rare trigger about, or has repeated it.
+func (g *Guide) deviates(m mutation) bool {
+	return m.arm == aimArm && m.follows && m.times > g.usual[m.feature] && g.usual[m.feature] < maxRareTimes
+}
+
+// deviation returns a hash of how a run differs from a quiet one, whatever its seed: by its delays, and by what its
+// faults have brought about. Many faults have the same effect, such as all crashes during one request: what has been
+// tried after one of them counts as tried after the others.
+func (g *Guide) deviation(p Plan, mutations []mutation) (hash uint64) {
+	for _, d := range p.Delays {
+		hash += choice.Mix(uint64(d.Goroutine), uint64(d.Point))
+	}
+	for _, m := range mutations {
+		if g.deviates(m) {
+			hash += choice.Mix(uint64(m.feature), 0) // in any order
+		}
+	}
+	return hash
+}
+
+// bearing estimates how much a mutation owes to the change of its run, up to about 1. simplest says that no simpler
+// run has offered it.
+func (g *Guide) bearing(m mutation, r *run, simplest bool) float64 {
+	bearing := max(m.nearness, unrelatedWeight)
+	if g.deviates(m) { // a retry is as rare as what it repeats
+		bearing = rarity(max(g.usual[m.feature], m.times-m.trigger.Before)) / rarity(m.times)
+	}
+	switch newCode := g.usual[m.code[0]] == 0 || g.usual[m.code[1]] == 0; {
+	case newCode && simplest:
+		return 1
+	case newCode:
+		bearing = max(bearing, 1)
+	}
+	parent := min(r.weight, 1) // to the power of 3/4, so that a long chain of changes fades slowly
+	return bearing * depthWeight * math.Sqrt(parent*math.Sqrt(parent))
+}
+
 // consider makes a mutation a candidate if no simpler run has offered it, or if it depends on the change of its run.
-func (g *Guide) consider(m mutation, r *run) {
+func (g *Guide) consider(m mutation, r *run, deviation uint64) {
 	parent := r.plan
 	before, known := g.costs[m.feature]
 	simplest := !known || parent.cost() < before || parent.cost() == 0
-	switch {
-	case g.options.OnlyBlind, !simplest && !m.follows:
+	if g.options.OnlyBlind || !simplest && !m.follows {
 		return
-	case !simplest:
-		m.weight *= depthWeight * r.weight
+	}
+	if parent.depth() > 0 {
+		m.weight *= g.bearing(m, r, simplest)
 	}
 	if !parent.Quiet {
 		m.weight *= blindWeight
 	}
-	if m.arm == pairArm || m.arm == aimArm {
-		g.pools[m.arm].add(&candidate{mutation: m, parent: parent})
+	add := func(a arm, m mutation) { g.pools[a].add(newCandidate(m, parent, deviation)) }
+	switch m.arm {
+	case aimArm:
+		for kind := range m.trigger.Kinds {
+			ofKind := m
+			ofKind.kind, ofKind.weight = kind, m.weight*m.trigger.KindWeight(kind)
+			add(aimArm, ofKind)
+		}
 		return
-	}
-	if m.arm == siteArm {
-		g.pools[pairArm].add(&candidate{mutation: m, parent: parent})
-		m.weight = math.Sqrt(m.weight / siteWeight) // a long delay races with timers, which make no pairs
+	case pairArm:
+		add(pairArm, m)
+		return
+	case siteArm:
+		add(pairArm, m)
+	default:
 	}
 	if g.options.LongDelays {
-		g.pools[longArm].add(&candidate{mutation: m, parent: parent})
+		if m.arm == siteArm { // it races with timeouts, which make no pairs, and guard frequent sites as well
+			m.weight = m.longWeight
+		}
+		m.weight /= float64(1 + 4*parent.cost())
+		add(longArm, m)
 	}
 }

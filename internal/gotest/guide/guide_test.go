@@ -29,7 +29,7 @@ func staircase(p Plan) (o Observation, fails bool) {
 		return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Goroutine == goroutine })
 	}
 	if race(20) {
-		triggers = []nodes.Trigger{{Name: "a after sending COMMIT to b", Times: 1}}
+		triggers = []nodes.Trigger{{Name: "a after sending COMMIT to b", Times: 1, Kinds: []string{"crash"}}}
 		fails = len(p.Aims) > 0 && race(30)
 	}
 	r.Passed = !fails
@@ -155,4 +155,28 @@ func TestNoveltyIsCountedInPeriodsThatDouble(t *testing.T) {
 	require.Equal(t, "new call sites, races, messages and assertions: "+
 		"10 in run 1, 3 from run 2, 1 from run 4, 0 from run 8; the last in run 6",
 		n.Plus(Novelty{New: []int{1}, Last: 1}).String())
+}
+
+// Of 20 rare messages, a crash at one makes a node send that one again, and a crash at the retry fails. There are 400
+// pairs of crashes, and the second has no feature that the first run lacks.
+func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
+	g := New(Options{Cluster: true})
+	for seed := range uint64(60) {
+		require.True(t, g.Ready())
+		index, plan := g.Next(seed)
+		var triggers []nodes.Trigger
+		for i := range 20 {
+			trigger := nodes.Trigger{Name: fmt.Sprint(i), Times: 1, Kinds: []string{"crash"}}
+			if i == 7 && len(plan.Aims) > 0 && plan.Aims[0].Trigger == "7" {
+				trigger.Times, trigger.Before = 2, 1
+			}
+			triggers = append(triggers, trigger)
+		}
+		if len(plan.Aims) == 2 && plan.Aims[0].Trigger == "7" && plan.Aims[1].Trigger == "7" {
+			require.EqualValues(t, 1, plan.Aims[1].N)
+			return
+		}
+		g.Ended(index, Observe(plan, overlay.Result{Passed: true}, triggers))
+	}
+	t.Fatal("no run has crashed the retry")
 }

@@ -27,6 +27,7 @@ func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64
 type Observation struct {
 	features  []Feature
 	mutations []mutation
+	order     uint64 // in which its goroutines ran; 0: not known
 }
 
 // A mutation is a way to continue a run differently.
@@ -35,10 +36,15 @@ type mutation struct {
 	arm     arm
 	weight  float64 // up to 1; high for what is rare
 	// follows says that it comes after the latest change of the run's plan, and depends on it.
-	follows bool
-	places  []place // for a delay: some of the points at which the run had the feature
-	seen    int     // how many there were
-	trigger nodes.Trigger
+	follows    bool
+	nearness   float64    // up to 1, for a delay that comes right after that change
+	code       [2]Feature // its sites, or its trigger twice
+	longWeight float64    // of a site, for a long delay
+	times      int        // how often the run had the feature
+	places     []place    // for a delay: some of the points at which the run had the feature
+	seen       int        // how many there were
+	trigger    nodes.Trigger
+	kind       int // of the fault, as a position in trigger.Kinds
 }
 
 // A place is a point at which a goroutine can be delayed.
@@ -59,12 +65,14 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	if r.TimedOut { // how far it came depends on the machine
 		return o
 	}
-	o.mutations = findRaces(p, r)
+	o.mutations, o.order = findRaces(p, r), r.Order
 	for _, t := range triggers {
 		m := mutation{
 			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
 			weight: timingWeights[t.Timing] * rarity(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,
+			times: t.Times,
 		}
+		m.code = [2]Feature{m.feature, m.feature}
 		o.mutations = append(o.mutations, m)
 	}
 	for _, m := range o.mutations {

@@ -1,6 +1,7 @@
 package guide
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -46,6 +47,14 @@ func (p Plan) cost() int {
 func (p Plan) id() string {
 	text, _ := json.Marshal(p) // it has only numbers and strings
 	return string(text)
+}
+
+// runID is the same for plans of one run: the order of their delays does not matter.
+func (p Plan) runID() string {
+	p.Delays = slices.SortedFunc(slices.Values(p.Delays), func(a, b Delay) int {
+		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
+	})
+	return p.id()
 }
 
 func (p Plan) hasLongDelay() bool {

@@ -16,7 +16,11 @@ const (
 	// blindWeight is for a mutation of a blind run, whose other delays may undo it.
 	blindWeight = 0.3
 	// depthWeight is for a mutation of a mutation, if a simpler run has had the feature, too.
-	depthWeight = 0.5
+	depthWeight = 0.7
+	// unrelatedWeight applies, too, if nothing shows that the first mutation has a bearing on the second.
+	unrelatedWeight = 0.2
+	// repeatedWeight is for a mutation of a run whose goroutines had the order of an earlier one.
+	repeatedWeight = 0.25
 	// siteWeight is for a site without a pair: it may race for ordinary memory, for a file or with a timer.
 	siteWeight = 0.125
 )
@@ -26,12 +30,28 @@ type candidate struct {
 	mutation
 	parent Plan
 	tries  int
+	form   nodes.Form // of its latest try
+	// What it does has two names: one in all runs, and one in those that deviate as its parent does.
+	action, inContext uint64
+}
+
+func newCandidate(m mutation, parent Plan, deviation uint64) *candidate {
+	c := &candidate{mutation: m, parent: parent, action: choice.Mix(uint64(m.feature), uint64(m.kind))}
+	c.inContext = choice.Mix(c.action, deviation)
+	return c
 }
 
 // A pool has the candidates of one arm.
 type pool struct {
 	candidates []*candidate
-	tries      map[Feature]int
+	tries      map[uint64]int // by both names of what candidates do
+	forms      map[triedForm]int
+}
+
+// triedForm is a form of a fault on a node.
+type triedForm struct {
+	node string
+	form nodes.Form
 }
 
 func (p *pool) add(c *candidate) {
@@ -44,28 +64,37 @@ func (p *pool) add(c *candidate) {
 	p.candidates = append(p.candidates, c)
 }
 
-// promise is the weight of a candidate, less for each run that has tried it or its feature.
+// promise is the weight of a candidate, less for each run that has tried it or has done the same.
 func (p *pool) promise(c *candidate) float64 {
-	return c.weight / float64((1+c.tries)*(1+c.tries)*(1+p.tries[c.feature]))
+	places := 1
+	if c.arm == pairArm { // each is another race
+		places = len(c.places)
+	}
+	less := func(tries int) float64 { return 1 / float64(1+tries/places) }
+	return c.weight * less(c.tries) * less(p.tries[c.inContext]) * math.Sqrt(math.Sqrt(less(p.tries[c.action])))
 }
 
-// hasUntried reports whether a feature has never been tried.
+// hasUntried reports whether a candidate does what no run has done in its context.
 func (p *pool) hasUntried() bool {
-	return slices.ContainsFunc(p.candidates, func(c *candidate) bool { return p.tries[c.feature] == 0 })
+	return slices.ContainsFunc(p.candidates, func(c *candidate) bool { return p.tries[c.inContext] == 0 })
 }
 
 // pick returns one of the most promising candidates, of a pool that is not empty. Every sixth time, what is frequent
-// has the same chance as what is rare.
+// has the same chance as what is rare. As often, first changes go before the many that continue another one.
 func (p *pool) pick(random *rand.Rand) *candidate {
-	seed, even := random.Uint64(), random.IntN(6) == 0
+	const even, shallow = 0, 1
+	seed, mode := random.Uint64(), random.IntN(6)
 	var best *candidate
 	highest := math.Inf(-1)
 	for _, c := range p.candidates {
-		// By feature, so that one that many runs have had is not picked more often for that.
-		luck := float64(choice.Mix(seed, uint64(c.feature))>>11) / (1 << 53)
+		// By action, so that one that many runs have offered is not picked more often for that.
+		luck := float64(choice.Mix(seed, c.action)>>11) / (1 << 53)
 		score := p.promise(c) * (1 + luck)
-		if even {
-			score = luck - float64(p.tries[c.feature]) + p.promise(c)/(1<<20)
+		switch {
+		case mode == even:
+			score = luck - float64(p.tries[c.action]) + p.promise(c)/(1<<20)
+		case mode == shallow && c.parent.depth() > 0:
+			score /= 1 << 20
 		}
 		if score > highest {
 			best, highest = c, score
@@ -78,23 +107,55 @@ func (p *pool) pick(random *rand.Rand) *candidate {
 // longest.
 func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Kind) Plan {
 	if p.tries == nil {
-		p.tries = map[Feature]int{}
+		p.tries, p.forms = map[uint64]int{}, map[triedForm]int{}
 	}
-	first := c.tries < len(c.places) && c.arm != siteArm
+	first := p.tries[c.inContext] < len(c.places) && c.arm != siteArm
 	c.tries++
-	p.tries[c.feature]++
-	if t := c.trigger; c.arm == aimArm {
-		from := 0
-		if c.follows {
-			from = t.Before
-		}
-		n := uint64(from + random.IntN(t.Times-from))
-		return c.parent.withAim(nodes.Aim{Trigger: t.Name, N: n, Seed: uint64(random.Uint32())})
+	p.tries[c.action]++
+	p.tries[c.inContext]++
+	if c.arm == aimArm {
+		return c.parent.withAim(p.aim(c, random))
 	}
-	at := c.places[len(c.places)-1-(c.tries-1)%len(c.places)] // the latest first
+	place := (p.tries[c.inContext] - 1) % len(c.places)
+	if shortest <= overlay.MaxStall { // the latest first; what a long delay does needs the rest of the test to show
+		place = len(c.places) - 1 - place
+	}
+	at := c.places[place]
 	kind := max(at.least, shortest)
 	if !first && (kind > overlay.Yield || random.IntN(2) == 0) && kind < longest {
-		kind += overlay.Kind(random.IntN(int(longest-kind) + 1))
+		longer := random.IntN(int(longest-kind) + 1)
+		if shortest > overlay.MaxStall { // it has to outlast a timeout
+			longer = max(longer, random.IntN(int(longest-kind)+1))
+		}
+		kind += overlay.Kind(longer)
 	}
 	return c.parent.withDelay(Delay{at.goroutine, at.point, kind})
+}
+
+// aim returns the next fault of a candidate, in the form that its node has had least for its weight.
+func (p *pool) aim(c *candidate, random *rand.Rand) nodes.Aim {
+	t := c.trigger
+	var best nodes.WeightedForm
+	highest := 0.0
+	for _, f := range t.Forms(c.kind) {
+		score := f.Weight * (1 + random.Float64()) / float64(1+p.forms[triedForm{t.Node, f.Form}])
+		if c.tries > 1 && f.Form == c.form {
+			score /= 32
+		}
+		if score > highest {
+			best, highest = f, score
+		}
+	}
+	p.forms[triedForm{t.Node, best.Form}]++
+	c.form = best.Form
+	from := 0
+	if c.follows {
+		from = t.Before
+	}
+	among := t.Times - from
+	if best.Long { // it needs the time
+		among = (among + 1) / 2
+	}
+	n := uint64(from + random.IntN(among))
+	return nodes.Aim{Trigger: t.Name, N: n, Seed: uint64(random.Uint32()), Form: &best.Form}
 }

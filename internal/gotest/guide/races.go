@@ -1,6 +1,8 @@
 package guide
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -17,9 +19,10 @@ const (
 	clockSlots = 64 // goroutines beyond these share a slot, which hides some races
 	timerSlot  = 0  // the latest timer among the causes
 
-	maxRecent       = 24 // accesses of an object that are compared with the next one
-	maxRecentOfSite = 3
-	maxPlaces       = 4
+	maxRecent       = 32 // accesses of an object that are compared with the next one
+	maxRecentOfSite = 6
+	maxPlaces       = 6
+	nearVisits      = 12 // after so many, a delay has half of its bearing on a race
 	hotVisits       = 32 // after so many visits of both sites, only some of their races are looked at
 )
 
@@ -57,7 +60,7 @@ type races struct {
 	visits     map[uint32]int      // by site
 
 	latest  Delay // of the plan
-	delayed bool  // that one has taken place
+	resumed int32 // the position at which that one has ended; 0: it has not
 
 	found     []mutation
 	sites     [][2]uint32 // of each of found
@@ -82,7 +85,10 @@ func findRaces(p Plan, r overlay.Result) []mutation {
 		s.visit(v, int32(i+1))
 	}
 	for i, sites := range s.sites {
-		s.found[i].weight *= rarity(min(s.visits[sites[0]], s.visits[sites[1]]))
+		m := &s.found[i] // sites that are frequent may seldom race
+		m.code = [2]Feature{featureOf(siteFeature, uint64(sites[0])), featureOf(siteFeature, uint64(sites[1]))}
+		slices.SortStableFunc(m.places, func(a, b place) int { return cmp.Compare(a.point, b.point) })
+		m.weight *= math.Sqrt(rarity(min(s.visits[sites[0]], s.visits[sites[1]])) * rarity(m.seen))
 	}
 	return s.found
 }
@@ -112,7 +118,9 @@ func (s *races) visit(v shm.Visit, position int32) {
 		if woken := s.goroutine(v.Goroutine); v.Object == 0 {
 			woken.clock[timerSlot] = position
 		} else {
-			woken.clock.join(&s.resume(uint32(v.Object)).clock)
+			waker := s.resume(uint32(v.Object))
+			woken.clock.join(&waker.clock)
+			s.noteWaking(waker.call, position)
 		}
 		return
 	}
@@ -132,13 +140,22 @@ func (s *races) visit(v shm.Visit, position int32) {
 	}
 }
 
+// noteWaking prefers a site for long delays if it has just woken a goroutine, which may have waited with a timeout.
+func (s *races) noteWaking(call access, position int32) {
+	if call.Site != 0 && call.Inner == 0 && call.position == position-1 {
+		s.found[s.byFeature[featureOf(siteFeature, uint64(call.Site))]].longWeight = 1
+	}
+}
+
 // visitSite compares a visit in the module's code with the earlier ones of its object.
 func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	if g.slot == 0 {
 		g.slot = 1 + s.slots%(clockSlots-1)
 		s.slots++
 	}
-	s.delayed = s.delayed || v.Goroutine == s.latest.Goroutine && v.Point == s.latest.Point
+	if s.resumed == 0 && v.Goroutine == s.latest.Goroutine && v.Point == s.latest.Point {
+		s.resumed = position
+	}
 	a := access{v, position, g.slot}
 	if v.Site == g.call.Site && (v.Point == g.call.Point || v.Inner != g.call.Inner) {
 		a.Point, a.position = g.call.Point, g.call.position // a select statement, or a library, has more objects
@@ -207,16 +224,20 @@ func (s *races) note(f Feature, first, second access, least overlay.Kind, a arm)
 	at, known := s.byFeature[f]
 	if !known {
 		at, s.byFeature[f] = len(s.found), len(s.found)
-		s.found = append(s.found, mutation{feature: f, arm: a, weight: weightOf(first, least, a)})
+		s.found = append(s.found, mutation{
+			feature: f, arm: a, weight: weightOf(first, least, a), longWeight: weightOf(first, least, longArm) / 6,
+		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
 	}
 	m, p := &s.found[at], place{first.Goroutine, first.Point, least}
 	involved := first.Goroutine == s.latest.Goroutine || second.Goroutine == s.latest.Goroutine
-	follows := s.delayed && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
+	follows := s.resumed > 0 && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
+	nearness := 1 / (1 + float64(max(second.position-s.resumed, 0))/nearVisits)
 	if follows && !m.follows { // these places are better than any before the delay
-		m.follows, m.places, m.seen = true, nil, 0
+		m.follows, m.nearness, m.places, m.seen = true, nearness, nil, 0
 	}
-	if follows != m.follows || slices.Contains(m.places, p) {
+	m.times++
+	if follows != m.follows || follows && nearness < m.nearness/4 || slices.Contains(m.places, p) {
 		return
 	}
 	m.seen++
@@ -237,7 +258,7 @@ func weightOf(first access, least overlay.Kind, a arm) float64 {
 		weight *= 0.7
 	}
 	if least > nearStall && a != longArm {
-		weight /= 2
+		weight /= 3
 	}
 	if a == siteArm {
 		weight *= siteWeight

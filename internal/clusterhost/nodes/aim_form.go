@@ -1,0 +1,95 @@
+package nodes
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// A Form is what a search decides about an aimed fault, so that it can try the different ones in turn.
+type Form struct {
+	Kind      uint8 `json:"kind"`                // its position among those that the test has asked for
+	Length    uint8 `json:"length"`              // it lasts for 100 ms << Length
+	Shape     uint8 `json:"shape,omitempty"`     // of a partition
+	Operation uint8 `json:"operation,omitempty"` // at which the power fails; 0: at once
+}
+
+// answer returns the answer to a question of aimedEpisode. It is not ok if the form leaves that to a seed.
+func (f Form) answer(question string) (answer uint8, ok bool) {
+	answers := map[string]uint8{"kind": f.Kind, "length": f.Length, "shape": f.Shape, "operation": f.Operation}
+	answer, ok = answers[question]
+	return answer, ok
+}
+
+// A WeightedForm is a Form with how promising it is among those of its kind, up to 1.
+type WeightedForm struct {
+	Form
+	Weight float64
+	Long   bool // it lasts for much of the rest of the disturbance
+}
+
+// shapeWeights prefer a node that is alone, but still has its clients.
+var shapeWeights = [shapes]float64{
+	shapeSplit: 1, shapeCutOff: 0.7, shapeOneWay: 0.5, shapeBridge: 0.25, shapeFlapping: 0.2, shapeLossy: 0.2,
+}
+
+// operationWeights prefer the first operations after an event.
+var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0.3, 0.2, 0.2}
+
+// KindWeight says how promising it is to aim the fault at a position of Kinds, up to 1. The moment matters most for
+// those that interrupt a node.
+func (t Trigger) KindWeight(kind int) float64 {
+	switch t.Kinds[kind] {
+	case PowerCut, sim.FaultCrash.String():
+		return 1
+	case sim.FaultPause.String(), sim.FaultPartition.String(), sim.FaultCut.String():
+		return 0.6
+	}
+	return 0.3
+}
+
+// Forms returns those of the fault at a position of Kinds.
+//
+// A node that has ended should be back soon, so that its recovery is disturbed, too. Other faults should outlast the
+// timeouts of the program, which are not known: they last for half of the time that is left.
+func (t Trigger) Forms(kind int) []WeightedForm {
+	name := t.Kinds[kind]
+	ends := name == PowerCut || name == sim.FaultCrash.String()
+	var forms []WeightedForm
+	for length := range uint8(lengths) {
+		lasts := shortest << length
+		f := WeightedForm{
+			Form: Form{Kind: uint8(kind), Length: length}, Weight: lengthWeight(lasts, t.Left, ends),
+			Long: lasts >= t.Left/2,
+		}
+		switch {
+		case name == sim.FaultPartition.String():
+			for shape, weight := range shapeWeights {
+				f.Shape = uint8(shape)
+				forms = append(forms, WeightedForm{f.Form, f.Weight * weight, f.Long})
+			}
+		case name == PowerCut && t.Timing != AfterSending && t.Timing != AfterReceiving:
+			for operation, weight := range operationWeights {
+				f.Operation = uint8(operation)
+				forms = append(forms, WeightedForm{f.Form, f.Weight * weight, f.Long})
+			}
+		default:
+			forms = append(forms, f)
+		}
+		if lasts >= t.Left { // longer ones are the same
+			break
+		}
+	}
+	return forms
+}
+
+func lengthWeight(lasts, left time.Duration, ends bool) float64 {
+	long := lasts >= left/2 && lasts < left || lasts == shortest<<(lengths-1)
+	switch {
+	case ends && lasts == shortest, !ends && long:
+		return 1
+	case ends:
+		return 0.04
+	}
+	return 0.4
+}
