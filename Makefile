@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -120,8 +120,16 @@ servers: ## etcd, nats-server, nsqd and serf under power cuts and partitions; ON
 
 goker: ## the kernels of GoBench: GOKER names a checkout of github.com/timmyyuan/gobench
 	@test -n "$(GOKER)" || { echo "usage: make goker GOKER=DIR, a checkout of github.com/timmyyuan/gobench"; exit 2; }
-	cd benchmarks && go run ./gotests -goker "$(abspath $(GOKER))" -only "$(ONLY)"
+	cd benchmarks && go run ./gotests -goker "$(abspath $(GOKER))" -only "$(ONLY)" -native
 	cd benchmarks && go run ./gotests -goker "$(abspath $(GOKER))" -only "$(ONLY)" -corrected
+
+hard: ## after how many runs hard bugs are found, from five base seeds; their corrected forms pass RUNS runs (1000)
+	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -bases 5 -seeds 300
+	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -corrected -seeds $(RUNS)
+
+raft-speed: ## the CPU time of a run of examples/raft, side by side with the released dec3f642, in ROUNDS (3) turns
+	rm -rf out/dec3f642 && mkdir -p out/dec3f642 && git archive dec3f642 | tar -x -C out/dec3f642
+	cd benchmarks && go run ./gotests -against ../out/dec3f642 -bases $(ROUNDS) -seeds 100
 
 types: ## ops.Check reports nothing about types without known bugs: the standard library's and those of other modules
 	.ci/run types

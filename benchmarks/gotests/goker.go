@@ -14,10 +14,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/windtunnel/windtunnel/benchmarks/machine"
-	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
 // kernel is a small program with a concurrency bug of a well-known project: one test.
@@ -26,24 +25,9 @@ type kernel struct {
 	test string
 }
 
-// verdict says in which run a kernel showed its bug, and how. Run 0 means that it did not, and how says why.
-type verdict struct {
-	run int
-	how string
-}
-
-func (v verdict) String() string {
-	if v.run == 0 {
-		return v.how
-	}
-	return fmt.Sprintf("%d: %s", v.run, v.how)
-}
-
-const notFound = "not found"
-
 const kernelsFolder = "gobench/goker"
 
-// runKernels runs the kernels of a checkout, seeded and by plain go test, until each has shown its bug.
+// runKernels searches the kernels of a checkout until each has shown its bug, with -native also by plain go test.
 func runKernels(ctx context.Context, s settings, checkout string) error {
 	if os.Getenv(insidePrivate) == "" {
 		return runKernelsInPrivate(ctx, &s)
@@ -54,11 +38,14 @@ func runKernels(ctx context.Context, s settings, checkout string) error {
 		return err
 	}
 	b := &bench{folder: filepath.Join(s.out, "goker"), s: s}
-	if err := b.prepare(ctx, root); err != nil {
+	if err := b.prepare(root); err != nil {
 		return err
 	}
 	if s.corrected {
 		return b.runCorrected(ctx, kernels)
+	}
+	if err := b.openSeeded(ctx); err != nil {
+		return err
 	}
 	fmt.Printf("%s\n\n| kernel | windtunnel | go test |\n|---|---|---|\n", machine.Describe())
 	var printing sync.Mutex
@@ -68,8 +55,10 @@ func runKernels(ctx context.Context, s settings, checkout string) error {
 			return
 		}
 		k := kernels[i]
-		seeded := b.search(ctx, k, b.buildSeeded, (&seededKernel{bench: b}).run)
-		plain := b.search(ctx, k, b.buildPlain, b.runPlain)
+		seeded, plain := b.searchSeeded(ctx, k), verdict{how: "not run"}
+		if s.native {
+			plain = b.searchPlain(ctx, k)
+		}
 		printing.Lock()
 		defer printing.Unlock()
 		fmt.Printf("| %s | %s | %s |\n", k.name, seeded, plain)
@@ -81,8 +70,10 @@ func runKernels(ctx context.Context, s settings, checkout string) error {
 	fmt.Println()
 	for _, class := range slices.Sorted(maps.Keys(found)) {
 		n := found[class]
-		fmt.Printf("%s: %d kernels; found within %d runs: windtunnel %d, go test %d\n",
-			class, n[0], s.seeds, n[1], n[2])
+		fmt.Printf("%s: %d kernels; found within %d runs: windtunnel %d\n", class, n[0], s.seeds, n[1])
+		if s.native {
+			fmt.Printf("%s: plain go test finds %d\n", class, n[2])
+		}
 	}
 	return ctx.Err()
 }
@@ -100,10 +91,13 @@ func (b *bench) runCorrected(ctx context.Context, kernels []kernel) error {
 			return err
 		}
 	}
+	if err := b.openSeeded(ctx); err != nil { // the overlay has copies of some files
+		return err
+	}
 	var printing sync.Mutex
 	clean := 0
 	inParallel(len(kernels), func(i int) {
-		v := b.search(ctx, kernels[i], b.buildSeeded, (&seededKernel{bench: b}).run)
+		v := b.searchSeeded(ctx, kernels[i])
 		printing.Lock()
 		defer printing.Unlock()
 		if v.how == notFound {
@@ -168,9 +162,9 @@ func findKernels(folder string, s settings) ([]kernel, error) {
 
 // bench runs kernels.
 type bench struct {
-	s       settings
-	folder  string
-	overlay overlay.Overlay
+	s      settings
+	folder string
+	seeded *builtModule
 }
 
 // leaks is added to each kernel for plain go test, which does not notice goroutines that stay. The seeded scheduler
@@ -200,10 +194,7 @@ func TestMain(m *testing.M) {
 var packageClause = regexp.MustCompile(`(?m)^package (\w+)`)
 
 // prepare copies the kernels twice: for seeded runs as they are, and for plain ones with a file that notices leaks.
-func (b *bench) prepare(ctx context.Context, from string) error {
-	if err := b.findOverlay(ctx); err != nil {
-		return err
-	}
+func (b *bench) prepare(from string) error {
 	for _, kind := range []string{"seeded", "plain"} {
 		source := filepath.Join(b.folder, kind)
 		if err := errors.Join(os.RemoveAll(source), copyFolder(source, from)); err != nil {
@@ -218,16 +209,8 @@ func (b *bench) prepare(ctx context.Context, from string) error {
 	return addToPackages(filepath.Join(b.folder, "plain"), "windtunnel_leaks_test.go", leaks)
 }
 
-func (b *bench) findOverlay(ctx context.Context) error {
-	toolchain, err := overlay.FindToolchain(ctx, ".")
-	if err != nil {
-		return err
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return err
-	}
-	b.overlay, err = overlay.Prepare(toolchain, filepath.Join(cache, "windtunnel"))
+func (b *bench) openSeeded(ctx context.Context) (err error) {
+	b.seeded, err = openModule(ctx, filepath.Join(b.folder, "seeded"), filepath.Join(b.folder, "binaries"))
 	return err
 }
 
@@ -242,11 +225,6 @@ func (k kernel) flags() []string {
 func (k kernel) class() string {
 	class, _, _ := strings.Cut(k.name, "/")
 	return class
-}
-
-func (b *bench) buildSeeded(ctx context.Context, k kernel) error {
-	binary, folder := b.binary("seeded", k)
-	return b.overlay.Build(ctx, folder, ".", binary, k.flags()...)
 }
 
 func (b *bench) buildPlain(ctx context.Context, k kernel) error {
@@ -278,18 +256,22 @@ func (b *bench) binary(kind string, k kernel) (binary, folder string) {
 	return filepath.Join(folder, "kernel.test"), folder
 }
 
-// search builds a kernel, if build is not nil, and runs it until it shows its bug.
-func (b *bench) search(
-	ctx context.Context, k kernel, build func(context.Context, kernel) error,
-	run func(context.Context, kernel, int) (string, error),
-) verdict {
-	if build != nil {
-		if err := build(ctx, k); err != nil {
-			return verdict{how: err.Error()}
-		}
+// searchSeeded builds a kernel, and searches it until it shows its bug.
+func (b *bench) searchSeeded(ctx context.Context, k kernel) verdict {
+	p, err := b.seeded.build(ctx, k.name, k.flags()...)
+	if err != nil {
+		return verdict{how: err.Error()}
+	}
+	return b.seeded.firstFailure(ctx, p, k.test, gotest.Search{Base: b.s.seed, Seeds: b.s.seeds})
+}
+
+// searchPlain builds a kernel for plain go test, and runs it until it shows its bug.
+func (b *bench) searchPlain(ctx context.Context, k kernel) verdict {
+	if err := b.buildPlain(ctx, k); err != nil {
+		return verdict{how: err.Error()}
 	}
 	for n := range b.s.seeds {
-		how, err := run(ctx, k, n)
+		how, err := b.runPlain(ctx, k)
 		if err != nil {
 			return verdict{how: err.Error()}
 		}
@@ -300,46 +282,10 @@ func (b *bench) search(
 	return verdict{how: notFound}
 }
 
-// maxKernel is how long a run may take before it counts as one that does not end.
-const maxKernel = 15 * time.Second
-
-// seededKernel runs a kernel under schedules.
-type seededKernel struct {
-	*bench
-	points uint64 // of the first run, which has no delays
-}
-
-// run runs the kernel under the schedule of run n.
-func (b *seededKernel) run(ctx context.Context, k kernel, n int) (string, error) {
-	binary, folder := b.binary("seeded", k)
-	r := overlay.Run{
-		Binary: binary, Folder: folder, Test: "^" + k.test + "$", Timeout: maxKernel, Seed: b.s.seed + uint64(n),
-	}
-	if n > 0 {
-		r.DelaySeed = r.Seed * 0x9e3779b97f4a7c15
-		r.Strategy = overlay.StrategyOf(r.DelaySeed, b.points)
-	}
-	result, err := r.Start(ctx)
-	if n == 0 {
-		b.points = result.Points
-	}
-	switch {
-	case err != nil:
-		return "", err
-	case result.Spinning:
-		return "no end", nil
-	case !result.Passed:
-		return symptom(result.Output, result.TimedOut), nil
-	case result.Left > 0:
-		return "leak", nil
-	}
-	return "", nil
-}
-
 // runPlain runs a kernel once as go test does.
-func (b *bench) runPlain(ctx context.Context, k kernel, _ int) (string, error) {
+func (b *bench) runPlain(ctx context.Context, k kernel) (string, error) {
 	binary, folder := b.binary("plain", k)
-	limited, cancel := context.WithTimeout(ctx, maxKernel)
+	limited, cancel := context.WithTimeout(ctx, maxRun)
 	defer cancel()
 	// Without a timeout of its own, the runtime notices by itself when all goroutines wait.
 	command := exec.CommandContext(limited, binary, "-test.run=^"+k.test+"$", "-test.timeout=0")

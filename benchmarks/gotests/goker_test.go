@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
 var goTests = flag.Bool("gotests", false, "run seeded tests, which compiles the standard library first")
@@ -15,18 +17,19 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 	if !*goTests {
 		t.Skip("compiles the standard library; .ci/run gotests runs it")
 	}
-	b := &bench{folder: t.TempDir(), s: settings{seed: 1, seeds: 100}}
-	source := filepath.Join(b.folder, "seeded", "kernels")
+	source := filepath.Join(t.TempDir(), "kernels")
 	if err := copyFolder(source, filepath.Join("testdata", "kernels")); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(source, "go.mod"), []byte("module kernels\n\ngo 1.26\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.findOverlay(t.Context()); err != nil {
+	m, err := openModule(t.Context(), source, t.TempDir())
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := b.buildSeeded(t.Context(), kernel{name: "kernels"}); err != nil {
+	p, err := m.build(t.Context(), "")
+	if err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(filepath.Join(source, "kernels_test.go"))
@@ -37,10 +40,10 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 		k := kernel{name: "kernels", test: string(found[1])}
 		t.Run(k.test, func(t *testing.T) {
 			t.Parallel()
-			v := b.search(t.Context(), k, nil, (&seededKernel{bench: b}).run)
+			v := m.firstFailure(t.Context(), p, k.test, gotest.Search{Base: 1, Seeds: 100})
 			fixed := strings.HasSuffix(k.test, "Fixed")
 			switch {
-			case fixed && v.run > 0:
+			case fixed && v.how != notFound:
 				t.Errorf("false alarm in run %v", v)
 			case !fixed && v.run == 0:
 				t.Error(v)

@@ -5,6 +5,8 @@
 //	go run ./gotests -table             the table of the results so far, without running anything
 //	go run ./gotests -goker DIR         the kernels in a checkout of github.com/timmyyuan/gobench
 //	go run ./gotests -goker DIR -corrected   those that corrected.txt corrects: any failure is a false alarm
+//	go run ./gotests -hard gotests/testdata/hard   after how many runs hard bugs are found; -corrected as above
+//	go run ./gotests -against DIR       the CPU time of a run of examples/raft, here and in another checkout
 //
 // Modules are pinned (modules.go). They are fetched with the go command and copied to the folder of -out, where their
 // results are kept, too. No source of theirs is part of this repository.
@@ -31,20 +33,30 @@ func main() {
 	flag.StringVar(&s.out, "out", filepath.Join(os.TempDir(), "windtunnel-gotests"), "folder of copies and results")
 	flag.DurationVar(&s.search, "for", 3*time.Minute, "the longest search of a module")
 	flag.IntVar(&s.runs, "runs", 20, "schedules for each test of a module")
-	flag.BoolVar(&s.native, "native", false, "also run the tests of each module with plain go test")
+	flag.BoolVar(&s.native, "native", false, "also run modules and kernels with plain go test")
 	flag.Uint64Var(&s.seed, "seed", 1, "base seed of the searches")
 	flag.StringVar(&s.windtunnel, "windtunnel", "", "the windtunnel command; by default it is built")
 	table := flag.Bool("table", false, "only print the results so far")
 	goker := flag.String("goker", "", "a checkout of github.com/timmyyuan/gobench, to run its kernels")
-	flag.BoolVar(&s.corrected, "corrected", false, "run corrected kernels")
-	flag.IntVar(&s.seeds, "seeds", 100, "schedules for each kernel")
+	hard := flag.String("hard", "", "a module with hard bugs, to search these")
+	against := flag.String("against", "", "another checkout of windtunnel, to compare the speed of clusters")
+	flag.BoolVar(&s.corrected, "corrected", false, "run the corrected forms of kernels or hard bugs")
+	flag.IntVar(&s.seeds, "seeds", 100, "runs of each kernel or hard bug, or of a turn of -against")
+	flag.Uint64Var(&s.bases, "bases", 1, "base seeds of each hard bug, or turns of -against")
+	flag.BoolVar(&s.longDelays, "long-delays", false, "search hard bugs as windtunnel test --long-delays does")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	var err error
 	switch {
+	case s.search <= 0 || s.seeds <= 0 || s.runs <= 0 || s.bases == 0:
+		err = errors.New("-for, -runs, -seeds and -bases must be positive")
 	case *table:
 		err = printSuites(os.Stdout, s.out)
+	case *against != "":
+		err = compareSpeed(ctx, s, *against)
+	case *hard != "":
+		err = runHard(ctx, s, *hard)
 	case *goker != "":
 		err = runKernels(ctx, s, *goker)
 	default:
@@ -67,6 +79,8 @@ type settings struct {
 	native     bool
 	windtunnel string
 	corrected  bool
+	bases      uint64
+	longDelays bool
 }
 
 // selected reports whether -only selects a name.
@@ -110,9 +124,6 @@ func runSuites(ctx context.Context, s settings) error {
 
 // prepare makes the folder of results, checks that tests can be kept from the network, and builds the command.
 func (s *settings) prepare(ctx context.Context) error {
-	if s.search <= 0 || s.seeds <= 0 || s.runs <= 0 {
-		return errors.New("-for, -runs and -seeds must be positive")
-	}
 	folder, err := filepath.Abs(s.out)
 	if err != nil {
 		return err

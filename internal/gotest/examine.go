@@ -23,6 +23,8 @@ type Examined struct {
 	Steps   uint64        `json:"steps"`              // how often one was picked to run
 	Alone   bool          `json:"alone,omitempty"`    // no other goroutine ran beside that of the test
 	EndsAll bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
+	// Fails says that the problem is a failure of the test.
+	Fails bool `json:"-"`
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Found is a failure that needs no delay, and that plain go test does not report: a data race, whose order it may
@@ -74,7 +76,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) (e Examined) {
 				return Examined{Notes: r.Notes, Found: found, Cluster: r.Nodes > 0, Assertions: r.Assertions}
 			}
 			problem := fmt.Sprintf("it fails when it runs alone, without any delay: %s: %s", f.Key, f.Message)
-			return Examined{Problem: problem, Notes: r.Notes, Assertions: r.Assertions}
+			return Examined{Problem: problem, Fails: true, Notes: r.Notes, Assertions: r.Assertions}
 		case !r.Ran:
 			return Examined{Problem: "there is no such test"}
 		case subtests && !bytes.Contains(r.Output, []byte("=== RUN   "+top+"/")):
@@ -119,6 +121,13 @@ func (e Examined) MaxSteps() uint64 {
 		return maxProgramSteps
 	}
 	return spareSteps + 100*e.Steps
+}
+
+// Configure returns the examined test with the limits and settings for its search.
+func (e Examined) Configure(t Test) Test {
+	t.Timeout, t.Points, t.MaxSteps = e.TimeoutOf(), e.Points, e.MaxSteps()
+	t.EndsAll, t.Programs, t.Cluster = e.EndsAll, e.Programs, e.Cluster
+	return t
 }
 
 // TimeoutOf returns how long a run of the search may take.

@@ -169,9 +169,8 @@ func (s *Engine) searchable(all []gotest.Test, examined []*gotest.Examined) []go
 			s.exclude(excluded)
 			continue
 		}
-		test.Timeout, test.Points = e.TimeoutOf(), e.Points
+		test = e.Configure(test)
 		test.EndsAll = e.EndsAll || s.Leaks && len(e.Left) > 0
-		test.Programs, test.Cluster, test.MaxSteps = e.Programs, e.Cluster, e.MaxSteps()
 		name := test.ScenarioName()
 		s.tests[name], s.examined[name] = test, *e
 		if e.Found != nil {
