@@ -150,7 +150,7 @@ func TestBrokenCorpusIsRefused(t *testing.T) {
 func TestNoveltyIsCountedInPeriodsThatDouble(t *testing.T) {
 	var n Novelty
 	for index, features := range []int{9, 2, 1, 0, 0, 1, 0, 0} {
-		n.add(index, features)
+		n.Add(index, features)
 	}
 	require.Equal(t, "new call sites, races, messages and assertions: "+
 		"10 in run 1, 3 from run 2, 1 from run 4, 0 from run 8; the last in run 6",
