@@ -38,9 +38,14 @@ const testData = `INSERT INTO accounts VALUES ('ann', 100), ('bob', 100);
 	INSERT INTO clerks VALUES ('ann', true), ('bob', true);
 	INSERT INTO items (name, price) SELECT 'tea' || n, 'old' FROM generate_series(0, 7) n`
 
+var schema = []cluster.PostgresOption{cluster.Migrations("migrations/*.sql"), cluster.SQL(testData)}
+
 // startShop starts the database, and the service on the nodes app1 and app2.
 func startShop(c *cluster.Cluster, bug string, args ...string) *cluster.Postgres {
-	db := c.Postgres("db", cluster.Migrations("migrations/*.sql"), cluster.SQL(testData))
+	return startApps(c, c.Postgres("db", schema...), bug, args...)
+}
+
+func startApps(c *cluster.Cluster, db *cluster.Postgres, bug string, args ...string) *cluster.Postgres {
 	for _, name := range []string{"app1", "app2"} {
 		c.Start(name, ".", append(args, "-db="+db.URL(), "-bug="+bug)...).WaitForPort(8080)
 	}
@@ -71,8 +76,9 @@ func must(t *testing.T, request cluster.Request) {
 	}
 }
 
-func deposits(t *testing.T, bug string) {
-	db := startShop(cluster.New(t), bug)
+func deposits(t *testing.T, bug string, options ...cluster.PostgresOption) {
+	c := cluster.New(t)
+	db := startApps(c, c.Postgres("db", slices.Concat(schema, options)...), bug)
 	concurrently(2, 20*time.Millisecond, func(i int) { must(t, post(i, "deposit?account=ann")) })
 	if balance := db.Query("SELECT max(balance) FROM accounts")[0][0]; balance != "120" {
 		t.Fatalf("100 and two deposits of 10 are %s", balance)
@@ -181,6 +187,7 @@ func invoices(t *testing.T, bug string) {
 	var given sync.Map
 	concurrently(2, 10*time.Millisecond, func(i int) {
 		for range 3 {
+			time.Sleep(rand.N(100 * time.Millisecond))
 			response, err := post(i, "invoice").Send()
 			if _, twice := given.LoadOrStore(response, true); twice && err == nil {
 				t.Errorf("two invoices have the number %s", strings.TrimPrefix(response, "200 "))

@@ -1,6 +1,7 @@
 package dbwire
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -26,6 +27,27 @@ func ClassifyReply(protocol Protocol, request, reply []byte) (class ReplyClass, 
 	}
 	return OtherReply, ""
 }
+
+// StatementShape returns a text that the requests for one statement of PostgreSQL share, whatever its values: the name
+// of a prepared statement, or the SQL without strings and digits. It is empty if the request has neither.
+func StatementShape(request []byte) string {
+	const maxShape = 256 // bytes
+	kind, body, _ := cutMessage(&request)
+	switch kind {
+	case sendBind:
+		body.string() // the portal
+		return body.string()
+	case sendParse:
+		body.string() // the name
+	case sendQuery:
+	default:
+		return ""
+	}
+	sql := body.string()
+	return valuePattern.ReplaceAllString(sql[:min(len(sql), maxShape)], "")
+}
+
+var valuePattern = regexp.MustCompile(`'[^']*'?|\d+`)
 
 func classifyPostgres(reply []byte) (class ReplyClass, name string) {
 	writes := false

@@ -14,7 +14,6 @@ const (
 // Statement is an SQL statement or a Redis command, with its result.
 type Statement struct {
 	Text   string // on one line, with the values of its parameters
-	SQL    string // as the client has sent it; empty for Redis
 	Result string // the first rows, the number of changed ones, or the error
 	Failed bool
 	// At is when it has reached the server, and Done when the server has replied; 0: never. Computing takes no virtual
@@ -32,6 +31,7 @@ type Transaction struct {
 	Conn           uint64
 	Statements     []*Statement // at least one
 	Committed      bool
+	Isolation      string // its level in PostgreSQL: "read committed"; empty if that is not known
 	// ReplyLost says that the client has not received the reply to the last statement. The caller sets it.
 	ReplyLost bool
 }
@@ -53,6 +53,7 @@ func (t *Transaction) Writes() bool {
 type Log struct {
 	Protocol     Protocol
 	Server       string
+	Isolation    string // the default level of new sessions; empty if it is not known
 	Transactions []*Transaction
 
 	decoders map[uint64]decoder
@@ -71,7 +72,7 @@ func (l *Log) Request(conn uint64, client string, data []byte, at time.Duration)
 		l.decoders, l.scripts = map[uint64]decoder{}, map[string]string{}
 	}
 	if l.decoders[conn] == nil {
-		s := session{log: l, conn: conn, client: client}
+		s := session{log: l, conn: conn, client: client, isolation: l.Isolation}
 		switch l.Protocol {
 		case Postgres:
 			l.decoders[conn] = &postgresDecoder{
@@ -98,6 +99,7 @@ type session struct {
 	log               *Log
 	conn              uint64
 	client            string
+	isolation         string       // of the transactions that set none
 	open              *Transaction // nil: the next statement begins one
 	requests, replies []byte       // not yet whole messages
 }
@@ -106,6 +108,7 @@ type session struct {
 func (s *session) add(statement *Statement) {
 	if s.open == nil {
 		s.open = &Transaction{Protocol: s.log.Protocol, Server: s.log.Server, Client: s.client, Conn: s.conn}
+		s.open.Isolation = s.isolation
 		s.log.Transactions = append(s.log.Transactions, s.open)
 	}
 	s.open.Statements = append(s.open.Statements, statement)

@@ -167,6 +167,18 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 	return kinds
 }
 
+func TestTheShapeOfAStatementHasNoValues(t *testing.T) {
+	for request, want := range map[string]string{
+		message('Q', "SELECT v FROM t WHERE k = 'a' LIMIT 10\x00"): "SELECT v FROM t WHERE k =  LIMIT ",
+		message('P', "s1\x00SELECT $1\x00"):                        "SELECT $",
+		message('B', "\x00s1\x00"):                                 "s1",
+		message('S', ""):                                           "",
+		"Q\x00":                                                    "",
+	} {
+		require.Equal(t, want, StatementShape([]byte(request)))
+	}
+}
+
 func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 	const reads = "a: SELECT v FROM t WHERE k = 1; b: SELECT v FROM t WHERE k = 1; b: UPDATE t SET v = 5 WHERE k = 1;"
 	const skew = `a: BEGIN; b: BEGIN; a: SELECT count(*) FROM t; b: SELECT count(*) FROM t;

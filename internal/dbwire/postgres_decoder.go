@@ -52,6 +52,7 @@ func (d *postgresDecoder) request(data []byte, at time.Duration) {
 		if size > uint64(len(d.requests)) {
 			return
 		}
+		d.isolation = cmp.Or(DefaultIsolation(string(d.requests[:size])), d.isolation)
 		d.requests, d.started = d.requests[size:], size > encryptionRequest
 		if !d.started {
 			d.refusals++
@@ -113,7 +114,7 @@ func (d *postgresDecoder) beginNext() {
 
 func (d *postgresDecoder) begin(r *request) {
 	if r.statement == nil {
-		r.statement = &Statement{At: r.at, SQL: r.portal.sql}
+		r.statement = &Statement{At: r.at}
 		r.describe()
 		d.add(r.statement)
 	}
@@ -169,6 +170,9 @@ func (d *postgresDecoder) advance(kind byte, body fields, at time.Duration) {
 	case gotComplete, gotEmptyQuery, gotSuspended:
 		d.begin(r)
 		r.complete(printable(body.string()), at)
+		if d.open != nil {
+			d.noteIsolation(r.statement.Text)
+		}
 		ends = r.kind == sendExecute
 	}
 	if ends {

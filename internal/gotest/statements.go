@@ -3,6 +3,8 @@ package gotest
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -19,6 +21,7 @@ type Statements struct {
 	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // that some of them seem to form
 	Shown   []Statement        `json:"shown"`             // by time
 	Total   int                `json:"total"`
+	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself has logged or printed
 }
 
 // Statement is an SQL statement or a Redis command.
@@ -30,7 +33,9 @@ type Statement struct {
 	Result string        `json:"result,omitempty"` // empty: the server has not replied
 	Waited time.Duration `json:"waited,omitempty"` // for a lock, say
 	Lost   bool          `json:"lost,omitempty"`   // the reply has not reached the client
-	Place                // of its text, if the module has that once
+	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
+	Isolation string `json:"isolation,omitempty"`
+	Place            // the innermost line of the module that has sent it
 }
 
 // statements selects those of a described run that has failed. It is nil if there are none.
@@ -41,26 +46,99 @@ func (t Test) statements(r overlay.Result, f *explore.Failure) *Statements {
 		return nil
 	}
 	selected := selectTransactions(all, f.Message, disruptionsOf(r))
-	result := &Statements{Anomaly: selected.Kind}
+	result := &Statements{Anomaly: selected.Kind, TestLog: testLog(string(r.Output), f.Message)}
 	for _, tx := range all {
 		result.Total += len(tx.Statements)
 	}
 	all = slices.DeleteFunc(all, func(tx *dbwire.Transaction) bool {
 		return !slices.Contains(selected.Transactions, tx)
 	})
-	clients, literals := clientNames(all), t.Package.findSQL(all)
+	clients, senders := clientNames(all), t.Package.senders(r.Guests)
 	for _, tx := range all {
-		for _, s := range tx.Statements {
-			result.Shown = append(result.Shown, Statement{
-				At: s.At, Client: clients[tx], Server: tx.Server, Text: s.Text, Result: s.Result,
-				Waited: max(s.Done-s.At, 0), Lost: tx.ReplyLost && s == tx.Last(),
-				Place: literals[s.SQL],
-			})
-		}
+		result.Shown = append(result.Shown, statementsOf(tx, clients[tx], senders)...)
 	}
 	slices.SortStableFunc(result.Shown, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
 	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // a single transaction may be long
 	return result
+}
+
+func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]Place) (all []Statement) {
+	for _, s := range tx.Statements {
+		all = append(all, Statement{
+			At: s.At, Client: client, Server: tx.Server, Text: s.Text, Result: s.Result, Waited: max(s.Done-s.At, 0),
+			Lost: tx.ReplyLost && s == tx.Last(), Place: senders[moment{tx.Conn, s.At}],
+		})
+	}
+	if len(all) > 1 {
+		all[0].Isolation = tx.Isolation
+	}
+	return all
+}
+
+// outcome returns the result with what else has happened. It is empty if it would repeat the text, as for COMMIT.
+func (s Statement) outcome() string {
+	result := cmp.Or(shorten(s.Result, maxResultWidth), "no reply")
+	if strings.EqualFold(strings.Fields(s.Text + " ;")[0], result) {
+		result = ""
+	}
+	if s.Waited > 0 {
+		result = fmt.Sprintf("waits %v: %s", s.Waited.Round(time.Microsecond), cmp.Or(result, s.Result))
+	}
+	if s.Isolation != "" && !strings.Contains(strings.ToLower(s.Text), s.Isolation) {
+		result += " (" + s.Isolation + ")"
+	}
+	if s.Lost {
+		result += " (the reply is lost)"
+	}
+	return strings.TrimSpace(result)
+}
+
+const maxTestLog = 10 // lines
+
+var (
+	// notLogged matches the lines of package testing and of windtunnel.
+	notLogged = regexp.MustCompile(`^(--- |=== |FAIL|PASS|$)|windtunnel:`)
+	// dumpBegins matches the first line of what the runtime prints at a crash.
+	dumpBegins = regexp.MustCompile(`^(panic: |fatal error: |SIG[A-Z]+: |goroutine \d+ |={18})`)
+	loggedAt   = regexp.MustCompile(`^\S+\.go:\d+: `)
+)
+
+// testLog returns the last lines of a test's output, without those that the message of its failure has.
+func testLog(output, message string) (lines []string) {
+	for line := range strings.Lines(colorCode.ReplaceAllString(output, "")) {
+		line = strings.TrimSpace(line)
+		if dumpBegins.MatchString(line) {
+			break
+		}
+		inMessage := strings.Contains("\n"+message+"\n", "\n"+loggedAt.ReplaceAllString(line, "")+"\n")
+		if !notLogged.MatchString(line) && !inMessage {
+			lines = append(lines, shorten(line, maxStatementWidth+maxResultWidth))
+		}
+	}
+	return lines[max(0, len(lines)-maxTestLog):]
+}
+
+// moment identifies a request or a reply by when its server has received or written it.
+type moment struct {
+	conn uint64
+	at   time.Duration
+}
+
+// senders returns the lines of the module that have sent requests. A goroutine of a library has none.
+func (p Package) senders(guests []overlay.Guest) map[moment]Place {
+	places := map[moment]Place{}
+	isOwn := func(f overlay.Frame) bool {
+		rest, below := strings.CutPrefix(f.File, p.Module+string(filepath.Separator))
+		return below && !strings.HasPrefix(rest, "vendor/") && !p.standard(f.File)
+	}
+	for _, g := range guests {
+		for _, s := range g.Traffic {
+			if own := slices.IndexFunc(s.Stack, isOwn); own >= 0 {
+				places[moment{s.Conn, s.At}] = Place{File: p.relative(s.Stack[own].File), Line: s.Stack[own].Line}
+			}
+		}
+	}
+	return places
 }
 
 func disruptionsOf(r overlay.Result) (hits []disruption) {
@@ -95,14 +173,17 @@ func clientNames(all []*dbwire.Transaction) map[*dbwire.Transaction]string {
 }
 
 // statementEvents returns all statements of a described run as events of their servers.
-func statementEvents(r overlay.Result) (events []trace.Event) {
-	d := deliveriesOf(r.Trace)
+func (t Test) statementEvents(r overlay.Result) (events []trace.Event) {
+	d, senders := deliveriesOf(r.Trace), t.Package.senders(r.Guests)
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
-			for _, s := range tx.Statements {
-				text := fmt.Sprintf("%s: %s → %s", tx.Client, shorten(s.Text, maxStatementWidth),
-					cmp.Or(shorten(s.Result, maxResultWidth), "no reply"))
-				events = append(events, trace.Event{At: max(s.At, s.Done), Lane: g.Node, Kind: trace.Note, Text: text})
+			for _, s := range statementsOf(tx, tx.Client, senders) {
+				if s.File != "" {
+					s.Client += " at " + s.Place.String()
+				}
+				text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth),
+					cmp.Or(s.outcome(), s.Result))
+				events = append(events, trace.Event{At: s.At + s.Waited, Lane: g.Node, Kind: trace.Note, Text: text})
 			}
 		}
 	}
@@ -137,24 +218,18 @@ func (f Finding) statements(b *strings.Builder) {
 	var rows strings.Builder
 	table := tabwriter.NewWriter(&rows, 0, 0, 2, ' ', tabwriter.DiscardEmptyColumns)
 	for _, s := range all.Shown {
-		result, place := cmp.Or(shorten(s.Result, maxResultWidth), "no reply"), ""
-		if strings.EqualFold(strings.Fields(s.Text + " ;")[0], result) { // as for BEGIN
-			result = ""
-		}
-		if s.Waited > 0 {
-			result = fmt.Sprintf("waits %v: %s", s.Waited.Round(time.Microsecond), cmp.Or(result, s.Result))
-		}
-		if s.Lost {
-			result = strings.TrimSpace(result + " (the reply is lost)")
-		}
+		place := ""
 		if s.File != "" {
 			place = s.Place.String()
 		}
 		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place,
-			shorten(s.Text, maxStatementWidth), result)
+			shorten(s.Text, maxStatementWidth), s.outcome())
 	}
 	table.Flush()
 	for row := range strings.Lines(rows.String()) {
 		fmt.Fprintf(b, "  %s\n", strings.TrimRight(row, " \n"))
+	}
+	if len(all.TestLog) > 0 {
+		fmt.Fprintf(b, "what the test has logged last:\n  %s\n", strings.Join(all.TestLog, "\n  "))
 	}
 }

@@ -2,6 +2,7 @@ package gotest
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +50,30 @@ what its databases were asked (2 of 51 statements):
 	require.Equal(t, `what its databases were asked (1 of 50 statements):
   0.0020s  app → cache  DEL user:7  1
 `, statementsText("user:7 is gone", "DEL user:6", "DEL user:7"))
+}
+
+func TestAStatementHasTheInnermostLineOfTheModule(t *testing.T) {
+	r, module := redisRun("INCR a", "INCR b"), filepath.FromSlash("/shop")
+	library := overlay.Frame{File: filepath.FromSlash("/shop/vendor/redis/conn.go"), Line: 1}
+	r.Guests[0].Traffic[0].Stack = []overlay.Frame{
+		library, {File: filepath.Join(module, "cache.go"), Line: 7}, {File: filepath.Join(module, "main.go"), Line: 9},
+	}
+	r.Guests[0].Traffic[2].Stack = []overlay.Frame{library}
+	test := Test{Package: Package{Module: module, library: filepath.FromSlash("/go/src")}}
+	shown := test.statements(r, &explore.Failure{At: time.Second}).Shown
+	require.Equal(t, []Place{{File: "cache.go", Line: 7}, {}}, []Place{shown[0].Place, shown[1].Place})
+}
+
+func TestAReportHasWhatTheTestHasLogged(t *testing.T) {
+	const output = `printed
+--- FAIL: TestPay (0.01s)
+    pay_test.go:3: logged
+    pay_test.go:4: it is broken
+windtunnel: the test has failed after 1s
+FAIL
+panic: later
+`
+	require.Equal(t, []string{"printed", "pay_test.go:3: logged"}, testLog(output, "it is broken"))
 }
 
 func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {

@@ -30,7 +30,7 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 			Text: t.describe(d),
 		})
 	}
-	events, last := append(withFewerLogs(r.Trace), statementEvents(r)...), trace.Event{}
+	events, last := append(withFewerLogs(r.Trace), t.statementEvents(r)...), trace.Event{}
 	for _, point := range r.Events {
 		text, ok := t.pointText(point)
 		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}

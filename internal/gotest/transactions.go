@@ -39,25 +39,21 @@ var keepAlive = regexp.MustCompile(`(?i)^(;|ping|select 1;?|)$`)
 
 // transactionsOf returns those of a server, by their beginning.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
-	type reply struct {
-		conn uint64
-		at   time.Duration
-	}
-	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node}
-	arrivals, ends := map[reply]time.Duration{}, map[uint64]time.Duration{}
+	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node, Isolation: g.Isolation}
+	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
 	for _, s := range g.Traffic {
 		switch {
 		case s.Data == nil:
 			ends[s.Conn] = cmp.Or(ends[s.Conn], s.At)
 		case s.Reply:
 			log.Reply(s.Conn, s.Data, s.At)
-			arrivals[reply{s.Conn, s.At}] = d[departure{g.Node, s.Client, s.Sent}]
+			arrivals[moment{s.Conn, s.At}] = d[departure{g.Node, s.Client, s.Sent}]
 		default:
 			log.Request(s.Conn, s.Client, s.Data, s.At)
 		}
 	}
 	for _, t := range log.Transactions {
-		arrival, end := arrivals[reply{t.Conn, t.Last().Done}], ends[t.Conn]
+		arrival, end := arrivals[moment{t.Conn, t.Last().Done}], ends[t.Conn]
 		t.ReplyLost = t.Last().Done != 0 && (arrival == 0 || end != 0 && end <= arrival)
 	}
 	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {

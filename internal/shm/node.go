@@ -59,6 +59,11 @@ const (
 	// These are for the host, and reach no node.
 	FrameTimeouts // its data are the Timeouts of the sender's socket
 	FrameUnread   // Port is 1 if the sender's socket has data that its program has not read, and 0 if no longer
+	// FrameCallers precedes each FrameData of a client whose FrameAccepted had the Port 1. It has a line for each
+	// function on the writer's stack, innermost first: the line number, a space and the file.
+	FrameCallers
+
+	FramePause // from the host: if Port is 1, the goroutine that next reads data waits until one whose Port is 0
 )
 
 // Connected is the Conn of a datagram from a connected socket.

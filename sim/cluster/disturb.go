@@ -11,8 +11,8 @@ const (
 	Crashes      Fault = "crash"        // a program is killed, and the machine stays
 	Pauses       Fault = "pause"        // a program is paused, while time passes
 	Partitions   Fault = "partition"    // links between nodes fail, in one of the shapes that Disturb lists
-	Cuts         Fault = "cut"          // all connections of a node break; new ones work
-	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer
+	Cuts         Fault = "cut"          // one or all connections of a node break; new ones work
+	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer, or a reply stalls
 	Clocks       Fault = "wall skew"    // a wall clock is wrong by 10 ms to 30 s, either way
 	SlowDisks    Fault = "slow disk"    // a disk takes 1 ms to 1 s longer for each operation
 	FullDisks    Fault = "full disk"    // no file of a disk can grow
@@ -26,6 +26,10 @@ const (
 // A partition cuts some servers off from all others and from the test, or makes them lose 2 to 60 % of their packets.
 // Or the test reaches all servers, and they are split: in two, with the busiest one alone, in one direction only, with
 // a bridge, or flapping.
+//
+// Three kinds also hit single replies on TCP connections. A cut loses one with its connection. A slow link stalls one
+// for up to 12 s, also in a handshake. A pause stops the goroutine that has read one for as long, if it is the test's
+// or the reply is a database's.
 //
 // A run with the default choices has no faults: the test must pass without any.
 func (c *Cluster) Disturb(faults ...Fault) {

@@ -11,6 +11,8 @@ type Guest struct {
 	Version  string
 	Protocol string    // "postgres" or "redis"; empty if it is not known
 	Traffic  []Segment // if the run was described, by time
+	// Isolation is the default level of PostgreSQL when it starts: "read committed". It is empty if that is not known.
+	Isolation string
 }
 
 // Segment is what a connection of a Guest has carried at one moment. One without data is the end of the connection, as
@@ -22,4 +24,5 @@ type Segment struct {
 	Data   []byte
 	At     time.Duration // when the server has received or written it
 	Sent   time.Duration // when a reply has left the server's node; 0: never
+	Stack  []Frame       // of the goroutine that has written a request, without the names of functions
 }

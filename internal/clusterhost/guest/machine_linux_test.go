@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
@@ -133,6 +134,8 @@ func TestHost(t *testing.T) {
 	if !*hosts {
 		t.Skip("another test runs it")
 	}
+	_, err := group.TempFolder("nodes")
+	require.NoError(t, err)
 	fmt.Println(queryOn(t, randomRow, readRow))
 	io.Copy(io.Discard, os.Stdin)
 }

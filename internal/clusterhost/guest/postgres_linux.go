@@ -2,6 +2,7 @@ package guest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -240,6 +241,23 @@ func (c *localConn) Read(data []byte) (int, error) {
 		return 0, err
 	}
 	return c.received.Read(data)
+}
+
+// DefaultIsolation returns the level that transactions have in the PostgreSQL of a folder, given its settings. It is
+// empty if migrations may have set another one for a database, a role or the system.
+func (f *Folder) DefaultIsolation(settings []string) string {
+	const dbRoleSetting = "global/2964" // the file of that catalog
+	for _, name := range []string{dbRoleSetting, "postgresql.auto.conf"} {
+		content, err := os.ReadFile(filepath.Join(f.Data(), name))
+		if err != nil || bytes.Contains(content, []byte("default_transaction_isolation")) {
+			return ""
+		}
+	}
+	level := dbwire.ReadCommitted
+	for _, setting := range settings {
+		level = cmp.Or(dbwire.DefaultIsolation(setting), level)
+	}
+	return level
 }
 
 // SettingArgs returns the arguments of PostgreSQL for settings of the form name=value.

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/group"
 )
 
 // nobody is the user of guests if the host runs as root, which PostgreSQL refuses.
@@ -43,6 +45,9 @@ var workspace = sync.OnceValues(func() (string, error) {
 	// Orphans of a killed guest become children of the host: a container may have no init process that waits for them.
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return "", os.NewSyscallError("prctl", err)
+	}
+	if err := group.GuardTempFolders(); err != nil { // the other folders of the search
+		return "", err
 	}
 	var pipe [2]int // the end for writing stays open for as long as this process lives
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {

@@ -14,6 +14,8 @@ type connection struct {
 	id      uint64
 	sockets [2]socket // of the client and the server
 	ended   *node     // the first of them that sends no more data; nil: both may
+	request []byte    // the first frame of what the client has sent last
+	replied bool      // the server has sent something since
 }
 
 // socket is one end of a connection. Its times are in ns since 1970, and 0 means none.
@@ -215,7 +217,7 @@ func (c *cluster) closed(n *node) {
 			f.kind = frameReset
 		}
 		if !peer.gone {
-			c.send(n, peer.node, f)
+			c.transmit(n, peer.node, f)
 		}
 	}
 	for pending := n.pending; len(pending) > 0; pending = pending[1:] {

@@ -291,12 +291,17 @@ func (c *cluster) start(r control.Request) error {
 
 // finish stops the nodes and the faults when the test has ended. Its process continues while it has goroutines, and
 // nothing that nodes do then is about the test. They are paused and not killed, which those goroutines would notice.
+// Installed servers continue, and their replies arrive: a driver that cancels a query as the test ends waits for that.
 func (c *cluster) finish() {
+	c.endReplyFaults()
 	c.stopFaults()
-	c.finished = true
 	for _, n := range c.nodes[1:] {
-		n.paused = true
+		if n.program.Guest != nil {
+			c.resume(n)
+		}
+		n.paused = n.program.Guest == nil
 	}
+	c.finished = true
 	c.record.finished()
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -24,6 +25,7 @@ var runs = flag.Int("runs", 0, "how often each cluster is run, for benchmarks/RE
 const (
 	raft     = "../../../examples/raft"
 	deployed = "../../e2e/deployed"
+	shop     = "../../../examples/shop"
 	starts   = "testdata/starts"
 )
 
@@ -100,20 +102,48 @@ func TestFiguresOfAStart(t *testing.T) {
 	run := measured(t, starts, "TestStarts")
 	ordinary := filepath.Join(t.TempDir(), "server")
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "build", "-o", ordinary, "./"+starts).Run())
-	median := func(do func()) time.Duration {
+	typical := func(do func()) time.Duration {
 		var times []time.Duration
 		for range *runs {
 			times = append(times, measure(t, do).all())
 		}
-		slices.Sort(times)
-		return times[len(times)/2]
+		return median(times)
 	}
 	withNodes := func(n int) time.Duration {
 		t.Setenv("NODES", fmt.Sprint(n))
-		return median(func() { passes(t, run) })
+		return typical(func() { passes(t, run) })
 	}
 	t.Logf("a node: %v; an ordinary process: %v", (withNodes(nodes)-withNodes(0))/nodes,
-		median(func() { require.NoError(t, exec.CommandContext(t.Context(), ordinary, "-version").Run()) }))
+		typical(func() { require.NoError(t, exec.CommandContext(t.Context(), ordinary, "-version").Run()) }))
+}
+
+// TestFiguresOfDatabases logs the median CPU time of a run with PostgreSQL, a schema, two services and two requests,
+// and with 200 more tables. They take turns in blocks, so that both meet the same load.
+func TestFiguresOfDatabases(t *testing.T) {
+	const block = 5
+	if *runs > 0 {
+		if _, err := guest.FindPostgres(); err != nil {
+			t.Skip(err)
+		}
+	}
+	run := measured(t, shop, "TestFixedLostUpdate")
+	var all, host [2][]time.Duration
+	for range (*runs + block - 1) / block {
+		for i, test := range []string{"^TestFixedLostUpdate$", "^TestLargeSchema$"} {
+			run.Test.Test = test
+			for range block {
+				used := measure(t, func() { passes(t, run) })
+				all[i], host[i] = append(all[i], used.all()), append(host[i], used.host)
+			}
+		}
+	}
+	small, large := median(all[0]), median(all[1])
+	t.Logf("a run: %v, of which the host has %v; with 200 more tables: %v (%+.0f %%), of which the host has %v",
+		small, median(host[0]), large, 100*(large-small).Seconds()/small.Seconds(), median(host[1]))
+}
+
+func median(times []time.Duration) time.Duration {
+	return slices.Sorted(slices.Values(times))[len(times)/2]
 }
 
 // cost is what something has taken: real time, and processor time of this process and of those that it has started.

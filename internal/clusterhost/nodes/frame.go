@@ -22,6 +22,8 @@ const (
 	frameTimedOut    = shm.FrameTimedOut
 	frameTimeouts    = shm.FrameTimeouts
 	frameUnread      = shm.FrameUnread
+	frameCallers     = shm.FrameCallers
+	framePause       = shm.FramePause
 )
 
 // frame is a message between nodes: a shm.Frame with its data.

@@ -1,6 +1,9 @@
 package nodes
 
 import (
+	"strconv"
+	"strings"
+
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/dbwire"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -20,6 +23,34 @@ type guests struct {
 	byNode map[*node]*guestNode
 	muted  bool // their traffic is not recorded
 	bytes  int  // of traffic that is recorded
+	// callers has the data of frameCallers for the requests that are on their way, by connection, if the run is
+	// described.
+	callers map[uint64][]string
+}
+
+func (c *cluster) noteCallers(f frame) {
+	if c.record == nil {
+		return
+	}
+	if c.guests.callers == nil {
+		c.guests.callers = map[uint64][]string{}
+	}
+	c.guests.callers[f.conn] = append(c.guests.callers[f.conn], string(f.data))
+}
+
+// takeCallers returns the stack of the next request that arrives on a connection.
+func (g *guests) takeCallers(conn uint64) (stack []overlay.Frame) {
+	waiting := g.callers[conn]
+	if len(waiting) == 0 {
+		return nil
+	}
+	g.callers[conn] = waiting[1:]
+	for text := range strings.Lines(waiting[0]) {
+		number, file, _ := strings.Cut(strings.TrimSuffix(text, "\n"), " ")
+		line, _ := strconv.Atoi(number) // the overlay has written it
+		stack = append(stack, overlay.Frame{File: file, Line: line})
+	}
+	return stack
 }
 
 func (g *guests) results() (all []overlay.Guest) {

@@ -68,6 +68,9 @@ func (c *cluster) startGuest(n *node, r control.Request) (err error) {
 		Node: n.name, Cluster: c.cleared, Started: c.passed(), Program: g.program.Name, Version: g.program.Version,
 		Protocol: string(r.Guest.Kind),
 	}
+	if r.Guest.Kind == control.Postgres && c.record != nil {
+		g.result.Isolation = g.folder.DefaultIsolation(r.Guest.Settings)
+	}
 	if c.guests.byNode == nil {
 		c.guests.byNode = map[*node]*guestNode{}
 	}
@@ -184,6 +187,23 @@ func (c *cluster) bootGuest(n *node) error {
 	c.await(n)
 	c.route(n)
 	return nil
+}
+
+// noteDeparture records that a frame leaves a node, if that is an installed server. written is when it has written it.
+func (c *cluster) noteDeparture(n *node, f frame, written int64) {
+	g := c.guests.byNode[n]
+	if g == nil || f.kind != frameData {
+		return
+	}
+	var first *overlay.Segment // of those that were written then, and have not left
+	for i := len(g.result.Traffic) - 1; i >= 0 && g.result.Traffic[i].At >= sinceEpoch(written); i-- {
+		if s := &g.result.Traffic[i]; s.Reply && s.Conn == f.conn && s.At == sinceEpoch(written) && s.Sent == 0 {
+			first = s
+		}
+	}
+	if first != nil {
+		first.Sent = sinceEpoch(f.at)
+	}
 }
 
 // freeGuest gives up the files of a node whose process has ended.

@@ -14,5 +14,6 @@ func (*cluster) actOnGuest(control.Request) (control.Reply, error) {
 	return control.Reply{}, errors.ErrUnsupported
 }
 
-func (*cluster) bootGuest(*node) error { return errors.ErrUnsupported }
-func (*cluster) freeGuest(*node)       {}
+func (*cluster) bootGuest(*node) error             { return errors.ErrUnsupported }
+func (*cluster) noteDeparture(*node, frame, int64) {}
+func (*cluster) freeGuest(*node)                   {}

@@ -1,10 +1,8 @@
 package nodes
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
@@ -24,7 +22,6 @@ type guestRunner struct {
 
 	conns   map[uint64]*guestConn
 	outbox  []frame
-	lost    []uint64 // connections that a fault has ended, and the server has yet to notice
 	granted bool
 	stopped bool
 	hash    uint64 // of all that the server has sent, and when
@@ -32,12 +29,10 @@ type guestRunner struct {
 
 // guestConn is a connection to the server.
 type guestConn struct {
-	id      uint64
-	client  *node
-	taken   int    // bytes of which the client does not know that they were read
-	request []byte // what it has sent last
-	ends    int    // how many of its two directions have ended
-	stall   *stall // nil: its replies leave at once
+	id     uint64
+	client *node
+	taken  int // bytes of which the client does not know that they were read
+	ends   int // how many of its two directions have ended
 }
 
 // maxUnconfirmed is how many bytes a Go node reads before it lets its peer send more.
@@ -59,13 +54,7 @@ func (r *guestRunner) wait() bool {
 	r.granted = false
 	err := errors.Join(m.Err(), r.flush())
 	if err == nil && !r.stopped && !m.Ended() {
-		next := m.Next()
-		for _, conn := range r.conns {
-			if conn.stall != nil {
-				next = min(next, conn.stall.until)
-			}
-		}
-		memory.set(fieldNext, uint64(next))
+		memory.set(fieldNext, uint64(m.Next()))
 		return true
 	}
 	p := r.process
@@ -86,22 +75,11 @@ func (r *guestRunner) runWindow() {
 		var f frame
 		f, inbox = decodeFrame(inbox)
 		f.at = max(f.at, int64(shared.Now))
-		r.runTimers(f.at + 1)
+		r.machine.RunTimers(f.at + 1)
 		r.machine.Skip(f.at)
 		r.deliver(f)
-		r.closeLost()
 	}
-	r.runTimers(int64(shared.Until))
-}
-
-// runTimers runs the server's timers, and ends the stalls, that are due before a moment.
-func (r *guestRunner) runTimers(before int64) {
-	for !r.machine.Ended() && r.machine.Next() < before {
-		r.endStalls(r.machine.Next())
-		r.machine.RunTimers(r.machine.Next() + 1)
-		r.closeLost()
-	}
-	r.endStalls(before - 1)
+	r.machine.RunTimers(int64(shared.Until))
 }
 
 // deliver hands a frame to the server, which does all that follows from it.
@@ -120,14 +98,14 @@ func (r *guestRunner) deliver(f frame) {
 			return
 		}
 		r.conns[f.conn] = &guestConn{id: f.conn, client: client}
-		respond(frameAccepted, 0)
+		respond(frameAccepted, uint64(min(len(r.guest.Protocol), 1))) // see shm.FrameCallers
 		r.machine.Accept()
 	case f.kind == frameData && conn == nil:
 		respond(frameReset, 0)
 	case conn == nil:
 	case f.kind == frameData:
-		r.record(conn, overlay.Segment{Data: f.data, At: sinceEpoch(f.at)})
-		conn.request, conn.taken = f.data, conn.taken+len(f.data)
+		r.record(conn, overlay.Segment{Data: f.data, At: sinceEpoch(f.at), Stack: r.c.guests.takeCallers(f.conn)})
+		conn.taken += len(f.data)
 		if conn.taken >= maxUnconfirmed {
 			respond(frameTaken, uint64(conn.taken))
 			conn.taken = 0
@@ -157,46 +135,24 @@ func (r *guestRunner) take(e guest.Event) {
 		return
 	}
 	r.hash = choice.HashString(choice.Mix(choice.Mix(r.hash, uint64(e.At)), e.Conn+e.Kind), string(e.Data))
-	out := outgoing{frame: f, segment: -1}
-	if e.Kind == frameData {
-		out.segment = r.record(conn, overlay.Segment{Reply: true, Data: e.Data, At: sinceEpoch(e.At)})
-		if r.disturbReply(conn, f) {
-			return
-		}
-	}
-	if conn.stall != nil {
-		conn.stall.held = append(conn.stall.held, out)
-		return
-	}
-	r.send(conn, out)
-}
-
-// outgoing is a frame of the server, with its index in the recorded traffic or -1.
-type outgoing struct {
-	frame
-	segment int
-}
-
-// maxSegment is the most data in one frame: it must fit into the inbox of a node.
-const maxSegment = 1 << 20
-
-func (r *guestRunner) send(conn *guestConn, out outgoing) {
-	if out.segment >= 0 {
-		r.guest.Traffic[out.segment].Sent = sinceEpoch(out.at)
-	}
-	f := out.frame
-	for len(out.data) > maxSegment {
-		f.data, out.data = out.data[:maxSegment], out.data[maxSegment:]
-		r.outbox = append(r.outbox, f)
-	}
-	r.outbox = append(r.outbox, out.frame)
-	switch out.kind {
+	switch f.kind {
+	case frameData:
+		r.record(conn, overlay.Segment{Reply: true, Data: e.Data, At: sinceEpoch(e.At)})
 	case frameEnd:
 		r.noteEnd(conn)
 	case frameReset:
 		delete(r.conns, conn.id)
 	}
+	for len(f.data) > maxSegment {
+		part := f
+		part.data, f.data = f.data[:maxSegment], f.data[maxSegment:]
+		r.outbox = append(r.outbox, part)
+	}
+	r.outbox = append(r.outbox, f)
 }
+
+// maxSegment is the most data in one frame: it must fit into the inbox of a node.
+const maxSegment = 1 << 20
 
 // noteEnd forgets a connection when both sides have ended it.
 func (r *guestRunner) noteEnd(conn *guestConn) {
@@ -206,46 +162,15 @@ func (r *guestRunner) noteEnd(conn *guestConn) {
 	}
 }
 
-// endStalls sends what was held on the connections whose stall has ended by a moment.
-func (r *guestRunner) endStalls(now int64) {
-	var due []*guestConn
-	for _, conn := range r.conns {
-		if conn.stall != nil && conn.stall.until <= now {
-			due = append(due, conn)
-		}
-	}
-	slices.SortFunc(due, func(a, b *guestConn) int {
-		return cmp.Or(cmp.Compare(a.stall.until, b.stall.until), cmp.Compare(a.id, b.id))
-	})
-	for _, conn := range due {
-		s := conn.stall
-		conn.stall = nil
-		for _, out := range s.held {
-			out.at = max(out.at, s.until, r.node.resumed)
-			r.send(conn, out)
-		}
-	}
-}
-
-// closeLost lets the server notice the connections that faults have ended while it ran.
-func (r *guestRunner) closeLost() {
-	for len(r.lost) > 0 {
-		id := r.lost[0]
-		r.lost = r.lost[1:]
-		r.machine.Receive(guest.Event{Kind: frameReset, Conn: id})
-	}
-}
-
-// record keeps a segment if the run is described. It returns its index, or -1.
-func (r *guestRunner) record(conn *guestConn, s overlay.Segment) int {
+// record keeps a segment if the run is described.
+func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 	g := &r.c.guests
-	if r.c.record == nil || g.muted || g.bytes > maxTraffic || r.guest.Protocol == "" {
-		return -1
+	if r.c.record == nil || r.c.finished || g.muted || g.bytes > maxTraffic || r.guest.Protocol == "" {
+		return
 	}
 	g.bytes += len(s.Data)
 	s.Conn, s.Client = conn.id, conn.client.name
 	r.guest.Traffic = append(r.guest.Traffic, s)
-	return len(r.guest.Traffic) - 1
 }
 
 // flush moves the outbox to the memory of the process.

@@ -16,6 +16,7 @@ type network struct {
 	conns            map[uint64]*connection // that have been dialed, and not ended by both sides
 	partitions       []*partition
 	traffic          map[*node]traffic // between servers
+	replies          replyFaults
 }
 
 // newNetwork returns one without connections and faults.
@@ -23,6 +24,7 @@ func newNetwork() network {
 	return network{
 		minimum: defaultMinimum, maximum: defaultMaximum,
 		wires: map[[2]*node]*wire{}, conns: map[uint64]*connection{}, traffic: map[*node]traffic{},
+		replies: newReplyFaults(),
 	}
 }
 
@@ -52,7 +54,7 @@ func (c *cluster) route(n *node) {
 		case to == hostAddress:
 			c.at(f.at+int64(c.minimum), func() { c.converse(n, f) })
 		case receiver != nil:
-			c.send(n, receiver, f)
+			c.transmit(n, receiver, f)
 		case f.kind == frameDial: // no machine has the address
 			c.arrive(n, frame{kind: frameRefused, at: f.at + 2*int64(c.minimum), conn: f.conn, peer: to})
 		}

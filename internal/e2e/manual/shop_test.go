@@ -24,9 +24,10 @@ var (
 // guideDriver is the module that docs/testing/databases.md needs.
 const guideDriver = "github.com/lib/pq@v1.12.3"
 
-// shopBugs has the tests of examples/shop that must fail, each with a part of a statement that its report must show.
+// shopBugs has the tests of examples/shop that must fail, each with a part of a statement that its report must show:
+// of its text, its file and its isolation level.
 var shopBugs = map[string]string{
-	"TestBugLostUpdate":     "UPDATE accounts SET balance = 110 WHERE name = 'ann'",
+	"TestBugLostUpdate":     "UPDATE accounts SET balance = 110 WHERE name = 'ann' accounts.go",
 	"TestBugWriteSkew":      "UPDATE clerks SET present = false",
 	"TestBugDeadlock":       "UPDATE accounts SET balance = balance + -1",
 	"TestBugExhaustedPool":  "begin",
@@ -35,7 +36,7 @@ var shopBugs = map[string]string{
 	"TestBugAsyncCommit":    "SET LOCAL synchronous_commit = off",
 	"TestBugStaleCache":     "price old",
 	"TestBugExpiredLease":   "UPDATE invoices SET latest",
-	"TestReadyLostUpdate":   "UPDATE accounts SET balance = 110 WHERE name = 'ann'",
+	"TestReadyLostUpdate":   "begin accounts.go read committed",
 	"TestReadyWriteSkew":    "UPDATE clerks SET present = false",
 	"TestReadyDoubleCharge": "INSERT INTO charges",
 }
@@ -44,7 +45,9 @@ var shopBugs = map[string]string{
 type searchLine struct {
 	Type, Test, Reason, Message, File string
 	Runs                              int
-	Statements                        struct{ Shown []struct{ Text string } }
+	Statements                        struct {
+		Shown []struct{ Text, File, Isolation string }
+	}
 }
 
 // shopCopy is a copy of examples/shop, into which failure files are written.
@@ -105,6 +108,12 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 			for _, f := range s.search(t, tests, fmt.Sprint("--seed=", round), fmt.Sprint("--seeds=", 5*round)) {
 				if strings.Contains(fmt.Sprint(f.Statements.Shown), shopBugs[f.Test]) {
 					delete(left, f.Test)
+				}
+				timeline, err := os.ReadFile(strings.TrimSuffix(f.File, ".json") + ".html")
+				require.NoError(t, err)
+				if f.Test == "TestBugDeadlock" { // the wait for a lock lasts until deadlock_timeout
+					require.Regexp(t, `at accounts\.go:\d+: UPDATE accounts [^"]* waits 1(\.\d+)?s: ERROR 40P01`,
+						string(timeline))
 				}
 				file, err := os.ReadFile(f.File)
 				require.NoError(t, err)

@@ -315,7 +315,9 @@ func TestConnectionsAreDisturbed(t *testing.T) {
 			c.Disturb(fault)
 			for range 20 {
 				began := time.Now()
-				if err := say(conn, "1"); err != nil && fault == cluster.SlowLinks {
+				if err := say(conn, "1"); errors.Is(err, os.ErrDeadlineExceeded) && fault == cluster.SlowLinks {
+					return // it has stalled
+				} else if err != nil && fault == cluster.SlowLinks {
 					t.Fatal(err)
 				} else if err != nil {
 					assert.Reachable("a connection breaks")

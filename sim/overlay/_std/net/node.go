@@ -36,6 +36,9 @@ type nodeConnection struct {
 	id, peer uint64
 	in, out  *memoryQueue
 	answer   chan uint64 // the kind of frame that answers the dial
+
+	resumed chan struct{}        // for which the next reader waits, or nil; in.mu guards it
+	stacks  map[nodeStack][]byte // the texts of its writers' stacks; nil: the host does not want them
 }
 
 // nodeConnections has the connections to other nodes that are not closed, by their number.
@@ -155,6 +158,9 @@ func nodeDeliver(f *shm.Frame, data []byte) {
 	case shm.FrameDatagram, shm.FrameUnreachable:
 		nodeReceive(f, data)
 		return
+	case shm.FramePause:
+		nodePause(f)
+		return
 	}
 	nodeConnections.Lock()
 	c := nodeConnections.all[f.Conn]
@@ -167,6 +173,9 @@ func nodeDeliver(f *shm.Frame, data []byte) {
 	}
 	switch f.Kind {
 	case shm.FrameAccepted, shm.FrameRefused:
+		if f.Port != 0 {
+			c.stacks = map[nodeStack][]byte{}
+		}
 		c.answer <- f.Kind
 	case shm.FrameTaken:
 		c.out.mu.Lock()

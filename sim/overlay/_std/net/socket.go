@@ -308,6 +308,7 @@ func (s *memorySocket) read(p []byte) (int, error) {
 			q.data = q.data[n:]
 			q.took(n)
 			q.changed.Broadcast()
+			q.pauseReader()
 			return n, nil
 		case q.reset:
 			q.reset = false

@@ -91,6 +91,7 @@ func (q *memoryQueue) add(p []byte) {
 		return
 	}
 	q.sent += len(p)
+	q.node.sendCallers()
 	q.node.send(shm.FrameData, 0, p)
 }
 

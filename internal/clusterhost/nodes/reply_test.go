@@ -1,0 +1,142 @@
+package nodes
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// firstOf answers the first question of the streams whose label has a text, and gives the default to all others.
+type firstOf struct {
+	label  string
+	answer int
+}
+
+func (f firstOf) Choose(c choice.Choice) int {
+	if c.N == 0 && strings.Contains(c.Stream.Label(), f.label) {
+		return f.answer
+	}
+	return 0
+}
+
+// exchange returns a cluster with one kind of fault, in which the test has sent a POST to a server on connection 1, and
+// a GET on connection 2. The server has accepted both, replied in two parts, and closed them.
+func exchange(t *testing.T, kind string, chooser choice.Chooser) (c *cluster, server *node) {
+	c, server, _ = threeServers(chooser)
+	require.NoError(t, c.disturb([]string{kind}))
+	for i, request := range []string{"POST /pay/7 HTTP/1.1\r\n", "GET / HTTP/1.1\r\n"} {
+		transmit := func(from, to *node, kind uint64, data string) {
+			f := frame{kind: kind, at: c.now, conn: uint64(i + 1), peer: from.address, data: []byte(data)}
+			c.transmit(from, to, f)
+		}
+		transmit(c.test, server, frameDial, "")
+		transmit(server, c.test, frameAccepted, "")
+		transmit(c.test, server, frameData, request)
+		transmit(c.test, server, frameData, "body")
+		transmit(server, c.test, frameData, "first")
+		transmit(server, c.test, frameData, "second")
+		transmit(server, c.test, frameEnd, "")
+	}
+	return c, server
+}
+
+// received returns what arrives at a node on a connection. What is late has its time.
+func received(n *node, conn uint64) string {
+	var texts []string
+	for _, f := range n.pending {
+		text := f.text()
+		if f.kind == framePause {
+			text = []string{"resume", "pause"}[f.port]
+		}
+		if at := sinceEpoch(f.at).Truncate(10 * time.Millisecond); at > 0 {
+			text += fmt.Sprint("@", at)
+		}
+		if f.conn == conn {
+			texts = append(texts, text)
+		}
+	}
+	return strings.Join(texts, " ")
+}
+
+func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
+	const whole, post = "accept first second close", "a>test POST /pay/*/"
+	for _, row := range []struct {
+		kind     string
+		chooser  firstOf
+		want     string
+		wantCalm string // if the faults or the test end after a second
+	}{
+		{"cut", firstOf{post, 0}, whole, ""},
+		{"cut", firstOf{post, lostByReset}, "accept reset", ""},
+		{"cut", firstOf{post, lostByEOF}, "accept close", ""},
+		{"cut", firstOf{post, lostAfterStart}, "accept fir close", ""},
+		{"cut", firstOf{post, lostBeforeEnd}, "accept firs close", ""},
+		{"slow link", firstOf{post, 3}, "accept first@2s second@2s close@2s", "accept first@1s second@1s close@1s"},
+		{"slow link", firstOf{"TCP handshake", 4}, "accept@12s first@12s second@12s close@12s", ""},
+		{
+			"pause", firstOf{post, 3},
+			"accept pause first second close resume@2s", "accept pause first second close resume@1s",
+		},
+	} {
+		c, server := exchange(t, row.kind, row.chooser)
+		advance(c, time.Minute)
+		require.Equal(t, row.want, received(c.test, 1), row)
+		require.Equal(t, whole, received(c.test, 2), row)
+		require.Len(t, c.faults, min(row.chooser.answer, 1), row)
+		require.Equal(t, row.kind == "cut" && len(c.faults) > 0, strings.HasSuffix(received(server, 1), "reset"), row)
+		if row.wantCalm != "" {
+			for _, end := range []func(*cluster){(*cluster).calm, (*cluster).finish} {
+				c, _ = exchange(t, row.kind, row.chooser)
+				c.after(time.Second, func() { end(c) })
+				advance(c, time.Minute)
+				require.Equal(t, row.wantCalm, received(c.test, 1), row)
+			}
+		}
+	}
+}
+
+func TestAStallMayEndWhenItsClientSendsAgain(t *testing.T) {
+	c, server := exchange(t, "slow link", firstOf{"a>test POST", untilSentAgain})
+	advance(c, 3*time.Second)
+	require.Equal(t, "accept", received(c.test, 1))
+	c.transmit(c.test, server, frame{kind: frameData, at: c.now, conn: 1, data: []byte("next")})
+	advance(c, time.Minute)
+	require.Equal(t, "accept first@3s second@3s close@3s", received(c.test, 1))
+}
+
+func TestOnlyInstalledServersRunAfterTheTest(t *testing.T) {
+	c, db, app := threeServers(choice.NewSeeded(1))
+	db.program.Guest, db.paused = &control.Guest{}, true
+	c.finish()
+	require.Equal(t, []bool{false, true}, []bool{db.paused, app.paused})
+}
+
+func TestRepliesOfSparedNodesHaveNoFaults(t *testing.T) {
+	for _, kind := range []string{"cut", "slow link", "pause"} {
+		c, a, b := threeServers(firstOf{">test ", 1})
+		require.NoError(t, c.disturb([]string{kind}))
+		c.disturbed.chosen = []*node{b}
+		c.transmit(c.test, a, frame{kind: frameDial, at: c.now, conn: 1})
+		c.transmit(a, c.test, frame{kind: frameData, at: c.now, conn: 1, data: []byte("hello")})
+		require.Empty(t, c.faults, kind)
+	}
+}
+
+func TestRequestsOfAnyProtocolAreClassified(t *testing.T) {
+	for request, want := range map[string]string{
+		"PUT /keys/17 HTTP/1.1\r\n": fmt.Sprint(dbwire.Acknowledge, "PUT /keys/*"),
+		"GET /keys/17 HTTP/1.1\r\n": fmt.Sprint(dbwire.OtherReply, "GET /keys/*"),
+		"\x16\x03\x01\x02":          fmt.Sprint(dbwire.Handshake, "the TLS handshake"),
+		"\x17\x03\x03\x02":          fmt.Sprint(dbwire.OtherReply, otherRequest),
+		"":                          fmt.Sprint(dbwire.OtherReply, otherRequest),
+	} {
+		require.Equal(t, want, fmt.Sprint(classifyRequest([]byte(request))), "%q", request)
+	}
+}

@@ -1,0 +1,78 @@
+// Added to package net by windtunnel: what the host of a cluster asks about single requests and replies.
+
+package net
+
+import (
+	shm "internal/goos"
+	"internal/strconv"
+	"runtime"
+)
+
+// nodePauses has a channel for each connection whose reader is paused. nodeConnections guards it.
+var nodePauses map[uint64]chan struct{}
+
+// nodePause begins or ends the pause of the goroutine that next reads data from a connection. The connection may be
+// closed meanwhile.
+func nodePause(f *shm.Frame) {
+	nodeConnections.Lock()
+	c, resumed := nodeConnections.all[f.Conn], nodePauses[f.Conn]
+	begins := f.Port != 0 && c != nil && resumed == nil
+	switch {
+	case begins:
+		if nodePauses == nil {
+			nodePauses = map[uint64]chan struct{}{}
+		}
+		resumed = make(chan struct{})
+		nodePauses[f.Conn] = resumed
+	case f.Port == 0 && resumed != nil:
+		delete(nodePauses, f.Conn)
+		close(resumed)
+	}
+	nodeConnections.Unlock()
+	if begins {
+		c.in.mu.Lock()
+		c.resumed = resumed
+		c.in.mu.Unlock()
+	}
+}
+
+// pauseReader waits if the goroutine that has read data is to be paused. The queue is locked, but not meanwhile.
+func (q *memoryQueue) pauseReader() {
+	if q.node == nil || q.node.resumed == nil {
+		return
+	}
+	resumed := q.node.resumed
+	q.node.resumed = nil
+	q.mu.Unlock()
+	<-resumed
+	q.mu.Lock()
+}
+
+// nodeStack has room for a database driver and an ORM above the program's own functions.
+type nodeStack [48]uintptr
+
+// maxNodeStacks is the number of stacks whose text a connection keeps.
+const maxNodeStacks = 256
+
+// sendCallers tells the host who writes, if it has asked for that. It asks in all runs of a test, also in those that
+// are not described: they would differ otherwise. The queue c.out is locked.
+func (c *nodeConnection) sendCallers() {
+	if c.stacks == nil {
+		return
+	}
+	var stack nodeStack
+	depth := runtime.Callers(2, stack[:])
+	text := c.stacks[stack]
+	if text == nil {
+		frames := runtime.CallersFrames(append([]uintptr(nil), stack[:depth]...))
+		for more := depth > 0; more; {
+			var frame runtime.Frame
+			frame, more = frames.Next()
+			text = append(text, strconv.Itoa(frame.Line)+" "+frame.File+"\n"...)
+		}
+		if len(c.stacks) < maxNodeStacks {
+			c.stacks[stack] = text
+		}
+	}
+	c.send(shm.FrameCallers, 0, text)
+}
