@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -136,8 +136,11 @@ types: ## ops.Check reports nothing about types without known bugs: the standard
 
 databases: ## the corrected shop on PostgreSQL and Redis passes RUNS runs (1000) of each test, and one seed with crashes gives one hash
 	go test -count=1 -timeout=0 -v -run TestTheShop ./internal/e2e/manual -databases -shop.seeds $(RUNS)
-	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/shop" \
-		-repeat.test TestFixedNoOutbox -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
+	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/shop/servers" \
+		-repeat.test TestAcknowledgedWritesSurviveCrashes -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
+
+libraries: ## seven known bugs of libraries for PostgreSQL and Redis are found, and none with their fixes; ONLY=pq,asynq for some
+	cd benchmarks && go run ./libraries -only "$(ONLY)"
 
 kubernetes: ## a real kube-apiserver on loopback accepts deploy/kubernetes; needs it and etcd (conda-forge: kubernetes-server, etcd)
 	go test -count=1 -run '^TestKubernetes' ./cmd/windtunnel -kubernetes
