@@ -23,7 +23,7 @@ func (t Test) start(ctx context.Context, run overlay.Run, chooser choice.Chooser
 		}
 	}
 	run.Env = append(run.Env, control.TestVariable+"=1")
-	return t.startNodes(ctx, run, chooser, nil)
+	return t.startNodes(ctx, t.With.withVariables(run), chooser, nil)
 }
 
 // startOrdinary runs a test that starts no nodes itself.

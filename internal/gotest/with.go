@@ -168,7 +168,7 @@ func (w With) environ(env []string, servers []nodes.LocalServer) []string {
 	if i := slices.IndexFunc(servers, func(s nodes.LocalServer) bool { return s.Kind == control.Postgres }); i >= 0 {
 		login := servers[i].Logins[0]
 		env = append(slices.DeleteFunc(env, libpqSetting.MatchString),
-			"PGHOST=localhost", "PGPORT="+strconv.Itoa(servers[i].Port), "PGUSER="+login.User, "PGPASSWORD=postgres",
+			"PGHOST=localhost", "PGPORT="+strconv.Itoa(servers[i].Port), "PGUSER="+login.User,
 			"PGDATABASE="+login.Database, "PGSSLMODE=disable")
 	}
 	for _, variable := range w.Env {

@@ -73,20 +73,28 @@ func (l *Localhost) settings(p Package) []explore.Setting {
 	return []explore.Setting{{Name: withSetting, Value: string(text)}}
 }
 
-// startWith runs the test as a node whose localhost has the servers.
-func (t Test) startWith(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
+// withVariables returns a run whose process has the environment for the servers, if there are any.
+func (l *Localhost) withVariables(run overlay.Run) overlay.Run {
+	if l == nil {
+		return run
+	}
 	prepare := run.Prepare
 	run.Prepare = func(command *exec.Cmd) {
-		command.Env = t.With.environ(command.Env, t.With.servers)
+		command.Env = l.environ(command.Env, l.servers)
 		if prepare != nil {
 			prepare(command)
 		}
 	}
+	return run
+}
+
+// startWith runs the test as a node whose localhost has the servers.
+func (t Test) startWith(ctx context.Context, run overlay.Run, chooser choice.Chooser) (overlay.Result, error) {
 	local := &nodes.LocalRun{Local: t.With.local}
 	for _, name := range t.With.Disturb {
 		local.Faults = append(local.Faults, faultKinds[name].String())
 	}
-	result, err := t.startNodes(ctx, run, chooser, local)
+	result, err := t.startNodes(ctx, t.With.withVariables(run), chooser, local)
 	if t.local != nil {
 		*t.local = localRun{*local, startsNodes(result)}
 	}

@@ -63,7 +63,7 @@ func TestWithReplacesTheVariablesOfARealPostgres(t *testing.T) {
 	servers, err := w.servers()
 	require.NoError(t, err)
 	require.Equal(t, []string{
-		"PGX_TEST_DATABASE=x", "PGHOST=localhost", "PGPORT=5433", "PGUSER=ann", "PGPASSWORD=postgres",
+		"PGX_TEST_DATABASE=x", "PGHOST=localhost", "PGPORT=5433", "PGUSER=ann",
 		"PGDATABASE=shop", "PGSSLMODE=disable", "PGOPTIONS=-c jit=off", "A=b=c",
 	}, w.environ([]string{"PGHOSTADDR=192.0.2.1", "PGSERVICE=live", "PGX_TEST_DATABASE=x"}, servers))
 }
