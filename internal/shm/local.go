@@ -25,5 +25,6 @@ type Local struct {
 type LocalServer struct {
 	LocalPort     uint64
 	Address, Port uint64 // of the node
+	DialTime      int64  // ns that a new connection takes, besides the latency
 	Dialed        uint64 // from the test: 1 once it has dialed; the host then starts the server
 }

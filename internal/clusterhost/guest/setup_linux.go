@@ -41,8 +41,12 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 	b := &bridge{conns: map[uint64]*bridged{}, arrivals: make(chan arrival), done: make(chan struct{})}
 	defer b.close()
 	var ports []int
+	defer func() {
+		for _, s := range servers {
+			err = errors.Join(err, s.stop())
+		}
+	}()
 	for _, s := range servers {
-		defer func() { err = errors.Join(err, s.stop()) }()
 		if err := s.start(ctx, b.reply); err != nil {
 			return fmt.Errorf("start %s: %w", s.Program.Name, err)
 		}

@@ -76,6 +76,10 @@ const (
 	localMaximum = 350 * time.Microsecond
 )
 
+// backendStart is about what PostgreSQL needs to start the process for a connection. Computing takes no virtual time,
+// but tests rely on it: they expect an earlier session to have ended by then.
+const backendStart = 2 * time.Millisecond
+
 // shareLocal tells the process of the test where its servers are, before it starts.
 func (c *cluster) shareLocal(n *node, m *memory) {
 	if c.Local == nil || n != c.test {
@@ -87,6 +91,9 @@ func (c *cluster) shareLocal(n *node, m *memory) {
 	for i, s := range c.Local.servers {
 		shared.Servers[i] = shm.LocalServer{
 			LocalPort: uint64(s.Port), Address: shm.AddressOf(s.Name), Port: s.ownPort(),
+		}
+		if s.Kind == control.Postgres {
+			shared.Servers[i].DialTime = int64(backendStart)
 		}
 	}
 	if c.Local.Occupied != 0 {

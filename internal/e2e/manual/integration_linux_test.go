@@ -100,7 +100,7 @@ func (b bank) findsLostUpdate(t *testing.T) {
 	require.ElementsMatch(t, []string{
 		"test  0 skipped: its TestMain exits without running the tests: ABSENT_URL is not set",
 		"test TestMySQL 0 skipped: bank_test.go:61: MYSQL_URL is not set",
-		`test TestAddresses 20 [{"test":"TestAddresses/TLS","reason":"bank_test.go:79: there is no certificate"}]`,
+		`test TestAddresses 20 [{"test":"TestAddresses/TLS","reason":"bank_test.go:85: there is no certificate"}]`,
 		"test TestLocked 20", "test TestUnlocked 20", "TestUnlocked: wrong result: lost update", "end  60 1",
 	}, outcomes, printed)
 	require.Contains(t, printed, "2 tests and 1 subtest are skipped:\n")

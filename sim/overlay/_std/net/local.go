@@ -7,6 +7,7 @@ import (
 	shm "internal/goos"
 	"internal/stringslite"
 	"syscall"
+	"time"
 	_ "unsafe"
 )
 
@@ -37,6 +38,15 @@ func localServerAt(to memoryEnd) *shm.LocalServer {
 func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err)
+	}
+	if s.DialTime > 0 {
+		ready := time.NewTimer(time.Duration(s.DialTime))
+		defer ready.Stop()
+		select {
+		case <-ready.C:
+		case <-ctx.Done():
+			return nil, mapErr(ctx.Err())
+		}
 	}
 	s.Dialed = 1
 	from, to := memoryRoute(p.local.ip, p.remote.ip)

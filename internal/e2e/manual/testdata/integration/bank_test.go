@@ -42,7 +42,7 @@ func deposits(t *testing.T, lock bool) {
 	var running sync.WaitGroup
 	for i := range 2 {
 		running.Go(func() {
-			time.Sleep(time.Duration(i) * 3 * time.Millisecond) // usually the first one has finished by then
+			time.Sleep(time.Duration(i) * time.Millisecond) // usually the first one has finished by then
 			if err := Deposit(db, "ann", lock); err != nil {
 				t.Error(err)
 			}
@@ -72,6 +72,12 @@ func TestAddresses(t *testing.T) {
 	}
 	if _, err := net.Listen("tcp", ":5432"); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("the port of PostgreSQL is free: %v", err)
+	}
+	began := time.Now()
+	if conn, err := net.Dial("tcp", "localhost:5432"); err != nil || conn.Close() != nil {
+		t.Errorf("no connection: %v", err)
+	} else if took := time.Since(began); took < 2*time.Millisecond {
+		t.Errorf("a connection takes %v of virtual time, less than with any real PostgreSQL", took)
 	}
 	if token := os.Getenv("BANK_TOKEN"); token == "" {
 		t.Error("BANK_TOKEN is not set")
