@@ -1,4 +1,4 @@
-// Command libraries searches for known bugs of libraries for PostgreSQL and Redis, and prints their table in
+// Command libraries searches for known bugs of libraries for PostgreSQL and Redis: those of
 // docs/start/bugs-found.md. Run it in the folder benchmarks:
 //
 //	go run ./libraries [-only pq,asynq]
