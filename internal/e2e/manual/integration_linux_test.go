@@ -114,7 +114,11 @@ func (b bank) findsLostUpdate(t *testing.T) {
 	require.NotContains(t, kept, "hunter2")
 	elsewhere := b
 	elsewhere.folder = filepath.Join(b.folder, "absent")
-	_, printed = elsewhere.run(t, 1, "replay", file)
+	require.Regexp(t, `replay: windtunnel test --replay .* --setup='sh setup.sh'`, printed)
+	_, printed = elsewhere.run(t, 3, "replay", file)
+	require.Contains(t, printed, "--setup='sh setup.sh'")
+	require.Equal(t, "ran\n", b.read(t, "setups.txt"), "the file has run its command")
+	_, printed = elsewhere.run(t, 1, append([]string{"test", "--replay", file}, bankFlags...)...)
 	require.Contains(t, printed, "identical")
 }
 

@@ -53,7 +53,8 @@ func (s *Engine) record(f gotest.Finding) {
 		if err != nil {
 			s.problem(err)
 		} else {
-			recorded.File, recorded.Replayer = filepath.Base(path), s.withFlags("windtunnel test")+" --replay"
+			recorded.File = filepath.Base(path)
+			recorded.Replayer = s.withFlags("windtunnel test") + s.replayFlags() + " --replay"
 			f.Replay, f.Page = "", ""
 		}
 	}

@@ -35,24 +35,36 @@ func (s *Engine) prepareServers() (err error) {
 	return group.GuardTempFolders()
 }
 
-// prepareRecordedServers prepares those of a failure in a package. Flags replace them, but not their faults.
+// prepareRecordedServers prepares those of a failure in a package. Flags replace them, but not their faults. Files
+// travel between machines, so only a flag can name a command.
 func (s *Engine) prepareRecordedServers(file explore.File, p gotest.Package) error {
 	recorded, err := gotest.WithOf(file)
 	if err != nil {
 		return err
 	}
-	if s.With.IsSet() {
+	switch {
+	case s.With.IsSet():
 		s.With.Disturb = recorded.Disturb
-		return s.prepareServers()
-	}
-	if recorded.IsSet() && s.Outside {
+	case recorded.Setup != "":
+		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, use\n"+
+			"  windtunnel test --replay FILE%s", recorded.Flags())
+	case recorded.IsSet() && s.Outside:
 		return ErrOutside
+	default:
+		s.With = recorded
 	}
-	if recorded.Folder != "" {
-		recorded.Folder = filepath.Join(p.Folder, filepath.FromSlash(recorded.Folder))
+	if recorded.Folder != "" && s.With.Setup == recorded.Setup {
+		s.With.Folder = filepath.Join(p.Folder, filepath.FromSlash(recorded.Folder))
 	}
-	s.With = recorded
 	return s.prepareServers()
+}
+
+// replayFlags returns those that a replay needs for its servers: none, unless they have a setup command.
+func (t Config) replayFlags() string {
+	if t.With.Setup == "" {
+		return ""
+	}
+	return t.With.Flags()
 }
 
 // ErrOutside is the error for Config.Outside with servers.
