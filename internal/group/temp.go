@@ -35,7 +35,7 @@ var tempGuard = sync.OnceValues(func() (*exec.Cmd, error) {
 	shell := exec.Command("/bin/sh", "-c", "read -r line; "+remove+" || { sleep 1; "+remove+"; }",
 		os.TempDir(), tempOwner)
 	detach(shell)
-	shell.Stderr = os.Stderr // whoever reads that to its end finds the folders removed
+	shell.Stderr = os.Stderr                     // whoever reads that to its end finds the folders removed
 	if _, err := shell.StdinPipe(); err != nil { // the command keeps the end that is written to, and is kept here
 		return nil, err
 	}

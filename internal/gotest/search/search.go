@@ -186,7 +186,7 @@ func (t Config) seedCommand(test gotest.Test, seed uint64) string {
 
 // replayCommand returns the command that replays a failure file.
 func (t Config) replayCommand(path string) string {
-	return t.withFlags("windtunnel test --replay " + findings.ShellQuote(shortPath(path))) + t.replayFlags()
+	return t.withFlags("windtunnel test --replay "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
 }
 
 // Selection returns the arguments that decide which tests are searched, and how they are built.
