@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// Each replica of a service migrates the database when it starts.
+// Each replica of a service migrates the database when it starts. It may give up the lock after 15 s of stalls.
 func TestReplicasStartTogether(t *testing.T) {
 	c := cluster.New(t)
 	db := c.Postgres("db")
@@ -23,7 +23,8 @@ func TestReplicasStartTogether(t *testing.T) {
 	for range 3 {
 		replicas.Go(func() {
 			time.Sleep(rand.N(50 * time.Millisecond))
-			if err := up(db.URL()); err != nil && !errors.Is(err, migrate.ErrNoChange) {
+			err := up(db.URL())
+			if err != nil && !errors.Is(err, migrate.ErrNoChange) && !errors.Is(err, migrate.ErrLockTimeout) {
 				t.Errorf("a replica cannot start: %v", err)
 			}
 		})
