@@ -35,7 +35,7 @@ func TestReadersGetTheWholeStream(t *testing.T) {
 		return nil
 	})
 	ctx := launch(t, c.Postgres("db", migrate).URL())
-	defer dbos.Shutdown(ctx, 5*time.Second)
+	defer dbos.Shutdown(ctx, time.Minute) // longer than any stall: after a timeout, DBOS leaks its listener
 	c.Disturb(cluster.Pauses, cluster.SlowLinks)
 	var all sync.WaitGroup
 	for range 5 {
