@@ -172,8 +172,13 @@ func clientNames(all []*dbwire.Transaction) map[*dbwire.Transaction]string {
 	return names
 }
 
-// statementEvents returns all statements of a described run as events of their servers.
-func (t Test) statementEvents(r overlay.Result) (events []trace.Event) {
+// statementEvents returns all statements of a described run as events of their servers. Those that the report of its
+// failure shows are relevant; f is nil if it has passed.
+func (t Test) statementEvents(r overlay.Result, f *explore.Failure) (events []trace.Event) {
+	var shown []Statement
+	if f != nil {
+		shown = cmp.Or(t.statements(r, f), &Statements{}).Shown
+	}
 	d, senders := deliveriesOf(r.Trace), t.Package.senders(r.Guests)
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
@@ -183,7 +188,11 @@ func (t Test) statementEvents(r overlay.Result) (events []trace.Event) {
 				}
 				text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth),
 					cmp.Or(s.outcome(), s.Result))
-				events = append(events, trace.Event{At: s.At + s.Waited, Lane: g.Node, Kind: trace.Note, Text: text})
+				same := func(o Statement) bool { return o.At == s.At && o.Server == s.Server && o.Text == s.Text }
+				events = append(events, trace.Event{
+					At: s.At + s.Waited, Lane: g.Node, Kind: trace.Note, Text: text,
+					Relevant: slices.ContainsFunc(shown, same),
+				})
 			}
 		}
 	}

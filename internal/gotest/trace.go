@@ -30,7 +30,14 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 			Text: t.describe(d),
 		})
 	}
-	events, last := append(withFewerLogs(r.Trace), t.statementEvents(r)...), trace.Event{}
+	if f := o.Failure; f != nil {
+		f.Who = cmp.Or(f.Who, testNode)
+		exits := func(e trace.Event) bool { return e.Kind == trace.Node && e.Lane == ended && e.At >= f.At }
+		if at := slices.IndexFunc(r.Trace, exits); at >= 0 {
+			f.At = r.Trace[at].At
+		}
+	}
+	events, last := append(withFewerLogs(r.Trace), t.statementEvents(r, o.Failure)...), trace.Event{}
 	for _, point := range r.Events {
 		text, ok := t.pointText(point)
 		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}
@@ -39,11 +46,6 @@ func (t Test) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint3
 		}
 	}
 	if f := o.Failure; f != nil {
-		f.Who = cmp.Or(f.Who, testNode)
-		exits := func(e trace.Event) bool { return e.Kind == trace.Node && e.Lane == ended && e.At >= f.At }
-		if at := slices.IndexFunc(r.Trace, exits); at >= 0 {
-			f.At = r.Trace[at].At
-		}
 		events = append(events, trace.Event{At: f.At, Lane: f.Who, Kind: trace.Fail, Text: f.Key})
 	}
 	o.Trace = inOrder(events)

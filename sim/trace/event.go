@@ -64,6 +64,9 @@ type Event struct {
 	Text  string        `json:"text,omitempty"` // what happened, in a few words
 	Hash  uint64        `json:"hash,string"`    // of every event up to this one
 
+	// Relevant reports that the event is known to explain the run's failure, so reports open on it. It is not hashed.
+	Relevant bool `json:"-"`
+
 	// Stack is the stack of the code that recorded the event, as returned by runtime.Callers; nil unless
 	// requested. It is not hashed, and is valid only in this process.
 	Stack []uintptr `json:"-"`

@@ -114,6 +114,7 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 				if f.Test == "TestBugDeadlock" { // the wait for a lock lasts until deadlock_timeout
 					require.Regexp(t, `at accounts\.go:\d+: UPDATE accounts [^"]* waits 1(\.\d+)?s: ERROR 40P01`,
 						string(timeline))
+					require.Regexp(t, `"anchor":\d`, string(timeline), "the page opens on the race")
 				}
 				file, err := os.ReadFile(f.File)
 				require.NoError(t, err)

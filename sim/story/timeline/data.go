@@ -123,7 +123,7 @@ func newData(runStory story.Story, file explore.File) data {
 		marks[event] |= notable
 	}
 	d.Head.Anchor = none
-	if runStory.Shrunk > 0 { // otherwise it is not known which choices matter
+	if runStory.Shrunk > 0 || race.Relevant(runStory.Outcome.Trace) != nil { // otherwise it is not known what matters
 		d.Head.Anchor = markRace(race.Find(runStory.Outcome, kept, runStory.Closest), rows, marks)
 	}
 	d.columns(s, marks)

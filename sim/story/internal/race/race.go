@@ -6,6 +6,8 @@
 //   - the last faults;
 //   - the recorded facts that have most in common with the failure's message, such as the id of a job.
 //
+// Events that the trace marks as relevant, such as the statements of an anomaly, take the place of causes and facts.
+//
 // The choices are proven to matter by shrinking. The rest is a heuristic, so reports keep the whole trace within reach.
 //
 //simvet:outside it reports on runs that have ended
@@ -46,20 +48,27 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 	if r.Anchor < 0 {
 		return r
 	}
+	relevant := Relevant(o.Trace)
 	if wrong, found := s.wrongResponse(o); found {
 		r.Anchor, r.Wrong = wrong.event, wrong.text
 		for _, step := range wrong.steps {
 			s.addStep(step, len(o.Trace))
 		}
-	} else {
+	} else if len(relevant) == 0 {
 		s.addRelated(o.Failure, r.Anchor)
 	}
-	s.chosen[r.Anchor] = true
+	for _, event := range append(relevant, r.Anchor) {
+		s.chosen[event] = true
+	}
 	// An invariant that no task broke has timed out, and whatever ran then is a coincidence.
-	if !o.Failure.Invariant || o.Failure.Who != "" || r.Wrong != "" {
+	if r.Wrong != "" || len(relevant) == 0 && (!o.Failure.Invariant || o.Failure.Who != "") {
 		s.addCauses(r.Anchor)
 	}
-	s.addFaults(r.Anchor)
+	if len(relevant) > 0 {
+		s.addFaults(relevant[len(relevant)-1]) // later ones cannot have caused those
+	} else {
+		s.addFaults(r.Anchor)
+	}
 	for _, c := range o.Choices {
 		if c.Step > 0 && kept[c.Key] == c.Answer {
 			r.Choices = append(r.Choices, c)
@@ -82,6 +91,16 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 	}
 	r.Events = slices.Sorted(maps.Keys(s.chosen))
 	return r
+}
+
+// Relevant returns the events that are known to explain the failure.
+func Relevant(events []trace.Event) (found []int) {
+	for i, e := range events {
+		if e.Relevant {
+			found = append(found, i)
+		}
+	}
+	return found
 }
 
 // selection is a run and the events that are chosen so far.

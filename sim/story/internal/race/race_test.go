@@ -133,3 +133,16 @@ func TestClientsAreNamedOnlyIfTheNameIsTheirOwn(t *testing.T) {
 func TestARunWithoutATraceHasNoRace(t *testing.T) {
 	require.Equal(t, Race{Anchor: -1, Differs: -1}, Find(explore.Outcome{Failure: &explore.Failure{}}, nil, nil))
 }
+
+func TestRelevantEventsTakeThePlaceOfGuesses(t *testing.T) {
+	r := &recorder{}
+	r.add(1, "db", trace.Fault, 0, "a reply is lost")
+	r.step(2, "db", 0, "UPDATE accounts", "SELECT 1")
+	r.events[2].Relevant = true
+	r.add(3, "db", trace.Node, 0, "crash")
+	checks := r.step(4, "test", 0, "the balance is read")
+	r.add(4, "test", trace.Fail, checks, "balance")
+	failure := &explore.Failure{Key: "balance", Message: "the balance is wrong", Who: "test"}
+	require.Equal(t, []string{"a reply is lost", "UPDATE accounts", "balance"},
+		r.texts(Find(explore.Outcome{Trace: r.events, Failure: failure}, nil, nil)))
+}
