@@ -14,11 +14,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 // The page's job runs with the page's command, here for a shorter time.
 func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
+	effort.Long(t)
 	text, err := os.ReadFile("../../docs/load/workloads-in-go.md")
 	require.NoError(t, err)
 	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 const jobWithSecrets = `
@@ -35,6 +37,7 @@ workflows:
 
 // A target repeats the secret in all parts of its answers. No output may have it, in any form.
 func TestSecretsAreShownNowhere(t *testing.T) {
+	effort.Long(t)
 	const secret = `k&y"7f3a9`
 	t.Setenv("KEY", secret)
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 const changedJob = `
@@ -26,6 +28,7 @@ workflows:
 
 // The page pauses a job of `run`, and another command finds it and gives it a rate that it could not reach otherwise.
 func TestARunningJobIsChanged(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	if _, err := os.UserCacheDir(); err != nil {
 		t.Skip("there is no folder in which run can leave its address")

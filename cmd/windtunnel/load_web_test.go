@@ -86,6 +86,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 
 // The page of a run is updated while it runs, and has the verdict at its end.
 func TestRunCanBeWatchedInABrowser(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	running := make(chan struct{})
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-running }))

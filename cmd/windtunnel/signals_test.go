@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
@@ -73,6 +74,7 @@ func TestARunThatReadsItsJobCanBeEnded(t *testing.T) {
 
 // A killed run cannot stop its target, but the target detects the end of the run.
 func TestAKilledRunLeavesNoTargetBehind(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	report := filepath.Join(t.TempDir(), "target.json")
 	run := show(t, "run", endlessJob(t), "--report", report)
@@ -119,6 +121,7 @@ func TestAResultThatCannotBeWrittenChangesTheExitCode(t *testing.T) {
 }
 
 func TestAResultOnStandardOutputStandsAlone(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	for _, flag := range []string{"--out", "--report"} {
 		code, out, problems := windtunnel(t, "run", jobFile(t, shortJob), flag, "-")

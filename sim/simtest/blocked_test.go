@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -62,6 +63,7 @@ func TestFixtureStuck(t *testing.T) {
 }
 
 func TestAssertionBeforeANativeBlockIsReportedOnce(t *testing.T) {
+	effort.Long(t)
 	output, passed := goTest(t, module(t), "stuck", "-test.run=^TestFixtureStuck$", "-sim.seeds=1")
 	assert.False(t, passed)
 	assert.Contains(t, output, "planted")
@@ -71,6 +73,7 @@ func TestAssertionBeforeANativeBlockIsReportedOnce(t *testing.T) {
 }
 
 func TestNativeLockFailsItsTestAndOthersGoOn(t *testing.T) {
+	effort.Long(t)
 	output, passed := goTest(t, module(t), "blocked,race,fixed", "-test.v",
 		"-test.run=^TestFixture(Blocked|Race)", "-sim.seed=7")
 	assert.False(t, passed)

@@ -9,9 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -201,6 +202,7 @@ func TestArrivalsBeyondTheBoundAreNotStarted(t *testing.T) {
 }
 
 func TestSentButUnansweredIsUnknown(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	url, received := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	a := assignment(url, 1000, 20*time.Millisecond)
