@@ -27,7 +27,7 @@ func produce(ctx dbos.DBOSContext, count int) (int, error) {
 	return count, nil
 }
 
-// A reader that is told that a stream has ended has all of its values.
+// When ReadStream reports the end of a stream, it has returned all of its values.
 func TestReadersGetTheWholeStream(t *testing.T) {
 	c := cluster.New(t)
 	migrate := cluster.MigrateFunc(func(url string) error {

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+)
+
+func TestACampaignEndsWhenItFindsNothingNew(t *testing.T) {
+	t.Parallel()
+	const most = 200
+	for _, strategy := range []string{"random", "guided"} {
+		code, out, problems := windtunnel(t, "sim", "stale-level", "--seed", "1", "--seeds", "200", "--parallel", "1",
+			"--strategy", strategy, "--until-quiet", "2", "--json")
+		require.Zero(t, code, problems)
+		lines := slices.Collect(strings.Lines(out))
+		runs := len(lines) - 1
+		var last struct{ Novelty guide.Novelty }
+		require.NoError(t, json.Unmarshal([]byte(lines[runs]), &last))
+		require.Positive(t, last.Novelty.Last, strategy)
+		require.GreaterOrEqual(t, runs, 3, strategy)
+		require.Less(t, runs, most, strategy)
+	}
+}
