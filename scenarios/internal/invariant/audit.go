@@ -155,24 +155,18 @@ func (a *Audit) All() []check.Invariant {
 
 // Hold has the run check all invariants, as they apply to its gates, and record its coverage states.
 func (a *Audit) Hold() {
+	views := newViews(a)
+	if a.Shape.Durable() {
+		a.Run.Hold(views)
+	}
 	for _, invariant := range a.All() {
-		if invariant.Name() == SingleOwner || invariant.Name() == Reference {
-			a.Run.Hold(invariant) // it sees all gates as they are
-			continue
+		switch name := invariant.Name(); {
+		case a.KeysOfTeams && name == OneKeyOneJob, a.Shape.Gates > 0 && !holdsAcrossGates(name):
+		case !a.Shape.Durable(), name == SingleOwner, name == Reference: // these two see all gates as they are
+			a.Run.Hold(invariant)
+		default:
+			a.Run.Hold(views.apply(invariant))
 		}
-		if a.KeysOfTeams && invariant.Name() == OneKeyOneJob {
-			continue
-		}
-		if a.Shape.Durable() {
-			invariant = a.onDisk(invariant)
-		}
-		if a.Shape.Gates > 0 {
-			if !holdsAcrossGates(invariant.Name()) {
-				continue
-			}
-			invariant = &leadingGate{Invariant: invariant}
-		}
-		a.Run.Hold(invariant)
 	}
 	a.Run.Hold(newCoverage(a))
 }

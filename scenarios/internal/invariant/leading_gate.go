@@ -50,37 +50,28 @@ func (c *leaders) Observe(o check.Observation) error {
 // End implements check.Invariant.
 func (c *leaders) End() error { return nil }
 
-// leadingGate shows an invariant one gate that is restarted, instead of several that lead one after another. What a
+// leadingGate shows invariants one gate that is restarted, instead of several that lead one after another. What a
 // gate notes that does not lead any more is left out: its ledger refuses it.
 type leadingGate struct {
-	check.Invariant
 	node  string
 	token uint64
 	terms int
 }
 
-// Observe implements check.Invariant.
-func (c *leadingGate) Observe(o check.Observation) error {
+// show appends a fact to shown as the one gate has noted it, unless it is left out.
+func (c *leadingGate) show(shown []check.Observation, o check.Observation) []check.Observation {
 	if !topo.IsGate(o.Node) {
-		return c.Invariant.Observe(o)
+		return append(shown, o)
 	}
 	if f, is := o.Event.(fact.TermBegan); is && f.Token > c.token {
 		c.node, c.token = o.Node, f.Token
 		c.terms++
 	}
 	if o.Node != c.node {
-		return nil
+		return shown
 	}
 	o.Node, o.Incarnation = topo.Gate, c.terms
-	return c.Invariant.Observe(o)
-}
-
-// Scan implements check.Scanner.
-func (c *leadingGate) Scan() error {
-	if scanner, ok := c.Invariant.(check.Scanner); ok {
-		return scanner.Scan()
-	}
-	return nil
+	return append(shown, o)
 }
 
 // holdsAcrossGates reports whether an invariant applies to several gates. Those that do not measure how fast one gate

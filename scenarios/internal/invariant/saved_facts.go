@@ -8,11 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// savedFacts shows an invariant what a gate with a ledger noted about its jobs only once the ledger has it. What a
-// crash undoes never happened, for anybody: if a client, a manager or a worker has heard of it nevertheless, the
+// savedFacts shows invariants what a gate with a ledger noted about its jobs only once the ledger has it. What a
+// crash undoes never happened, for anybody: if a client, a manager or a worker has heard of it nevertheless, an
 // invariant sees a message about something that it does not know, and fails.
 type savedFacts struct {
-	check.Invariant
 	isStored func(job string) bool // whether the ledger has it now
 	gate     int                   // the incarnation that noted something last
 	jobs     orderedMap[string, unsavedFacts]
@@ -26,15 +25,13 @@ type unsavedFacts struct {
 	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
 }
 
-// Observe implements check.Invariant.
-func (c *savedFacts) Observe(o check.Observation) error {
+// show appends to shown the facts that are to be seen after o: none, o itself, or those of a checkpoint.
+func (c *savedFacts) show(shown []check.Observation, o check.Observation) []check.Observation {
 	if _, denied := o.Event.(fact.NotFinished); denied || o.Node == topo.Gate && o.Incarnation != c.gate {
-		if err := c.forgetRemoved(o); err != nil {
-			return err
-		}
+		shown = c.forgetRemoved(shown, o)
 	}
 	if o.Node != topo.Gate {
-		return c.Invariant.Observe(o)
+		return append(shown, o)
 	}
 	c.gate = o.Incarnation
 	switch f := o.Event.(type) {
@@ -46,52 +43,44 @@ func (c *savedFacts) Observe(o check.Observation) error {
 			u.through = map[uint64]int{}
 		}
 		u.through[f.Number] = u.released + len(u.facts)
-		return nil
+		return shown
 	case fact.Saved:
 		c.jobs.get(f.Job).saved = f.Job
-		return c.release(f.Job, f.Number)
+		return c.release(shown, f.Job, f.Number)
 	case fact.Restored:
-		err := c.release(f.Job, f.Number)
+		shown = c.release(shown, f.Job, f.Number)
 		*c.jobs.get(f.Job) = unsavedFacts{saved: f.Job}
-		return err
+		return shown
 	}
 	job := jobOf(o.Event)
 	if job == "" {
-		return c.Invariant.Observe(o)
+		return append(shown, o)
 	}
 	u := c.jobs.get(job)
 	u.facts = append(u.facts, o)
-	return nil
+	return shown
 }
 
-// forgetRemoved notes that jobs are forgotten which a gate had removed from the ledger when it ended, and did not come
+// forgetRemoved shows that jobs are forgotten which a gate had removed from the ledger when it ended, and did not come
 // to note.
-func (c *savedFacts) forgetRemoved(o check.Observation) error {
+func (c *savedFacts) forgetRemoved(shown []check.Observation, o check.Observation) []check.Observation {
 	for _, u := range c.jobs.order {
-		if u.saved == "" || c.isStored(u.saved) {
-			continue
-		}
-		o.Node, o.Incarnation, o.Event = topo.Gate, c.gate, fact.Forgotten{Job: u.saved}
-		u.saved = ""
-		if err := c.Invariant.Observe(o); err != nil {
-			return err
+		if u.saved != "" && !c.isStored(u.saved) {
+			o.Node, o.Incarnation, o.Event = topo.Gate, c.gate, fact.Forgotten{Job: u.saved}
+			shown, u.saved = append(shown, o), ""
 		}
 	}
-	return nil
+	return shown
 }
 
-// release passes on what a checkpoint has.
-func (c *savedFacts) release(job string, number uint64) error {
+// release shows what a checkpoint has.
+func (c *savedFacts) release(shown []check.Observation, job string, number uint64) []check.Observation {
 	u := c.jobs.get(job)
 	n := max(u.through[number]-u.released, 0)
 	delete(u.through, number)
-	for _, o := range u.facts[:n] {
-		if err := c.Invariant.Observe(o); err != nil {
-			return err
-		}
-	}
+	shown = append(shown, u.facts[:n]...)
 	u.facts, u.released = slices.Delete(u.facts, 0, n), u.released+n
-	return nil
+	return shown
 }
 
 // jobOf returns the job whose stored state a fact is about, or "".
@@ -143,23 +132,11 @@ func jobOf(event any) string {
 	return ""
 }
 
-// Scan implements check.Scanner.
-func (c *savedFacts) Scan() error {
-	if scanner, ok := c.Invariant.(check.Scanner); ok {
-		return scanner.Scan()
+// seesUnsavedFacts reports whether an invariant is about what processes do at the moment, whether or not it is stored.
+func seesUnsavedFacts(name string) bool {
+	switch name {
+	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue, Liveness, InTurn, AsSubmitted, Together:
+		return true
 	}
-	return nil
-}
-
-// onDisk returns an invariant as it applies to a gate with a ledger.
-func (a *Audit) onDisk(invariant check.Invariant) check.Invariant {
-	switch invariant.Name() {
-	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue,
-		Liveness, InTurn, AsSubmitted, Together:
-		return invariant // about what processes do at the moment, whether or not it is stored
-	}
-	return &savedFacts{Invariant: invariant, isStored: func(job string) bool {
-		record := "job/" + job + "/state"
-		return a.Ledger.Has(record) || a.Disk.Records()[record] != ""
-	}}
+	return false
 }

@@ -121,7 +121,9 @@ func (a *Audit) Ended(job string) bool {
 // Released returns the number of requests sent to the target so far.
 func (a *Audit) Released() (n uint64) {
 	t := a.Truth
-	for _, e := range t.Streams() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, e := range t.streams.order {
 		n += e.Released
 	}
 	return n

@@ -1,0 +1,77 @@
+package invariant
+
+import "github.com/windtunnel/windtunnel/sim/check"
+
+// views translates each fact of a cluster with a ledger once, for all invariants. A run holds it before them.
+type views struct {
+	leading *leadingGate // nil for a gate without peers
+	ledger  savedFacts
+
+	current, saved []check.Observation // what the last fact shows by leading, and by both
+}
+
+func newViews(a *Audit) *views {
+	v := &views{ledger: savedFacts{isStored: func(job string) bool {
+		record := "job/" + job + "/state"
+		return a.Ledger.Has(record) || a.Disk.Records()[record] != ""
+	}}}
+	if a.Shape.Gates > 0 {
+		v.leading = new(leadingGate)
+	}
+	return v
+}
+
+// Name implements check.Invariant.
+func (v *views) Name() string { return "views" }
+
+// Observe implements check.Invariant. It never returns an error.
+func (v *views) Observe(o check.Observation) error {
+	if v.leading == nil {
+		v.current = append(v.current[:0], o)
+	} else {
+		v.current = v.leading.show(v.current[:0], o)
+	}
+	v.saved = v.saved[:0]
+	for _, shown := range v.current {
+		v.saved = v.ledger.show(v.saved, shown)
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (v *views) End() error { return nil }
+
+// apply returns an invariant that sees the facts of its view.
+func (v *views) apply(invariant check.Invariant) check.Invariant {
+	switch {
+	case !seesUnsavedFacts(invariant.Name()):
+		return &viewer{invariant, &v.saved}
+	case v.leading != nil:
+		return &viewer{invariant, &v.current}
+	}
+	return invariant
+}
+
+// viewer passes an invariant what a view shows, instead of the fact that was noted.
+type viewer struct {
+	check.Invariant
+	shown *[]check.Observation
+}
+
+// Observe implements check.Invariant.
+func (c *viewer) Observe(check.Observation) error {
+	for i := range *c.shown {
+		if err := c.Invariant.Observe((*c.shown)[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Scan implements check.Scanner.
+func (c *viewer) Scan() error {
+	if scanner, ok := c.Invariant.(check.Scanner); ok {
+		return scanner.Scan()
+	}
+	return nil
+}
