@@ -99,7 +99,7 @@ func (e *env) removeExpiredTimers() {
 
 // simContextOf returns the simContext that ctx is or adds values to; nil if ctx may end for other reasons too.
 func simContextOf(ctx context.Context) *simContext {
-	if c, ok := ctx.(*simContext); ok {
+	if c := asSimContext(ctx); c != nil {
 		return c
 	}
 	done := ctx.Done()
@@ -112,9 +112,22 @@ func simContextOf(ctx context.Context) *simContext {
 	return nil
 }
 
+// valueContext is a context that only adds values to another one, as those of package rpc do. To find that out about
+// any other context takes a channel and a standard context.
+type valueContext interface{ EndsWith() context.Context }
+
+// asSimContext returns the simContext that ctx is or is a valueContext of, or nil.
+func asSimContext(ctx context.Context) *simContext {
+	if v, ok := ctx.(valueContext); ok {
+		ctx = v.EndsWith()
+	}
+	c, _ := ctx.(*simContext)
+	return c
+}
+
 // endCause is context.Cause, but cheaper for a simContext.
 func endCause(ctx context.Context) error {
-	if c, ok := ctx.(*simContext); ok && !c.needsPolling {
+	if c := asSimContext(ctx); c != nil && !c.needsPolling {
 		return c.cause
 	}
 	return context.Cause(ctx)
@@ -180,9 +193,10 @@ func (c *simContext) Value(key any) any {
 	if key == (simKey{}) {
 		return c
 	}
-	if _, is := key.(*int); is { // package context's key for its own type
-		c.env.world.warnOfNativeContext()
+	if _, is := key.(*int); !is { // package context's key for its own type
+		return c.parent.Value(key)
 	}
+	c.env.world.warnOfNativeContext()
 	return c.standard().Value(key)
 }
 

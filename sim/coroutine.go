@@ -28,7 +28,17 @@ func (w *World) newCoroutine() *coroutine {
 	return c
 }
 
+// growStack grows the stack while it is empty, which costs next to nothing. Most tasks would otherwise have their
+// frames copied two or three times.
+//
+//go:noinline
+func growStack(at int) byte {
+	var frame [5 << 10]byte
+	return frame[at]
+}
+
 func (c *coroutine) runTasks(yield func(struct{}) bool) {
+	growStack(0)
 	for {
 		c.task.swap = yield
 		c.task.run()

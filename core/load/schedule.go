@@ -91,7 +91,7 @@ func (s *schedule) whole(end time.Duration) uint64 {
 		return product{uint64(end), s.plan.Rate.Count}.value().divUp(uint64(s.plan.Rate.Per))
 	}
 	area := s.curve.area(end)
-	if s.random == nil {
+	if s.random == nil || area == s.curve.total { // the total is the same with random intervals
 		return area.divUp(s.curve.unit)
 	}
 	return s.random.count(func(point uint64) bool { return s.curve.fraction(point).less(area) })

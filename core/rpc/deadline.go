@@ -11,6 +11,23 @@ import (
 // returns a time of day, which may jump.
 type deadlineKey struct{}
 
+// deadlineContext adds a deadline to a context that ends then.
+type deadlineContext struct {
+	context.Context
+	deadline core.Instant
+}
+
+// Value implements context.Context.
+func (c *deadlineContext) Value(key any) any {
+	if key == (deadlineKey{}) {
+		return c
+	}
+	return c.Context.Value(key)
+}
+
+// EndsWith returns the context that c adds its value to. The simulator asks for it, to wait without a channel.
+func (c *deadlineContext) EndsWith() context.Context { return c.Context }
+
 // WithTimeout is env.WithTimeout for calls: calls made with the returned context have its deadline, and pass it
 // on to the callee. An earlier deadline of the parent still applies. A callee's deadline is at most one hour
 // away.
@@ -21,18 +38,15 @@ func WithTimeout(env core.Env, parent context.Context, d time.Duration) (
 	}
 	deadline := env.Now().Add(d)
 	ctx, cancel := env.WithTimeout(parent, d)
-	return context.WithValue(ctx, deadlineKey{}, deadline), cancel
+	return &deadlineContext{ctx, deadline}, cancel
 }
 
 // Left returns the time until the deadline of a context made by WithTimeout or given to a handler. A context made
 // by context.WithoutCancel has no deadline.
 func Left(env core.Env, ctx context.Context) (time.Duration, bool) {
-	if ctx.Done() == nil {
+	timed, ok := ctx.Value(deadlineKey{}).(*deadlineContext)
+	if !ok || ctx != timed && ctx.Done() == nil {
 		return 0, false
 	}
-	deadline, ok := ctx.Value(deadlineKey{}).(core.Instant)
-	if !ok {
-		return 0, false
-	}
-	return deadline.Sub(env.Now()), true
+	return timed.deadline.Sub(env.Now()), true
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"sync"
 )
 
 const (
@@ -22,8 +23,16 @@ type Message interface {
 	Fields(c *Coder)
 }
 
+// scratches keeps Marshal from growing its result in many steps.
+var scratches = sync.Pool{New: func() any { return new(Scratch) }} //simvet:allow no encoding depends on its Scratch
+
 // Marshal returns the encoding of m.
-func Marshal(m Message) []byte { return Append(nil, m) }
+func Marshal(m Message) []byte {
+	s := scratches.Get().(*Scratch)
+	b := s.Marshal(m)
+	scratches.Put(s)
+	return b
+}
 
 // Append appends the encoding of m to b. It panics if m visits its fields out of order, which is a programming
 // error. It does not enforce MaxDepth and MaxElements: beyond them no peer will decode the bytes.

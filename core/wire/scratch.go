@@ -12,7 +12,7 @@ type Scratch struct {
 // maxScratch bounds the capacity that is kept between messages.
 const maxScratch = 64 << 10
 
-// Marshal is like the function Marshal, but allocates only its result.
+// Marshal is like the function Marshal, without sharing memory with other tasks.
 func (s *Scratch) Marshal(m Message) []byte {
 	s.coder = Coder{buf: s.written}
 	m.Fields(&s.coder)

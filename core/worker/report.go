@@ -91,9 +91,14 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 	}
 	out.class = core.Low
 	out.report.Worker, out.report.Incarnation = w.config.Name, w.incarnation
+	measured := 0 // the entries that size counts: those of the last attempt never need to be encoded for it
 	for _, a := range w.attempts {
 		if !periodic && !a.hasEnded() {
 			continue
+		}
+		for ; measured < len(out.report.Entries); measured++ {
+			w.encoded = wire.Append(w.encoded[:0], &out.report.Entries[measured])
+			size += len(w.encoded)
 		}
 		room := min(maxEntries-len(out.report.Entries), (maxReport-size)/a.maxEntry())
 		full = full || room <= 0
@@ -105,10 +110,9 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 			out.class = core.High
 		}
 		out.attempts = append(out.attempts, a)
+		out.report.Entries = slices.Grow(out.report.Entries, len(batch))
 		for _, e := range batch {
 			out.report.Entries = append(out.report.Entries, *e)
-			w.encoded = wire.Append(w.encoded[:0], e)
-			size += len(w.encoded)
 		}
 		full = full || len(batch) == room
 	}

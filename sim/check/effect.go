@@ -48,6 +48,7 @@ func (h *History) Resolve() {
 // without a response ends with its effect, or after everything else, and has the output NoAnswer. contradicted
 // is an operation that took effect although its client got the response that it did not happen.
 func (h *History) checked() (operations []porcupine.Operation, contradicted *trace.Operation) {
+	operations = make([]porcupine.Operation, 0, h.Len())
 	for _, op := range h.Operations() {
 		effect := op.Effect != (trace.Stamp{})
 		converted := porcupine.Operation{ClientId: op.Client, Input: op.Input, Call: op.Called.Position}

@@ -162,7 +162,7 @@ func (j *Job) nextDecision() stats.Time {
 	for _, w := range j.all() {
 		if w.phase != phaseDecided {
 			next = min(next, j.giveUpAt(w))
-			if w.isOpened() {
+			if w.isOpened() && j.mayBeStuck(w, next) {
 				next = min(next, j.stuckAt(w))
 			}
 		}
@@ -235,8 +235,11 @@ func (j *Job) isStuck(w *workflow) bool {
 	if sum != w.progress.sum || j.withheld || j.now.Failure != nil {
 		w.progress = progressMark{sum, j.now.Time}
 	}
-	return j.now.Time >= j.stuckAt(w)
+	return j.mayBeStuck(w, j.now.Time) && j.now.Time >= j.stuckAt(w)
 }
+
+// mayBeStuck reports whether stuckAt can be a given time or earlier. It does not evaluate the plan, which is slow.
+func (j *Job) mayBeStuck(w *workflow, at stats.Time) bool { return at.Sub(w.progress.at) >= j.spec.Stuck }
 
 // stuckAt returns when a workflow counts as stuck if there is no progress before: the job's Stuck, and the timeout
 // of one request, after its next arrival was due.
