@@ -28,17 +28,26 @@ func (w *World) newCoroutine() *coroutine {
 	return c
 }
 
-// growStack grows the stack while it is empty, which costs next to nothing. Most tasks would otherwise have their
-// frames copied two or three times.
+// maxGrown is the number of coroutines of a World that begin with a large stack. More would cost too much memory.
+const maxGrown = 256
+
+// growStack grows the stack to 16 kB while it is empty, which costs next to nothing. Most tasks would otherwise have
+// their frames copied two or three times. It does not touch the memory unless at is over 0.
 //
 //go:noinline
 func growStack(at int) byte {
-	var frame [5 << 10]byte
+	if at == 0 {
+		return 0
+	}
+	var frame [12 << 10]byte
 	return frame[at]
 }
 
 func (c *coroutine) runTasks(yield func(struct{}) bool) {
-	growStack(0)
+	c.world.coroutines++
+	if c.world.coroutines <= maxGrown {
+		growStack(0)
+	}
 	for {
 		c.task.swap = yield
 		c.task.run()
@@ -98,14 +107,20 @@ func (w *World) unwind(tasks []*task) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			for i := n - 1; i >= 0; i-- {
-				defer w.unwindTask(tasks[i])
-			}
+			w.unwindInTurn(tasks[:n])
 		}()
 		<-done
 		tasks = tasks[n:]
 	}
 	w.current = nil
+}
+
+// unwindInTurn has a frame for each task, so that each Goexit finds the next deferred call at the top of the stack.
+func (w *World) unwindInTurn(tasks []*task) {
+	if len(tasks) > 0 {
+		defer w.unwindInTurn(tasks[1:])
+		w.unwindTask(tasks[0])
+	}
 }
 
 func (w *World) unwindTask(t *task) {

@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strconv"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -105,7 +105,7 @@ func (e *env) uniqueTaskName(name string) string {
 	}
 	e.names[name]++
 	if n := e.names[name]; n > 1 {
-		return fmt.Sprintf("%s~%d", name, n)
+		return name + "~" + strconv.Itoa(n)
 	}
 	return name
 }

@@ -50,6 +50,7 @@ type World struct {
 	workloads   []*task
 	workload    bool    // there has been a workload task
 	abandoned   []*task // of crashed nodes, and of all at the end; they are unwound later
+	coroutines  int     // made for this World so far
 	polledTasks []*task // parked under a context whose end only polling detects
 	spare       *Spare  // Config.Spare, or one of its own
 	streams     map[streamKey]*choice.Stream
