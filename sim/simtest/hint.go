@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/sim/simvet"
@@ -10,11 +11,14 @@ import (
 // maxHints is the maximum number of mistakes that a test names.
 const maxHints = 5
 
+// mistakesHere examines the folder of the test once, although each scenario of a suite asks.
+var mistakesHere = sync.OnceValue(func() []simvet.Finding { return simvet.Quick(".") })
+
 // hint names what the tasks in the folder of the test do that no schedule decides: it may be why a run passes, fails or
 // cannot be repeated.
 func hint(t *testing.T) {
 	t.Helper()
-	mistakes := simvet.Quick(".")
+	mistakes := mistakesHere()
 	for i, mistake := range mistakes {
 		if i == maxHints {
 			fmt.Fprintf(t.Output(), "and %d more: run windtunnel vet\n", len(mistakes)-i)
