@@ -29,14 +29,21 @@ type schedule struct {
 	pieces []piece // instead of these, if the plan was changed
 }
 
+// newSchedule is small enough to be inlined, so that a schedule for one question stays on the stack.
 func newSchedule(p Plan) *schedule {
 	s := &schedule{plan: p}
+	s.prepare()
+	return s
+}
+
+func (s *schedule) prepare() {
+	p := s.plan
 	if p.Closed {
-		return s
+		return
 	}
 	if p.Changed() {
 		s.pieces = piecesOf(p)
-		return s
+		return
 	}
 	if len(p.Stages) > 0 || p.Seed != 0 {
 		s.curve = newCurve(p)
@@ -44,7 +51,6 @@ func newSchedule(p Plan) *schedule {
 	if p.Seed != 0 {
 		s.random = newRandom(p.Seed, s.curve.total.divUp(s.curve.unit))
 	}
-	return s
 }
 
 func (s *schedule) arrivals() uint64 { return s.part(s.whole(s.plan.Duration)) }

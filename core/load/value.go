@@ -73,12 +73,20 @@ func (p Provide) validate() error {
 	if p.Pointer != "" && p.Pointer[0] != '/' {
 		return invalidEntry("provide", p.Name, quote(p.Pointer), "a JSON pointer, such as /user/token")
 	}
-	if _, err := jsonpath.Parse(p.Path); p.Path != "" && err != nil {
-		return invalidEntry("provide", p.Name, quote(p.Path),
-			"a JSONPath, such as $.items[0].id ("+err.Error()+")")
-	}
-	if _, err := regexp.Compile(p.Pattern); err != nil {
-		return invalidEntry("provide", p.Name, quote(p.Pattern), "a regular expression ("+err.Error()+")")
+	return p.validateSyntax()
+}
+
+// validateSyntax parses the path or the pattern, if there is one.
+func (p Provide) validateSyntax() error {
+	switch {
+	case p.Path != "":
+		if _, err := jsonpath.Parse(p.Path); err != nil {
+			return invalidEntry("provide", p.Name, quote(p.Path), "a JSONPath, such as $.items[0].id ("+err.Error()+")")
+		}
+	case p.Pattern != "":
+		if _, err := regexp.Compile(p.Pattern); err != nil {
+			return invalidEntry("provide", p.Name, quote(p.Pattern), "a regular expression ("+err.Error()+")")
+		}
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -39,7 +40,8 @@ func (s Stream) Compare(t Stream) int {
 
 // String returns job/datacenter/workflow/shard#attempt, for messages.
 func (s Stream) String() string {
-	return fmt.Sprintf("%s/%s/%s/%d#%d", s.Job, s.Datacenter, s.Workflow, s.Shard, s.Attempt)
+	return s.Job + "/" + s.Datacenter + "/" + s.Workflow + "/" + strconv.FormatUint(uint64(s.Shard), 10) + "#" +
+		strconv.FormatUint(uint64(s.Attempt), 10)
 }
 
 // Validate refuses a stream with empty or too long names, or with attempt 0.
