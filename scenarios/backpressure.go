@@ -34,6 +34,7 @@ func staleLevel() *Scenario {
 				c.ExtraFill = s.audit.ReadBy(dc, s.pressure("pressure on "+topo.Manager(dc), 16))
 			},
 		},
+		needs:      fineWindows,
 		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation, invariant.Capacity},
 		Sometimes: []string{
 			"the level rose to REJECT", "the level fell from REJECT", "held windows were pushed after REJECT",
@@ -69,6 +70,7 @@ func withheldProgress() *Scenario {
 				})
 			},
 		},
+		needs:      fullPace,
 		Invariants: []string{invariant.Liveness, invariant.NoPushUnderReject, invariant.Conservation},
 		Sometimes:  []string{"the level rose to REJECT", "a job was COMPLETED"},
 		Body: func(s *Stage) {

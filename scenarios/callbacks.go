@@ -24,6 +24,7 @@ func stuckCallbacks() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,
 			Client: func(c *client.Config) { c.Queue = 4 },
 		},
+		needs:      fineWindows,
 		Invariants: []string{invariant.CallbackIsolation, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes: []string{
 			"a callback panicked", "a callback never returned", "a callback slept",

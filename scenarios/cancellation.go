@@ -155,8 +155,7 @@ func cancelDispatching() *Scenario {
 						time.Duration(after)*time.Millisecond)
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("last", 30, time.Second)})
-				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
-				s.waitForRemoval(env)
+				s.waitForStrays(env)
 			})
 		},
 	}
@@ -181,8 +180,7 @@ func cancelAgainstSuccessor() *Scenario {
 				spec := s.job("j", 20, time.Minute)
 				spec.LostWorkers = check.Draw(s.Run, "policy", protocol.LostRedispatch, protocol.LostFail)
 				s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)
-				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
-				s.waitForRemoval(env)
+				s.waitForStrays(env)
 			})
 		},
 	}
@@ -244,8 +242,7 @@ func cancelCutOff() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.cancelAfter(env, c, s.job("j", 20, 12*time.Second), 4*time.Second)
-				s.sleep(env, 20*time.Second)
-				s.waitForRemoval(env)
+				s.waitForRest(env, 20*time.Second+removalWait)
 			})
 		},
 	}

@@ -4,7 +4,7 @@ import "slices"
 
 // All returns every scenario.
 func All() []*Scenario {
-	return slices.Concat(
+	all := slices.Concat(
 		windows(),
 		clocks(),
 		invalidEntries(),
@@ -40,6 +40,10 @@ func All() []*Scenario {
 		partitions(),
 		generated(),
 	)
+	for _, sc := range all {
+		sc.saves = sc.possibleSavings()
+	}
+	return all
 }
 
 // InvariantNames lists all invariants by name.

@@ -44,12 +44,11 @@ func clientFloods() *Scenario {
 				for n := 0; others > 0; n++ {
 					s.submitFlood(env, c, "flood-"+number(n))
 				}
-				s.sleep(env, 15*time.Second) // until all jobs have ended
-				s.waitForRemoval(env)
+				s.waitForRest(env, 15*time.Second+removalWait) // until all jobs have ended
 			})
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					for n := range 4 {
+					for n := range sized(s, 4, 2) {
 						s.sleep(env, check.Draw(s.Run, topo.Client(i)+" waits", time.Second, 0, 100*time.Millisecond,
 							3*time.Second))
 						s.mustKeepPace(env, c, "calm-"+number(i)+"-"+number(n))

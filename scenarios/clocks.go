@@ -29,6 +29,7 @@ func skewedClocks() *Scenario {
 		// stream.
 		FaultsFrom: time.Millisecond, FaultsUntil: 15 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 12 },
+		needs:      fullPace,
 		Invariants: []string{invariant.LateEntries, invariant.Conservation},
 		Sometimes: []string{
 			"an entry was late", "an entry was too old for its window", "an entry was too far ahead",

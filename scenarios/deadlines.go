@@ -18,7 +18,7 @@ const deadlineFamily = "timeouts and deadlines with extensions"
 // deadlines returns the scenarios of jobs that reach a deadline or a timeout.
 func deadlines() []*Scenario {
 	return []*Scenario{
-		deadlineExtended(), deadlineExtendedLate(), deadlinePasses(), workflowStuck(),
+		deadlineExtended(), deadlineExtendedLate(), deadlinePasses(), workflowStuck(), pausedIsNotStuck(),
 	}
 }
 
@@ -142,6 +142,30 @@ func workflowStuck() *Scenario {
 				s.mustComplete(env, c, []protocol.JobSpec{rare})
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)
+			})
+		},
+	}
+}
+
+func pausedIsNotStuck() *Scenario {
+	return &Scenario{
+		ID: "paused-is-not-stuck", Family: deadlineFamily, InWorld: true, Usual: true,
+		Line:       "a job is paused for longer than it may make no progress: it is not stuck, and completes",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a job was COMPLETED"},
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec := s.job("j", 4, 10*time.Second)
+				spec.Stuck = 2 * time.Second
+				session := s.mustSubmit(env, c, spec)
+				s.audit.ExpectCompleted(session.Job())
+				s.sleep(env, time.Second)
+				pause := protocol.Change{Job: session.Job(), Action: load.Pause}
+				if _, err := s.audit.Model.Change(env.Context(), c, pause); err != nil {
+					s.Run.Errorf("the pause is not confirmed: %v", err)
+				}
+				s.await(env, session, longEnough)
 			})
 		},
 	}

@@ -17,6 +17,9 @@
 // Invariants compare what the roles note (package core/fact) with the truth; none queries a node about itself.
 // Durations, and the order within one step, are checked in a World only.
 //
+// Most runs of the catalog's scenarios save CPU time: they have coarser windows and heartbeats and fewer requests, and
+// end when the cluster is at rest (savings.go). The setting "in full" of a report says what a run did not leave out.
+//
 // A scenario makes its race possible, not certain: with a mutant (package sim/mutate), some schedules
 // fail and others do not. Therefore sizes, times and faults are drawn (check.Draw), and the default value of
 // every draw is the harmless one.

@@ -36,6 +36,7 @@ func onWorkerLinks(f *sim.Faults) {
 func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.JobSpec {
 	spec := s.job(name, 40, duration)
 	spec.Windows = smallWindows()
+	spec.Windows.Size = sized(s, spec.Windows.Size, 125*time.Millisecond)
 	return spec
 }
 
@@ -184,8 +185,7 @@ func nameTakenWhileCutOff() *Scenario {
 					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
 				s.await(env, session, longEnough)
-				s.sleep(env, 3*time.Second)
-				s.waitForRemoval(env)
+				s.waitForRest(env, 3*time.Second+removalWait)
 			})
 		},
 	}

@@ -31,7 +31,7 @@ func inParallel() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
-					for n := range 2 {
+					for n := range sized(s, 2, 1) {
 						specs = append(specs, s.parallel("j-"+number(i)+"-"+number(n)))
 					}
 					s.runTogether(env, c, specs)

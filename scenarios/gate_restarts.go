@@ -76,6 +76,7 @@ func gateRestartsInMidRun() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim:        onlyGate(3),
+		needs:      fineWindows,
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
@@ -283,6 +284,7 @@ func cancelWithAFullDisk() *Scenario {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
 		},
+		needs: fullPace,
 		Invariants: []string{
 			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.JobRegistry,
 		},

@@ -154,6 +154,7 @@ func (s *Stage) visit(env core.Env) {
 
 // An hour of jobs leaves nothing behind, and all other invariants hold, too.
 func TestAnHourLeavesNoResidue(t *testing.T) {
+	t.Parallel()
 	rounds := 6
 	if *wholeHour {
 		rounds = 60

@@ -137,7 +137,7 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 	for n := range check.Draw(s.Run, "earlier jobs", 3, 2) {
 		s.await(env, submit("earlier "+number(n), time.Second), longEnough)
 	}
-	s.waitForRemoval(env)
+	s.sleep(env, removalWait)
 	submit("running", 10*time.Second)
 	waiting := submit("waiting", time.Second)
 	s.disturb(env, func() { s.crashFor(env, topo.Gate, time.Second) })
@@ -152,6 +152,7 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 func restartForgetsNothing() *Scenario {
 	shape := durableShape()
 	shape.Datacenters, shape.Gate = 2, func(c *gate.Config) { c.KeyMemory = 20 * time.Second }
+	shape.Client = func(c *client.Config) { c.SubmitTries = 30 } // ten random waits may end before the partition
 	return &Scenario{
 		ID: "restart-without-jobs", Family: interruptionFamily, InWorld: true, Usual: true,
 		Line:       "a gate restarts when it keeps no job: it still knows the keys, and waits for all its datacenters",

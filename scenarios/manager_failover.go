@@ -44,6 +44,7 @@ func managerRestarts() *Scenario {
 			targetCrashes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 2
 		},
+		needs: fastHeartbeats,
 		Invariants: []string{
 			invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad, invariant.Once, invariant.Liveness,
 		},
@@ -254,8 +255,7 @@ func managerRestartsUnderCancel() *Scenario {
 				after := check.Draw(s.Run, "cancel after", 3*time.Second, 2*time.Second, 4*time.Second)
 				s.cancelAfter(env, c, s.job("j", 20, time.Minute), after)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.sleep(env, invariant.NoticeDelay) // load that still runs after this is stray
-				s.waitForRemoval(env)
+				s.waitForStrays(env)
 			})
 		},
 	}
@@ -301,6 +301,7 @@ func managerLostAfterTheEnd() *Scenario {
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 		},
+		needs: fullPace,
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad,
 			invariant.ClientOrder,

@@ -44,6 +44,7 @@ func drawOperation(t *rapid.T) operation {
 // TestWhateverClientsDoOneKeyIsOneJob has rapid draw what two clients do, and compares the answers with a model
 // of keys, while all invariants are on.
 func TestWhateverClientsDoOneKeyIsOneJob(t *testing.T) {
+	t.Parallel()
 	simtest.Rapid(t, func(rt *rapid.T, r *check.Run) {
 		lists := make([][]operation, 2)
 		for i := range lists {

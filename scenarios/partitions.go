@@ -68,8 +68,7 @@ func ownAuthority() *Scenario {
 					spec.Deadline = check.Draw(s.Run, "deadline "+number(n), 5*time.Second, 9*time.Second)
 					s.runTogether(env, c, []protocol.JobSpec{spec})
 				}
-				s.sleep(env, 5*time.Second)
-				s.waitForRemoval(env)
+				s.waitForRest(env, 5*time.Second+removalWait)
 			})
 		},
 	}

@@ -35,6 +35,7 @@ func resultsTwice() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHold, sim.FaultSlowLink},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
 		Aim:        controlPlane(2),
+		needs:      fullPace,
 		Invariants: []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes: []string{
 			"a result was sent twice", "a result was duplicated on its way", "two results conflicted",
@@ -109,6 +110,7 @@ func lateDatacenter() *Scenario {
 			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
+		needs: fullPace,
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.LateEntries, invariant.TerminalState,
 		},

@@ -31,6 +31,9 @@ type Scenario struct {
 	Invariants              []string            // the names of those that it checks in particular; all are always on
 	Sometimes               []string            // coverage states that a suite must reach in it
 	Body                    func(s *Stage)
+
+	needs savings // what its bugs depend on, so that no run may leave it out
+	saves savings // what most runs leave out; nothing outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that
@@ -71,6 +74,7 @@ func (sc *Scenario) Play(r *check.Run) {
 	}
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
+	s.drawSavings(sc)
 	sc.start(s)
 	if len(sc.Faults) > 0 {
 		if err := world.Inject(sc.faults(s)); err != nil {

@@ -8,19 +8,23 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// TestScenarios runs every scenario a few times. A whole suite must also reach every coverage state that its scenarios
-// name, be affected by every kind of fault, and take every rare branch. If it does not, the absence of failures means
-// little.
+// TestScenarios runs every scenario a few times, and a whole suite must take every rare branch. In a long run, and
+// with -sim.seeds or -sim.for, it must also reach every coverage state that its scenarios name, and be affected by
+// every kind of fault, which takes three times as many runs. If it does not, the absence of failures means little.
 func TestScenarios(t *testing.T) {
+	demands := effort.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
-		suite = append(suite, simtest.Scenario{
-			Name: s.ID, Body: s.Play, Sometimes: s.Sometimes, Faults: s.Faults,
-		})
+		one := simtest.Scenario{Name: s.ID, Body: s.Play}
+		if demands {
+			one.Sometimes, one.Faults = s.Sometimes, s.Faults
+		}
+		suite = append(suite, one)
 	}
 	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
 	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches()}
@@ -32,13 +36,15 @@ func TestScenarios(t *testing.T) {
 
 // moreSeeds has the scenarios that need more schedules than TestScenarios gives them. The generated ones draw another
 // cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
-// testdata/mutants/SCORE.md.
+// testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
 var moreSeeds = map[string]int{
 	"generated-calm": 400, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
 	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
-	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 24, "late-datacenter": 32,
+	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 28, "late-datacenter": 32,
+
+	"idle-worker-leaves": 160, "gate-back-in-the-last-moment": 16,
 }
 
 func TestMoreSeeds(t *testing.T) {
@@ -48,7 +54,7 @@ func TestMoreSeeds(t *testing.T) {
 	for _, s := range scenarios.All() {
 		if seeds := moreSeeds[s.ID]; seeds > 0 {
 			t.Run(s.ID, func(t *testing.T) {
-				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds}, s.Play)
+				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds, TwinEvery: 64}, s.Play)
 			})
 		}
 	}

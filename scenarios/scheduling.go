@@ -69,8 +69,7 @@ func largeIsNotOvertaken() *Scenario {
 					}
 					s.sleep(env, 400*time.Millisecond)
 				}
-				s.sleep(env, 10*time.Second)
-				s.waitForRemoval(env)
+				s.waitForRest(env, 10*time.Second+removalWait)
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
 				s.sleep(env, 500*time.Millisecond)
@@ -170,7 +169,8 @@ func waitsWithASplit() *Scenario {
 		ID: "waits-with-a-split", Family: "capacity and core allocation", InWorld: true, Usual: true,
 		Line: "a job has cores in one datacenter, and waits for another for longer than its deadline",
 		Shape: Shape{
-			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
+			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts,
+			Worker: afterWorker(shortWorkerTimeouts, shortResend), // a last entry that overtakes must be in time, too
 		},
 		Invariants: []string{invariant.Liveness},
 		Sometimes:  []string{"a start waited for room"},

@@ -60,6 +60,7 @@ func gatesCrashInTakeover() *Scenario {
 		Line: "a gate crashes while it takes over from one that has crashed, before it has stored anything: " +
 			"the next one continues the job, and every request counts once",
 		Shape:      threeGates(2),
+		needs:      fineWindows,
 		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a gate was replaced during its takeover",
@@ -107,7 +108,8 @@ func gatesPause() *Scenario {
 		Shape:      threeGates(1),
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSteadyDrift, sim.FaultSlowCPU},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
-		Aim: onlyGates(4),
+		Aim:   onlyGates(4),
+		needs: fineWindows,
 		Invariants: []string{
 			invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder,
 			invariant.JobRegistry,

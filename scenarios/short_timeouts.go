@@ -9,7 +9,7 @@ import (
 
 // Short timeouts of a datacenter: short enough for several lost workers and successors in one run.
 const (
-	shortHeartbeat = 200 * time.Millisecond
+	shortHeartbeat = 250 * time.Millisecond
 	shortDead      = 800 * time.Millisecond
 	shortGrace     = 400 * time.Millisecond
 )

@@ -30,6 +30,7 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
+	saved     savings             // what this run leaves out
 	generated *generatedRun       // of a generated scenario
 	aim       func(f *sim.Faults) // as Scenario.Aim, for a shape that was drawn
 }
@@ -122,7 +123,7 @@ func (s *Stage) waitForRegistration(env core.Env) { s.sleep(env, 500*time.Millis
 // sleep waits for d. An error means that the node has stopped, which also ends the script.
 func (s *Stage) sleep(env core.Env, d time.Duration) { _ = env.Sleep(env.Context(), d) }
 
-// job returns a specification over all datacenters, with rate arrivals a second for duration.
+// job returns a specification over all datacenters, with up to rate arrivals a second for duration: see lighten.
 func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.JobSpec {
 	spec := protocol.JobSpec{
 		Name: name,
@@ -143,6 +144,7 @@ func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.J
 	for dc := range s.Shape.Datacenters {
 		spec.Datacenters = append(spec.Datacenters, topo.Datacenter(dc))
 	}
+	s.lighten(&spec)
 	return spec
 }
 
@@ -191,8 +193,5 @@ func (s *Stage) awaitCompleted(env core.Env, session *client.Session) {
 		s.Run.Errorf("job %s is %v, must be COMPLETED: %s", session.Job(), result.State, result.Message)
 	}
 }
-
-// waitForRemoval waits until the cluster must have removed all that it keeps of ended jobs.
-func (s *Stage) waitForRemoval(env core.Env) { s.sleep(env, invariant.Retention+6*time.Second) }
 
 func number(i int) string { return strconv.Itoa(i + 1) }

@@ -175,7 +175,7 @@ func managersCutOff() *Scenario {
 		Faults: []sim.FaultKind{
 			sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial, sim.FaultHalfOpen,
 		},
-		FaultsFrom: time.Second, FaultsUntil: 50 * time.Second,
+		FaultsFrom: time.Second, FaultsUntil: 30 * time.Second,
 		Aim: func(f *sim.Faults) {
 			targetNodes(f, allManagers(1)...)
 			f.Intensity = 6
@@ -185,7 +185,7 @@ func managersCutOff() *Scenario {
 			invariant.Liveness,
 		},
 		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
-		Body:      oneJob(20, 55*time.Second, nil),
+		Body:      oneJob(20, 33*time.Second, nil),
 	}
 }
 
@@ -218,7 +218,7 @@ func managersAndWorkersDie() *Scenario {
 			"a new leader has others run the remainder, but not while an old worker may still run",
 		Shape:      withShortStandbys(3),
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPause},
-		FaultsFrom: time.Second, FaultsUntil: 50 * time.Second,
+		FaultsFrom: time.Second, FaultsUntil: 30 * time.Second,
 		Aim: func(f *sim.Faults) {
 			targetNodes(f, append(allManagers(1), topo.Worker(0, 0), topo.Worker(0, 1))...)
 			f.Intensity = 8
@@ -228,7 +228,7 @@ func managersAndWorkersDie() *Scenario {
 			invariant.Liveness,
 		},
 		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
-		Body:      oneJob(20, 55*time.Second, nil),
+		Body:      oneJob(20, 33*time.Second, nil),
 	}
 }
 
@@ -253,8 +253,7 @@ func managersUnderCancel() *Scenario {
 				after := check.Draw(s.Run, "cancel after", 6*time.Second, 3*time.Second, 9*time.Second)
 				s.cancelAfter(env, c, s.job("j", 20, time.Minute), after)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.sleep(env, invariant.NoticeDelay)
-				s.waitForRemoval(env)
+				s.waitForStrays(env)
 			})
 		},
 	}

@@ -24,12 +24,12 @@ func storming() []*Scenario { return []*Scenario{registrationStorm(), reconnectF
 func registrationStorm() *Scenario {
 	return &Scenario{
 		ID: "registration-storm", Family: stormFamily,
-		Line: "900 workers register within a second at a manager that accepts only a few at once: " +
+		Line: "up to 900 workers register within a second at a manager that accepts only a few at once: " +
 			"all are registered within ten seconds, and a job runs",
 		Shape: Shape{
 			Datacenters: 1, Workers: 900, Clients: 1, Cores: 1,
-			Manager: func(_ *Stage, _ int, c *manager.Config) {
-				c.Commands, c.Heartbeat = 64, 10*time.Second // the workers follow it
+			Manager: func(s *Stage, _ int, c *manager.Config) {
+				c.Commands, c.Heartbeat = max(s.Shape.Workers/14, 16), 10*time.Second // the workers follow it
 				c.Suspected, c.Dead = 30*time.Second, 30*time.Second
 			},
 			Worker: func(_ *Stage, c *worker.Config) { c.Heartbeat, c.Dead = 10*time.Second, 30*time.Second },
@@ -37,6 +37,7 @@ func registrationStorm() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSlowCPU},
 		FaultsFrom: time.Millisecond, FaultsUntil: time.Second,
 		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
+		Vary:       func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 120) },
 		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a registration was made again", "a job was COMPLETED"},
 		Body: func(s *Stage) {
@@ -79,7 +80,7 @@ func reconnectFlood() *Scenario {
 			"all nodes reconnect, and nothing is lost or counted twice",
 		Shape: Shape{
 			Datacenters: 2, Workers: 6, Clients: 2, Cores: 2,
-			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Commands, c.RelayBuffer = 16, 512 },
+			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Commands, c.RelayBuffer = 16, 256 },
 			Worker:  shortResend,
 		},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultReset},
@@ -94,8 +95,8 @@ func reconnectFlood() *Scenario {
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					spec := s.job("j-"+number(i), 60, 6*time.Second)
-					spec.Workflows[0].Cores, spec.Windows = 6, smallWindows()
+					spec := s.inSmallWindows("j-"+number(i), 6*time.Second)
+					spec.Workflows[0].Cores = 6
 					session, err := s.submit(env, c, spec)
 					if err != nil {
 						env.Log().Info("not submitted", "error", err)

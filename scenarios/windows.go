@@ -32,6 +32,7 @@ func oneJobFails() *Scenario {
 			tail := check.Draw(s.Run, "the wide job's tail", 0, 0, ms, 20*ms, 200*ms)
 			s.Shape.Engines = []Engine{{"wide", load.Script{Latency: ms, Tail: tail}}}
 		},
+		needs:      fineWindows,
 		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation},
 		Sometimes:  []string{"a push failed", "another job was pushed after one had failed"},
 		Body: func(s *Stage) {

@@ -364,8 +364,7 @@ func workerCutOff() *Scenario {
 				spec := s.job("j", 4, 50*time.Second)
 				spec.ResultWait = 40 * time.Second
 				s.runTogether(env, c, []protocol.JobSpec{spec})
-				s.sleep(env, 20*time.Second) // zombies return, and learn that they were replaced
-				s.waitForRemoval(env)
+				s.waitForRest(env, 20*time.Second+removalWait) // zombies return, and learn that they were replaced
 			})
 		},
 	}

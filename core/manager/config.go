@@ -63,7 +63,7 @@ const (
 	shortStop          = time.Second
 	minRelayBuffer     = protocol.MostEntries // a smaller buffer could never hold a full report
 	maxRelayInterval   = time.Second          // also the maximum of Config.RelayEvery
-	frequentHeartbeats = 8                    // heartbeats in the time of one
+	frequentHeartbeats = 3                    // heartbeats in the time of one
 )
 
 // DefaultConfig returns the defaults of the control plane.

@@ -42,7 +42,7 @@ const (
 	shortStop          = time.Second
 	minEntries         = 2 // also the minimum of Config.Buffer
 	minResend          = 50 * time.Millisecond
-	frequentHeartbeats = 8 // heartbeats in the time of one
+	frequentHeartbeats = 3 // heartbeats in the time of one
 )
 
 // maxBuffered bounds the memory of one attempt's entries that the gate does not have yet, in bytes.

@@ -16,8 +16,8 @@ const variable = "WINDTUNNEL_LONG"
 
 func isLong() bool { return os.Getenv(variable) != "" }
 
-// Of returns how many cases a test tries.
-func Of[N ~int | ~uint64](short, long N) N {
+// Of returns how many cases a test tries, or whether it tries some.
+func Of[N ~int | ~uint64 | ~bool](short, long N) N {
 	if isLong() {
 		return long
 	}

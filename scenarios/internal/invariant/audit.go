@@ -73,6 +73,8 @@ type Audit struct {
 	Unattended bool
 	// KeysOfTeams says that several teams use one key, which facts do not show. The script checks the keys.
 	KeysOfTeams bool
+	// WithoutCauses leaves out the check that no callback is among the causes of another one, which costs every step.
+	WithoutCauses bool
 
 	leaders leaders
 
@@ -91,6 +93,7 @@ type Audit struct {
 	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
 	lives          *liveness
 	order          *clientOrder
+	rest           rest
 }
 
 // Retention is how long a simulated cluster keeps what has ended; it is short, so that a run covers the removal.
@@ -117,6 +120,15 @@ func (a *Audit) Watch(world *sim.World, faults []sim.FaultKind) {
 		a.maxNoticeDelay = noticeDelayAfterCrash
 	}
 	a.Truth.watch(world)
+	world.Observe(a.rest.observe)
+}
+
+// SlowHeartbeat is the longest interval between heartbeats for which NoticeDelay holds.
+const SlowHeartbeat = 2 * time.Second
+
+// ExpectSlowHeartbeats tells the audit, after Watch, that a worker takes longer to notice a restarted manager.
+func (a *Audit) ExpectSlowHeartbeats() {
+	a.maxNoticeDelay = min(a.maxNoticeDelay+SlowHeartbeat, NoticeDelay)
 }
 
 // All returns a new set of all invariants.
@@ -175,7 +187,7 @@ func (a *Audit) Hold() {
 func (a *Audit) Forget() {
 	*a.Truth = *newTruth()
 	a.witnesses, a.plans = nil, orderedMap[workflowKey, load.Plan]{}
-	a.submissions = submissions{}
+	a.submissions, a.rest = submissions{}, rest{}
 	a.Model.Forget()
 	clear(a.clients)
 	_ = a.All() // replaces those that the audit refers to, with their data
@@ -235,6 +247,12 @@ func (a *Audit) givenUpAfter() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.silence + a.silence*time.Duration(manager.DefaultConfig().Margin)/100
+}
+
+// isStored reports whether a ledger has a job now.
+func (a *Audit) isStored(job string) bool {
+	record := "job/" + job + "/state"
+	return a.Ledger.Has(record) || a.Disk.Records()[record] != ""
 }
 
 // gateLostJobs reports whether a gate without a ledger has restarted.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -20,7 +21,7 @@ import (
 type callbackIsolation struct {
 	timing
 	bound         time.Duration
-	cause         func(id uint64) (uint64, string) // nil over TCP
+	cause         func(id uint64) (uint64, string) // nil if causes are unknown
 	subscriptions orderedMap[subscriptionKey, delivery]
 	tasks         map[taskKey]*delivery
 	lanes         map[string]*delivery // by the name that the trace gives to the task of the callbacks
@@ -48,10 +49,11 @@ type arrival struct {
 
 func newCallbackIsolation(a *Audit) check.Invariant {
 	c := &callbackIsolation{
-		timing: a.timing(), bound: drifted(a.Gate.PushInterval) + 100*time.Millisecond,
-		tasks: map[taskKey]*delivery{}, lanes: map[string]*delivery{},
+		timing: a.timing(),
+		bound:  drifted(min(a.Gate.PushInterval, gate.DefaultConfig().PushInterval)) + 100*time.Millisecond,
+		tasks:  map[taskKey]*delivery{}, lanes: map[string]*delivery{},
 	}
-	if a.World != nil {
+	if a.World != nil && !a.WithoutCauses {
 		a.World.RememberCauses(1 << 16)
 		c.cause = a.World.Cause
 	}

@@ -89,10 +89,8 @@ func (c *conservation) checkStream(truth Executed) error {
 // unknown or missing.
 func (c *conservation) checkBounds(j *jobTotals) error {
 	var executed, released uint64
-	for _, truth := range c.audit.Truth.Streams() {
-		if truth.Stream.Job == j.job {
-			executed, released = executed+truth.Counts.Sent(), released+truth.Released
-		}
+	for _, truth := range c.audit.Truth.ofJob(j.job) {
+		executed, released = executed+truth.Counts.Sent(), released+truth.Released
 	}
 	for _, r := range j.results {
 		applied, upper := r.Totals.Sent(), r.Refused+r.LostAtMost+r.Missing

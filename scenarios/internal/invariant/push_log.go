@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -46,15 +47,15 @@ func (c *pushLog) Observe(o check.Observation) error {
 	switch f := o.Event.(type) {
 	case fact.Accepted:
 		if !f.Known {
-			c.job(f.Job).history.Call(0, startLog{}).Return(nil)
+			c.job(f.Job).change(startLog{})
 		}
 	case fact.Pushed:
 		j := c.job(f.Job)
 		j.digests = append(j.digests, f.Digest)
-		j.history.Call(0, appendPush{f.Number}).Return(nil)
+		j.change(appendPush{f.Number})
 	case fact.Forgotten:
 		if o.Node == topo.Gate {
-			c.job(f.Job).history.Call(0, dropLog{}).Return(nil)
+			c.job(f.Job).change(dropLog{})
 		}
 	case fact.Followed:
 		c.job(f.Job).follow(session(f.Job), f.After)
@@ -77,6 +78,13 @@ func (c *pushLog) job(id string) *logHistory {
 		j.history = c.audit.Run.NewHistory()
 	}
 	return j
+}
+
+// change records an operation of the gate. With its effect, most histories are explained without a search.
+func (j *logHistory) change(input fmt.Stringer) {
+	op := j.history.Call(0, input)
+	op.TookEffect()
+	op.Return(nil)
 }
 
 // follow starts a session's read of what comes after a number.

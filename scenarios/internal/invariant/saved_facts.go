@@ -135,7 +135,8 @@ func jobOf(event any) string {
 // seesUnsavedFacts reports whether an invariant is about what processes do at the moment, whether or not it is stored.
 func seesUnsavedFacts(name string) bool {
 	switch name {
-	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue, Liveness, InTurn, AsSubmitted, Together:
+	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue,
+		Liveness, InTurn, AsSubmitted, Together:
 		return true
 	}
 	return false

@@ -81,6 +81,18 @@ func (t *Truth) Streams() []Executed {
 	return out
 }
 
+// ofJob is Streams for one job.
+func (t *Truth) ofJob(job string) (out []Executed) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, e := range t.streams.order {
+		if e.Stream.Job == job {
+			out = append(out, *e)
+		}
+	}
+	return out
+}
+
 // Ran reports whether a worker ran any load.
 func (a *Audit) Ran(worker string) bool {
 	t := a.Truth

@@ -11,10 +11,7 @@ type views struct {
 }
 
 func newViews(a *Audit) *views {
-	v := &views{ledger: savedFacts{isStored: func(job string) bool {
-		record := "job/" + job + "/state"
-		return a.Ledger.Has(record) || a.Disk.Records()[record] != ""
-	}}}
+	v := &views{ledger: savedFacts{isStored: a.isStored}}
 	if a.Shape.Gates > 0 {
 		v.leading = new(leadingGate)
 	}

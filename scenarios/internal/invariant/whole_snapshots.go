@@ -86,6 +86,7 @@ func (j *snapshots) merge() {
 	}
 	j.merged, j.merging = j.applied, nil
 	op.Input = merge{j.applied} // known only now
+	op.TookEffect()
 	op.Return(nil)
 }
 

@@ -198,7 +198,7 @@ func (m *Model) lifetime(j *job) (earliest, latest time.Duration) {
 		return 0, never
 	}
 	earliest, latest = j.submitted.began, j.end().at
-	for _, s := range j.statuses() {
+	for s := range j.statuses {
 		earliest = max(earliest, j.submitted.began+shortest(s.value.Elapsed))
 		if m.isCalm() && s.value.State.Terminal() {
 			earliest = j.submitted.began + s.value.Elapsed

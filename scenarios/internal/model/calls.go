@@ -185,25 +185,26 @@ func into[T any](m *Model, list *[]told[T]) func(T) {
 	return func(value T) { m.locked(func() { *list = append(*list, told[T]{value, m.now()}) }) }
 }
 
-// statuses returns all statuses of a job that clients were told.
-func (j *job) statuses() (all []told[*protocol.JobStatus]) {
+// statuses yields all statuses of a job that clients were told.
+func (j *job) statuses(yield func(told[*protocol.JobStatus]) bool) {
 	for _, f := range j.followers {
 		for i := range f.statuses {
-			all = append(all, told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at})
+			if !yield(told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at}) {
+				return
+			}
 		}
 	}
 	for _, q := range j.queries {
-		if q.err == nil {
-			all = append(all, told[*protocol.JobStatus]{&q.status, q.ended})
+		if q.err == nil && !yield(told[*protocol.JobStatus]{&q.status, q.ended}) {
+			return
 		}
 	}
-	return all
 }
 
 // end returns the terminal status of a job as it was told first; its value is nil if no client was told any.
 func (j *job) end() told[*protocol.JobStatus] {
 	first := told[*protocol.JobStatus]{at: never}
-	for _, s := range j.statuses() {
+	for s := range j.statuses {
 		if s.value.State.Terminal() && s.at < first.at {
 			first = s
 		}

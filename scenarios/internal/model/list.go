@@ -89,7 +89,7 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 		left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
 		err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
 	}
-	for _, s := range j.statuses() {
+	for s := range j.statuses {
 		if s.at >= l.began {
 			continue
 		}

@@ -81,7 +81,7 @@ func (m *Model) waitsForResults(j *job) bool {
 // mayBeOverdue reports whether a job may have passed, at some time, the deadline that its workers had to know then.
 func (m *Model) mayBeOverdue(j *job, at time.Duration) bool {
 	deadline := m.deadline(j)
-	for _, s := range j.statuses() {
+	for s := range j.statuses {
 		if s.at < at && m.took(s.at, at) > reaction {
 			deadline = max(deadline, s.value.Deadline)
 		}

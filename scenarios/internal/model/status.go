@@ -17,7 +17,7 @@ import (
 // checkStatuses checks every status of a job that a client was told.
 func (m *Model) checkStatuses(j *job) error {
 	received := sum(j.attempts)
-	for _, s := range j.statuses() {
+	for s := range j.statuses {
 		err := cmp.Or(m.checkStatus(j, s.value), m.checkClock(j, s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
 			return in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), err)
@@ -79,6 +79,9 @@ func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
 
 // deadline returns the deadline of a job before any extension.
 func (m *Model) deadline(j *job) time.Duration {
+	if j.spec.Deadline != 0 {
+		return j.spec.Deadline
+	}
 	d := jobspec.LoadDuration(j.spec.Workflows) + m.gate.DeadlineSlack
 	for _, w := range j.spec.Workflows {
 		if w.Target.Iteration != nil {
@@ -87,7 +90,7 @@ func (m *Model) deadline(j *job) time.Duration {
 			}
 		}
 	}
-	return cmp.Or(j.spec.Deadline, d)
+	return d
 }
 
 // deadlines returns the deadline of a job after each number of extensions.
@@ -169,7 +172,7 @@ func (m *Model) checkQuery(j *job, q *query) error {
 	if !j.submitted.response.Known && s.Criteria != j.spec.Criteria {
 		return equal("its criteria", s.Criteria, j.spec.Criteria)
 	}
-	for _, earlier := range j.statuses() {
+	for earlier := range j.statuses {
 		if earlier.at < q.began {
 			if err := checkProgress(earlier.value, s); err != nil {
 				return err

@@ -106,6 +106,7 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 		return explore.Campaign{}, err
 	}
 	search := explore.Campaign{Strategy: strategy, Base: base, For: s.For, Parallel: s.Parallel, Collect: true}
+	search.TwinEvery = 64 // the scenarios share their code, so none has to repeat more than its first seed
 	switch {
 	case s.Seeds > 0 || s.For > 0:
 	case s.UntilQuiet > 0:

@@ -1,0 +1,106 @@
+package invariant
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// rest records what nodes keep of jobs, to tell when a run has nothing left to check.
+type rest struct {
+	jobs    []string
+	changed time.Duration // when a gate last changed a job
+	kept    orderedMap[keptKey, remnant]
+}
+
+// remnant is a job, an attempt or a session on a node.
+type remnant struct {
+	keptKey
+	stage stage
+}
+
+// stage is how far a node is with a remnant.
+type stage uint8
+
+const (
+	active stage = iota
+	ended        // only jobs
+	gone
+)
+
+func (r *rest) observe(o check.Observation) {
+	set := func(what string, to stage) {
+		key := keptKey{life{o.Node, o.Incarnation}, what}
+		*r.kept.get(key) = remnant{key, to}
+	}
+	if jobOf(o.Event) != "" {
+		r.changed = o.At
+	}
+	switch f := o.Event.(type) {
+	case fact.Stored:
+		set(f.Job, active)
+	case fact.Saved:
+		set(f.Job, ended)
+		r.changed = o.At
+	case fact.Planned:
+		r.jobs = append(r.jobs, f.Job)
+		set(f.Job, ended) // at gates, the truth says if it has not
+	case fact.Restored:
+		set(f.Job, ended)
+	case fact.Assigned:
+		set(f.Stream.Job, active)
+	case fact.Adopted:
+		set(f.Job, active)
+		if f.Ended {
+			set(f.Job, ended)
+		}
+	case fact.EndReached:
+		set(f.Job, ended)
+	case fact.LoadAccepted:
+		set(f.Stream.String(), active)
+	case fact.Forgotten:
+		set(f.Job, gone)
+	case fact.Unfollowed, fact.NotFinished:
+		set(sessionOf(f), gone)
+	}
+}
+
+// AtRest reports whether nothing is left to do about any job: all have ended, no packet is in transit or waits at a
+// paused node, and the ledger and the running nodes have removed the jobs and their tasks. If the cluster keeps jobs
+// for longer than Retention, they only have to be unchanged for that time: a gate may still owe a revision of a job
+// that has ended. AtRest needs a World.
+func (a *Audit) AtRest() bool {
+	keeps, net := a.Gate.Retention > Retention, a.World.NetworkStats()
+	if keeps && a.World.Now() < a.rest.changed+Retention || net.Sent+net.Duplicated != net.Delivered+net.Drops() ||
+		slices.ContainsFunc(a.rest.jobs, func(job string) bool { return !a.Ended(job) }) {
+		return false
+	}
+	isRunning := a.timing().isRunning
+	for _, r := range a.rest.kept.order {
+		switch {
+		case !isRunning(r.life):
+		case r.stage == active, r.stage == ended && !keeps:
+			return false
+		case slices.ContainsFunc(a.World.Node(r.node).Tasks(), r.isBusyIn):
+			return false
+		}
+	}
+	for _, node := range a.World.Nodes() {
+		if node.Paused() {
+			return false
+		}
+	}
+	return keeps || !slices.ContainsFunc(a.rest.jobs, a.isStored)
+}
+
+// isBusyIn reports whether a task of its node still works on a remnant. A gate has a driver and subscribers for as long
+// as it keeps a job.
+func (r *remnant) isBusyIn(task string) bool {
+	if r.stage == ended && (task == "job/"+r.what || strings.HasPrefix(task, "job/"+r.what+"/to/")) {
+		return false
+	}
+	return belongsTo(task, r.what)
+}

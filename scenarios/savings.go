@@ -1,0 +1,131 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// savings is a set of what runs may leave out, so that a search has more schedules for its CPU time: most steps of a
+// full run repeat what few bugs need. One run in 32 leaves out nothing, and as many have each part alone.
+type savings uint8
+
+const (
+	idleTail       savings = 1 << iota // without it, the run ends when the cluster is at rest
+	fineWindows                        // windows and pushes last a second instead of 250 ms, and 2 s in long jobs
+	fullRate                           // jobs have half their rate
+	fastHeartbeats                     // they come every 2 s instead of every second
+	fullSize                           // a scenario with many nodes, jobs or small windows has fewer
+	allCauses                          // the causes of callbacks are not traced
+
+	allSavings = allCauses<<1 - 1
+	fullPace   = fineWindows | fullRate | fastHeartbeats
+)
+
+// String names what a run has in full, for the settings of its report.
+func (s savings) String() string {
+	return map[savings]string{
+		0: "nothing", idleTail: "idle tail", fineWindows: "windows", fullRate: "rate", fastHeartbeats: "heartbeats",
+		fullSize: "size", allCauses: "causes", allSavings: "everything",
+	}[s]
+}
+
+// possibleSavings returns what a scenario of the catalog can do without.
+func (sc *Scenario) possibleSavings() savings {
+	possible := idleTail | fineWindows | fullSize
+	if !slices.Contains(sc.Invariants, invariant.CallbackIsolation) {
+		possible |= allCauses
+	}
+	switch {
+	case sc.Family == generatedFamily: // it draws its rates and times itself
+	case sc.Usual: // it depends on its constants
+		possible &^= fineWindows
+	case sc.Vary != nil, len(sc.Shape.Engines) > 0: // its engines may count requests
+	case sc.Shape.Manager != nil: // it has times of its own
+		possible |= fullRate
+	default:
+		possible |= fullRate | fastHeartbeats
+	}
+	return possible &^ sc.needs
+}
+
+// drawSavings draws what the run leaves out, which is all by default. The scenario's Shape and its jobs may still set
+// their own windows.
+func (s *Stage) drawSavings(sc *Scenario) {
+	if sc.saves == 0 {
+		return
+	}
+	// The scenarios of a search have the same seeds, so each has the exceptions at other answers.
+	var kept [32]savings
+	exceptions := []savings{idleTail, fineWindows, fullRate, fastHeartbeats, fullSize, allCauses, allSavings}
+	copy(kept[1+choice.HashString(0, sc.ID)%uint64(len(kept)-len(exceptions)):], exceptions)
+	s.saved = sc.saves &^ check.Draw(s.Run, "in full", kept[:]...)
+	s.audit.WithoutCauses = s.omits(allCauses)
+	if s.omits(fineWindows) {
+		s.audit.Gate.Windows.Size, s.audit.Gate.PushInterval = time.Second, time.Second
+	}
+	if s.omits(fastHeartbeats) {
+		s.Shape.Manager = func(_ *Stage, _ int, c *manager.Config) {
+			c.Heartbeat, c.Suspected = invariant.SlowHeartbeat, 5*time.Second
+		}
+		s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) {
+			c.Heartbeat = invariant.SlowHeartbeat
+		})
+		s.audit.ExpectSlowHeartbeats()
+	}
+}
+
+func (s *Stage) omits(what savings) bool { return s.saved&what != 0 }
+
+// sized returns the full size of something, or the one that most runs have.
+func sized[T int | time.Duration](s *Stage, full, reduced T) T {
+	if s.omits(fullSize) {
+		return reduced
+	}
+	return full
+}
+
+// lighten applies the savings to the job of Stage.job.
+func (s *Stage) lighten(spec *protocol.JobSpec) {
+	plan := &spec.Workflows[0].Plan
+	if s.omits(fullRate) && plan.Rate.Count >= 20 && plan.Rate.Count%2 == 0 { // an odd or low rate has a reason
+		plan.Rate.Count /= 2
+	}
+	if s.omits(fineWindows) && plan.Duration >= 4*time.Second {
+		spec.Windows = stats.DefaultConfig()
+		spec.Windows.Size = 2 * time.Second
+	}
+}
+
+// removalWait is how long the cluster may take to remove all that it keeps of ended jobs.
+const removalWait = invariant.Retention + 6*time.Second
+
+// waitForRemoval waits until the cluster has removed all that it keeps of ended jobs, or must have.
+func (s *Stage) waitForRemoval(env core.Env) { s.waitForRest(env, removalWait) }
+
+// waitForStrays is waitForRemoval after a job's end may have been lost. Load that still runs after this is stray.
+func (s *Stage) waitForStrays(env core.Env) { s.waitForRest(env, invariant.NoticeDelay+removalWait) }
+
+// waitForRest waits for d, or in most runs until the cluster is at rest. A node that keeps a job, or works on it, keeps
+// the run going until an invariant fails.
+func (s *Stage) waitForRest(env core.Env, d time.Duration) {
+	const poll = 250 * time.Millisecond
+	if !s.omits(idleTail) {
+		s.sleep(env, d)
+		return
+	}
+	for waited := poll; waited <= d; waited += poll {
+		s.sleep(env, poll)
+		if s.audit.AtRest() {
+			return
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// runOneJob runs a job of a second with default choices, calls after, and waits for the cluster's rest.
+func runOneJob(sc Scenario, after func(*Stage)) explore.Outcome {
+	sc.Shape.Datacenters, sc.Shape.Workers, sc.Shape.Clients = 1, 1, 1
+	sc.Body = func(s *Stage) {
+		s.Client(0, func(env core.Env, c *client.Client) {
+			s.run(env, c, s.job("j", 20, time.Second))
+			after(s)
+			s.waitForStrays(env)
+		})
+	}
+	return check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play)
+}
+
+func TestARunEndsAtRest(t *testing.T) {
+	nothing := func(*Stage) {}
+	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{saves: idleTail}, nothing)
+	require.Nil(t, short.Failure)
+	assert.Greater(t, short.Virtual, time.Second+invariant.Retention, "the job is removed first")
+	assert.Less(t, short.Virtual, full.Virtual-invariant.NoticeDelay)
+
+	for name, disturb := range map[string]func(*Stage){
+		"a packet is held": func(s *Stage) { s.World.Hold(sim.Link{From: topo.Worker(0, 0), To: topo.Manager(0)}) },
+		"a node is paused": func(s *Stage) { s.World.Node(topo.Worker(0, 0)).Pause() },
+	} {
+		assert.Greater(t, runOneJob(Scenario{saves: idleTail}, disturb).Virtual, removalWait, name)
+	}
+}
+
+func TestARunThatMayEndAtRestFindsResidue(t *testing.T) {
+	keeps := func(_ *Stage, _ int, c *manager.Config) { c.Retention = time.Hour }
+	outcome := runOneJob(Scenario{saves: idleTail, Shape: Shape{Manager: keeps}}, func(*Stage) {})
+	require.NotNil(t, outcome.Failure)
+	assert.Equal(t, invariant.NoResidue, outcome.Failure.Key)
+}
+
+func TestSomeRunsHaveEachPartInFull(t *testing.T) {
+	for _, id := range []string{"one", "another"} {
+		runs := map[string]int{}
+		for seed := range uint64(1000) {
+			outcome := check.Execute(check.Settings{Chooser: choice.NewSeeded(seed)}, func(r *check.Run) {
+				newStage(r, Shape{}, nil).drawSavings(&Scenario{ID: id, saves: allSavings})
+			})
+			runs[outcome.Config[0].Value]++
+		}
+		assert.Len(t, runs, 8, "nothing, six parts, everything: %v", runs)
+		assert.InDelta(t, 1000*25/32, runs["nothing"], 60)
+	}
+}
