@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -130,6 +130,10 @@ hard: ## after how many runs hard bugs are found, from five base seeds; their co
 raft-speed: ## the CPU time of a run of examples/raft, side by side with the released dec3f642, in ROUNDS (3) turns
 	rm -rf out/dec3f642 && mkdir -p out/dec3f642 && git archive dec3f642 | tar -x -C out/dec3f642
 	cd benchmarks && go run ./gotests -against ../out/dec3f642 -bases $(ROUNDS) -seeds 100
+
+sim-speed: ## the CPU time of a run of the scenarios, and until each mutant is caught, side by side with dec3f642
+	rm -rf out/dec3f642 && mkdir -p out/dec3f642 && git archive dec3f642 | tar -x -C out/dec3f642
+	cd benchmarks && go run ./simspeed -against ../out/dec3f642
 
 types: ## ops.Check reports nothing about types without known bugs: the standard library's and those of other modules
 	.ci/run types

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/sim/mutate"
+)
+
+// checkout is a version of windtunnel, and the folder of its command and results.
+type checkout struct{ root, out string }
+
+var errNoScenario = errors.New("no such scenario")
+
+func build(ctx context.Context, root, out string) (checkout, error) {
+	out, err := filepath.Abs(out)
+	if err != nil {
+		return checkout{}, err
+	}
+	c := checkout{root, out}
+	_, err = c.execute(ctx, "go", "build", "-o", c.command(), "./cmd/windtunnel")
+	return c, err
+}
+
+func (c checkout) command() string { return filepath.Join(c.out, "windtunnel") }
+
+// execute runs a program in the checkout, and returns its CPU time.
+func (c checkout) execute(ctx context.Context, name string, args ...string) (time.Duration, error) {
+	command := exec.CommandContext(ctx, name, args...)
+	command.Dir = c.root
+	if text, err := command.CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("%s %s in %s: %w\n%s", filepath.Base(name), args[0], c.root, err, text)
+	}
+	return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), nil
+}
+
+// timeRun returns the mean CPU time of some runs of a scenario, without the start of the process and its first run.
+func (c checkout) timeRun(ctx context.Context, scenario string, seeds int) (time.Duration, error) {
+	first, err := c.timeSearch(ctx, scenario, 1)
+	if err != nil {
+		return 0, err
+	}
+	all, err := c.timeSearch(ctx, scenario, 1+seeds)
+	return (all - first) / time.Duration(seeds), err
+}
+
+func (c checkout) timeSearch(ctx context.Context, scenario string, seeds int) (time.Duration, error) {
+	search := filepath.Join(c.out, "search")
+	defer os.RemoveAll(search) // otherwise the next search continues this one
+	took, err := c.execute(ctx, c.command(), "sim", scenario, "--seed", "1", "--seeds", strconv.Itoa(seeds),
+		"--parallel", "1", "--out", search)
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == exitcode.Usage {
+		return 0, fmt.Errorf("%w: %w", errNoScenario, err)
+	}
+	return took, err
+}
+
+func (c checkout) mutants() ([]mutate.Mutant, error) {
+	return mutate.Load(filepath.Join(c.root, "testdata", "mutants"))
+}
+
+// survival returns the mean number of runs until each of some mutants is caught.
+func (c checkout) survival(ctx context.Context, ids []string, bases int) (map[string]float64, error) {
+	kept := filepath.Join(c.out, fmt.Sprintf("mutants-%d.jsonl", bases))
+	_, err := c.execute(ctx, "go", slices.Concat([]string{
+		"run", "./sim/mutate/mutants", "-bases", strconv.Itoa(bases), "-strategies", "random", "-timeout", "20m",
+		"-resume", kept,
+	}, ids)...)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(kept)
+	if err != nil {
+		return nil, err
+	}
+	runs := map[string]float64{}
+	for line := range bytes.Lines(text) {
+		var result struct {
+			Mutant string `json:"mutant"`
+			mutate.Score
+		}
+		if err := json.Unmarshal(line, &result); err != nil {
+			return nil, fmt.Errorf("%s: %w", kept, err)
+		}
+		runs[result.Mutant] = meanRuns(result.Score)
+	}
+	return runs, nil
+}
+
+// timeMutants returns the CPU time until each mutant is caught that both checkouts have for one of some scenarios.
+func timeMutants(ctx context.Context, other, this checkout, scenarios []row, bases int) ([]row, error) {
+	theirs, theirErr := other.mutants()
+	ours, err := this.mutants()
+	if err := errors.Join(theirErr, err); err != nil {
+		return nil, err
+	}
+	var ids []string
+	var rows []row // at first with the time of one run
+	for _, m := range ours {
+		at := slices.IndexFunc(theirs, func(their mutate.Mutant) bool { return their.ID == m.ID })
+		if at < 0 {
+			continue
+		}
+		before, now := find(scenarios, theirs[at].Scenario).before, find(scenarios, m.Scenario).now
+		if before > 0 && now > 0 {
+			ids, rows = append(ids, m.ID), append(rows, row{m.ID, before, now})
+		}
+	}
+	before, theirErr := other.survival(ctx, ids, bases)
+	now, err := this.survival(ctx, ids, bases)
+	for i, r := range rows {
+		rows[i].before = time.Duration(float64(r.before) * before[r.name])
+		rows[i].now = time.Duration(float64(r.now) * now[r.name])
+	}
+	return rows, errors.Join(theirErr, err)
+}
