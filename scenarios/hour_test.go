@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -189,6 +190,9 @@ func (h hour) playAlone(r *check.Run) {
 // After an hour no role keeps more than after ten minutes, and the heap has grown by no more than the task names
 // that the simulator keeps.
 func TestAnHourLeavesMemoryFlat(t *testing.T) {
+	if !*wholeHour {
+		effort.Long(t)
+	}
 	first, last := 5, 20
 	if *wholeHour {
 		first, last = 10, 60
