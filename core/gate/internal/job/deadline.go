@@ -239,7 +239,9 @@ func (j *Job) isStuck(w *workflow) bool {
 }
 
 // mayBeStuck reports whether stuckAt can be a given time or earlier. It does not evaluate the plan, which is slow.
-func (j *Job) mayBeStuck(w *workflow, at stats.Time) bool { return at.Sub(w.progress.at) >= j.spec.Stuck }
+func (j *Job) mayBeStuck(w *workflow, at stats.Time) bool {
+	return at.Sub(w.progress.at) >= j.spec.Stuck
+}
 
 // stuckAt returns when a workflow counts as stuck if there is no progress before: the job's Stuck, and the timeout
 // of one request, after its next arrival was due.
