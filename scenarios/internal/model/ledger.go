@@ -22,11 +22,7 @@ type storage struct {
 	model   *Model
 	records map[string][]byte
 	ofJob   map[string]int // number of records
-	checked int            // number of checkpoints
 }
-
-// restoreEvery is one in how many checkpoints is restored although there is no status to compare it with.
-const restoreEvery = 4
 
 // Stored returns a ledger that tells the model what one process of a gate writes to another one.
 func (m *Model) Stored(l ledger.Ledger) ledger.Ledger {
@@ -112,10 +108,6 @@ func (s *storage) check(id string, changes []ledger.Change) error {
 		if stored == nil && strings.HasPrefix(c.Key, prefix+"/push/") && wire.UnmarshalStored(c.Value, &push) == nil {
 			stored = push.Status
 		}
-	}
-	s.checked++
-	if stored == nil && s.checked%restoreEvery != 0 {
-		return nil
 	}
 	jobs, err := gate.Inspect(&checkpoint{records: s.records, keys: []string{prefix + "/plan", prefix + "/state"}})
 	if err != nil || stored == nil {
