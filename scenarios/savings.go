@@ -18,8 +18,9 @@ import (
 // full run repeat what few bugs need. One run in 32 leaves out nothing, and as many have each part alone.
 type savings uint8
 
+// The parts that a run may leave out. Each comment says what happens without that part.
 const (
-	idleTail       savings = 1 << iota // without it, the run ends when the cluster is at rest
+	idleTail       savings = 1 << iota // the run ends when the cluster is at rest
 	fineWindows                        // windows and pushes last a second instead of 250 ms, and 2 s in long jobs
 	fullRate                           // jobs have half their rate
 	fastHeartbeats                     // they come every 2 s instead of every second
