@@ -40,7 +40,7 @@ func TestARunEndsAtRest(t *testing.T) {
 
 	for name, disturb := range map[string]func(*Stage){
 		"a packet is held": func(s *Stage) { s.World.Hold(sim.Link{From: topo.Worker(0, 0), To: topo.Manager(0)}) },
-		"a node is paused": func(s *Stage) { s.World.Node(topo.Worker(0, 0)).Pause() },
+		"a node is paused": func(s *Stage) { s.World.AddNode("without-jobs", func(core.Env) {}).Pause() },
 	} {
 		assert.Greater(t, runOneJob(Scenario{saves: idleTail}, disturb).Virtual, removalWait, name)
 	}
