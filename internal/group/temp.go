@@ -15,11 +15,15 @@ var (
 	tempCount atomic.Uint32
 )
 
-// TempFolder makes a temporary folder, which the caller removes. All names of a kind have the same length, because
-// programs keep them in memory.
+// TempName returns a new path for a temporary folder. All paths of a kind have the same length, because programs keep
+// them in memory.
+func TempName(kind string) string {
+	return filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24)))
+}
+
+// TempFolder makes a folder with a TempName, which the caller removes.
 func TempFolder(kind string) (string, error) {
-	name := fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24))
-	folder := filepath.Join(os.TempDir(), name)
+	folder := TempName(kind)
 	return folder, os.Mkdir(folder, 0o700)
 }
 

@@ -192,22 +192,15 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if len(r.Delays) > MaxDelays {
 		return Result{}, fmt.Errorf("%d delays, must be at most %d", len(r.Delays), MaxDelays)
 	}
-	memory, err := os.CreateTemp("", "windtunnel-run-")
+	memory, err := group.MemoryFile("run", unsafe.Sizeof(shm.Run{}))
 	if err != nil {
 		return Result{}, err
 	}
 	defer memory.Close()
-	if err := os.Remove(memory.Name()); err != nil {
-		return Result{}, err
-	}
 	if err := r.share(memory); err != nil {
 		return Result{}, err
 	}
-	folder, err := group.TempFolder("test")
-	if err != nil {
-		return Result{}, err
-	}
-	defer os.RemoveAll(folder)
+	folder := group.TempName("test")
 	timeout := cmp.Or(r.Timeout, defaultTimeout)
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -222,6 +215,12 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	command.WaitDelay = time.Second // a process that the test has started may still have the output open
 	if r.Prepare != nil {
 		r.Prepare(command)
+	}
+	if slices.Contains(command.Environ(), "TMPDIR="+folder) { // Prepare may have given it another one
+		if err := os.Mkdir(folder, 0o700); err != nil {
+			return Result{}, err
+		}
+		defer os.RemoveAll(folder)
 	}
 	if command.Stdin != nil { // a debugger has the terminal, and its keys
 		err = command.Run()
@@ -282,7 +281,6 @@ func (r Run) share(memory *os.File) error {
 	}
 	var run *shm.Run
 	return errors.Join(
-		memory.Truncate(int64(unsafe.Sizeof(*run))),
 		binary.Write(io.NewOffsetWriter(memory, 0), binary.NativeEndian, s),
 		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.GivenDelays))), binary.NativeEndian, given),
 		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.Module))), binary.NativeEndian, module),

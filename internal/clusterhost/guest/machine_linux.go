@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/group"
 )
 
 // Never is a moment that does not come.
@@ -39,7 +41,7 @@ type Machine struct {
 	config  Config
 	ctx     context.Context
 	command *exec.Cmd
-	mapped  []byte
+	shared  *group.Shared[world]
 	world   *world
 
 	turns    int           // a pipe to which a task writes a byte when its turn ends
@@ -90,19 +92,11 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 // share creates the world and the pipes, as the descriptors that preload/world.h expects.
 func (m *Machine) share() error {
 	inherit := func(fd int) { m.command.ExtraFiles = append(m.command.ExtraFiles, os.NewFile(uintptr(fd), "guest")) }
-	fd, err := unix.MemfdCreate("windtunnel-guest", unix.MFD_CLOEXEC)
-	if err != nil {
-		return os.NewSyscallError("memfd_create", err)
+	var err error
+	if m.shared, err = group.Share[world]("guest"); err != nil {
+		return err
 	}
-	inherit(fd)
-	const size = int(unsafe.Sizeof(world{}))
-	if err := unix.Ftruncate(fd, int64(size)); err != nil {
-		return os.NewSyscallError("ftruncate", err)
-	}
-	m.mapped, err = unix.Mmap(fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
-	if err != nil {
-		return os.NewSyscallError("mmap", err)
-	}
+	m.command.ExtraFiles = append(m.command.ExtraFiles, m.shared.File)
 	var pipe [2]int
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
 		return os.NewSyscallError("pipe2", err)
@@ -115,7 +109,7 @@ func (m *Machine) share() error {
 	m.lifeline = pipe[1]
 	inherit(pipe[0])
 
-	w, c := (*world)(unsafe.Pointer(&m.mapped[0])), m.config
+	w, c := m.shared.Value, m.config
 	w.now, w.skew, w.random, w.address = c.Now, c.Skew, c.Seed, c.Address
 	w.usedTasks, w.lastID = 1, firstID+int32(c.Life%idRanges)*idsPerLife
 	w.tasks[0] = task{turn: 1, state: ready, id: w.lastID, parent: 1, alarm: Never}
@@ -331,8 +325,8 @@ func (m *Machine) release() {
 	}
 	_ = unix.Close(m.turns)
 	_ = unix.Close(m.lifeline)
-	if m.mapped != nil {
-		_ = unix.Munmap(m.mapped)
+	if m.shared != nil {
+		m.shared.Close()
 	}
-	m.pidfds, m.conns, m.mapped, m.world = nil, nil, nil, nil
+	m.pidfds, m.conns, m.shared, m.world = nil, nil, nil, nil
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -46,21 +47,21 @@ type Status struct {
 	Slowed, Failed, Denied uint64 // operations that faults have affected
 }
 
-// Disk is the disk of a node. It outlives the node's processes. Its methods may be called at any time, unless they say
-// otherwise.
+// Disk is the disk of a node. It outlives the node's processes. Its methods may be called at any time before Close,
+// unless they say otherwise.
 type Disk struct {
 	Folder string // that the node's programs take for their root; others may use it while none of them runs
 
-	node     string // its name, for those of choices
-	options  Options
-	memory   memory
-	streams  map[string]*choice.Stream
-	lock     sync.Mutex // for what follows: a process asks to have its records read at any moment
-	settings shm.DiskSettings
-	state    *state
-	latest   *powerCut // nil before the first
-	failed   error     // to read records
-	pipes    []*os.File
+	node    string // its name, for those of choices
+	options Options
+	memory  *group.Shared[shm.Disk]
+	shared  *shm.Disk // in the memory; nil after Close
+	streams map[string]*choice.Stream
+	lock    sync.Mutex // for what follows: a process asks to have its records read at any moment
+	state   *state
+	latest  *powerCut // nil before the first
+	failed  error     // to read records
+	pipes   []*os.File
 }
 
 // Validate returns an error if there is no such disk.
@@ -99,21 +100,26 @@ func New(folder, node string, options Options) (*Disk, error) {
 	device, number, mode := identify(info)
 	root := newInode(mode, info.ModTime().UnixNano())
 	d.state = newState(root, map[uint64]*inode{number: root}, options.Strict)
-	d.settings = shm.DiskSettings{Magic: shm.DiskMagic, Device: device, SyncTime: uint64(options.SyncTime)}
-	d.settings.RootLen = uint64(copy(d.settings.Root[:], d.Folder))
-	if int(d.settings.RootLen) < len(d.Folder) {
+	settings := shm.DiskSettings{Magic: shm.DiskMagic, Device: device, SyncTime: uint64(options.SyncTime)}
+	settings.RootLen = uint64(copy(settings.Root[:], d.Folder))
+	if int(settings.RootLen) < len(d.Folder) {
 		return nil, fmt.Errorf("the path %s is too long for a disk", d.Folder)
 	}
-	d.memory, err = newMemory()
-	return d, err
+	if d.memory, err = group.Share[shm.Disk]("disk"); err != nil {
+		return nil, err
+	}
+	d.shared = d.memory.Value
+	d.shared.DiskSettings = settings
+	return d, nil
 }
 
 // Close frees what the disk needs. The folder remains.
-func (d *Disk) Close() error {
+func (d *Disk) Close() {
 	d.lock.Lock()
 	defer d.lock.Unlock()
 	d.disconnect()
-	return d.memory.file.Close()
+	d.memory.Close()
+	d.shared = nil
 }
 
 func (d *Disk) disconnect() {
@@ -146,13 +152,13 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	}
 	d.pipes = []*os.File{request, requests, answers, answer}
 	first := 3 + len(command.ExtraFiles)
-	command.ExtraFiles = append(command.ExtraFiles, d.memory.file, requests, answers)
+	command.ExtraFiles = append(command.ExtraFiles, d.memory.File, requests, answers)
 	command.Dir = d.Folder
 	command.Env = append(command.Environ(), shm.DiskVariable+"="+strconv.Itoa(first),
 		"PWD=/", "HOME=/", "TMPDIR=/tmp")
-	d.settings.Request, d.settings.Answer = uint64(first+1), uint64(first+2)
+	d.shared.Request, d.shared.Answer, d.shared.Cut = uint64(first+1), uint64(first+2), 0
 	go d.serve(request, answer)
-	return errors.Join(d.memory.clearCut(), d.memory.writeSettings(d.settings))
+	return nil
 }
 
 // serve reads the records whenever the process asks for it. The process waits meanwhile.
@@ -163,7 +169,9 @@ func (d *Disk) serve(request, answer *os.File) {
 			return // disconnected
 		}
 		d.lock.Lock()
-		d.failed = errors.Join(d.failed, d.read())
+		if d.shared != nil {
+			d.failed = errors.Join(d.failed, d.read())
+		}
 		d.lock.Unlock()
 		if _, err := answer.Write(signal); err != nil {
 			return
@@ -171,9 +179,21 @@ func (d *Disk) serve(request, answer *os.File) {
 	}
 }
 
-// read follows the records that there are.
-func (d *Disk) read() error {
-	records, err := d.memory.take()
+// Follow reads the records so far. The process must not run meanwhile. It only saves time: the process then writes its
+// next records to memory that it has touched before.
+func (d *Disk) Follow() error {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	return d.read()
+}
+
+// read follows the records that there are, and removes them. The process must not run meanwhile.
+func (d *Disk) read() (err error) {
+	if d.shared.Used > shm.MaxRecordBytes {
+		return fmt.Errorf("the disk has %d bytes of records, must be at most %d", d.shared.Used, shm.MaxRecordBytes)
+	}
+	records := d.shared.Records[:d.shared.Used]
+	d.shared.Used = 0
 	for len(records) > 0 && err == nil {
 		var r record
 		if r, records, err = cutRecord(records); err != nil {
@@ -216,13 +236,9 @@ func (d *Disk) readFile(r record) error {
 // openInode opens the file that a record is about: through the descriptor of the waiting process, because the file may
 // have no name, or else by its name.
 func (d *Disk) openInode(r record, file *inode) (*os.File, error) {
-	status, err := d.memory.status()
-	if err != nil {
-		return nil, err
-	}
-	descriptor := fmt.Sprintf("/proc/%d/fd/%d", status.Pid, r.Open)
+	descriptor := fmt.Sprintf("/proc/%d/fd/%d", d.shared.Pid, r.Open)
 	if info, err := os.Stat(descriptor); err == nil {
-		if device, number, _ := identify(info); device == d.settings.Device && number == r.File {
+		if device, number, _ := identify(info); device == d.shared.Device && number == r.File {
 			return os.Open(descriptor)
 		}
 	}
@@ -242,54 +258,34 @@ func (d *Disk) SetFaults(f Faults) error {
 		return fmt.Errorf("a disk fails %d of a thousand operations, each %v late: must be 0 to 1000, and not negative",
 			f.Failing, f.Slow)
 	}
-	return d.set(func(s *shm.DiskSettings, _ shm.DiskStatus) {
-		s.Failing, s.Full, s.Slow = uint64(f.Failing), flag(f.Full), uint64(f.Slow)
-	})
+	d.shared.Failing, d.shared.Full, d.shared.Slow = uint64(f.Failing), flag(f.Full), uint64(f.Slow)
+	return nil
 }
 
 // CutPower makes the power fail at an operation of the program, the next of which has the number 1: a change of files,
 // a sync, or something that it prints. With after, the operation takes effect, but the program does not learn of it.
 // Number 0 takes it back.
-func (d *Disk) CutPower(operation uint64, after bool) error {
-	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
-		s.CutAt, s.CutAfter = 0, flag(after)
-		if operation > 0 {
-			s.CutAt = now.Operations + operation
-		}
-	})
+func (d *Disk) CutPower(operation uint64, after bool) {
+	d.shared.CutAt, d.shared.CutAfter = 0, flag(after)
+	if operation > 0 {
+		d.shared.CutAt = d.shared.Operations + operation
+	}
 }
 
 // CutPowerAtSync makes the power fail before a sync of the program, the next of which has the number 1. What was
 // written since the one before it is then at stake.
-func (d *Disk) CutPowerAtSync(sync uint64) error {
-	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
-		s.CutSync, s.CutAfter = now.Syncs+sync, 0
-	})
+func (d *Disk) CutPowerAtSync(sync uint64) {
+	d.shared.CutSync, d.shared.CutAfter = d.shared.Syncs+sync, 0
 }
 
 // FailSync makes a sync of the program fail, the next of which has the number 1. What it was to write is lost, and
 // later syncs do not write it, as on Linux. If cut is not 0, the power fails so many operations later.
-func (d *Disk) FailSync(sync, cut uint64) error {
-	return d.set(func(s *shm.DiskSettings, now shm.DiskStatus) {
-		s.FailSync, s.CutLater = now.Syncs+sync, cut
-	})
-}
-
-func (d *Disk) set(change func(s *shm.DiskSettings, now shm.DiskStatus)) error {
-	d.lock.Lock()
-	defer d.lock.Unlock()
-	now, err := d.memory.status()
-	if err != nil {
-		return err
-	}
-	change(&d.settings, now)
-	return d.memory.writeSettings(d.settings)
+func (d *Disk) FailSync(sync, cut uint64) {
+	d.shared.FailSync, d.shared.CutLater = d.shared.Syncs+sync, cut
 }
 
 // SetDescribe sets whether losses name the lines of the program. It takes time.
-func (d *Disk) SetDescribe(describe bool) error {
-	return d.set(func(s *shm.DiskSettings, _ shm.DiskStatus) { s.Describe = flag(describe) })
-}
+func (d *Disk) SetDescribe(describe bool) { d.shared.Describe = flag(describe) }
 
 func flag(is bool) uint64 {
 	if is {
@@ -299,15 +295,13 @@ func flag(is bool) uint64 {
 }
 
 // Status returns what has happened so far.
-func (d *Disk) Status() (Status, error) {
-	d.lock.Lock()
-	defer d.lock.Unlock()
-	s, err := d.memory.status()
+func (d *Disk) Status() Status {
+	s := d.shared
 	place := string(s.Place.Text[:min(s.Place.TextLen, uint64(len(s.Place.Text)))])
 	return Status{
-		Operations: s.Operations, Syncs: s.Syncs, Cut: s.Cut != 0, After: d.settings.CutAfter != 0, Stack: place,
+		Operations: s.Operations, Syncs: s.Syncs, Cut: s.Cut != 0, After: s.CutAfter != 0, Stack: place,
 		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied,
-	}, err
+	}
 }
 
 // Corrupt inverts every bit of the sector of a file that has an offset, as a disk does that returns wrong data. It does

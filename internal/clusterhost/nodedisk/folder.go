@@ -161,11 +161,35 @@ type writer struct {
 	from, to string
 }
 
-func writeFolder(root *inode, path, linksFrom, linksTo string) (map[uint64]*inode, error) {
-	w := writer{map[*inode]string{}, map[uint64]*inode{}, linksFrom, linksTo}
-	return w.inodes, w.write(root, path)
+func newWriter(linksFrom, linksTo string) writer {
+	return writer{map[*inode]string{}, map[uint64]*inode{}, linksFrom, linksTo}
 }
 
+// replace writes a file or folder where the machine has an old one. Either may be nil. A folder that both have stays,
+// because to remove and make folders is most of the cost of a power cut.
+func (w writer) replace(old, i *inode, path string) error {
+	if old == nil || i == nil || !old.isPlainFolder() || !i.isPlainFolder() {
+		if old != nil {
+			if err := os.RemoveAll(path); err != nil {
+				return err
+			}
+		}
+		if i == nil {
+			return nil
+		}
+		return w.write(i, path)
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(old.names)), maps.Keys(i.stored))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if err := w.replace(old.names[name], i.stored[name], filepath.Join(path, name)); err != nil {
+			return err
+		}
+	}
+	return w.finish(i, path)
+}
+
+// write writes a file or folder where the machine has none.
 func (w writer) write(i *inode, path string) error {
 	if first := w.written[i]; first != "" {
 		return os.Link(first, path)
@@ -196,19 +220,20 @@ func (w writer) write(i *inode, path string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeAttributes(i, path); err != nil {
-		return err
-	}
+	return w.finish(i, path)
+}
+
+// finish sets the attributes of a file or folder whose content is written, and notes its number.
+func (w writer) finish(i *inode, path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return err
 	}
-	_, number, _ := identify(info)
+	_, number, mode := identify(info)
 	w.inodes[number] = i
-	return nil
-}
-
-func writeAttributes(i *inode, path string) error {
+	if len(i.extended) == 0 && mode == i.mode && info.ModTime().UnixNano() == i.modified {
+		return nil
+	}
 	for _, name := range slices.Sorted(maps.Keys(i.extended)) {
 		if err := setExtended(path, name, i.extended[name]); err != nil {
 			return err

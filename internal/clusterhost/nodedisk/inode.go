@@ -56,6 +56,11 @@ func newInode(mode uint64, modified int64) *inode {
 func (i *inode) isFolder() bool { return i.mode&typeMask == typeFolder }
 func (i *inode) isFile() bool   { return i.mode&typeMask == typeFile }
 
+// isPlainFolder reports whether it is a folder that its owner may change, without extended attributes.
+func (i *inode) isPlainFolder() bool {
+	return i.isFolder() && i.mode&0o700 == 0o700 && len(i.extended) == 0
+}
+
 func (i *inode) permissions() fs.FileMode {
 	mode := fs.FileMode(i.mode & 0o777)
 	for bit, flag := range map[uint64]fs.FileMode{

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -46,7 +45,7 @@ func (d *Disk) CrashAgain(chooser choice.Chooser) (lost Lost, isNew bool, err er
 	if d.latest == nil {
 		return lost, false, ErrNoPowerCut
 	}
-	if err := errors.Join(d.failed, d.read()); err != nil { // these records are not about the next state
+	if _, err := d.catchUp(); err != nil { // the records so far are not about the next state
 		return lost, false, err
 	}
 	return d.draw(chooser)
@@ -85,21 +84,14 @@ func (i *inode) digest(to hash.Hash) {
 	}
 }
 
-// replace replaces all files of the disk.
+// replace replaces all files of the disk. The state must have caught up with them.
 func (d *Disk) replace(root *inode) error {
-	next := d.Folder + ".next"
-	if err := os.RemoveAll(next); err != nil {
+	w := newWriter("", "")
+	if err := w.replace(d.state.root, root, d.Folder); err != nil {
 		return err
 	}
-	inodes, err := writeFolder(root, next, "", "")
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(os.RemoveAll(d.Folder), os.Rename(next, d.Folder)); err != nil {
-		return err
-	}
-	d.state = newState(root, inodes, d.options.Strict)
-	d.settings.CutAt, d.settings.CutSync, d.settings.FailSync = 0, 0, 0
+	d.state = newState(root, w.inodes, d.options.Strict)
+	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0
 	return d.makeFolders("/tmp", "/etc")
 }
 
@@ -112,8 +104,7 @@ func (d *Disk) Copy(folder string) error {
 	}
 	nothing := &chances{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
 	whole, _ := d.state.crash(nothing, int64(d.options.Sector))
-	_, err := writeFolder(whole, folder, d.Folder, folder)
-	return err
+	return newWriter(d.Folder, folder).write(whole, folder)
 }
 
 // catchUp follows the records and compares the files with them. It returns those that something else has changed.

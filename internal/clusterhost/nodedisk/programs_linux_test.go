@@ -56,7 +56,7 @@ func newNode(t *testing.T, binary string, seed uint64, options nodedisk.Options)
 	require.NoError(t, err)
 	disk, err := nodedisk.New(folder, "a", options)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, disk.Close()) })
+	t.Cleanup(disk.Close)
 	return node{t, binary, seed, disk}
 }
 
@@ -71,13 +71,6 @@ func (n node) run(args ...string) string {
 	require.NoError(n.t, err)
 	require.False(n.t, result.TimedOut, "%s", result.Output)
 	return string(result.Output)
-}
-
-func (n node) status() nodedisk.Status {
-	n.t.Helper()
-	status, err := n.Status()
-	require.NoError(n.t, err)
-	return status
 }
 
 // count returns the number in the last match of a pattern, or -1.
@@ -120,15 +113,15 @@ func TestLossesOfPowerFindMissingSteps(t *testing.T) {
 			trial := newNode(t, binary, 1, c.options)
 			require.Equal(t, 19, count(trial.run(c.kind), "stored"))
 			require.Equal(t, "has 20\n", trial.run(c.kind, "check"))
-			operations, failed := trial.status().Operations, 0
+			operations, failed := trial.Status().Operations, 0
 			for seed := range uint64(*seeds) {
 				n := newNode(t, binary, seed, c.options)
 				require.NoError(t, n.SetFaults(c.faults))
 				if c.sync > 0 {
-					require.NoError(t, n.FailSync(c.sync, 0))
+					n.FailSync(c.sync, 0)
 				}
 				if seed%4 != 0 { // otherwise the power fails after the end
-					require.NoError(t, n.CutPower(1+choice.Mix(seed, 1)%operations, seed%2 == 1))
+					n.CutPower(1+choice.Mix(seed, 1)%operations, seed%2 == 1)
 				}
 				printed := n.run(c.kind)
 				_, err := n.Crash(choice.NewSeeded(seed))
@@ -160,17 +153,17 @@ func TestProgramsNoticeFaults(t *testing.T) {
 		n := newNode(t, binary, 1, nodedisk.Options{})
 		require.NoError(t, n.SetFaults(c.faults))
 		require.Contains(t, n.run("rename"), c.printed, "%+v", c.faults)
-		require.Positive(t, c.count(n.status()), "%+v", c.faults)
+		require.Positive(t, c.count(n.Status()), "%+v", c.faults)
 	}
 }
 
 // A loss names the lines of the program.
 func TestLossesNameTheProgram(t *testing.T) {
 	n := newNode(t, build(t, "stores"), 1, nodedisk.Options{})
-	require.NoError(t, n.SetDescribe(true))
-	require.NoError(t, n.CutPower(50, false))
+	n.SetDescribe(true)
+	n.CutPower(50, false)
 	n.run("rename-nosync")
-	status := n.status()
+	status := n.Status()
 	require.True(t, status.Cut)
 	at := overlay.ParseStack(status.Stack)
 	require.Equal(t, "main.go", filepath.Base(at[0].File))

@@ -17,6 +17,11 @@ type record struct {
 
 const recordHeadSize = int(unsafe.Sizeof(shm.Record{}))
 
+// bytesOf returns the memory of the head of a record.
+func bytesOf(head *shm.Record) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(head)), recordHeadSize)
+}
+
 // cutRecord returns the first of some records, and the others.
 func cutRecord(records []byte) (r record, rest []byte, err error) {
 	if copy(bytesOf(&r.Record), records) < recordHeadSize {

@@ -140,8 +140,7 @@ func (c *cluster) noteWrites(n *node) {
 	if c.disturbed == nil || !n.isServer() {
 		return
 	}
-	status, err := n.disk.Status()
-	c.fail(err)
+	status := n.disk.Status()
 	before, known := c.triggers.writes[n]
 	if c.triggers.writes == nil {
 		c.triggers.writes = map[*node]writes{}

@@ -68,7 +68,7 @@ func machinesWithDisks(t *testing.T, names ...string) (machines []node) {
 	for _, name := range names {
 		disk, err := nodedisk.New(t.TempDir(), name, nodedisk.Options{})
 		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, disk.Close()) })
+		t.Cleanup(disk.Close)
 		machines = append(machines, node{name: name, disk: disk})
 	}
 	return machines

@@ -16,7 +16,7 @@ type Debugger func(node string) (attach func(pid int))
 const fieldDebugger = unsafe.Offsetof(shm.Node{}.Debugger)
 
 // prepare changes the run of a process that is to be debugged. The watchdog does not learn of that process.
-func (d Debugger) prepare(node string, m *memory, run *overlay.Run) {
+func (d Debugger) prepare(node string, m memory, run *overlay.Run) {
 	if d == nil {
 		return
 	}
@@ -24,9 +24,9 @@ func (d Debugger) prepare(node string, m *memory, run *overlay.Run) {
 	if attach == nil {
 		return
 	}
-	m.set(fieldDebugger, uint64(os.Getpid()))
+	m.Value.Debugger = uint64(os.Getpid())
 	run.Started = func(process *os.Process) {
 		attach(process.Pid)
-		m.set(fieldDebugger, 0)
+		m.Value.Debugger = 0
 	}
 }

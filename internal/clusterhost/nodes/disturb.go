@@ -258,7 +258,7 @@ func (d *disturbance) failPower(e *episode) func() {
 	if e.operation == 0 {
 		d.cutPower(n)
 	} else {
-		d.fail(n.disk.CutPower(uint64(e.operation), e.side%2 == 1))
+		n.disk.CutPower(uint64(e.operation), e.side%2 == 1)
 		d.after(e.lasts/2, func() {
 			if !d.ended && e.fault.Effects == 0 { // the program has not come to that operation
 				d.cutPower(n)
@@ -266,7 +266,7 @@ func (d *disturbance) failPower(e *episode) func() {
 		})
 	}
 	return func() {
-		d.fail(n.disk.CutPower(0, false))
+		n.disk.CutPower(0, false)
 		n.powerFault = nil
 		d.restart(n)
 	}

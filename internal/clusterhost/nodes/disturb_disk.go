@@ -54,8 +54,7 @@ func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults)
 		return nil
 	}
 	affected := func() uint64 {
-		status, err := n.disk.Status()
-		d.fail(err)
+		status := n.disk.Status()
 		switch {
 		case faults.Full:
 			return status.Denied

@@ -179,7 +179,7 @@ func (c *cluster) bootGuest(n *node) error {
 		Address: uint32(n.address), Life: int(c.lives[n.name]), Now: c.now, Skew: n.skew, Send: r.take,
 	})
 	if err != nil {
-		memory.close()
+		memory.Close()
 		return err
 	}
 	n.process, n.off, n.paused, n.ending, n.result = p, false, false, false, nil

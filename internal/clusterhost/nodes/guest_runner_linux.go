@@ -54,7 +54,7 @@ func (r *guestRunner) wait() bool {
 	r.granted = false
 	err := errors.Join(m.Err(), r.flush())
 	if err == nil && !r.stopped && !m.Ended() {
-		memory.set(fieldNext, uint64(m.Next()))
+		memory.Value.Next = uint64(m.Next())
 		return true
 	}
 	p := r.process
@@ -68,7 +68,7 @@ func (r *guestRunner) wait() bool {
 }
 
 func (r *guestRunner) runWindow() {
-	shared := r.process.memory.node()
+	shared := r.process.memory.Value
 	r.machine.SetSkew(shared.Skew)
 	r.machine.Skip(int64(shared.Now))
 	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0; {
@@ -175,7 +175,7 @@ func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 
 // flush moves the outbox to the memory of the process.
 func (r *guestRunner) flush() error {
-	shared := r.process.memory.node()
+	shared := r.process.memory.Value
 	for _, f := range r.outbox {
 		room := shared.Outbox[shared.Sent:]
 		if f.size() > len(room) {

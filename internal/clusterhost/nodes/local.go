@@ -81,12 +81,12 @@ const (
 const backendStart = 2 * time.Millisecond
 
 // shareLocal tells the process of the test where its servers are, before it starts.
-func (c *cluster) shareLocal(n *node, m *memory) {
+func (c *cluster) shareLocal(n *node, m memory) {
 	if c.Local == nil || n != c.test {
 		return
 	}
 	c.minimum, c.maximum = localMinimum, localMaximum
-	shared := &m.node().Local
+	shared := &m.Value.Local
 	shared.Count = uint64(len(c.Local.servers))
 	for i, s := range c.Local.servers {
 		shared.Servers[i] = shm.LocalServer{
@@ -108,7 +108,7 @@ func (c *cluster) followLocal(n *node) {
 	if l == nil || n != c.test {
 		return
 	}
-	shared := &n.process.memory.node().Local
+	shared := &n.process.memory.Value.Local
 	for i, s := range l.servers {
 		if shared.Servers[i].Dialed != 0 && c.named(s.Name) == nil && n.result == nil {
 			c.fail(c.startLocal(s))
@@ -128,7 +128,7 @@ func (c *cluster) endLocal(n *node) {
 	if c.Local == nil || n != c.test {
 		return
 	}
-	shared := &n.process.memory.node().Local
+	shared := &n.process.memory.Value.Local
 	c.Local.RanMain, c.Local.Skipped = shared.RanMain != 0, decodeSkips(string(shared.Skipped[:shared.SkippedLen]))
 	adjustTimes(n.result, shared)
 }

@@ -59,6 +59,9 @@ func (c *cluster) route(n *node) {
 			c.arrive(n, frame{kind: frameRefused, at: f.at + 2*int64(c.minimum), conn: f.conn, peer: to})
 		}
 	}
+	if n.disk != nil {
+		c.fail(n.disk.Follow())
+	}
 	c.noteWrites(n)
 	if n.result != nil {
 		c.gone(n)

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -65,7 +64,7 @@ type node struct {
 type process struct {
 	link    runner
 	others  [2]*os.File // its ends of the pipes of a link
-	memory  *memory
+	memory  memory
 	log     *assertions.Log
 	command *exec.Cmd // others may read it when the process has ended
 	started atomic.Pointer[os.Process]
@@ -103,7 +102,8 @@ func (c *cluster) add(n *node) error {
 		}
 	}
 	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
-	return errors.Join(err, n.disk.SetDescribe(c.Test.Describe))
+	n.disk.SetDescribe(c.Test.Describe)
+	return err
 }
 
 // label makes the name of a node or a choice unique: several subtests may use one name.
@@ -119,7 +119,8 @@ func (c *cluster) free(n *node) {
 	c.reportCrash(n)
 	c.freeGuest(n)
 	if n.disk != nil {
-		c.fail(errors.Join(n.disk.Close(), os.RemoveAll(filepath.Dir(n.disk.Folder))))
+		n.disk.Close()
+		c.fail(os.RemoveAll(filepath.Dir(n.disk.Folder)))
 	}
 	if n.output != nil {
 		n.output.Close()
@@ -140,7 +141,7 @@ func (c *cluster) boot(n *node) error {
 	}
 	link, err := newLink()
 	if err != nil {
-		memory.close()
+		memory.Close()
 		return err
 	}
 	p := &process{began: c.now, link: link, others: link.others, memory: memory, ended: make(chan struct{})}
@@ -152,20 +153,20 @@ func (c *cluster) boot(n *node) error {
 		tag = run.Seed>>32%maxTag + 1
 		if n.program.Function == 0 {
 			run.Binary = n.binary
-			memory.set(fieldProgram, 1)
+			memory.Value.Program = 1
 		}
 	}
-	memory.set(fieldTag, tag)
+	memory.Value.Tag = tag
 	run.Delays = tagged(run.Delays, tag)
 	c.openLog(p, run.Binary)
 	run.Started = p.started.Store
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
 	c.Debugger.prepare(n.name, memory, &run)
-	memory.set(fieldPid, firstPid+c.lives[n.name])
-	memory.set(fieldAddress, n.address)
-	memory.set(fieldNow, uint64(c.now))
-	memory.set(fieldUntil, uint64(c.now))
-	memory.set(fieldSkew, uint64(n.skew))
+	memory.Value.Pid = firstPid + c.lives[n.name]
+	memory.Value.Address = n.address
+	memory.Value.Now = uint64(c.now)
+	memory.Value.Until = uint64(c.now)
+	memory.Value.Skew = n.skew
 	memory.setName(n.name)
 	c.shareLocal(n, memory)
 	n.process, n.off, n.paused, n.ending, n.result = p, false, false, n.program.Ends, nil
@@ -215,9 +216,9 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 		command.ExtraFiles = append(command.ExtraFiles, file)
 		return uint64(len(command.ExtraFiles) + 2)
 	}
-	p.memory.set(fieldLink, descriptor(p.others[0]))
+	p.memory.Value.Link = descriptor(p.others[0])
 	descriptor(p.others[1])
-	command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.NodeVariable, descriptor(p.memory.file)))
+	command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.NodeVariable, descriptor(p.memory.File)))
 	if n != c.test {
 		c.fail(n.disk.Prepare(command))
 	}
@@ -266,9 +267,9 @@ func (c *cluster) grant(n *node, until int64) {
 	if len(n.pending) > 0 {
 		until = min(until, n.pending[0].at) // there was no room for more
 	}
-	memory.set(fieldNow, uint64(n.resumed))
-	memory.set(fieldUntil, uint64(until))
-	memory.set(fieldSkew, uint64(n.skew))
+	memory.Value.Now = uint64(n.resumed)
+	memory.Value.Until = uint64(until)
+	memory.Value.Skew = n.skew
 	c.record.granted(n, pending[:len(pending)-len(n.pending)], until)
 	n.ran = until
 	n.process.link.run()
@@ -282,7 +283,7 @@ func (c *cluster) await(n *node) {
 	c.watchdog.end()
 	if waits {
 		c.recordOutput(n, false)
-		n.next = int64(min(p.memory.get(fieldNext), never))
+		n.next = int64(min(p.memory.Value.Next, never))
 		return
 	}
 	<-p.ended
@@ -340,6 +341,6 @@ func (c *cluster) gone(n *node) {
 
 func (p *process) close() {
 	p.link.close()
-	p.memory.close()
+	p.memory.Close()
 	p.log.Close()
 }

@@ -48,18 +48,17 @@ func (c *cluster) doom(n *node) {
 	switch how {
 	case powerFailsAtOperation:
 		after := c.choose(choice.Fault, label+"after", 2) == 1
-		c.fail(n.disk.CutPower(number("operation", 10), after))
+		n.disk.CutPower(number("operation", 10), after)
 	case powerFailsAtSync:
-		c.fail(n.disk.CutPowerAtSync(number("sync", 6)))
+		n.disk.CutPowerAtSync(number("sync", 6))
 	case powerFailsAfterSync:
-		c.fail(n.disk.FailSync(number("sync", 6), number("operation after sync", 6)))
+		n.disk.FailSync(number("sync", 6), number("operation after sync", 6))
 	}
 }
 
 // failsItself reports whether the process of a node has ended because the power has failed at one of its operations.
 func (c *cluster) failsItself(n *node) bool {
-	status, err := n.disk.Status()
-	c.fail(err)
+	status := n.disk.Status()
 	if n.off || !status.Cut && !n.powerEnds {
 		return false
 	}
@@ -71,8 +70,7 @@ func (c *cluster) failsItself(n *node) bool {
 
 // powerFailed works out what is left of the disk of a node whose process has ended.
 func (c *cluster) powerFailed(n *node) {
-	status, err := n.disk.Status()
-	c.fail(err)
+	status := n.disk.Status()
 	lost, err := n.disk.Crash(c.Chooser)
 	c.fail(err)
 	fault := n.powerFault
@@ -128,8 +126,7 @@ func (c *cluster) diskErrors(n *node) uint64 {
 	if n.disk == nil { // that of the test
 		return 0
 	}
-	status, err := n.disk.Status()
-	c.fail(err)
+	status := n.disk.Status()
 	return status.Failed + status.Denied
 }
 
@@ -148,7 +145,8 @@ func keep(disk *nodedisk.Disk, folder string) error {
 func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err error) {
 	switch {
 	case r.Action == control.CutPower:
-		return reply, n.disk.CutPower(uint64(r.Disk.Operation), r.Disk.After)
+		n.disk.CutPower(uint64(r.Disk.Operation), r.Disk.After)
+		return reply, nil
 	case r.Action == control.CrashAgain:
 		isNew, err := c.crashAgain(n)
 		return control.Reply{Absent: !isNew}, err
@@ -162,7 +160,8 @@ func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err 
 	case r.Disk.Name != "":
 		return reply, n.disk.Corrupt(r.Disk.Name, r.Disk.Offset)
 	case r.Disk.FailSync > 0:
-		return reply, n.disk.FailSync(uint64(r.Disk.FailSync), 0)
+		n.disk.FailSync(uint64(r.Disk.FailSync), 0)
+		return reply, nil
 	}
 	faults := nodedisk.Faults{Failing: r.Disk.Failing, Full: r.Disk.Full, Slow: r.Disk.Slow}
 	return reply, c.setDiskFaults(n, nil, faults)

@@ -156,7 +156,7 @@ func (c *cluster) play() {
 			continue
 		}
 		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) && !c.awaitsTimeout(c.test) {
-			c.test.process.memory.set(fieldStuck, 1) // it finds that it waits for ever
+			c.test.process.memory.Value.Stuck = 1 // it finds that it waits for ever
 			c.grant(c.test, c.now)
 			c.await(c.test)
 			c.route(c.test)

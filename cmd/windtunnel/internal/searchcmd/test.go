@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
+	// The heap is small, and every run leaves garbage. Memory that is never touched makes collections rarer, and unlike
+	// a larger GOGC it does not multiply what the disks of a large cluster need.
+	defer runtime.KeepAlive(make([]byte, 64<<20))
 	if t.Replay == "" {
 		return t.search(c, base)
 	}

@@ -23,10 +23,11 @@ const (
 
 // seededDisk is what this process knows of its disk.
 var seededDisk struct {
-	memory  *shm.Disk    // nil: the program uses the files of the machine
-	draws   uint64       // random numbers for what fails
-	streams [3][2]uint64 // device and inode of the standard streams, which may be on the device of the disk
-	maps    [seededDiskMaps]seededDiskMapping
+	memory   *shm.Disk    // nil: the program uses the files of the machine
+	draws    uint64       // random numbers for what fails
+	streams  [3][2]uint64 // device and inode of the standard streams, which may be on the device of the disk
+	maps     [seededDiskMaps]seededDiskMapping
+	mapsUsed int // the others have always been free
 
 	pid     []byte                  // the name of this process in /proc
 	binary  []byte                  // its path on the machine

@@ -38,7 +38,7 @@ func seededDiskMap(call *[7]uintptr, address uintptr) {
 func seededDiskAddMapping(added seededDiskMapping) *seededDiskMapping {
 	for i := range seededDisk.maps {
 		if m := &seededDisk.maps[i]; m.size == 0 {
-			*m = added
+			*m, seededDisk.mapsUsed = added, max(seededDisk.mapsUsed, i+1)
 			return m
 		}
 	}
@@ -68,7 +68,7 @@ func (m *seededDiskMapping) allowWrites() {
 
 // seededDiskMapped returns the mapping that has an address, or nil.
 func seededDiskMapped(address uintptr) *seededDiskMapping {
-	for i := range seededDisk.maps {
+	for i := range seededDisk.mapsUsed {
 		if m := &seededDisk.maps[i]; m.address <= address && address < m.address+m.size {
 			return m
 		}
@@ -79,7 +79,7 @@ func seededDiskMapped(address uintptr) *seededDiskMapping {
 // seededDiskUnmap forgets a range of addresses, which may be a part of a mapping.
 func seededDiskUnmap(address, size uintptr) {
 	end := address + alignUp(size, physPageSize)
-	for i := range seededDisk.maps {
+	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
 		if m.size == 0 || end <= m.address || m.address+m.size <= address {
 			continue
@@ -98,7 +98,7 @@ func seededDiskUnmap(address, size uintptr) {
 
 func seededDiskProtect(address, size, protection uintptr) {
 	const writes = 2
-	for i := range seededDisk.maps {
+	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
 		if m.size != 0 && m.address < address+size && address < m.address+m.size && protection&writes != 0 {
 			m.allowWrites()
@@ -110,7 +110,7 @@ func seededDiskProtect(address, size, protection uintptr) {
 // fd has the file open, unless it is 0.
 func seededDiskReadMaps(file uint64, fd uintptr) {
 	found := false
-	for i := range seededDisk.maps {
+	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
 		if m.size == 0 || !m.writable || file != 0 && file != m.file {
 			continue

@@ -6,35 +6,7 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/windtunnel/windtunnel/internal/shm"
 )
-
-func newMemory() (*memory, error) {
-	fd, err := unix.MemfdCreate("windtunnel-node", unix.MFD_CLOEXEC)
-	if err != nil {
-		return nil, os.NewSyscallError("memfd_create", err)
-	}
-	m := &memory{file: os.NewFile(uintptr(fd), "node")}
-	const size = int(unsafe.Sizeof(shm.Node{}))
-	if err := unix.Ftruncate(fd, int64(size)); err != nil {
-		m.close()
-		return nil, os.NewSyscallError("ftruncate", err)
-	}
-	if m.mapped, err = unix.Mmap(fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED); err != nil {
-		m.close()
-		return nil, os.NewSyscallError("mmap", err)
-	}
-	return m, nil
-}
-
-func (m *memory) close() {
-	if m.mapped != nil {
-		_ = unix.Munmap(m.mapped)
-		m.mapped = nil
-	}
-	m.file.Close()
-}
 
 // link connects the host with a node by two pipes. Each byte that the host sends lets the node run, and each that it
 // receives says that the node has reached the end of its window. With a socket, each read would wake the writer, too.

@@ -9,10 +9,6 @@ import (
 
 var errNoLinux = errors.New("clusters need Linux")
 
-func newMemory() (*memory, error) { return nil, errNoLinux }
-
-func (m *memory) close() {}
-
 type link struct{ others [2]*os.File }
 
 func newLink() (*link, error) { return nil, errNoLinux }

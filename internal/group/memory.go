@@ -1,0 +1,50 @@
+package group
+
+import (
+	"errors"
+	"os"
+	"unsafe"
+)
+
+// MemoryFile returns a file, filled with zeros, that is in memory only. Nothing is left of it when the processes that
+// have it have ended. It needs Linux.
+func MemoryFile(kind string, size uintptr) (*os.File, error) {
+	file, err := createMemoryFile("windtunnel-" + kind)
+	if err != nil {
+		return nil, err
+	}
+	if err := file.Truncate(int64(size)); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+// Shared is a value without pointers that other processes see, too, if they map File.
+type Shared[T any] struct {
+	File  *os.File
+	Value *T // nil after Close
+}
+
+// Share returns a shared zero value. Close it.
+func Share[T any](kind string) (*Shared[T], error) {
+	s := &Shared[T]{}
+	file, err := MemoryFile(kind, unsafe.Sizeof(*s.Value))
+	if err != nil {
+		return nil, err
+	}
+	mapped, err := mapFile(file, int(unsafe.Sizeof(*s.Value)))
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	s.File, s.Value = file, (*T)(unsafe.Pointer(&mapped[0]))
+	return s, nil
+}
+
+// Close frees the value, unless another process has it. It may be called again.
+func (s *Shared[T]) Close() {
+	if s.Value != nil {
+		unmap(unsafe.Slice((*byte)(unsafe.Pointer(s.Value)), unsafe.Sizeof(*s.Value)))
+		s.Value = nil
+		s.File.Close()
+	}
+}
