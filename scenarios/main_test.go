@@ -1,16 +1,19 @@
 package scenarios_test
 
 import (
-	"os"
-	"runtime/debug"
+	"flag"
+	"runtime"
 	"testing"
+
+	"github.com/windtunnel/windtunnel/internal/garbage"
 )
 
-// TestMain lets the heap grow to nine times the live memory before it is collected, as windtunnel sim does: runs need
-// little memory, but leave much garbage.
+// TestMain sets up memory as windtunnel sim does.
 func TestMain(m *testing.M) {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(800)
+	flag.Parse()
+	if !isSet("test.memprofile") {
+		runtime.MemProfileRate = 0
 	}
+	defer garbage.CollectLessOften(800)()
 	m.Run()
 }

@@ -51,6 +51,7 @@ func TestMoreSeeds(t *testing.T) {
 	if isSet("sim.replay") {
 		t.Skip("TestScenarios replays the failures of all scenarios")
 	}
+	t.Parallel() // with the tests that use one core
 	for _, s := range scenarios.All() {
 		if seeds := moreSeeds[s.ID]; seeds > 0 {
 			t.Run(s.ID, func(t *testing.T) {

@@ -14,10 +14,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/demo"
+	"github.com/windtunnel/windtunnel/internal/garbage"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -33,7 +33,7 @@ const (
 )
 
 func main() {
-	debug.SetGCPercent(800) // runs need little memory, but leave much garbage
+	defer garbage.CollectLessOften(800)()
 	if err := serve(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

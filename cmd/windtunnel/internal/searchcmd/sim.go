@@ -11,7 +11,7 @@ import (
 	"io"
 	"math"
 	"os"
-	"runtime/debug"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/garbage"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -147,7 +148,8 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	failures := &simFailures{SimCommand: s, c: c, base: search.Base, recorder: recorder}
 	failures.causes.Variants, search.Variant = true, findings.Variant
 	unreadable := failures.replayKept(search.Scenarios)
-	defer collectLessOften()()
+	runtime.MemProfileRate = 0 // nothing reads the samples
+	defer garbage.CollectLessOften(800)()
 	started := time.Now()
 	reports, err := s.explore(c, search, demands, failures, corpus, quiet)
 	if err != nil {
@@ -178,17 +180,6 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		return exitcode.With(exitcode.NotWritten, unwritten)
 	}
 	return nil
-}
-
-// collectLessOften lets the heap grow to nine times the live memory before it is collected, unless the user has set
-// GOGC. Runs need little memory, but leave much garbage: with Go's default, collecting it takes a third of a
-// campaign's time. The returned function restores the previous value.
-func collectLessOften() (restore func()) {
-	if os.Getenv("GOGC") != "" {
-		return func() {}
-	}
-	previous := debug.SetGCPercent(800)
-	return func() { debug.SetGCPercent(previous) }
 }
 
 // explore runs the campaign, shows its progress, and reports each new failure at once.

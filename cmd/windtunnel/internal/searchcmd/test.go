@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/garbage"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -71,9 +71,7 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	// The heap is small, and every run leaves garbage. Memory that is never touched makes collections rarer, and unlike
-	// a larger GOGC it does not multiply what the disks of a large cluster need.
-	defer runtime.KeepAlive(make([]byte, 64<<20))
+	defer garbage.CollectLessOften(100)() // no more: the heap has the disks of all nodes
 	if t.Replay == "" {
 		return t.search(c, base)
 	}

@@ -1,0 +1,31 @@
+package garbage
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func heapGoal() uint64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return stats.NextGC - stats.HeapAlloc
+}
+
+func TestASmallHeapGrowsFarBetweenCollections(t *testing.T) {
+	t.Setenv("GOGC", "")
+	for _, percent := range []int{100, 800} {
+		restore := CollectLessOften(percent)
+		require.Greater(t, heapGoal(), uint64(minHeap*9/10))
+		restore()
+	}
+}
+
+func TestTheUsersSettingIsKept(t *testing.T) {
+	t.Setenv("GOGC", "100")
+	before := heapGoal()
+	defer CollectLessOften(800)()
+	require.Less(t, heapGoal(), before+minHeap/2)
+}
