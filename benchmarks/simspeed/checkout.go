@@ -44,21 +44,25 @@ func (c checkout) execute(ctx context.Context, name string, args ...string) (tim
 	return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), nil
 }
 
-// timeRun returns the mean CPU time of some runs of a scenario, without the start of the process and its first run.
-func (c checkout) timeRun(ctx context.Context, scenario string, seeds int) (time.Duration, error) {
-	first, err := c.timeSearch(ctx, scenario, 1)
+// warmUp is the number of runs in which a process starts, grows its heap and repeats runs to check that they are
+// deterministic. A search of minutes hardly notices these costs.
+const warmUp = 16
+
+// timeRun returns the mean CPU time of some runs of a scenario, after the first ones.
+func (c checkout) timeRun(ctx context.Context, scenario string, base, seeds int) (time.Duration, error) {
+	first, err := c.timeSearch(ctx, scenario, base, warmUp)
 	if err != nil {
 		return 0, err
 	}
-	all, err := c.timeSearch(ctx, scenario, 1+seeds)
+	all, err := c.timeSearch(ctx, scenario, base, warmUp+seeds)
 	return (all - first) / time.Duration(seeds), err
 }
 
-func (c checkout) timeSearch(ctx context.Context, scenario string, seeds int) (time.Duration, error) {
-	search := filepath.Join(c.out, "search")
+func (c checkout) timeSearch(ctx context.Context, scenario string, base, seeds int) (time.Duration, error) {
+	search := filepath.Join(c.out, "search-"+scenario)
 	defer os.RemoveAll(search) // otherwise the next search continues this one
-	took, err := c.execute(ctx, c.command(), "sim", scenario, "--seed", "1", "--seeds", strconv.Itoa(seeds),
-		"--parallel", "1", "--out", search)
+	took, err := c.execute(ctx, c.command(), "sim", scenario, "--seed", strconv.Itoa(base),
+		"--seeds", strconv.Itoa(seeds), "--parallel", "1", "--out", search)
 	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == exitcode.Usage {
 		return 0, fmt.Errorf("%w: %w", errNoScenario, err)
 	}

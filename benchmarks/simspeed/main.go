@@ -10,6 +10,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -17,6 +18,9 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/benchmarks/machine"
 	"github.com/windtunnel/windtunnel/scenarios"
@@ -57,17 +61,9 @@ func (s settings) compare(ctx context.Context) error {
 		return err
 	}
 	fmt.Printf("%s\n\n", machine.Describe())
-	var runs []row
-	for _, scenario := range scenarios.All() {
-		before, err := other.timeRun(ctx, scenario.ID, s.seeds)
-		if errors.Is(err, errNoScenario) {
-			continue
-		}
-		now, thisErr := this.timeRun(ctx, scenario.ID, s.seeds)
-		if err := errors.Join(err, thisErr); err != nil {
-			return err
-		}
-		runs = append(runs, row{scenario.ID, before, now})
+	runs, err := timeRuns(ctx, other, this, s.seeds)
+	if err != nil {
+		return err
 	}
 	fmt.Print(table("a run of each scenario", s.against, runs))
 	if s.bases == 0 {
@@ -79,4 +75,26 @@ func (s settings) compare(ctx context.Context) error {
 	}
 	fmt.Print("\n", table("until each mutant is caught", s.against, caught))
 	return nil
+}
+
+// timeRuns returns the CPU time of a run of each scenario that both checkouts have. It keeps all cores busy, as a
+// search does. Each scenario has a base seed of its own: with one for all, they would take the same rare branches.
+func timeRuns(ctx context.Context, other, this checkout, seeds int) ([]row, error) {
+	all := scenarios.All()
+	runs, errs := make([]row, len(all)), make([]error, len(all))
+	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
+	var group sync.WaitGroup
+	for i, scenario := range all {
+		cores <- struct{}{}
+		group.Go(func() {
+			defer func() { <-cores }()
+			before, err := other.timeRun(ctx, scenario.ID, 1+i, seeds)
+			if !errors.Is(err, errNoScenario) {
+				now, thisErr := this.timeRun(ctx, scenario.ID, 1+i, seeds)
+				runs[i], errs[i] = row{scenario.ID, before, now}, cmp.Or(err, thisErr)
+			}
+		})
+	}
+	group.Wait()
+	return slices.DeleteFunc(runs, func(r row) bool { return r.name == "" }), cmp.Or(errs...)
 }
