@@ -154,7 +154,8 @@ func cancelDispatching() *Scenario {
 					s.cancelAfter(env, c, s.job("j-"+number(n), 30, time.Minute),
 						time.Duration(after)*time.Millisecond)
 				}
-				s.runTogether(env, c, []protocol.JobSpec{s.job("last", 30, time.Second)})
+				last := s.job("last", 30, sized(s, time.Second, 200*time.Millisecond))
+				s.runTogether(env, c, []protocol.JobSpec{last})
 				s.waitForStrays(env)
 			})
 		},

@@ -41,7 +41,7 @@ func skewedClocks() *Scenario {
 				s.World.Node(topo.Worker(dc, 0)).SkewWall(skew)
 			}
 			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 3 {
+				for n := range sized(s, 3, 2) {
 					s.runTogether(env, c, []protocol.JobSpec{s.job("j-"+number(n), 20, 2*time.Second)})
 				}
 				s.waitForRemoval(env)

@@ -80,7 +80,7 @@ func gateRestartsInMidRun() *Scenario {
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
-			return []protocol.JobSpec{s.job("j", 30, 10*time.Second)}
+			return []protocol.JobSpec{s.narrowJob("j", 30, 10*time.Second)}
 		}),
 	}
 }

@@ -43,9 +43,10 @@ func resultsTwice() *Scenario {
 		Body: func(s *Stage) {
 			s.bootForger()
 			s.Client(0, func(env core.Env, c *client.Client) {
+				lasts := sized(s, time.Second, 500*time.Millisecond)
 				for n := range 2 {
-					one := s.job("j-1-"+number(n), 30, time.Second)
-					other := s.job("j-2-"+number(n), 20, 1500*time.Millisecond)
+					one := s.job("j-1-"+number(n), 30, lasts)
+					other := s.job("j-2-"+number(n), 20, lasts*3/2)
 					s.runTogether(env, c, []protocol.JobSpec{one, other})
 				}
 				s.waitForRemoval(env)

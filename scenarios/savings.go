@@ -94,6 +94,13 @@ func sized[T int | time.Duration](s *Stage, full, reduced T) T {
 	return full
 }
 
+// narrowJob is Stage.job, but on one core of each datacenter in most runs. It is for scenarios that are about the gate.
+func (s *Stage) narrowJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
+	spec := s.job(name, rate, duration)
+	spec.Workflows[0].Cores = uint32(sized(s, s.Shape.Workers, 1))
+	return spec
+}
+
 // lighten applies the savings to the job of Stage.job.
 func (s *Stage) lighten(spec *protocol.JobSpec) {
 	plan := &spec.Workflows[0].Plan

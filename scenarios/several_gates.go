@@ -116,7 +116,7 @@ func gatesPause() *Scenario {
 		},
 		Sometimes: []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
-			return []protocol.JobSpec{s.job("j", 30, 12*time.Second)}
+			return []protocol.JobSpec{s.narrowJob("j", 30, 12*time.Second)}
 		}),
 	}
 }

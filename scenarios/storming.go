@@ -85,6 +85,7 @@ func reconnectFlood() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultReset},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
+		Vary: func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 3) },
 		Invariants: []string{
 			invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.ClientOrder, invariant.Capacity,
 			invariant.Liveness,
@@ -96,7 +97,7 @@ func reconnectFlood() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					spec := s.inSmallWindows("j-"+number(i), 6*time.Second)
-					spec.Workflows[0].Cores = 6
+					spec.Workflows[0].Cores = uint32(s.Shape.Workers)
 					session, err := s.submit(env, c, spec)
 					if err != nil {
 						env.Log().Info("not submitted", "error", err)

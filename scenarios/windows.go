@@ -39,8 +39,9 @@ func oneJobFails() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
-					for n := range 3 {
-						specs = append(specs, s.job("j-"+number(i)+"-"+number(n), 40, 2*time.Second))
+					lasts := sized(s, 2*time.Second, 1500*time.Millisecond)
+					for n := range sized(s, 3, 2) {
+						specs = append(specs, s.job("j-"+number(i)+"-"+number(n), 40, lasts))
 					}
 					if i == 0 {
 						specs[1].Workflows[0].Engine = "wide"
