@@ -1,5 +1,10 @@
 // Package garbage tunes the garbage collector for a search, whose runs need little memory but leave much garbage. With
 // Go's defaults, collecting it takes up to a third of the time.
+//
+// The setting is one of the whole process, so only commands and TestMain call [CollectLessOften]. It does not limit
+// memory.
+//
+//simvet:outside it reads the environment, and changes the runtime
 package garbage
 
 import (
