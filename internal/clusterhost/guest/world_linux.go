@@ -27,7 +27,8 @@ type task struct {
 	pid, id, parent, endedChild    int32
 	isThread, signaled, listens, _ bool
 	_                              uint32
-	deadline, alarm, alarmInterval int64
+	deadline, alarm                int64
+	_                              int64 // the interval of the alarm, which only the library uses
 	object                         uint64
 }
 

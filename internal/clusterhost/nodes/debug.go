@@ -2,9 +2,7 @@ package nodes
 
 import (
 	"os"
-	"unsafe"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -12,8 +10,6 @@ import (
 // process waits before its first goroutine runs, until attach has attached a debugger to it or has returned. The run
 // does not go beyond the end of the process until attach has returned.
 type Debugger func(node string) (attach func(pid int))
-
-const fieldDebugger = unsafe.Offsetof(shm.Node{}.Debugger)
 
 // prepare changes the run of a process that is to be debugged. The watchdog does not learn of that process.
 func (d Debugger) prepare(node string, m memory, run *overlay.Run) {

@@ -33,8 +33,10 @@ const (
 )
 
 func main() {
-	defer garbage.CollectLessOften(800)()
-	if err := serve(os.Args[1:]); err != nil {
+	restore := garbage.CollectLessOften(800)
+	err := serve(os.Args[1:])
+	restore()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
