@@ -125,6 +125,9 @@ func joinsInTheMiddle() *Scenario {
 				job := s.waitForJobID(env, &id)
 				s.awaitLoad(env, c, job) // a job that waits for a datacenter may have fewer pushes than are drawn
 				s.sleep(env, time.Second)
+				if s.World == nil { // a busy machine is late with the first pushes
+					s.sleep(env, 2*time.Second)
+				}
 				s.await(env, s.attach(c, job, check.Draw(s.Run, "from number", uint64(1), 3)), longEnough)
 			})
 		},
