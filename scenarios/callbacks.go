@@ -35,7 +35,7 @@ func stuckCallbacks() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				var sessions []*client.Session
 				for n := range 2 {
-					session, err := s.submit(env, c, s.job("j-"+number(n), 30, 4*time.Second))
+					session, err := s.submit(env, c, s.localJob("j-"+number(n), 30, 4*time.Second))
 					if err != nil {
 						s.Run.Errorf("submit: %v", err)
 						return

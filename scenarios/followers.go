@@ -24,22 +24,28 @@ func followers() []*Scenario {
 }
 
 // waitForJobID waits for the id of a job that another client submits. It returns "" if there is none in time.
-func (s *Stage) waitForJobID(env core.Env, job *string) string {
-	for *job == "" && env.Now() < core.Instant(longEnough) {
+func (s *Stage) waitForJobID(env core.Env) string {
+	for env.Now() < core.Instant(longEnough) {
+		if id := s.sharedJob.Load(); id != nil {
+			return *id
+		}
 		s.sleep(env, 50*time.Millisecond)
 	}
-	return *job
+	return ""
 }
 
-// submitForFollowers submits a job that other clients can find through id, and waits for its end.
-func (s *Stage) submitForFollowers(spec protocol.JobSpec, id *string) {
+// shareJobID lets waitForJobID return an id.
+func (s *Stage) shareJobID(id string) { s.sharedJob.Store(&id) }
+
+// submitForFollowers submits a job that other clients can find with waitForJobID, and waits for its end.
+func (s *Stage) submitForFollowers(spec protocol.JobSpec) {
 	s.Client(0, func(env core.Env, c *client.Client) {
 		session, err := s.submit(env, c, spec)
 		if err != nil {
 			s.Run.Errorf("submit: %v", err)
 			return
 		}
-		*id = session.Job()
+		s.shareJobID(session.Job())
 		s.await(env, session, longEnough)
 		s.waitForRemoval(env)
 	})
@@ -70,18 +76,17 @@ func resumesAfterTheLast() *Scenario {
 			"a session began in the middle", "a gap was announced", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
-			var id string
 			seen := uint64(0)
 			s.World.Observe(func(o check.Observation) {
 				if f, ok := o.Event.(fact.PushIn); ok && o.Node == topo.Client(0) && !f.Skipped {
 					seen = max(seen, f.Number)
 				}
 			})
-			spec := s.job("j", 30, 5*time.Second)
+			spec := s.localJob("j", 30, 5*time.Second)
 			spec.Windows = smallWindows()
-			s.submitForFollowers(spec, &id)
+			s.submitForFollowers(spec)
 			s.Client(1, func(env core.Env, c *client.Client) {
-				job := s.waitForJobID(env, &id)
+				job := s.waitForJobID(env)
 				s.sleep(env, check.Draw(s.Run, "the first dies after", time.Second, 2*time.Second,
 					100*time.Millisecond))
 				s.World.Node(topo.Client(0)).Crash()
@@ -108,11 +113,10 @@ func joinsInTheMiddle() *Scenario {
 			"a session began in the middle", "a client joined after the end", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
-			var id string
 			spec := s.job("j", 30, 3*time.Second)
-			s.submitForFollowers(spec, &id)
+			s.submitForFollowers(spec)
 			s.Client(1, func(env core.Env, c *client.Client) {
-				job := s.waitForJobID(env, &id)
+				job := s.waitForJobID(env)
 				s.sleep(env, check.Draw(s.Run, "it joins after", time.Second, 4200*time.Millisecond, 0))
 				if s.audit.Ended(job) {
 					s.Run.Reached("a client joined after the end")
@@ -122,12 +126,9 @@ func joinsInTheMiddle() *Scenario {
 				s.await(env, session, longEnough)
 			})
 			s.Client(2, func(env core.Env, c *client.Client) {
-				job := s.waitForJobID(env, &id)
+				job := s.waitForJobID(env)
 				s.awaitLoad(env, c, job) // a job that waits for a datacenter may have fewer pushes than are drawn
 				s.sleep(env, time.Second)
-				if s.World == nil { // a busy machine is late with the first pushes
-					s.sleep(env, 2*time.Second)
-				}
 				s.await(env, s.attach(c, job, check.Draw(s.Run, "from number", uint64(1), 3)), longEnough)
 			})
 		},
@@ -160,13 +161,12 @@ func twoPlaces() *Scenario {
 			"a gap was announced", "a stuck subscription's pushes were dropped", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
-			var id string
-			spec := s.job("j", 30, 5*time.Second)
+			spec := s.localJob("j", 30, 5*time.Second)
 			spec.Windows = smallWindows()
-			s.submitForFollowers(spec, &id)
+			s.submitForFollowers(spec)
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					session := s.attach(c, s.waitForJobID(env, &id), 0)
+					session := s.attach(c, s.waitForJobID(env), 0)
 					s.audit.Witness(c, session, spec)
 					takes := check.Draw(s.Run, topo.Client(i)+" takes", 0, 300*time.Millisecond)
 					s.subscribe(session, "slow", client.Callbacks{
@@ -197,14 +197,13 @@ func submitsAndLeaves() *Scenario {
 			"a key was known", "a job was COMPLETED", "a job was forgotten that nobody followed",
 		},
 		Body: func(s *Stage) {
-			var id string
 			s.Client(0, func(env core.Env, c *client.Client) {
 				storm := core.NewGroup(env, env.Context())
 				for n := range 10 {
 					storm.Go("same/"+number(n), func(context.Context) error {
 						for env.Now() < core.Instant(1200*time.Millisecond) {
 							if job, err := s.audit.Register(env, c, s.job("j", 20, time.Second)); err == nil {
-								id = job.Job
+								s.shareJobID(job.Job)
 							}
 							s.sleep(env, 100*time.Millisecond)
 						}
@@ -215,7 +214,7 @@ func submitsAndLeaves() *Scenario {
 				s.World.Node(topo.Client(0)).Crash()
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
-				for job := s.waitForJobID(env, &id); env.Now() < core.Instant(longEnough); {
+				for job := s.waitForJobID(env); env.Now() < core.Instant(longEnough); {
 					if _, err := s.audit.Status(env, c, job); errors.Is(err, rpc.NotFound) {
 						s.Run.Reached("a job was forgotten that nobody followed")
 						break

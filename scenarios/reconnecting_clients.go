@@ -46,7 +46,7 @@ func brokenConnections() *Scenario {
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					spec := s.job("j", 30, 6*time.Second) // both clients follow one job
+					spec := s.localJob("j", 30, 6*time.Second) // both clients follow one job
 					spec.Windows = smallWindows()
 					session, err := s.submit(env, c, spec)
 					if err != nil {
@@ -119,7 +119,7 @@ func clientResumes() *Scenario {
 		Body: func(s *Stage) {
 			var first *client.Session
 			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.job("j", 30, 4*time.Second)
+				spec := s.localJob("j", 30, 4*time.Second)
 				spec.Windows = smallWindows()
 				session, err := s.submit(env, c, spec)
 				if err != nil {

@@ -101,6 +101,13 @@ func (s *Stage) narrowJob(name string, rate uint64, duration time.Duration) prot
 	return spec
 }
 
+// localJob is narrowJob, but in one datacenter in most runs. It is for scenarios that are about clients.
+func (s *Stage) localJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
+	spec := s.narrowJob(name, rate, duration)
+	spec.Datacenters = spec.Datacenters[:sized(s, s.Shape.Datacenters, 1)]
+	return spec
+}
+
 // lighten applies the savings to the job of Stage.job.
 func (s *Stage) lighten(spec *protocol.JobSpec) {
 	plan := &spec.Workflows[0].Plan

@@ -30,23 +30,23 @@ func attachesAtTheNewest() *Scenario {
 		Sometimes:  []string{"a session began in the middle"},
 		Vary:       func(s *Stage) { s.keepFor(time.Minute) },
 		Body: func(s *Stage) {
-			var id string
 			var newest uint64
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.mustSubmit(env, c, s.job("running", 4, 4*time.Second))
 				s.sleep(env, time.Second)
 				queued := s.mustSubmit(env, c, s.job("queued", 4, time.Second))
 				s.sleep(env, time.Second)
-				id, newest = queued.Job(), queued.Books().Pushes
+				newest = queued.Books().Pushes
+				s.shareJobID(queued.Job())
 				s.await(env, queued, longEnough)
 				queued.Close()
-				again := s.attach(c, id, 0)
+				again := s.attach(c, queued.Job(), 0)
 				if _, ok := s.await(env, again, longEnough); !ok || again.Books().Pushes != queued.Books().Pushes {
 					s.Run.Errorf("a second session has %d of %d pushes", again.Books().Pushes, queued.Books().Pushes)
 				}
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
-				job := s.waitForJobID(env, &id)
+				job := s.waitForJobID(env)
 				ahead := c.Attach(job, newest+100)
 				if _, err := ahead.Wait(env.Context()); !errors.Is(err, rpc.Invalid) {
 					s.Run.Errorf("a session after a push that was never made has the error %v", err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -30,9 +31,10 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
-	saved     savings             // what this run leaves out
-	generated *generatedRun       // of a generated scenario
-	aim       func(f *sim.Faults) // as Scenario.Aim, for a shape that was drawn
+	sharedJob atomic.Pointer[string] // the id of a job that one client submits and others follow
+	saved     savings                // what this run leaves out
+	generated *generatedRun          // of a generated scenario
+	aim       func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -165,7 +167,7 @@ func (s *Stage) attach(c *client.Client, job string, after uint64) *client.Sessi
 	if after > 0 {
 		s.Run.Reached("a session began in the middle")
 	}
-	s.audit.ExpectResume(job, after)
+	s.audit.ExpectResume(c, job, after)
 	return c.Attach(job, after)
 }
 

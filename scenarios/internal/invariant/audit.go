@@ -83,6 +83,7 @@ type Audit struct {
 	witnesses      []*witness
 	plans          orderedMap[workflowKey, load.Plan] // of the workflows of the witnesses' jobs
 	policies       map[string]protocol.LostPolicy     // of the same jobs
+	resumes        map[clientJob]uint64               // the push after which the next session must continue
 	silence        time.Duration                      // maximum of dead + grace over the workers
 	kept           time.Duration                      // maximum retention of the workers
 	gateTimeout    time.Duration                      // maximum of the managers with standbys
@@ -92,7 +93,6 @@ type Audit struct {
 	pressures      orderedMap[string, reading] // by datacenter
 	maxNoticeDelay time.Duration               // maximum time after the last fault until every node is informed
 	lives          *liveness
-	order          *clientOrder
 	rest           rest
 }
 
@@ -106,6 +106,7 @@ func NewAudit(r *check.Run) *Audit {
 	a := &Audit{
 		Run: r, Truth: newTruth(), Gate: config, maxNoticeDelay: NoticeDelay,
 		clients: map[*client.Client]string{}, policies: map[string]protocol.LostPolicy{},
+		resumes: map[clientJob]uint64{},
 	}
 	a.Model = model.New(&a.Shape, &a.Gate)
 	return a
@@ -210,8 +211,23 @@ func (a *Audit) RecordClient(c *client.Client, node string, config *client.Confi
 	a.clients[c] = node
 }
 
-// ExpectResume requires that the next session of a job continues right after a push.
-func (a *Audit) ExpectResume(job string, after uint64) { a.order.resumes[job] = after }
+// ExpectResume requires that a client's next session of a job continues right after a push.
+func (a *Audit) ExpectResume(c *client.Client, job string, after uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.resumes[clientJob{a.clients[c], job}] = after
+}
+
+type clientJob struct{ node, job string }
+
+// takeResume returns what ExpectResume requires of a session that begins, if anything.
+func (a *Audit) takeResume(key clientJob) (after uint64, expected bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	after, expected = a.resumes[key]
+	delete(a.resumes, key)
+	return after, expected
+}
 
 // recordWorker records how long a worker may be without an answer, and how long it keeps entries that nobody takes; the
 // maximum of all workers counts.

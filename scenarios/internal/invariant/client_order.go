@@ -17,13 +17,13 @@ import (
 // after it, and receives nothing older. The same holds at a subscription, where only window pushes are ever
 // dropped.
 type clientOrder struct {
+	audit         *Audit
 	jobs          orderedMap[string, pushHistory]
 	windows       map[windowKey]uint64 // revisions
 	sessions      orderedMap[sessionKey, uint64]
 	results       orderedMap[sessionKey, uint64] // revisions
 	subscriptions orderedMap[subscriptionKey, received]
-	resumes       map[string]uint64   // by job: the push after which a client without other sessions must resume
-	fresh         map[sessionKey]bool // sessions of such clients that have received nothing yet
+	fresh         map[sessionKey]bool // sessions that must resume after a given push, and have received nothing yet
 	followed      map[sessionKey]int  // number of times a session was opened
 }
 
@@ -56,11 +56,9 @@ type received struct {
 }
 
 func newClientOrder(a *Audit) check.Invariant {
-	a.order = &clientOrder{
-		windows: map[windowKey]uint64{}, resumes: map[string]uint64{}, fresh: map[sessionKey]bool{},
-		followed: map[sessionKey]int{},
+	return &clientOrder{
+		audit: a, windows: map[windowKey]uint64{}, fresh: map[sessionKey]bool{}, followed: map[sessionKey]int{},
 	}
-	return a.order
 }
 
 // Name implements check.Invariant.
@@ -82,8 +80,7 @@ func (c *clientOrder) Observe(o check.Observation) error {
 	case fact.Followed:
 		*c.sessions.get(session(f.Job)), *c.results.get(session(f.Job)) = f.After, 0
 		c.followed[session(f.Job)]++
-		if after, resumes := c.resumes[f.Job]; resumes {
-			delete(c.resumes, f.Job)
+		if after, resumes := c.audit.takeResume(clientJob{o.Node, f.Job}); resumes {
 			c.fresh[session(f.Job)] = true
 			if f.After != after {
 				return fmt.Errorf("%s: follows job %s after push %d, must follow it after push %d",

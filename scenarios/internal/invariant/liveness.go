@@ -80,12 +80,18 @@ func newLiveness(a *Audit) check.Invariant {
 }
 
 // ExpectCompleted requires that a job, if accepted, ends COMPLETED: its script knows that nothing prevents that.
-func (a *Audit) ExpectCompleted(job string) { a.lives.jobs.get(job).complete = true }
+func (a *Audit) ExpectCompleted(job string) {
+	if a.lives.measured() {
+		a.lives.jobs.get(job).complete = true
+	}
+}
 
 // ExpectEndWithin requires that a job, if accepted, ends within d.
 func (a *Audit) ExpectEndWithin(job string, d time.Duration) {
-	j := a.lives.jobs.get(job)
-	j.bound, j.wait = drifted(d), 0
+	if a.lives.measured() {
+		j := a.lives.jobs.get(job)
+		j.bound, j.wait = drifted(d), 0
+	}
 }
 
 // Name implements check.Invariant.

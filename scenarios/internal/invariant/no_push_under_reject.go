@@ -15,7 +15,8 @@ import (
 // the managers read, soon after they read it. Once the level has fallen, held windows are pushed within two
 // intervals of the level then in force, not counting time in which the gate was paused or its tasks were delayed.
 // Windows that close while no level holds them are pushed within the same bound, whatever happens to other jobs'
-// pushes. Durations are checked in a World only.
+// pushes. Durations and levels are checked in a World only: elsewhere, another thread may change the level between
+// a decision and its note.
 type noPushUnderReject struct {
 	timing
 	audit    *Audit
@@ -56,7 +57,7 @@ func (c *noPushUnderReject) Observe(o check.Observation) error {
 		return c.change(f, o)
 	case fact.PushHeld:
 		p := c.of(f.Job)
-		if p.level != backpressure.Reject {
+		if p.level != backpressure.Reject && c.measured() {
 			return fmt.Errorf("job %s: windows are held at level %v, only REJECT holds any", f.Job, p.level)
 		}
 		p.held = max(p.held, f.Windows)
@@ -101,7 +102,7 @@ func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error 
 			f.Job, f.Number, dc, maxLevelDelay)
 	}
 	switch {
-	case f.Periodic && p.level == backpressure.Reject:
+	case f.Periodic && p.level == backpressure.Reject && c.measured():
 		return fmt.Errorf("job %s: push %d started under REJECT", f.Job, f.Number)
 	case f.Windows < p.held:
 		return fmt.Errorf("job %s: push %d brings %d windows, %d were held",

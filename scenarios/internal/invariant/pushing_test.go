@@ -4,8 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -38,6 +41,32 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 			at(1, "g1", fact.PushListed{Job: "j1"}), slept(2),
 		}, "are not out after"},
 	}.test(t, newNoPushUnderReject)
+}
+
+func TestNoPushUnderRejectLetsAnotherThreadChangeTheLevel(t *testing.T) {
+	overTCP := newNoPushUnderReject(NewAudit(nil))
+	for _, event := range []core.Event{
+		fact.PushHeld{Job: "j1", Windows: 2},
+		fact.Level{Job: "j1", From: backpressure.None, To: backpressure.Reject},
+		fact.PushStarted{Job: "j1", Number: 3, Windows: 2, Periodic: true},
+	} {
+		require.NoError(t, overTCP.Observe(check.Observation{Node: "g1", Event: event}))
+	}
+}
+
+func TestClientOrderKeepsTwoClientsOfAJobApart(t *testing.T) {
+	expects := func(node string, after uint64) history {
+		return history{func(a *Audit, _ func(check.Observation)) {
+			c := new(client.Client)
+			a.clients[c] = node
+			a.ExpectResume(c, "j1", after)
+		}}
+	}
+	follows := func(node string, after uint64) history { return by(node, 0, fact.Followed{Job: "j1", After: after}) }
+	historyTests{
+		{"each after its push", []history{expects("c1", 3), expects("c2", 0), follows("c1", 3), follows("c2", 0)}, ""},
+		{"after another push", []history{expects("c1", 3), expects("c2", 0), follows("c1", 0)}, "after push 3"},
+	}.test(t, newClientOrder)
 }
 
 func TestClientOrderHoldsEveryPartyToTheGatesNumbers(t *testing.T) {
@@ -87,7 +116,7 @@ func TestClientOrderHoldsEveryPartyToTheGatesNumbers(t *testing.T) {
 		{"a result twice at one revision", []history{
 			follows, by("c1", 0, learnt, learnt),
 		}, "revision 1 after 1"},
-	}.test(t, func(*Audit) check.Invariant { return newClientOrder(NewAudit(nil)) })
+	}.test(t, newClientOrder)
 }
 
 func TestCallbackIsolationFollowsTasksCausesAndTime(t *testing.T) {
