@@ -229,7 +229,7 @@ func queueDisturbed() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
-					for n := range 4 {
+					for n := range sized(s, 4, 3) {
 						spec := s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
 						spec.Workflows[0].Cores = check.Draw(s.Run, spec.Name+" cores", uint32(1), 2, 4)
 						spec.Priority = check.Draw(s.Run, spec.Name+" priority", uint32(0), 3)

@@ -231,6 +231,7 @@ func rollingRestart() *Scenario {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for n := range 5 {
 						spec := s.job("j-"+number(i)+"-"+number(n), 20, 3*time.Second)
+						spec.Workflows[0].Cores = uint32(sized(s, s.Shape.Workers, 2))
 						spec.Deadline = 40 * time.Second
 						s.runTogether(env, c, []protocol.JobSpec{spec})
 					}

@@ -37,7 +37,7 @@ func registrationStorm() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSlowCPU},
 		FaultsFrom: time.Millisecond, FaultsUntil: time.Second,
 		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
-		Vary:       func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 120) },
+		Vary:       func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 80) },
 		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a registration was made again", "a job was COMPLETED"},
 		Body: func(s *Stage) {

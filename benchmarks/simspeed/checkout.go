@@ -100,31 +100,3 @@ func (c checkout) survival(ctx context.Context, ids []string, bases int) (map[st
 	}
 	return runs, nil
 }
-
-// timeMutants returns the CPU time until each mutant is caught that both checkouts have for one of some scenarios.
-func timeMutants(ctx context.Context, other, this checkout, scenarios []row, bases int) ([]row, error) {
-	theirs, theirErr := other.mutants()
-	ours, err := this.mutants()
-	if err := errors.Join(theirErr, err); err != nil {
-		return nil, err
-	}
-	var ids []string
-	var rows []row // at first with the time of one run
-	for _, m := range ours {
-		at := slices.IndexFunc(theirs, func(their mutate.Mutant) bool { return their.ID == m.ID })
-		if at < 0 {
-			continue
-		}
-		before, now := find(scenarios, theirs[at].Scenario).before, find(scenarios, m.Scenario).now
-		if before > 0 && now > 0 {
-			ids, rows = append(ids, m.ID), append(rows, row{m.ID, before, now})
-		}
-	}
-	before, theirErr := other.survival(ctx, ids, bases)
-	now, err := this.survival(ctx, ids, bases)
-	for i, r := range rows {
-		rows[i].before = time.Duration(float64(r.before) * before[r.name])
-		rows[i].now = time.Duration(float64(r.now) * now[r.name])
-	}
-	return rows, errors.Join(theirErr, err)
-}

@@ -5,12 +5,12 @@
 //	go run ./simspeed -against DIR -bases 0   only runs
 //
 // The two take turns for each scenario, so a machine whose speed varies slows down both. The time of a mutant is the
-// mean number of runs that it survives, times the time of a run of its scenario. The numbers of runs are kept in -out:
-// remove that folder after a change.
+// mean number of runs that it survives, times the time of a run of its scenario. Both vary by chance, so a mutant that
+// is not caught twice as soon is measured again, with five times the runs and base seeds. The numbers of runs are kept
+// in -out: remove that folder after a change.
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -18,9 +18,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
-	"sync"
 
 	"github.com/windtunnel/windtunnel/benchmarks/machine"
 	"github.com/windtunnel/windtunnel/scenarios"
@@ -61,7 +59,12 @@ func (s settings) compare(ctx context.Context) error {
 		return err
 	}
 	fmt.Printf("%s\n\n", machine.Describe())
-	runs, err := timeRuns(ctx, other, this, s.seeds)
+	both := pair{other, this}
+	var all []string
+	for _, scenario := range scenarios.All() {
+		all = append(all, scenario.ID)
+	}
+	runs, err := both.timeRuns(ctx, all, s.seeds, 1)
 	if err != nil {
 		return err
 	}
@@ -69,7 +72,7 @@ func (s settings) compare(ctx context.Context) error {
 	if s.bases == 0 {
 		return nil
 	}
-	caught, err := timeMutants(ctx, other, this, runs, s.bases)
+	caught, err := s.timeAllMutants(ctx, both, runs)
 	if err != nil {
 		return err
 	}
@@ -77,24 +80,22 @@ func (s settings) compare(ctx context.Context) error {
 	return nil
 }
 
-// timeRuns returns the CPU time of a run of each scenario that both checkouts have. It keeps all cores busy, as a
-// search does. Each scenario has a base seed of its own: with one for all, they would take the same rare branches.
-func timeRuns(ctx context.Context, other, this checkout, seeds int) ([]row, error) {
-	all := scenarios.All()
-	runs, errs := make([]row, len(all)), make([]error, len(all))
-	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
-	var group sync.WaitGroup
-	for i, scenario := range all {
-		cores <- struct{}{}
-		group.Go(func() {
-			defer func() { <-cores }()
-			before, err := other.timeRun(ctx, scenario.ID, 1+i, seeds)
-			if !errors.Is(err, errNoScenario) {
-				now, thisErr := this.timeRun(ctx, scenario.ID, 1+i, seeds)
-				runs[i], errs[i] = row{scenario.ID, before, now}, cmp.Or(err, thisErr)
-			}
-		})
+// timeAllMutants returns the CPU time until each mutant is caught that both checkouts have.
+func (s settings) timeAllMutants(ctx context.Context, both pair, runs []row) ([]row, error) {
+	const clearRatio, more = 2, 5
+	mutants, err := both.mutants(runs)
+	if err != nil {
+		return nil, err
 	}
-	group.Wait()
-	return slices.DeleteFunc(runs, func(r row) bool { return r.name == "" }), cmp.Or(errs...)
+	first, err := both.timeMutants(ctx, mutants, runs, s.bases)
+	if err != nil {
+		return nil, err
+	}
+	decided := slices.DeleteFunc(first, func(r row) bool { return r.ratio() < clearRatio })
+	mutants = slices.DeleteFunc(mutants, func(m mutant) bool { return find(decided, m.id).name != "" })
+	if runs, err = both.timeRuns(ctx, scenariosOf(mutants), s.seeds, more); err != nil {
+		return nil, err
+	}
+	again, err := both.timeMutants(ctx, mutants, runs, more*s.bases)
+	return slices.Concat(decided, again), err
 }

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +15,8 @@ type row struct {
 	name        string
 	before, now time.Duration
 }
+
+func (r row) ratio() float64 { return r.before.Seconds() / r.now.Seconds() }
 
 // find returns the row with a name; it is zero if there is none.
 func find(rows []row, name string) row {
@@ -36,21 +40,22 @@ func meanRuns(s mutate.Score) float64 {
 	return float64(runs) / float64(max(s.Caught(), 1))
 }
 
-// table returns the sum of the rows, and those that take longer in this checkout.
+// table returns the sum of the rows, those that take longer in this checkout, and the five that are closest to that.
 func table(title, other string, rows []row) string {
-	sum, slower := row{name: fmt.Sprintf("all %d", len(rows))}, []row{}
+	rows = slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Compare(a.ratio(), b.ratio()) })
+	sum, slower := row{name: fmt.Sprintf("all %d", len(rows))}, 0
 	for _, r := range rows {
 		sum.before, sum.now = sum.before+r.before, sum.now+r.now
 		if r.now > r.before {
-			slower = append(slower, r)
+			slower++
 		}
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "| CPU time, %s | %s | this checkout | ratio |\n|---|---|---|---|\n", title, other)
-	for _, r := range append([]row{sum}, slower...) {
+	for _, r := range append([]row{sum}, rows[:min(slower+5, len(rows))]...) {
 		fmt.Fprintf(&b, "| %s | %v | %v | %.2f |\n", r.name, r.before.Round(time.Millisecond/10),
-			r.now.Round(time.Millisecond/10), r.before.Seconds()/r.now.Seconds())
+			r.now.Round(time.Millisecond/10), r.ratio())
 	}
-	fmt.Fprintf(&b, "\nSlower in this checkout: %d of %d.\n", len(slower), len(rows))
+	fmt.Fprintf(&b, "\nSlower in this checkout: %d of %d.\n", slower, len(rows))
 	return b.String()
 }

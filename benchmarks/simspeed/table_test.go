@@ -13,12 +13,13 @@ func TestASearchThatMissedAMutantCounts(t *testing.T) {
 	}
 }
 
-func TestTheTableNamesWhatIsSlower(t *testing.T) {
+func TestTheTableBeginsWithWhatIsSlower(t *testing.T) {
 	got := table("a run", "old", []row{{"a", 7 * time.Second, time.Second}, {"b", time.Second, 3 * time.Second}})
 	want := `| CPU time, a run | old | this checkout | ratio |
 |---|---|---|---|
 | all 2 | 8s | 4s | 2.00 |
 | b | 1s | 3s | 0.33 |
+| a | 7s | 1s | 7.00 |
 
 Slower in this checkout: 1 of 2.
 `
