@@ -1,6 +1,5 @@
 // Package group has processes end with the one that started them: [Run] ends what a command leaves behind, and [Guard]
-// what this process leaves behind. [GuardTempFolders] does that for its temporary folders. [Share] makes memory that it
-// shares with them.
+// what this process leaves behind. [GuardTempFolders] does that for its temporary folders.
 //
 // A test may start servers and forget them, or be killed before it can stop them. A search runs a test many hundred
 // times: what each run leaves behind would add up until the machine is full.

@@ -50,7 +50,7 @@ func importRules() []importRule {
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/control", "internal/group", "internal/peers",
 				"internal/dbwire", "internal/eventtext", "internal/findings", "internal/program", "internal/shm",
-				"sim/...",
+				"internal/memfile", "sim/...",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -58,8 +58,9 @@ func importRules() []importRule {
 			of: []string{"transport/..."}, never: []string{"sim/..."},
 			why: "the two worlds never meet; they pass one contract",
 		}, {
-			of: []string{"internal/control", "internal/group", "internal/program"}, only: []string{"internal/shm"},
-			why: "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
+			of:   []string{"internal/control", "internal/group", "internal/memfile", "internal/program"},
+			only: []string{"internal/shm"},
+			why:  "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
 		}, {
 			of: []string{"internal/peers"}, only: []string{"core"},
 			why: "transport and sim decide alike which connection counts, by the same pure code",

@@ -17,6 +17,7 @@ import (
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/memfile"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -192,7 +193,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if len(r.Delays) > MaxDelays {
 		return Result{}, fmt.Errorf("%d delays, must be at most %d", len(r.Delays), MaxDelays)
 	}
-	memory, err := group.MemoryFile("run", unsafe.Sizeof(shm.Run{}))
+	memory, err := memfile.New("run", unsafe.Sizeof(shm.Run{}))
 	if err != nil {
 		return Result{}, err
 	}

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/memfile"
 )
 
 // Never is a moment that does not come.
@@ -41,7 +41,7 @@ type Machine struct {
 	config  Config
 	ctx     context.Context
 	command *exec.Cmd
-	shared  *group.Shared[world]
+	shared  *memfile.Shared[world]
 	world   *world
 
 	turns    int           // a pipe to which a task writes a byte when its turn ends
@@ -93,7 +93,7 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 func (m *Machine) share() error {
 	inherit := func(fd int) { m.command.ExtraFiles = append(m.command.ExtraFiles, os.NewFile(uintptr(fd), "guest")) }
 	var err error
-	if m.shared, err = group.Share[world]("guest"); err != nil {
+	if m.shared, err = memfile.Share[world]("guest"); err != nil {
 		return err
 	}
 	m.command.ExtraFiles = append(m.command.ExtraFiles, m.shared.File)

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/memfile"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -54,7 +54,7 @@ type Disk struct {
 
 	node    string // its name, for those of choices
 	options Options
-	memory  *group.Shared[shm.Disk]
+	memory  *memfile.Shared[shm.Disk]
 	shared  *shm.Disk // in the memory; nil after Close
 	streams map[string]*choice.Stream
 	lock    sync.Mutex // for what follows: a process asks to have its records read at any moment
@@ -105,7 +105,7 @@ func New(folder, node string, options Options) (*Disk, error) {
 	if int(settings.RootLen) < len(d.Folder) {
 		return nil, fmt.Errorf("the path %s is too long for a disk", d.Folder)
 	}
-	if d.memory, err = group.Share[shm.Disk]("disk"); err != nil {
+	if d.memory, err = memfile.Share[shm.Disk]("disk"); err != nil {
 		return nil, err
 	}
 	d.shared = d.memory.Value

@@ -1,15 +1,15 @@
 package nodes
 
 import (
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/memfile"
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // memory is shared with the process of a node.
-type memory struct{ *group.Shared[shm.Node] }
+type memory struct{ *memfile.Shared[shm.Node] }
 
 func newMemory() (memory, error) {
-	shared, err := group.Share[shm.Node]("node")
+	shared, err := memfile.Share[shm.Node]("node")
 	return memory{shared}, err
 }
 

@@ -1,4 +1,7 @@
-package group
+// Package memfile makes files that are in memory only, and values in them that processes share.
+//
+//simvet:outside it is memory that real processes share
+package memfile
 
 import (
 	"errors"
@@ -6,10 +9,10 @@ import (
 	"unsafe"
 )
 
-// MemoryFile returns a file, filled with zeros, that is in memory only. Nothing is left of it when the processes that
+// New returns a file, filled with zeros, that is in memory only. Nothing is left of it when the processes that
 // have it have ended. It needs Linux.
-func MemoryFile(kind string, size uintptr) (*os.File, error) {
-	file, err := createMemoryFile("windtunnel-" + kind)
+func New(kind string, size uintptr) (*os.File, error) {
+	file, err := create("windtunnel-" + kind)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +31,7 @@ type Shared[T any] struct {
 // Share returns a shared zero value. Close it.
 func Share[T any](kind string) (*Shared[T], error) {
 	s := &Shared[T]{}
-	file, err := MemoryFile(kind, unsafe.Sizeof(*s.Value))
+	file, err := New(kind, unsafe.Sizeof(*s.Value))
 	if err != nil {
 		return nil, err
 	}

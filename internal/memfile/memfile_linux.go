@@ -1,4 +1,4 @@
-package group
+package memfile
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// createMemoryFile calls memfd_create, which package syscall lacks. Package overlay may depend on no other module.
-func createMemoryFile(name string) (*os.File, error) {
+// create calls memfd_create, which package syscall lacks. Package overlay may depend on no other module.
+func create(name string) (*os.File, error) {
 	const closeOnExec = 1
 	call, ok := map[string]uintptr{"amd64": 319, "arm64": 279}[runtime.GOARCH]
 	if !ok {

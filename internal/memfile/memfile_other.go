@@ -1,6 +1,6 @@
 //go:build !linux
 
-package group
+package memfile
 
 import (
 	"errors"
@@ -9,6 +9,6 @@ import (
 
 var errNoLinux = errors.New("shared memory needs Linux")
 
-func createMemoryFile(string) (*os.File, error) { return nil, errNoLinux }
+func create(string) (*os.File, error) { return nil, errNoLinux }
 func mapFile(*os.File, int) ([]byte, error)     { return nil, errNoLinux }
 func unmap([]byte)                              {}
