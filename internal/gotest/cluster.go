@@ -40,7 +40,7 @@ func (t Test) startNodes(ctx context.Context, run overlay.Run, chooser choice.Ch
 ) {
 	cluster := nodes.Run{
 		Test: run, Chooser: chooser, Programs: t.Servers, Keep: t.keep, Assertions: t.Assertions,
-		Strategy: clusterStrategy, Debugger: t.debugger, Local: local,
+		Strategy: clusterStrategy, Debugger: t.debugger, Local: local, JudgesLeaks: t.EndsAll,
 	}
 	if t.watched != nil {
 		cluster.Saw = func(triggers []nodes.Trigger) { t.watched.triggers = triggers }

@@ -107,6 +107,24 @@ func (c *cluster) delivered(to *node, f frame) {
 	}
 }
 
+// testAwaitsStoppedNode reports whether the test has an open connection on which it might hear more if the nodes had
+// continued after its end, and the faults had ended.
+func (c *cluster) testAwaitsStoppedNode() bool {
+	for ends, w := range c.wires {
+		if ends[1] == c.test && len(w.held) > 0 { // also a reset, whose connection is no longer listed
+			return true
+		}
+	}
+	for _, conn := range c.conns {
+		client, server := conn.sockets[0].node, conn.sockets[1].node
+		cutOff := server.off || conn.isHalfOpen() || c.separated(client, server)
+		if client == c.test && conn.ended != client && (cutOff || server.paused && !conn.replied) {
+			return true
+		}
+	}
+	return false
+}
+
 // noteSocket takes a frame in which a node tells the host about its end of a connection.
 func (c *cluster) noteSocket(n *node, f frame) {
 	conn := c.conns[f.conn]

@@ -41,6 +41,20 @@ func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
 	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { passes(t, run) })
 }
 
+func TestOnlyGoroutinesThatAwaitNoNodeAreLeaks(t *testing.T) {
+	if *deployedSeed == 0 {
+		t.Skip("compiles the standard library; .ci/run deployed runs it")
+	}
+	for name, want := range map[string]int{"TestARequestOutlastsTheTest": 0, "TestNodesStopWithTheTest": 1} {
+		run := built(t, "testdata/network", "^"+name+"$")
+		run.Chooser, run.JudgesLeaks = choice.NewSeeded(*deployedSeed), true
+		result, err := run.Start(t.Context())
+		require.NoError(t, err)
+		require.True(t, result.Ran && result.Passed, "%s", result.Output)
+		require.EqualValues(t, want, result.Left, name)
+	}
+}
+
 // forEachTest calls f with a run of each test of a package, with faults and delays.
 func forEachTest(t *testing.T, folder string, f func(t *testing.T, run Run, name string)) {
 	all := built(t, folder, "")

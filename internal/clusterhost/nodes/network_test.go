@@ -198,6 +198,35 @@ func TestAFlappingPartitionComesAndGoes(t *testing.T) {
 	require.Equal(t, []bool{true, false, true, false, true, false}, cut)
 }
 
+func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
+	for name, row := range map[string]struct {
+		frames []uint64 // of the test and the server in turns
+		off    bool
+		cut    bool // by a partition, before the last frame
+		awaits bool
+	}{
+		"a dial":              {frames: []uint64{frameDial}, awaits: true},
+		"an idle connection":  {frames: []uint64{frameDial, frameAccepted}},
+		"a request":           {frames: []uint64{frameDial, frameAccepted, frameData}, awaits: true},
+		"an unread reply":     {frames: []uint64{frameDial, frameAccepted, frameData, frameData}},
+		"a power cut":         {frames: []uint64{frameDial, frameAccepted, frameData, frameData}, off: true, awaits: true},
+		"a held reset":        {frames: []uint64{frameDial, frameAccepted, frameData, frameReset}, cut: true, awaits: true},
+		"a closed connection": {frames: []uint64{frameDial, frameAccepted, frameEnd}, off: true},
+	} {
+		c, a, _ := threeServers(choice.NewSeeded(1))
+		ends := []*node{c.test, a}
+		for i, kind := range row.frames {
+			if row.cut && i == len(row.frames)-1 {
+				require.NoError(t, c.split(control.Request{Action: control.Partition, Nodes: []string{"a"}}))
+			}
+			c.transmit(ends[i%2], ends[1-i%2], frame{kind: kind, at: c.now, conn: 1, data: []byte("x")})
+		}
+		a.off = row.off
+		c.finish()
+		require.Equal(t, row.awaits, c.testAwaitsStoppedNode(), name)
+	}
+}
+
 func TestNodesAndFaultsStopWithTheTest(t *testing.T) {
 	c, a, _ := threeServers(choice.NewSeeded(1))
 	require.NoError(t, c.disturb([]string{"pause"}))

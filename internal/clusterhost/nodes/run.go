@@ -24,6 +24,9 @@ type Run struct {
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
 	Debugger Debugger       // nil: no node is debugged
 	Local    *LocalRun      // nil: the localhost of the test has no servers
+	// JudgesLeaks says that a goroutine left by the test is a failure. None counts then while the test may be waiting
+	// for a node that has stopped with it.
+	JudgesLeaks bool
 	// Assertions knows the binaries that have some; nil: they are not judged.
 	Assertions *assertions.Binaries
 	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
@@ -73,6 +76,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	}
 	c.play()
 	c.stopFaults()
+	excused := r.JudgesLeaks && c.testAwaitsStoppedNode()
 	c.stop()
 	if ctx.Err() != nil {
 		return overlay.Result{}, ctx.Err()
@@ -80,7 +84,11 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	if r.Saw != nil {
 		r.Saw(c.triggers.all())
 	}
-	return c.result()
+	result, err := c.result()
+	if excused {
+		result.Left = 0
+	}
+	return result, err
 }
 
 // cluster is the state of a run.

@@ -171,3 +171,14 @@ func TestNodesStopWithTheTest(t *testing.T) {
 	})
 	go time.Sleep(time.Hour)
 }
+
+func TestARequestOutlastsTheTest(t *testing.T) {
+	cluster.New(t).StartFunc(peer, mute)
+	time.Sleep(time.Second)
+	conn, err := net.Dial("tcp", peer+":80")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprint(conn, "?")
+	go io.Copy(io.Discard, conn)
+}
