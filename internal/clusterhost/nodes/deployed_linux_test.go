@@ -46,7 +46,7 @@ func TestOnlyGoroutinesThatAwaitNoNodeAreLeaks(t *testing.T) {
 		t.Skip("compiles the standard library; .ci/run deployed runs it")
 	}
 	for name, want := range map[string]int{"TestARequestOutlastsTheTest": 0, "TestNodesStopWithTheTest": 1} {
-		run := built(t, "testdata/network", "^"+name+"$")
+		run := built(t, "testdata/network", name)
 		run.Chooser, run.JudgesLeaks = choice.NewSeeded(*deployedSeed), true
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
