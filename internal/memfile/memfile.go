@@ -1,6 +1,5 @@
-// Package memfile makes files that are in memory only, and values in them that processes share.
-//
 //simvet:outside it is memory that real processes share
+
 package memfile
 
 import (

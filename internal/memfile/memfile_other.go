@@ -9,6 +9,6 @@ import (
 
 var errNoLinux = errors.New("shared memory needs Linux")
 
-func create(string) (*os.File, error) { return nil, errNoLinux }
-func mapFile(*os.File, int) ([]byte, error)     { return nil, errNoLinux }
-func unmap([]byte)                              {}
+func create(string) (*os.File, error)       { return nil, errNoLinux }
+func mapFile(*os.File, int) ([]byte, error) { return nil, errNoLinux }
+func unmap([]byte)                          {}

@@ -205,12 +205,16 @@ func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
 		cut    bool // by a partition, before the last frame
 		awaits bool
 	}{
-		"a dial":              {frames: []uint64{frameDial}, awaits: true},
-		"an idle connection":  {frames: []uint64{frameDial, frameAccepted}},
-		"a request":           {frames: []uint64{frameDial, frameAccepted, frameData}, awaits: true},
-		"an unread reply":     {frames: []uint64{frameDial, frameAccepted, frameData, frameData}},
-		"a power cut":         {frames: []uint64{frameDial, frameAccepted, frameData, frameData}, off: true, awaits: true},
-		"a held reset":        {frames: []uint64{frameDial, frameAccepted, frameData, frameReset}, cut: true, awaits: true},
+		"a dial":             {frames: []uint64{frameDial}, awaits: true},
+		"an idle connection": {frames: []uint64{frameDial, frameAccepted}},
+		"a request":          {frames: []uint64{frameDial, frameAccepted, frameData}, awaits: true},
+		"an unread reply":    {frames: []uint64{frameDial, frameAccepted, frameData, frameData}},
+		"a power cut": {
+			frames: []uint64{frameDial, frameAccepted, frameData, frameData}, off: true, awaits: true,
+		},
+		"a held reset": {
+			frames: []uint64{frameDial, frameAccepted, frameData, frameReset}, cut: true, awaits: true,
+		},
 		"a closed connection": {frames: []uint64{frameDial, frameAccepted, frameEnd}, off: true},
 	} {
 		c, a, _ := threeServers(choice.NewSeeded(1))

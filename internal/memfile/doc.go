@@ -1,0 +1,7 @@
+// Package memfile makes files that are in memory only, and values in them that processes share.
+//
+// [New] returns such a file, which a child process can inherit. [Share] returns a [Shared] value that lies in one.
+// Nothing is left of either when the processes that have it have ended, also if they were killed.
+//
+// The package needs Linux. It does not synchronize: processes that share a value order their accesses themselves.
+package memfile
