@@ -33,6 +33,7 @@ func (p pair) timeRuns(ctx context.Context, scenarios []string, seeds, turns int
 }
 
 // timeRun returns the mean CPU time of a run of a scenario. The row is zero if the other checkout lacks the scenario.
+// In each turn, both checkouts search it from the next base seed.
 func (p pair) timeRun(ctx context.Context, scenario string, base, seeds, turns int) (row, error) {
 	mean := row{name: scenario}
 	for turn := range turns {

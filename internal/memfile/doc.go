@@ -4,4 +4,6 @@
 // Nothing is left of either when the processes that have it have ended, also if they were killed.
 //
 // The package needs Linux. It does not synchronize: processes that share a value order their accesses themselves.
+//
+//simvet:outside it is memory that real processes share
 package memfile

@@ -1,5 +1,3 @@
-//simvet:outside it is memory that real processes share
-
 package memfile
 
 import (

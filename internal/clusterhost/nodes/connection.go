@@ -118,7 +118,8 @@ func (c *cluster) testAwaitsStoppedNode() bool {
 	for _, conn := range c.conns {
 		client, server := conn.sockets[0].node, conn.sockets[1].node
 		cutOff := server.off || conn.isHalfOpen() || c.separated(client, server)
-		if client == c.test && conn.ended != client && (cutOff || server.paused && !conn.replied) {
+		unanswered := server.paused && !conn.replied // finish stops a node by pausing it
+		if client == c.test && conn.ended != client && (cutOff || unanswered) {
 			return true
 		}
 	}

@@ -199,35 +199,47 @@ func TestAFlappingPartitionComesAndGoes(t *testing.T) {
 }
 
 func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
+	type step func(c *cluster, client, server *node)
+	send := func(kind uint64) step {
+		return func(c *cluster, client, server *node) {
+			c.transmit(client, server, frame{kind: kind, at: c.now, conn: 1, data: []byte("x")})
+		}
+	}
+	reply := func(kind uint64) step {
+		return func(c *cluster, client, server *node) { send(kind)(c, server, client) }
+	}
+	dial, accept, request, response := send(frameDial), reply(frameAccepted), send(frameData), reply(frameData)
+	powerCut := func(_ *cluster, _, server *node) { server.off = true }
+	forget := func(c *cluster, _, _ *node) { c.conns[1].sockets[1].gone = true }
+	partition := func(c *cluster, _, _ *node) {
+		require.NoError(t, c.split(control.Request{Action: control.Partition, Nodes: []string{"a"}}))
+	}
 	for name, row := range map[string]struct {
-		frames []uint64 // of the test and the server in turns
-		off    bool
-		cut    bool // by a partition, before the last frame
+		steps  []step
 		awaits bool
 	}{
-		"a dial":             {frames: []uint64{frameDial}, awaits: true},
-		"an idle connection": {frames: []uint64{frameDial, frameAccepted}},
-		"a request":          {frames: []uint64{frameDial, frameAccepted, frameData}, awaits: true},
-		"an unread reply":    {frames: []uint64{frameDial, frameAccepted, frameData, frameData}},
-		"a power cut": {
-			frames: []uint64{frameDial, frameAccepted, frameData, frameData}, off: true, awaits: true,
-		},
-		"a held reset": {
-			frames: []uint64{frameDial, frameAccepted, frameData, frameReset}, cut: true, awaits: true,
-		},
-		"a closed connection": {frames: []uint64{frameDial, frameAccepted, frameEnd}, off: true},
+		"a dial":                 {[]step{dial}, true},
+		"an idle connection":     {[]step{dial, accept}, false},
+		"a request":              {[]step{dial, accept, request}, true},
+		"an unread response":     {[]step{dial, accept, request, response}, false},
+		"a power cut":            {[]step{dial, accept, request, response, powerCut}, true},
+		"a partition":            {[]step{dial, accept, request, response, partition}, true},
+		"a half-open connection": {[]step{dial, accept, request, response, forget}, true},
+		"a held reset":           {[]step{dial, accept, request, partition, reply(frameReset)}, true},
+		"a closed connection":    {[]step{dial, accept, send(frameEnd), powerCut}, false},
 	} {
-		c, a, _ := threeServers(choice.NewSeeded(1))
-		ends := []*node{c.test, a}
-		for i, kind := range row.frames {
-			if row.cut && i == len(row.frames)-1 {
-				require.NoError(t, c.split(control.Request{Action: control.Partition, Nodes: []string{"a"}}))
+		for _, byTest := range []bool{true, false} {
+			c, server, client := threeServers(choice.NewSeeded(1))
+			if byTest {
+				client = c.test
 			}
-			c.transmit(ends[i%2], ends[1-i%2], frame{kind: kind, at: c.now, conn: 1, data: []byte("x")})
+			for _, step := range row.steps {
+				step(c, client, server)
+			}
+			require.False(t, name == "a request" && c.testAwaitsStoppedNode(), "a server that runs can respond")
+			c.finish()
+			require.Equal(t, row.awaits && byTest, c.testAwaitsStoppedNode(), "%s, by the test: %t", name, byTest)
 		}
-		a.off = row.off
-		c.finish()
-		require.Equal(t, row.awaits, c.testAwaitsStoppedNode(), name)
 	}
 }
 

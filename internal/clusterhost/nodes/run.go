@@ -24,8 +24,8 @@ type Run struct {
 	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
 	Debugger Debugger       // nil: no node is debugged
 	Local    *LocalRun      // nil: the localhost of the test has no servers
-	// JudgesLeaks says that a goroutine left by the test is a failure. None counts then while the test may be waiting
-	// for a node that has stopped with it.
+	// JudgesLeaks says that a goroutine left by the test is a failure. If the test may be waiting for a node that has
+	// stopped with it, the result then counts none. The run that decides whether leaks are judged needs the true count.
 	JudgesLeaks bool
 	// Assertions knows the binaries that have some; nil: they are not judged.
 	Assertions *assertions.Binaries

@@ -65,6 +65,7 @@ func TestClientOrderKeepsTwoClientsOfAJobApart(t *testing.T) {
 	follows := func(node string, after uint64) history { return by(node, 0, fact.Followed{Job: "j1", After: after}) }
 	historyTests{
 		{"each after its push", []history{expects("c1", 3), expects("c2", 0), follows("c1", 3), follows("c2", 0)}, ""},
+		{"only the next session", []history{expects("c1", 3), follows("c1", 3), follows("c1", 0)}, ""},
 		{"after another push", []history{expects("c1", 3), expects("c2", 0), follows("c1", 0)}, "after push 3"},
 	}.test(t, newClientOrder)
 }
