@@ -75,7 +75,7 @@ func withheldProgress() *Scenario {
 		Sometimes:  []string{"the level rose to REJECT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.job("j", 20, 8*time.Second)
+				spec := s.job("j", 20, sized(s, 8*time.Second, 5*time.Second))
 				spec.Stuck = time.Second
 				s.mustComplete(env, c, []protocol.JobSpec{spec})
 				s.waitForRemoval(env)

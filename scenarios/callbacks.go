@@ -34,8 +34,9 @@ func stuckCallbacks() *Scenario {
 			plan := s.drawMisbehaviors()
 			s.Client(0, func(env core.Env, c *client.Client) {
 				var sessions []*client.Session
+				lasts := sized(s, 4*time.Second, 3*time.Second)
 				for n := range 2 {
-					session, err := s.submit(env, c, s.localJob("j-"+number(n), 30, 4*time.Second))
+					session, err := s.submit(env, c, s.localJob("j-"+number(n), 30, lasts))
 					if err != nil {
 						s.Run.Errorf("submit: %v", err)
 						return

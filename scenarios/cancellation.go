@@ -86,7 +86,7 @@ func cancelAtAnyMoment() *Scenario {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for n := range 3 {
 						label := topo.Client(i) + " cancels job " + number(n) + " after"
-						after := check.Draw(s.Run, label, 1000, 0, 5, 200, 1050, 1100, 1200, 1300)
+						after := check.Draw(s.Run, label, 1000, 0, 5, 200, 1010, 1020, 1050, 1100, 1300)
 						spec := s.job("j-"+number(i)+"-"+number(n), 40, time.Second)
 						spec.Workflows[0].Cores = 1
 						s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)

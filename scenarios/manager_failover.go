@@ -301,7 +301,6 @@ func managerLostAfterTheEnd() *Scenario {
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
 		},
-		needs: fullPace,
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad,
 			invariant.ClientOrder,

@@ -20,9 +20,9 @@ import (
 // results returns the scenarios of datacenters' results on their way into the aggregate.
 func results() []*Scenario { return []*Scenario{resultsTwice(), lateDatacenter(), datacenterFails()} }
 
-// resultsTwice finds the known bugs F8-* (see testdata/mutants). Answers to results are lost with their connections,
-// so that managers resend the results. The forger repeats what managers sent, unchanged or with another worker's name
-// in it, before or after the original.
+// resultsTwice finds the known bugs F8-* (see testdata/mutants). Results are delayed, or their replies are lost with
+// their connections, so that managers resend them. The forger repeats what managers sent, unchanged or with another
+// worker's name in it, before or after the original.
 func resultsTwice() *Scenario {
 	return &Scenario{
 		ID: "results-twice", Family: "results",
@@ -33,8 +33,9 @@ func resultsTwice() *Scenario {
 			Manager: func(_ *Stage, _ int, c *manager.Config) { c.CallTimeout = 300 * time.Millisecond },
 		},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHold, sim.FaultSlowLink},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
+		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 4500 * time.Millisecond,
 		Aim:        controlPlane(2),
+		noSwarm:    true,
 		needs:      fullPace,
 		Invariants: []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes: []string{
@@ -42,6 +43,7 @@ func resultsTwice() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.bootForger()
+			s.delayFirstResult(check.Draw(s.Run, "the first result is delayed by", 0, 0, 0, 350*time.Millisecond))
 			s.Client(0, func(env core.Env, c *client.Client) {
 				lasts := sized(s, time.Second, 500*time.Millisecond)
 				for n := range 2 {
@@ -55,12 +57,27 @@ func resultsTwice() *Scenario {
 	}
 }
 
+// delayFirstResult delays the first result that a manager sends. After its CallTimeout, the manager sends it again.
+func (s *Stage) delayFirstResult(delay time.Duration) {
+	s.World.AddRule("delay a result", func(p sim.Packet) sim.Verdict {
+		if delay == 0 || !isResult(p) {
+			return sim.NextRule()
+		}
+		defer func() { delay = 0 }()
+		return sim.DeliverAfter(delay)
+	})
+}
+
+// isResult reports whether a packet is a manager's result on its way to the gate.
+func isResult(p sim.Packet) bool {
+	return p.Link.To == topo.Gate && p.Link.From != "forger" && bytes.Contains(p.Body, []byte(protocol.MethodResult))
+}
+
 // bootForger boots a node that copies managers' results and sends the copies to the gate.
 func (s *Stage) bootForger() {
 	var copied [][]byte
 	s.World.AddRule("copy results", func(p sim.Packet) sim.Verdict {
-		stated := p.Link.To == topo.Gate && bytes.Contains(p.Body, []byte(protocol.MethodResult))
-		if stated && p.Link.From != "forger" {
+		if isResult(p) {
 			copied = append(copied, bytes.Clone(p.Body))
 		}
 		return sim.NextRule()
@@ -111,7 +128,8 @@ func lateDatacenter() *Scenario {
 			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
-		needs: fullPace,
+		noSwarm: true,
+		needs:   fullPace,
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.LateEntries, invariant.TerminalState,
 		},

@@ -101,7 +101,7 @@ func (s *Stage) narrowJob(name string, rate uint64, duration time.Duration) prot
 	return spec
 }
 
-// localJob is narrowJob, but in one datacenter in most runs. It is for scenarios that are about clients.
+// localJob is narrowJob, but in one datacenter in most runs. It is for scenarios that are about clients or pushes.
 func (s *Stage) localJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
 	spec := s.narrowJob(name, rate, duration)
 	spec.Datacenters = spec.Datacenters[:sized(s, s.Shape.Datacenters, 1)]

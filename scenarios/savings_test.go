@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -65,4 +66,11 @@ func TestSomeRunsHaveEachPartInFull(t *testing.T) {
 		assert.Len(t, runs, 8, "nothing, six parts, everything: %v", runs)
 		assert.InDelta(t, 1000*25/32, runs["nothing"], 60)
 	}
+}
+
+func TestTheOnlyKindOfFaultIsEnabledInEveryRun(t *testing.T) {
+	all := All()
+	sc := all[slices.IndexFunc(all, func(sc *Scenario) bool { return sc.ID == "gate-restarts-in-mid-run" })]
+	require.Len(t, sc.Faults, 1)
+	assert.True(t, sc.faults(newStage(nil, sc.Shape, nil)).NoSwarm)
 }

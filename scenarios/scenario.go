@@ -32,8 +32,9 @@ type Scenario struct {
 	Sometimes               []string            // coverage states that a suite must reach in it
 	Body                    func(s *Stage)
 
-	needs savings // what its bugs depend on, so that no run may leave it out
-	saves savings // what most runs leave out; nothing outside the catalog
+	noSwarm bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
+	needs   savings // what its bugs depend on, so that no run may leave it out
+	saves   savings // what most runs leave out; nothing outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that
@@ -111,7 +112,7 @@ func (sc *Scenario) faults(s *Stage) sim.Faults {
 		}
 	}
 	f := sim.Faults{
-		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil,
+		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil, NoSwarm: sc.noSwarm,
 		Nodes: map[sim.FaultKind][]string{
 			sim.FaultCrash: workers, sim.FaultCrashForGood: workers, sim.FaultStop: workers,
 		},

@@ -67,7 +67,7 @@ func gatesCrashInTakeover() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.narrowJob("j", 30, 12*time.Second))
+				session, err := s.submit(env, c, s.localJob("j", 30, 12*time.Second))
 				if err != nil {
 					s.Run.Errorf("not submitted: %v", err)
 					return

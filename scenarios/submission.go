@@ -104,6 +104,7 @@ func dispatchAgain() *Scenario {
 			targetNodes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
 		},
+		noSwarm:    true,
 		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {

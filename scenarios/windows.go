@@ -29,7 +29,7 @@ func oneJobFails() *Scenario {
 		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 8, Gate: smallPushes},
 		Vary: func(s *Stage) {
 			const ms = time.Millisecond
-			tail := check.Draw(s.Run, "the wide job's tail", 0, 0, ms, 20*ms, 200*ms)
+			tail := check.Draw(s.Run, "the wide job's tail", 0, ms, 20*ms, 200*ms)
 			s.Shape.Engines = []Engine{{"wide", load.Script{Latency: ms, Tail: tail}}}
 		},
 		needs:      fineWindows,
@@ -41,11 +41,11 @@ func oneJobFails() *Scenario {
 					var specs []protocol.JobSpec
 					lasts := sized(s, 2*time.Second, 1500*time.Millisecond)
 					for n := range sized(s, 3, 2) {
-						specs = append(specs, s.job("j-"+number(i)+"-"+number(n), 40, lasts))
+						specs = append(specs, s.localJob("j-"+number(i)+"-"+number(n), 40, lasts))
 					}
 					if i == 0 {
+						specs[1] = s.job(specs[1].Name, 1500, lasts)
 						specs[1].Workflows[0].Engine = "wide"
-						specs[1].Workflows[0].Plan.Rate = load.PerSecond(1500)
 					}
 					s.runTogether(env, c, specs)
 				})
@@ -78,7 +78,7 @@ func twoTakers() *Scenario {
 					var specs []protocol.JobSpec
 					for n := range 4 {
 						lasts := time.Duration(600+50*n) * time.Millisecond
-						spec := s.job("j-"+number(i)+"-"+number(n), 60, lasts)
+						spec := s.localJob("j-"+number(i)+"-"+number(n), 60, lasts)
 						spec.Windows = smallWindows()
 						specs = append(specs, spec)
 					}
