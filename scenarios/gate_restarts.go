@@ -283,6 +283,7 @@ func cancelWithAFullDisk() *Scenario {
 		Aim: func(f *sim.Faults) {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
+			f.NoSwarm = false // only in a run without crashes must the load stop at once
 		},
 		needs: fullPace,
 		Invariants: []string{
