@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -26,6 +27,8 @@ type oneOutcome struct {
 	jobs         orderedMap[string, outcome]
 	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
+	lost         uint64                         // messages that were sent on broken connections
+	lostAt       time.Duration                  // when the last of them was, or the next release of load
 }
 
 // outcome is what was decided about one job.
@@ -198,13 +201,19 @@ func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 // manager is separated from the gate, stops when it learns of the cancel. Other invariants check that case, until
 // the last fault has been over for long enough to notify every node.
 func (c *oneOutcome) release(f *released, o check.Observation) error {
+	if !c.measured() {
+		return nil
+	}
+	if lost := c.audit.World.NetworkStats().Dropped[sim.DropBroken]; lost > c.lost {
+		c.lost, c.lostAt = lost, o.At
+	}
 	j := c.jobs.find(f.stream.Job)
-	if !c.measured() || j == nil || !j.cancelled {
+	if j == nil || !j.cancelled {
 		return nil
 	}
 	since := j.at
-	if lastFault := c.faultsEnd(); lastFault > 0 && since < lastFault+c.audit.maxNoticeDelay {
-		since = lastFault + c.audit.maxNoticeDelay
+	if lastFault := c.faultsEnd(); lastFault > 0 {
+		since = max(since, lastFault+c.audit.maxNoticeDelay, c.lostAt+noticeDelayAfterLoss)
 	}
 	bound := drifted(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {

@@ -88,9 +88,13 @@ func (p timing) taken(w stopwatch, node string, at time.Duration) time.Duration 
 }
 
 // noticeDelayAfterCrash is how long a notice takes from the gate through a manager to a worker after the last fault, if
-// all faults were crashes. That of a machine leaves connections half-open for their keep-alive of 5 s. A registration
-// that is lost at the end of that times out after 2 s, and is retried after at most 2 s more.
-const noticeDelayAfterCrash = (5 + 2 + 2) * time.Second
+// all faults were crashes: a failed call is retried after at most 2 s, and a worker registers again with its next
+// heartbeat.
+const noticeDelayAfterCrash = 6 * time.Second
+
+// noticeDelayAfterLoss is the same after a message was lost on a connection that the crash of a machine has left
+// half-open: a registration times out after 2 s, and is retried after at most 2 s more.
+const noticeDelayAfterLoss = 4 * time.Second
 
 // drifted returns how long d may take on the slowest steady clock.
 func drifted(d time.Duration) time.Duration { return d + d/20 }

@@ -1,0 +1,35 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// The crash of a machine leaves connections half-open for longer than the crash lasts.
+func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
+	var took time.Duration
+	sc := Scenario{InWorld: true, Shape: Shape{Datacenters: 1, Workers: 1, Clients: 1}, Body: func(s *Stage) {
+		s.Client(0, func(env core.Env, c *client.Client) {
+			session := s.startLongJob(env, c)
+			s.disturb(env, func() {})
+			s.sleep(env, 5*time.Second)
+			s.World.HalfOpen(topo.Manager(0), topo.Worker(0, 0))
+			s.World.HalfOpen(topo.Gate, topo.Manager(0))
+			began := s.World.Now()
+			s.cancelAndWait(env, c, session.Job())
+			s.await(env, session, longEnough)
+			took = s.World.Now() - began
+		})
+	}}
+	outcome := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play)
+	require.Nil(t, outcome.Failure)
+	require.Greater(t, took, 4*time.Second, "the connection has delayed the cancel")
+}
