@@ -190,7 +190,7 @@ func gateRestartsDuringCancel() *Scenario {
 // cancelled runs a job that is cancelled at some moment.
 func cancelled(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
-		session, err := s.submit(env, c, s.job("j", 30, 20*time.Second))
+		session, err := s.submit(env, c, s.narrowJob("j", 30, 20*time.Second))
 		if err != nil {
 			env.Log().Info("not submitted", "error", err)
 			return
@@ -290,7 +290,16 @@ func cancelWithAFullDisk() *Scenario {
 			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.JobRegistry,
 		},
 		Sometimes: []string{"a job was CANCELLED", "load was stopped before the ledger had it"},
-		Body:      cancelled,
+		Body: func(s *Stage) {
+			// On a disk that is often full, few jobs have started their load when the cancel comes.
+			if check.Draw(s.Run, "the disk is full only after the load has started", false, true) {
+				faults := &s.audit.Disk.Faults
+				s.World.After(400*time.Millisecond, "free space", func() { faults.Full = 0 })
+				s.World.After(1200*time.Millisecond, "fill the disk", func() { faults.Full = 1000 })
+				s.World.After(6*time.Second, "free some space", func() { faults.Full = s.Shape.Disk.Full })
+			}
+			cancelled(s)
+		},
 	}
 }
 

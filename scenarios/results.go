@@ -140,6 +140,9 @@ func lateDatacenter() *Scenario {
 		Body: func(s *Stage) {
 			wait := check.Draw(s.Run, "result wait", time.Second, 300*time.Millisecond, 50*time.Millisecond)
 			deadline := check.Draw(s.Run, "deadline", 20*time.Second, 20*time.Second, 2600*time.Millisecond)
+			if check.Draw(s.Run, "the result overtakes a worker's entries", false, true) {
+				s.delayEntries(topo.Worker(1, 0), 100*time.Millisecond)
+			}
 			s.Client(0, func(env core.Env, c *client.Client) {
 				specs := []protocol.JobSpec{
 					s.job("j-1", 30, 1500*time.Millisecond), s.job("j-2", 30, 2*time.Second),
@@ -152,6 +155,16 @@ func lateDatacenter() *Scenario {
 			})
 		},
 	}
+}
+
+// delayEntries delays the entries that a worker reports, but none of its other messages.
+func (s *Stage) delayEntries(worker string, delay time.Duration) {
+	s.World.AddRule("delay entries", func(p sim.Packet) sim.Verdict {
+		if p.Link.From == worker && bytes.Contains(p.Body, []byte(protocol.MethodReport)) {
+			return sim.DeliverAfter(delay)
+		}
+		return sim.NextRule()
+	})
 }
 
 // datacenterFails lets the engine of one datacenter fail.

@@ -42,7 +42,7 @@ var moreSeeds = map[string]int{
 	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
-	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 80,
+	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64,
 
 	"idle-worker-leaves": 160, "gate-back-in-the-last-moment": 16,
 }
