@@ -18,7 +18,10 @@ import (
 )
 
 // checkout is a version of windtunnel, and the folder of its command and results.
-type checkout struct{ root, out string }
+type checkout struct {
+	root, out string
+	mayFail   bool // its searches are timed although they find failures, which a later version has fixed
+}
 
 var errNoScenario = errors.New("no such scenario")
 
@@ -27,21 +30,25 @@ func build(ctx context.Context, root, out string) (checkout, error) {
 	if err != nil {
 		return checkout{}, err
 	}
-	c := checkout{root, out}
+	c := checkout{root: root, out: out}
 	_, err = c.execute(ctx, "go", "build", "-o", c.command(), "./cmd/windtunnel")
 	return c, err
 }
 
 func (c checkout) command() string { return filepath.Join(c.out, "windtunnel") }
 
-// execute runs a program in the checkout, and returns its CPU time.
+// execute runs a program in the checkout, and returns its CPU time, also if it exits with an error.
 func (c checkout) execute(ctx context.Context, name string, args ...string) (time.Duration, error) {
 	command := exec.CommandContext(ctx, name, args...)
 	command.Dir = c.root
-	if text, err := command.CombinedOutput(); err != nil {
-		return 0, fmt.Errorf("%s %s in %s: %w\n%s", filepath.Base(name), args[0], c.root, err, text)
+	text, err := command.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s %s in %s: %w\n%s", filepath.Base(name), args[0], c.root, err, text)
 	}
-	return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), nil
+	if command.ProcessState == nil {
+		return 0, err
+	}
+	return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), err
 }
 
 // warmUp is the number of runs in which a process starts, grows its heap and repeats runs to check that they are
@@ -62,9 +69,12 @@ func (c checkout) timeSearch(ctx context.Context, scenario string, base, seeds i
 	search := filepath.Join(c.out, "search-"+scenario)
 	defer os.RemoveAll(search) // otherwise the next search continues this one
 	took, err := c.execute(ctx, c.command(), "sim", scenario, "--seed", strconv.Itoa(base),
-		"--seeds", strconv.Itoa(seeds), "--parallel", "1", "--out", search)
-	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == exitcode.Usage {
+		"--seeds", strconv.Itoa(seeds), "--parallel", "1", "--shrink", "0s", "--out", search)
+	switch exit, exited := errors.AsType[*exec.ExitError](err); {
+	case exited && exit.ExitCode() == exitcode.Usage:
 		return 0, fmt.Errorf("%w: %w", errNoScenario, err)
+	case exited && exit.ExitCode() == exitcode.Failed && c.mayFail:
+		return took, nil
 	}
 	return took, err
 }

@@ -54,6 +54,7 @@ func (s settings) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	other.mayFail = true
 	this, err := build(ctx, "..", filepath.Join(s.out, "this"))
 	if err != nil {
 		return err
