@@ -29,7 +29,7 @@ import (
 const (
 	baseSeed      = 1
 	maxRuns       = 1000 // of a search, as for any mutant
-	maxShrinkRuns = 800
+	maxShrinkRuns = 2000 // F4 needs the most, about half of them
 )
 
 func main() {
