@@ -8,19 +8,21 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The crash of a machine leaves connections half-open for longer than the crash lasts.
-func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
-	var took time.Duration
+// cancelWhileHalfOpen cancels a job over half-open connections, some time after the last fault. It returns how long the
+// job took to end.
+func cancelWhileHalfOpen(afterFault time.Duration) (took time.Duration, failure *explore.Failure) {
 	sc := Scenario{InWorld: true, Shape: Shape{Datacenters: 1, Workers: 1, Clients: 1}, Body: func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
 			session := s.startLongJob(env, c)
-			s.disturb(env, func() {})
-			s.sleep(env, 5*time.Second)
+			s.disturb(env) // for the invariants, the last fault ends now
+			s.sleep(env, afterFault)
 			s.World.HalfOpen(topo.Manager(0), topo.Worker(0, 0))
 			s.World.HalfOpen(topo.Gate, topo.Manager(0))
 			began := s.World.Now()
@@ -30,6 +32,18 @@ func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
 		})
 	}}
 	outcome := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play)
-	require.Nil(t, outcome.Failure)
+	return took, outcome.Failure
+}
+
+// The crash of a machine leaves connections half-open for longer than the crash lasts.
+func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
+	took, failure := cancelWhileHalfOpen(5 * time.Second)
+	require.Nil(t, failure)
 	require.Greater(t, took, 4*time.Second, "the connection has delayed the cancel")
+}
+
+func TestALossLongAfterTheLastFaultExcusesNoLoad(t *testing.T) {
+	_, failure := cancelWhileHalfOpen(20 * time.Second)
+	require.NotNil(t, failure)
+	require.Equal(t, invariant.OneOutcome, failure.Key)
 }

@@ -62,7 +62,6 @@ func generatedWorkerLoss() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 10 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 6 },
-		noSwarm:    true,
 		Invariants: []string{invariant.Reference, invariant.Conservation},
 		Sometimes: []string{model.WorkersCrashed, "a successor had a successor", "a job was COMPLETED",
 			"a job was FAILED"},

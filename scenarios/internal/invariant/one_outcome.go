@@ -28,7 +28,7 @@ type oneOutcome struct {
 	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
 	lost         uint64                         // messages that were sent on broken connections
-	lostAt       time.Duration                  // when the last of them was, or the next release of load
+	lostAt       time.Duration                  // of the first release of load after the last of them
 }
 
 // outcome is what was decided about one job.
@@ -213,7 +213,8 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 	}
 	since := j.at
 	if lastFault := c.faultsEnd(); lastFault > 0 {
-		since = max(since, lastFault+c.audit.maxNoticeDelay, c.lostAt+noticeDelayAfterLoss)
+		lastLoss := min(c.lostAt, lastFault+keepAlive) // no fault explains a later one
+		since = max(since, lastFault+c.audit.maxNoticeDelay, lastLoss+noticeDelayAfterLoss)
 	}
 	bound := drifted(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {

@@ -96,5 +96,8 @@ const noticeDelayAfterCrash = 6 * time.Second
 // half-open: a registration times out after 2 s, and is retried after at most 2 s more.
 const noticeDelayAfterLoss = 4 * time.Second
 
+// keepAlive is how long a connection stays half-open: the default of sim.NetworkConfig.
+const keepAlive = 5 * time.Second
+
 // drifted returns how long d may take on the slowest steady clock.
 func drifted(d time.Duration) time.Duration { return d + d/20 }
