@@ -51,9 +51,10 @@ type Test struct {
 	Assertions *assertions.Binaries // nil: those of its programs are not judged
 	Cover      *cover.Counters      // gets the blocks that its runs reach; nil: its code has no counters
 
-	firstModel bool            // see overlay.Run
-	prepare    func(*exec.Cmd) // the same
-	debugger   nodes.Debugger  // see nodes.Run
+	secondModel bool
+	firstModel  bool            // see overlay.Run
+	prepare     func(*exec.Cmd) // the same
+	debugger    nodes.Debugger  // see nodes.Run
 
 	Plans   *Plans    // gets those of its search; nil: they are forgotten when that ends
 	saw     func(ran) // is called with each run of a search; nil: this is none
@@ -128,6 +129,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Args,
 		Seed: seed, DelaySeed: schedule.Seed, Strategy: overlay.StrategyOf(schedule.Seed, t.Points),
 		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Prepare: t.prepare, FirstModel: t.firstModel,
+		SecondModel: t.secondModel,
 	}
 	if t.Programs {
 		run.Strategy = programStrategy(schedule.Seed)
@@ -145,7 +147,7 @@ func (t Test) runOf(seed uint64, schedule choice.Schedule) overlay.Run {
 
 func (t Test) outcome(r overlay.Result, keep bool) explore.Outcome {
 	o := explore.Outcome{Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults)}
-	o.Faults, o.Config = counts(r.Faults), modelSettings(t.firstModel)
+	o.Faults, o.Config = counts(r.Faults), t.modelSettings()
 	o.Config = append(o.Config, slices.Concat(serverSettings(r.Guests), t.With.settings(t.Package))...)
 	var details Details
 	switch {

@@ -187,6 +187,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) Test {
 	s := symptomOf(CauseOf(file))
 	t.Timeout, t.EndsAll, t.MaxSteps = maxReplay, s == leak, spareSteps+100*file.Steps
 	t.Programs, t.firstModel = false, hasFirstModel(file)
+	t.secondModel = t.firstModel || file.Config[model.Name] == "2"
 	probe, err := t.startOrdinary(ctx, t.runOf(0, choice.Schedule{}), choice.NewReplayer(nil, nil))
 	if err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster = playsPrograms(probe), startsNodes(probe)

@@ -11,15 +11,17 @@ import (
 
 // model is the version of the simulated machine, which failure files have among their settings. A change that gives
 // delays or power cuts other numbers needs a new one, and replays of older files keep the machine that they had.
-var model = explore.Setting{Name: "machine model", Value: "2"}
+var model = explore.Setting{Name: "machine model", Value: "3"}
 
 // hasFirstModel reports whether a failure was recorded before there were several models; see overlay.Run.FirstModel.
 func hasFirstModel(file explore.File) bool { return file.Config[model.Name] == "" }
 
 // modelSettings returns what the failure file of a run says about its model.
-func modelSettings(first bool) []explore.Setting {
-	if first {
+func (t Test) modelSettings() []explore.Setting {
+	if t.firstModel {
 		return nil
+	} else if t.secondModel {
+		return []explore.Setting{{Name: model.Name, Value: "2"}}
 	}
 	return []explore.Setting{model}
 }

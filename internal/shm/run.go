@@ -59,9 +59,10 @@ type Schedule struct {
 
 // The flags of a Schedule.
 const (
-	FlagDescribe   = 1 << iota // describe each delay in words, and record events
-	FlagOutside                // allow connections to other machines
-	FlagFirstModel             // see overlay.Run.FirstModel
+	FlagDescribe    = 1 << iota // describe each delay in words, and record events
+	FlagOutside                 // allow connections to other machines
+	FlagFirstModel              // see overlay.Run.FirstModel
+	FlagSecondModel             // see overlay.Run.SecondModel
 )
 
 // Results is what the process writes while it runs.

@@ -84,6 +84,9 @@ type Run struct {
 	// FirstModel is for failures that were recorded before parallel subtests ran in parallel, and before the disk of a
 	// node had the standard folders. Their delays and power cuts fit only a run without these.
 	FirstModel bool
+	// SecondModel is for failures that were recorded while every run began at the same time of day, and TCP never split
+	// a write. FirstModel implies it.
+	SecondModel bool
 
 	// Prepare changes the command before it starts, for example to run the test in a debugger. Its file descriptors and
 	// its environment must reach the test. If it sets Stdout, Result.Output is empty. Nil: the command stays as it is.
@@ -267,6 +270,9 @@ func (r Run) share(memory *os.File) error {
 	}
 	if r.FirstModel {
 		s.Flags |= shm.FlagFirstModel
+	}
+	if r.FirstModel || r.SecondModel {
+		s.Flags |= shm.FlagSecondModel
 	}
 	var module []byte
 	if r.Module != "" && len(r.Module) < shm.MaxModule {

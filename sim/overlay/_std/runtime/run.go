@@ -233,6 +233,11 @@ func seededOn() bool { return seeded.on }
 //go:linkname seededFirstModel
 func seededFirstModel() bool { return seeded.run.Flags&shm.FlagFirstModel != 0 }
 
+// seededSecondModel reports whether it was recorded under the second model, or the first.
+//
+//go:linkname seededSecondModel
+func seededSecondModel() bool { return seeded.run.Flags&shm.FlagSecondModel != 0 }
+
 // seededAllowsOutside reports whether the program may reach other processes. It asks when it is about to do so.
 //
 //go:linkname seededAllowsOutside
