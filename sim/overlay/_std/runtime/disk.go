@@ -16,26 +16,30 @@ import (
 )
 
 const (
-	seededDiskCopied = 256 << 10 // bytes of the longest change whose data a record has; others are read from the file
-	seededDiskMaps   = 1024      // files that are mapped at a time
-	seededDiskCut    = 197       // how the process ends when the power fails
+	// seededDiskMaxInline is the size of the longest write whose data is copied into its record. The host reads longer
+	// ones from the file.
+	seededDiskMaxInline = 256 << 10
+	// seededDiskMaxMaps is the number of writable file mappings that may exist at a time.
+	seededDiskMaxMaps = 1024
+	// seededDiskExitPowerCut is the exit code of a process whose power fails.
+	seededDiskExitPowerCut = 197
 )
 
 // seededDisk is what this process knows of its disk.
 var seededDisk struct {
-	memory   *shm.Disk    // nil: the program uses the files of the machine
-	draws    uint64       // random numbers for what fails
-	streams  [3][2]uint64 // device and inode of the standard streams, which may be on the device of the disk
-	maps     [seededDiskMaps]seededDiskMapping
-	mapsUsed int // the others have always been free
+	memory   *shm.Disk    // It is nil if the program uses the files of the machine.
+	draws    uint64       // This counts the random numbers drawn for injected errors.
+	streams  [3][2]uint64 // These are the device and inode of each standard stream.
+	maps     [seededDiskMaxMaps]seededDiskMapping
+	mapsUsed int // Entries of maps from this index on have never been used.
 
-	pid     []byte                  // the name of this process in /proc
-	binary  []byte                  // its path on the machine
-	program []byte                  // its path for the program; empty: the same
-	texts   [2 * seededMaxPath]byte // has those three
+	pid     []byte                  // This is the name of the process in /proc.
+	binary  []byte                  // This is the path of its executable on the machine.
+	program []byte                  // This is the path that the program sees, if that differs.
+	texts   [2 * seededMaxPath]byte // This is the storage of pid, binary and program.
 
-	// These are for the current system call.
-	creates bool // it opens a file that does not exist
+	// The remaining fields are scratch space for the current system call.
+	creates bool // The call opens a file that does not exist yet.
 	times   [4]int64
 	paths   [2][seededMaxPath]byte
 	pending [2 * seededMaxPath]byte
@@ -54,15 +58,14 @@ func seededDiskInit() {
 	if m.Magic != shm.DiskMagic {
 		throw("windtunnel: this program was built by another version")
 	}
-	const setFlags, closeOnExec = 2, 1
-	seededSystemCall(diskFcntl, uintptr(m.Request), setFlags, closeOnExec, 0)
-	seededSystemCall(diskFcntl, uintptr(m.Answer), setFlags, closeOnExec, 0)
+	seededSystemCall(sys_fcntl, uintptr(m.Request), linux_F_SETFD, linux_FD_CLOEXEC, 0)
+	seededSystemCall(sys_fcntl, uintptr(m.Answer), linux_F_SETFD, linux_FD_CLOEXEC, 0)
 	for fd := range seededDisk.streams {
-		s, _ := seededDiskStat(uintptr(fd))
+		s, _ := seededFstat(uintptr(fd))
 		seededDisk.streams[fd] = [2]uint64{s[0], s[1]}
 	}
 	seededDisk.memory = m
-	pid, _ := seededSystemCall(diskGetpid, 0, 0, 0, 0)
+	pid, _ := seededSystemCall(sys_getpid, 0, 0, 0, 0)
 	m.Pid = uint64(pid)
 	seededDiskNameProcess()
 	seededDiskLandlock()
@@ -83,7 +86,7 @@ func seededDiskBefore(call *[7]uintptr) (result, errno uintptr, done bool) {
 	syncs := false
 	systemstack(func() { errno, done, syncs = seededDiskBegin(call) })
 	if syncs {
-		errno, done = seededDiskSync(call), true // none of its arguments points to the stack
+		errno, done = seededDiskSync(call), true // None of its arguments points to the stack.
 	}
 	if errno != 0 {
 		result = ^uintptr(0)
@@ -120,10 +123,11 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 	return result
 }
 
-// seededDiskBegin does what is to be done before a system call. syncs says that seededDiskSync takes its place.
+// seededDiskBegin checks a system call, resolves its paths and injects faults. If syncs is true, seededDiskSync
+// replaces the call.
 func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
-	seededDiskModernise(call)
-	if call[0] == diskOpenat {
+	seededDiskNormalize(call)
+	if call[0] == sys_openat {
 		seededDiskCopyBorrowed(call)
 	}
 	errno = seededDiskRefuses(call)
@@ -134,46 +138,45 @@ func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 		return errno, true, false
 	}
 	switch call[0] {
-	case diskOpenat:
-		if call[3]&openCreate != 0 {
-			_, exists := seededDiskStatAt(call[1], call[2], true)
+	case sys_openat:
+		if call[3]&linux_O_CREAT != 0 {
+			_, exists := seededFstatat(call[1], call[2], true)
 			seededDisk.creates = !exists
 		}
-	case diskMunmap:
-		seededDiskUnmap(call[1], call[2])
+	case sys_munmap:
+		seededDiskMunmap(call[1], call[2])
 		return 0, false, false
-	case diskMprotect:
-		seededDiskProtect(call[1], call[2], call[3])
+	case sys_mprotect:
+		seededDiskMprotect(call[1], call[2], call[3])
 		return 0, false, false
-	case diskMsync:
-		const async = 1
-		m := seededDiskMapped(call[1])
-		return 0, m != nil && call[3]&async != 0, m != nil && call[3]&async == 0
-	case diskFsync, diskFdatasync:
-		s, ok := seededDiskStat(call[1])
-		return 0, false, ok && s.isOurs()
-	case diskSync, diskSyncfs:
+	case sys_msync:
+		mapped, async := seededDiskMapped(call[1]) != nil, call[3]&linux_MS_ASYNC != 0
+		return 0, mapped && async, mapped && !async
+	case sys_fsync, sys_fdatasync:
+		s, ok := seededFstat(call[1])
+		return 0, false, ok && s.isOnDisk()
+	case sys_sync, sys_syncfs:
 		return 0, false, true
 	}
 	if seededDiskReads(call[0]) {
-		errno = seededDiskFails(call[1])
+		errno = seededDiskInjectEIO(call[1])
 		return errno, errno != 0, false
 	}
 	if !seededDiskChanges(call) {
 		return 0, false, false
 	}
-	seededDiskOperation()
+	seededDiskCountOperation()
 	if fd := seededDiskTarget(call); fd != 0 {
-		errno = seededDiskFails(fd)
+		errno = seededDiskInjectEIO(fd)
 		if errno == 0 {
-			errno = seededDiskDenies(call, fd)
+			errno = seededDiskInjectENOSPC(call, fd)
 		}
 	}
 	return errno, errno != 0, false
 }
 
-// seededDiskOperation counts an operation, at which the power may fail.
-func seededDiskOperation() {
+// seededDiskCountOperation counts an operation, at which the power may fail.
+func seededDiskCountOperation() {
 	m := seededDisk.memory
 	m.Operations++
 	if m.Describe != 0 || m.Operations == m.CutAt {
@@ -191,7 +194,7 @@ func seededDiskOperation() {
 
 func seededDiskPowerCut() {
 	seededDisk.memory.Cut = 1
-	exit(seededDiskCut)
+	exit(seededDiskExitPowerCut)
 }
 
 // seededDiskHas reports whether faults of the disk affect a descriptor. Files of the machine, such as the log of
@@ -201,8 +204,8 @@ func seededDiskHas(fd uintptr) bool {
 	return seededIsBelow(path, seededDiskRoot())
 }
 
-// seededDiskFails returns the error of a call that the disk fails.
-func seededDiskFails(fd uintptr) (errno uintptr) {
+// seededDiskInjectEIO returns EIO if a failing disk fails this call, and otherwise 0.
+func seededDiskInjectEIO(fd uintptr) (errno uintptr) {
 	m := seededDisk.memory
 	if m.Failing == 0 || !seededDiskIsFile(fd) {
 		return 0
@@ -212,46 +215,45 @@ func seededDiskFails(fd uintptr) (errno uintptr) {
 		return 0
 	}
 	m.Failed++
-	return errInputOutput
+	return linux_EIO
 }
 
-// seededDiskDenies returns the error of a call by which a file would grow on a full disk.
-func seededDiskDenies(call *[7]uintptr, fd uintptr) (errno uintptr) {
+// seededDiskInjectENOSPC returns ENOSPC if the call would grow a file on a full disk, and otherwise 0.
+func seededDiskInjectENOSPC(call *[7]uintptr, fd uintptr) (errno uintptr) {
 	m := seededDisk.memory
 	if m.Full == 0 {
 		return 0
 	}
-	if s, ok := seededDiskStat(fd); !ok || !s.isFile() || seededDiskWriteEnd(call, fd, s.size()) <= s.size() {
+	if s, ok := seededFstat(fd); !ok || !s.isFile() || seededDiskWriteEnd(call, fd, s.size()) <= s.size() {
 		return 0
 	}
 	if !seededDiskHas(fd) {
 		return 0
 	}
 	m.Denied++
-	return errNoSpace
+	return linux_ENOSPC
 }
 
-// seededDiskWriteEnd returns the offset up to which a call would write to a file of some size.
+// seededDiskWriteEnd returns the offset up to which a call would write to a file of the given size.
 func seededDiskWriteEnd(call *[7]uintptr, fd uintptr, size uint64) uint64 {
-	const punchesHole = 2
 	at, n := seededPositionOf(fd), call[3]
 	switch call[0] {
-	case diskFallocate:
-		if call[2]&punchesHole != 0 {
+	case sys_fallocate:
+		if call[2]&linux_FALLOC_FL_PUNCH_HOLE != 0 {
 			return 0
 		}
 		return uint64(call[3] + call[4])
-	case diskSendfile:
+	case sys_sendfile:
 		n = call[4]
-	case diskSplice, diskCopyRange:
+	case sys_splice, sys_copy_file_range:
 		n = call[5]
 		if call[4] != 0 {
 			at = *(*uintptr)(unsafe.Pointer(call[4]))
 		}
-	case diskWritev, diskPwritev, diskPwritev2:
+	case sys_writev, sys_pwritev, sys_pwritev2:
 		n = 0
 		for i := range int(call[3]) {
-			n += (*seededDiskPart)(unsafe.Pointer(call[2])).at(i).size
+			n += (*seededIovec)(unsafe.Pointer(call[2])).at(i).size
 		}
 	}
 	switch {
@@ -265,14 +267,14 @@ func seededDiskWriteEnd(call *[7]uintptr, fd uintptr, size uint64) uint64 {
 	return uint64(at + n)
 }
 
-// seededDiskSync takes the place of a system call that syncs.
+// seededDiskSync replaces fsync, fdatasync, msync, sync and syncfs.
 func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 	m := seededDisk.memory
 	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
 		m.CutAt, m.CutAfter = m.Operations+1, 0
 	}
-	systemstack(seededDiskOperation)
-	begun := m.Operations // what is written from now on need not be part of it
+	systemstack(seededDiskCountOperation)
+	begun := m.Operations // The sync need not cover later writes.
 	if m.Slow != 0 {
 		m.Slowed++
 	}
@@ -280,7 +282,7 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 		timeSleep(wait)
 	}
 	systemstack(func() {
-		errno = seededDiskSyncs(call, begun)
+		errno = seededDiskRecordSync(call, begun)
 		if begun == m.CutAt {
 			seededDiskPowerCut()
 		}
@@ -289,19 +291,20 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 	return errno
 }
 
-func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
+// seededDiskRecordSync records a sync that began at the given operation, and returns its injected error.
+func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	const whole = 1<<63 - 1
 	m := seededDisk.memory
 	m.Syncs++
 	r := seededDiskRecord{Kind: shm.Synced, Length: whole}
 	switch call[0] {
-	case diskSync, diskSyncfs:
+	case sys_sync, sys_syncfs:
 		r.Kind = shm.AllSynced
 		seededDiskReadMaps(0, 0)
-	case diskMsync:
+	case sys_msync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {
-			return 0 // unmapped meanwhile
+			return 0 // Another goroutine has unmapped it meanwhile.
 		}
 		r.File, r.Mode = mapped.file, shm.SyncData
 		r.Offset, r.Length = uint64(call[1]-mapped.address+mapped.offset), uint64(call[2])
@@ -309,12 +312,12 @@ func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
 			changed := seededDiskRecord{Kind: shm.Changed, File: r.File, Offset: r.Offset, Length: r.Length}
 			changed.Open = uint64(mapped.fd)
 			changed.add("", "", nil, 0)
-			seededDiskAwait()
+			seededDiskAwaitHost()
 		}
 	default:
-		s, _ := seededDiskStat(call[1])
+		s, _ := seededFstat(call[1])
 		r.File = s[1]
-		if call[0] == diskFdatasync {
+		if call[0] == sys_fdatasync {
 			r.Mode = shm.SyncData
 		}
 		seededDiskReadMaps(r.File, call[1])
@@ -325,12 +328,12 @@ func seededDiskSyncs(call *[7]uintptr, begun uint64) (errno uintptr) {
 		if m.CutLater != 0 {
 			m.CutAt = m.Operations + m.CutLater
 		}
-	} else if call[0] == diskFsync || call[0] == diskFdatasync {
-		failed = seededDiskFails(call[1]) != 0
+	} else if call[0] == sys_fsync || call[0] == sys_fdatasync {
+		failed = seededDiskInjectEIO(call[1]) != 0
 	}
 	if failed {
 		r.Mode = shm.SyncFailed
-		errno = errInputOutput
+		errno = linux_EIO
 	}
 	r.Number = begun
 	r.add("", "", nil, 0)

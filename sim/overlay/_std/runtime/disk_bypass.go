@@ -28,7 +28,7 @@ func seededDiskRaw(call *[7]uintptr) (result, errno uintptr, done bool) {
 		return 0, 0, false
 	}
 	systemstack(func() {
-		seededDiskModernise(call)
+		seededDiskNormalize(call)
 		done = seededDiskPaths(call[0]) != 0 || seededDiskIsSync(call[0]) || seededDiskRefuses(call) != 0
 	})
 	if !done {
@@ -52,11 +52,11 @@ func seededDiskEnter(pc uintptr) {
 	syncs := false
 	systemstack(func() { syncs = seededDiskTakeSync(pc) })
 	if syncs {
-		seededDiskSync(&[7]uintptr{diskSync})
+		seededDiskSync(&[7]uintptr{sys_sync})
 	}
 }
 
-// seededDiskTakeSync reports whether unix.SyscallNoError is about to sync, and makes it ask for something harmless.
+// seededDiskTakeSync reports whether unix.SyscallNoError is about to sync, and makes it call getpid instead.
 func seededDiskTakeSync(pc uintptr) bool {
 	if f := findfunc(pc); !f.valid() || f.funcID != abi.FuncIDWrapper && f.flag&abi.FuncFlagAsm == 0 {
 		return false
@@ -70,10 +70,10 @@ func seededDiskTakeSync(pc uintptr) bool {
 		}
 		if stringslite.HasSuffix(funcname(stack.frame.fn), "golang.org/x/sys/unix.SyscallNoError") {
 			trap := (*uintptr)(unsafe.Pointer(stack.frame.argp))
-			if *trap != diskSync {
+			if *trap != sys_sync {
 				break
 			}
-			*trap = diskGetpid
+			*trap = sys_getpid
 			return true
 		}
 		stack.next()

@@ -24,38 +24,37 @@ func seededIsWritableDevice(path string) bool {
 
 // seededDiskRefuses returns the error of a system call that the program may not make, or 0.
 func seededDiskRefuses(call *[7]uintptr) (errno uintptr) {
-	const clone, cloneRange, passesData, punchesOrZeroes = 0x40049409, 0x4020940d, 1 << 30, 0x13
 	switch trap := call[0]; trap {
-	case diskIOUring, diskOpenat2, diskSetxattrat, diskRemovexattrat, diskSetFileAttr: // programs fall back
-		return errNoSystemCall
-	case diskMount, diskUnmount, diskPivotRoot, diskChroot, diskSwapOn, diskSwapOff, diskAccount, diskQuota,
-		diskOpenByHandle, diskOpenTree, diskMoveMount, diskOpenFileSystem, diskPickFileSystem, diskSetMount,
-		diskReboot, diskSetHostname, diskSetDomainname, diskSetTime, diskSetClock:
-		return errNotPermitted
-	case diskAdjustTime, diskAdjustClock:
+	case sys_io_uring_setup, sys_openat2, sys_setxattrat, sys_removexattrat, sys_file_setattr:
+		return linux_ENOSYS // Programs fall back to older calls.
+	case sys_mount, sys_umount2, sys_pivot_root, sys_chroot, sys_swapon, sys_swapoff, sys_acct, sys_quotactl,
+		sys_open_by_handle_at, sys_open_tree, sys_move_mount, sys_fsopen, sys_fspick, sys_mount_setattr,
+		sys_reboot, sys_sethostname, sys_setdomainname, sys_settimeofday, sys_clock_settime:
+		return linux_EPERM
+	case sys_adjtimex, sys_clock_adjtime:
 		settings := call[1]
-		if trap == diskAdjustClock {
+		if trap == sys_clock_adjtime {
 			settings = call[2]
 		}
-		if settings != 0 && *(*uint32)(unsafe.Pointer(settings)) != 0 { // without modes, it only reads
-			return errNotPermitted
+		if settings != 0 && *(*uint32)(unsafe.Pointer(settings)) != 0 { // Without modes, the call only reads.
+			return linux_EPERM
 		}
-	case diskMknodat:
-		if kind := call[3] & typeMask; kind == typeCharacters || kind == typeBlocks {
-			return errNotPermitted
+	case sys_mknodat:
+		if kind := call[3] & linux_S_IFMT; kind == linux_S_IFCHR || kind == linux_S_IFBLK {
+			return linux_EPERM
 		}
-	case diskFallocate:
-		if call[2]&^punchesOrZeroes != 0 {
-			return errNotSupported
+	case sys_fallocate:
+		if call[2]&^(linux_FALLOC_FL_KEEP_SIZE|linux_FALLOC_FL_PUNCH_HOLE|linux_FALLOC_FL_ZERO_RANGE) != 0 {
+			return linux_EOPNOTSUPP
 		}
-	case diskIoctl:
-		if call[2] == clone || call[2] == cloneRange {
-			return errNotSupported
+	case sys_ioctl:
+		if call[2] == linux_FICLONE || call[2] == linux_FICLONERANGE {
+			return linux_EOPNOTSUPP
 		}
-		if call[2]&passesData != 0 {
+		if call[2]&linux_IOC_IN != 0 {
 			return seededDiskCheckDescriptor(call[1])
 		}
-	case diskFchmod, diskFchown, diskSetxattr + 2, diskRemovexattr + 2: // these need no descriptor for writing
+	case sys_fchmod, sys_fchown, sys_fsetxattr, sys_fremovexattr: // These also work on a read-only descriptor.
 		return seededDiskCheckDescriptor(call[1])
 	}
 	return 0
@@ -67,65 +66,60 @@ func seededDiskCheckDescriptor(fd uintptr) (errno uintptr) {
 	if errno != 0 || path[0] != '/' || seededIsBelow(path, seededDiskRoot()) || stringslite.HasPrefix(path, "/memfd:") {
 		return errno
 	}
-	return errReadOnly
+	return linux_EROFS
 }
-
-// The system calls and access rights of Landlock; see landlock(7).
-const (
-	landlockCreate, landlockAdd, landlockRestrict = 444, 445, 446
-
-	landlockWrite    = 1 << 1
-	landlockNames    = 1<<14 - 1<<4 // removing, making and moving files of all types
-	landlockDevices  = 1<<6 | 1<<11 // making them
-	landlockTruncate = 1 << 14      // from version 3
-	landlockSignals  = 1 << 1       // a scope, from version 6
-)
 
 // seededDiskLandlock has the kernel confine this thread, and all threads and processes that descend from it. It does
 // nothing before Linux 5.19, whose Landlock is the first that lets a file move to another folder.
 func seededDiskLandlock() {
-	const askVersion, pathOnly, noNewPrivileges, maxInherited = 1, 0o10000000, 38, 64
-	version, errno := seededSystemCall(landlockCreate, 0, 0, askVersion, 0)
+	const (
+		maxInherited = 64
+		changeNames  = 1<<14 - 1<<4 // These are the rights from LANDLOCK_ACCESS_FS_REMOVE_DIR to _REFER.
+		makeDevices  = linux_LANDLOCK_ACCESS_FS_MAKE_CHAR | linux_LANDLOCK_ACCESS_FS_MAKE_BLOCK
+	)
+	version, errno := seededSystemCall(sys_landlock_create_ruleset, 0, 0, linux_LANDLOCK_CREATE_RULESET_VERSION, 0)
 	if errno != 0 || version < 2 {
 		return
 	}
-	content, scopes := uint64(landlockWrite), uint64(0)
+	content, scopes := uint64(linux_LANDLOCK_ACCESS_FS_WRITE_FILE), uint64(0)
 	if version >= 3 {
-		content |= landlockTruncate
+		content |= linux_LANDLOCK_ACCESS_FS_TRUNCATE
 	}
 	if version >= 6 {
-		scopes = landlockSignals
+		scopes = linux_LANDLOCK_SCOPE_SIGNAL
 	}
-	handled := [3]uint64{content | landlockNames, 0, scopes}
-	rules, errno := seededSystemCall(landlockCreate, uintptr(unsafe.Pointer(&handled)), unsafe.Sizeof(handled), 0, 0)
+	handled := [3]uint64{content | changeNames, 0, scopes}
+	rules, errno := seededSystemCall(sys_landlock_create_ruleset,
+		uintptr(unsafe.Pointer(&handled)), unsafe.Sizeof(handled), 0, 0)
 	if errno != 0 {
 		return
 	}
 	allow := func(fd uintptr, rights uint64) bool {
-		const beneath = 1
 		rule := [2]uint64{rights, uint64(fd)}
-		_, errno := seededSystemCall(landlockAdd, rules, beneath, uintptr(unsafe.Pointer(&rule)), 0)
+		_, errno := seededSystemCall(sys_landlock_add_rule, rules, linux_LANDLOCK_RULE_PATH_BENEATH,
+			uintptr(unsafe.Pointer(&rule)), 0)
 		return errno == 0
 	}
 	allowPath := func(path string, rights uint64) bool {
 		buffer := seededDisk.paths[0][:]
 		buffer[copy(buffer, path)] = 0
-		fd := open(&buffer[0], pathOnly|_O_CLOEXEC, 0)
+		fd := open(&buffer[0], linux_O_PATH|_O_CLOEXEC, 0)
 		allowed := fd >= 0 && allow(uintptr(fd), rights)
 		closefd(fd)
 		return allowed
 	}
-	for fd := range uintptr(maxInherited) { // what the host has opened for writing, such as /dev/stdout
-		if seededFlagsOf(fd)&openAccess != 0 {
+	// What the host has opened for writing, such as /dev/stdout, stays writable.
+	for fd := range uintptr(maxInherited) {
+		if seededFlagsOf(fd)&linux_O_ACCMODE != 0 {
 			allow(fd, content)
 		}
 	}
 	for _, device := range &seededWritableDevices {
 		allowPath(device, content)
 	}
-	if allowPath(seededDiskRoot(), handled[0]&^landlockDevices) {
-		seededSystemCall(diskPrctl, noNewPrivileges, 1, 0, 0)
-		seededSystemCall(landlockRestrict, rules, 0, 0, 0)
+	if allowPath(seededDiskRoot(), handled[0]&^makeDevices) {
+		seededSystemCall(sys_prctl, linux_PR_SET_NO_NEW_PRIVS, 1, 0, 0)
+		seededSystemCall(sys_landlock_restrict_self, rules, 0, 0, 0)
 	}
 	closefd(int32(rules))
 }

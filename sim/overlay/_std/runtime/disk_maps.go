@@ -6,31 +6,31 @@ import shm "internal/goos"
 
 // seededDiskMapping is memory through which the program may change a file.
 type seededDiskMapping struct {
-	address, size uintptr // size 0: a free place
+	address, size uintptr // An unused entry has the size 0.
 	offset        uintptr
 	file          uint64
-	fd            uintptr // through which it was mapped; it may be closed
+	fd            uintptr // The file was mapped through this descriptor, which may be closed by now.
 	writable      bool
 }
 
-// seededDiskMap notes that the program may change a file through its memory.
-func seededDiskMap(call *[7]uintptr, address uintptr) {
-	const writes, shared, private, fixed, anonymous = 2, 1, 2, 0x10, 0x20
+// seededDiskMmap notes that the program may change a file through its memory.
+func seededDiskMmap(call *[7]uintptr, address uintptr) {
 	fd, flags := call[5], call[4]
-	if flags&fixed != 0 {
-		seededDiskUnmap(address, call[2])
+	if flags&linux_MAP_FIXED != 0 {
+		seededDiskMunmap(address, call[2])
 	}
-	if flags&private != 0 && flags&shared == 0 || flags&anonymous != 0 || !seededDiskIsFile(fd) {
+	private := flags&linux_MAP_PRIVATE != 0 && flags&linux_MAP_SHARED == 0
+	if private || flags&linux_MAP_ANONYMOUS != 0 || !seededDiskIsFile(fd) {
 		return
 	}
-	if seededFlagsOf(fd)&openAccess == 0 {
-		return // it can only read
+	if seededFlagsOf(fd)&linux_O_ACCMODE == 0 {
+		return // The mapping can never become writable.
 	}
-	s, _ := seededDiskStat(fd)
+	s, _ := seededFstat(fd)
 	m := seededDiskAddMapping(seededDiskMapping{
 		address: address, size: alignUp(call[2], physPageSize), offset: call[6], file: s[1], fd: fd,
 	})
-	if call[3]&writes != 0 {
+	if call[3]&linux_PROT_WRITE != 0 {
 		m.allowWrites()
 	}
 }
@@ -42,20 +42,20 @@ func seededDiskAddMapping(added seededDiskMapping) *seededDiskMapping {
 			return m
 		}
 	}
-	print("windtunnel: the program maps more than ", seededDiskMaps, " files that it may change\n")
+	print("windtunnel: the program maps more than ", seededDiskMaxMaps, " files that it may change\n")
 	throw("windtunnel: too many mappings")
 	return nil
 }
 
-// seededDiskRemap notes that mremap has given a mapping another address or size.
-func seededDiskRemap(call *[7]uintptr, address uintptr) {
+// seededDiskMremap notes that mremap has given a mapping another address or size.
+func seededDiskMremap(call *[7]uintptr, address uintptr) {
 	old := seededDiskMapped(call[1])
 	if old == nil {
 		return
 	}
 	moved := *old
 	moved.address, moved.size, moved.offset = address, alignUp(call[3], physPageSize), old.offset+call[1]-old.address
-	seededDiskUnmap(call[1], call[2])
+	seededDiskMunmap(call[1], call[2])
 	seededDiskAddMapping(moved)
 }
 
@@ -76,8 +76,8 @@ func seededDiskMapped(address uintptr) *seededDiskMapping {
 	return nil
 }
 
-// seededDiskUnmap forgets a range of addresses, which may be a part of a mapping.
-func seededDiskUnmap(address, size uintptr) {
+// seededDiskMunmap forgets a range of addresses, which may be a part of a mapping.
+func seededDiskMunmap(address, size uintptr) {
 	end := address + alignUp(size, physPageSize)
 	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
@@ -96,11 +96,11 @@ func seededDiskUnmap(address, size uintptr) {
 	}
 }
 
-func seededDiskProtect(address, size, protection uintptr) {
-	const writes = 2
+// seededDiskMprotect notes the mappings that mprotect makes writable.
+func seededDiskMprotect(address, size, protection uintptr) {
 	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
-		if m.size != 0 && m.address < address+size && address < m.address+m.size && protection&writes != 0 {
+		if m.size != 0 && m.address < address+size && address < m.address+m.size && protection&linux_PROT_WRITE != 0 {
 			m.allowWrites()
 		}
 	}
@@ -124,6 +124,6 @@ func seededDiskReadMaps(file uint64, fd uintptr) {
 		found = true
 	}
 	if found {
-		seededDiskAwait()
+		seededDiskAwaitHost()
 	}
 }

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	seededMaxPath  = 4096 // bytes, with the final zero
-	seededMaxLinks = 40
+	seededMaxPath  = 4096 // This is PATH_MAX, which includes the final zero.
+	seededMaxLinks = 40   // This is MAXSYMLINKS.
 )
 
 // seededDiskResolve replaces the paths of a system call by those that the disk has on the machine.
 func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	paths, buffer := seededDiskPaths(call[0]), 0
-	if call[0] == diskSymlinkat {
+	if call[0] == sys_symlinkat {
 		if call[1], errno = seededDiskLinkTarget(call[1], &seededDisk.paths[1]); errno != 0 {
 			return errno
 		}
@@ -30,19 +30,19 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 		if paths&(1<<i) == 0 {
 			continue
 		}
-		from := seededHere
-		if i > 1 && call[0] != diskWatch {
+		from := linux_AT_FDCWD
+		if i > 1 && call[0] != sys_inotify_add_watch {
 			from = call[i-1]
 		}
 		w := seededWalk{
 			path: &seededDisk.paths[buffer], last: seededDiskLast(call, i),
-			modifies: seededDiskModifies(call), opens: call[0] == diskOpenat,
-			removesFolder: call[0] == diskUnlinkat && call[3] == seededFolderOnly,
+			modifies: seededDiskModifies(call), opens: call[0] == sys_openat,
+			removesFolder: call[0] == sys_unlinkat && call[3] == linux_AT_REMOVEDIR,
 		}
 		buffer++
-		if text := seededText(call[i]); text != "" {
+		if text := seededGoString(call[i]); text != "" {
 			call[i], errno = w.resolve(from, text)
-		} else if w.modifies { // the call is about the descriptor itself
+		} else if w.modifies { // With an empty path, the call acts on the descriptor itself.
 			errno = seededDiskCheckDescriptor(from)
 		}
 		if errno != 0 {
@@ -55,47 +55,48 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 // seededDiskCopyBorrowed is called before an open. If the program can read a file from the machine and is about to
 // write to it, the host puts a copy on the disk.
 func seededDiskCopyBorrowed(call *[7]uintptr) {
-	if call[3]&openAccess == 0 || call[3]&(openCreate|openUnnamed) != 0 {
+	if call[3]&linux_O_ACCMODE == 0 || call[3]&(linux_O_CREAT|linux__O_TMPFILE) != 0 {
 		return
 	}
-	read := [7]uintptr{diskOpenat, call[1], call[2], call[3] & openNoFollow}
+	read := [7]uintptr{sys_openat, call[1], call[2], call[3] & linux_O_NOFOLLOW}
 	if seededDiskResolve(&read) != 0 {
 		return
 	}
-	path := seededText(read[2])
+	path := seededGoString(read[2])
 	if !seededIsBorrowable(path) || seededIsBelow(path, seededDiskRoot()) {
 		return
 	}
-	if s, ok := seededDiskStatAt(seededHere, read[2], true); ok && s.mode()&typeMask == typeFile {
+	if s, ok := seededFstatat(linux_AT_FDCWD, read[2], true); ok && s.mode()&linux_S_IFMT == linux_S_IFREG {
 		r := seededDiskRecord{Kind: shm.Borrowed}
 		r.add(path, "", nil, 0)
-		seededDiskAwait()
+		seededDiskAwaitHost()
 	}
 }
 
 // seededDiskLinkTarget returns what a new symbolic link contains. An absolute target begins with the disk's folder, so
 // that C code and other programs can follow it, too.
 func seededDiskLinkTarget(target uintptr, buffer *[seededMaxPath]byte) (stored, errno uintptr) {
-	text, root := seededText(target), seededDiskRoot()
+	text, root := seededGoString(target), seededDiskRoot()
 	if text == "" || text[0] != '/' || seededIsOfMachine(text) || seededIsBelow(text, root) {
 		return target, 0
 	}
 	if len(root)+len(text) >= len(buffer) {
-		return 0, errNameTooLong
+		return 0, linux_ENAMETOOLONG
 	}
-	return seededTerminate(buffer[:], copy(buffer[:], root)+copy(buffer[len(root):], text)), 0
+	return seededCString(buffer[:], copy(buffer[:], root)+copy(buffer[len(root):], text)), 0
 }
 
 // seededWalk resolves one path.
 type seededWalk struct {
 	last          seededLast
-	modifies      bool // the call may change what the path leads to
+	modifies      bool // The call may change the file that the path names.
 	opens         bool
 	removesFolder bool
 
-	path      *[seededMaxPath]byte // the disk's folder until root, then what is resolved until end
+	// path[:root] is the disk's folder, and path[root:end] is the part that is resolved so far.
+	path      *[seededMaxPath]byte
 	root, end int
-	next      int // where the names that are left begin in seededDisk.pending
+	next      int // The unresolved names begin at this index of seededDisk.pending.
 }
 
 // resolve returns the path on the machine. A relative one begins at the folder that the descriptor from has open.
@@ -113,25 +114,25 @@ func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 			continue
 		case "..":
 			dots = 2
-			if s, ok := seededDiskStatAt(seededHere, w.real(), false); !ok || s.mode()&typeMask != typeFolder {
-				return w.finish("/_") // the kernel knows the error
+			if s, ok := seededFstatat(linux_AT_FDCWD, w.real(), false); !ok || s.mode()&linux_S_IFMT != linux_S_IFDIR {
+				return w.finish("/_") // The kernel reports the right error for this path.
 			}
 			w.pop()
 			continue
 		}
 		if !w.push(name) {
-			return 0, errNameTooLong
+			return 0, linux_ENAMETOOLONG
 		}
-		target, errno := seededReadLink(seededHere, w.real())
+		target, errno := seededReadLink(linux_AT_FDCWD, w.real())
 		isLast, slash := w.isLast(), w.next < len(seededDisk.pending)
 		follows := !isLast || w.last == seededFollow || w.last == seededFollowSlash && slash ||
 			w.last == seededFollowName && !slash
 		switch {
-		case errno == errNoEntry && !w.modifies && w.mayBorrow():
+		case errno == linux_ENOENT && !w.modifies && w.mayBorrow():
 			return w.borrow()
 		case isLast && (errno != 0 || !follows):
 			return w.finish(w.pending())
-		case errno == errInvalid: // it is no link
+		case errno == linux_EINVAL: // The name is not a link.
 			continue
 		case errno != 0:
 			return w.finish("/_")
@@ -140,11 +141,11 @@ func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 		}
 		links++
 		if links > seededMaxLinks {
-			return 0, errLoop
+			return 0, linux_ELOOP
 		}
 		w.pop()
 		if !w.insert(target) {
-			return 0, errNameTooLong
+			return 0, linux_ENAMETOOLONG
 		}
 	}
 }
@@ -153,7 +154,7 @@ func (w *seededWalk) begin(from uintptr, text string) (errno uintptr) {
 	w.root = copy(w.path[:], seededDiskRoot())
 	w.end, w.next = w.root, len(seededDisk.pending)
 	if len(text) >= seededMaxPath || !w.insert(text) {
-		return errNameTooLong
+		return linux_ENAMETOOLONG
 	}
 	if text[0] == '/' {
 		return 0
@@ -164,9 +165,9 @@ func (w *seededWalk) begin(from uintptr, text string) (errno uintptr) {
 	case errno != 0:
 		return errno
 	case folder[0] != '/':
-		return errNoFolder
+		return linux_ENOTDIR
 	case !w.insert("/") || !w.insert(folder):
-		return errNameTooLong
+		return linux_ENAMETOOLONG
 	}
 	return 0
 }
@@ -236,18 +237,18 @@ func (w *seededWalk) pop() {
 // real returns the path so far, as the kernel needs it.
 func (w *seededWalk) real() uintptr {
 	if seededIsOfMachine(w.resolved()) {
-		return seededTerminate(w.path[w.root:], w.end-w.root)
+		return seededCString(w.path[w.root:], w.end-w.root)
 	}
-	return seededTerminate(w.path[:], w.end)
+	return seededCString(w.path[:], w.end)
 }
 
 // finish adds an ending to the path. Of the machine's own files, only some devices may be written to.
 func (w *seededWalk) finish(ending string) (path, errno uintptr) {
 	if w.modifies && seededIsOfMachine(w.resolved()) && !(w.opens && seededIsWritableDevice(w.resolved())) {
-		return 0, errReadOnly
+		return 0, linux_EROFS
 	}
 	if !w.add(ending) {
-		return 0, errNameTooLong
+		return 0, linux_ENAMETOOLONG
 	}
 	return w.real(), 0
 }
@@ -256,9 +257,9 @@ func (w *seededWalk) finish(ending string) (path, errno uintptr) {
 func (w *seededWalk) finishAtFolder(dots int) (path, errno uintptr) {
 	switch {
 	case w.removesFolder && dots == 0:
-		return 0, errBusy
+		return 0, linux_EBUSY
 	case w.removesFolder && dots == 2:
-		return 0, errNotEmpty
+		return 0, linux_ENOTEMPTY
 	}
 	return w.finish("/.")
 }
@@ -279,9 +280,9 @@ func (w *seededWalk) borrow() (path, errno uintptr) {
 		w.add(seededString(seededDisk.binary))
 	}
 	if !w.add(w.pending()) {
-		return 0, errNameTooLong
+		return 0, linux_ENAMETOOLONG
 	}
-	return seededTerminate(w.path[w.root:], w.end-w.root), 0
+	return seededCString(w.path[w.root:], w.end-w.root), 0
 }
 
 // isOpaque reports whether a link is one of those in /proc that lead to something that has no path on the disk: a pipe,
@@ -293,7 +294,7 @@ func (w *seededWalk) isOpaque(name, target string) bool {
 	if target[0] != '/' {
 		return bytealg.IndexByteString(target, ':') >= 0
 	}
-	s, _ := seededDiskStatAt(seededHere, w.real(), true)
+	s, _ := seededFstatat(linux_AT_FDCWD, w.real(), true)
 	return name == "exe" || stringslite.HasSuffix(target, " (deleted)") || s.isOutput()
 }
 
@@ -301,12 +302,12 @@ func (w *seededWalk) isOpaque(name, target string) bool {
 // that are on its disk.
 func (w *seededWalk) finishOpaque(target string) (path, errno uintptr) {
 	if w.pending() != "" {
-		return 0, errNoFolder
+		return 0, linux_ENOTDIR
 	}
 	rest, isOwn := stringslite.CutPrefix(w.resolved()[len("/proc/"):], seededString(seededDisk.pid))
 	isOwn = isOwn && stringslite.HasPrefix(rest, "/fd/")
 	if w.modifies && !(isOwn && (w.opens || seededIsBelow(target, seededDiskRoot()))) {
-		return 0, errReadOnly
+		return 0, linux_EROFS
 	}
 	return w.real(), 0
 }
@@ -353,12 +354,12 @@ func seededPathOf(fd uintptr) (path string, errno uintptr) {
 	var name [48]byte
 	var digits [20]byte
 	n := copy(name[:], "/proc/self/cwd")
-	if int32(fd) != int32(seededHereNumber) {
+	if uint32(fd) != uint32(linux_AT_FDCWD&(1<<32-1)) {
 		n = copy(name[:], "/proc/self/fd/")
 		n += copy(name[n:], itoa(digits[:], uint64(uint32(fd))))
 	}
-	if path, errno = seededReadLink(seededHere, seededTerminate(name[:], n)); errno == errNoEntry {
-		errno = errBadDescriptor
+	if path, errno = seededReadLink(linux_AT_FDCWD, seededCString(name[:], n)); errno == linux_ENOENT {
+		errno = linux_EBADF
 	}
 	return path, errno
 }
@@ -366,20 +367,20 @@ func seededPathOf(fd uintptr) (path string, errno uintptr) {
 // seededReadLink returns the target of a symbolic link, which is valid until the next call.
 func seededReadLink(from, path uintptr) (target string, errno uintptr) {
 	buffer := &seededDisk.link
-	n, errno := seededSystemCall(diskReadlink, from, path, uintptr(unsafe.Pointer(buffer)), seededMaxPath)
+	n, errno := seededSystemCall(sys_readlinkat, from, path, uintptr(unsafe.Pointer(buffer)), seededMaxPath)
 	if errno != 0 {
 		return "", errno
 	}
 	return seededString(buffer[:n]), 0
 }
 
-// seededText returns the C string at an address, which may be 0.
-func seededText(address uintptr) string { return gostringnocopy((*byte)(unsafe.Pointer(address))) }
+// seededGoString returns the C string at an address, which may be 0.
+func seededGoString(address uintptr) string { return gostringnocopy((*byte)(unsafe.Pointer(address))) }
 
 func seededString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// seededTerminate makes a C string of the first n bytes of a buffer, and returns its address.
-func seededTerminate(buffer []byte, n int) uintptr {
+// seededCString makes a C string of the first n bytes of a buffer, and returns its address.
+func seededCString(buffer []byte, n int) uintptr {
 	buffer[n] = 0
 	return uintptr(unsafe.Pointer(&buffer[0]))
 }

@@ -10,8 +10,8 @@ import (
 // seededDiskRecord is one change of the disk.
 type seededDiskRecord shm.Record
 
-// add appends a record with its names and data, which is in so many parts.
-func (r *seededDiskRecord) add(name, second string, parts *seededDiskPart, count int) {
+// add appends a record with its names and data, which is in count parts.
+func (r *seededDiskRecord) add(name, second string, parts *seededIovec, count int) {
 	m := seededDisk.memory
 	if r.Number == 0 {
 		r.Number = m.Operations
@@ -26,7 +26,7 @@ func (r *seededDiskRecord) add(name, second string, parts *seededDiskPart, count
 	}
 	r.Size = (uint64(unsafe.Sizeof(*r)) + r.Name + r.Second + r.Place + r.Data + 7) &^ 7
 	if m.Used+r.Size > shm.MaxRecordBytes {
-		seededDiskAwait()
+		seededDiskAwaitHost()
 	}
 	at := unsafe.Pointer(&m.Records[m.Used])
 	*(*seededDiskRecord)(at) = *r
@@ -42,30 +42,29 @@ func (r *seededDiskRecord) add(name, second string, parts *seededDiskPart, count
 		part := parts.at(i)
 		copyPart(unsafe.Pointer(part.address), uint64(part.size))
 	}
-	m.Used += r.Size // at last: the process may be killed at any time
+	m.Used += r.Size // This comes last, because the process may be killed at any time.
 }
 
-// seededDiskPart is a part of what a program writes, as in struct iovec.
-type seededDiskPart struct{ address, size uintptr }
+// seededIovec is struct iovec.
+type seededIovec struct{ address, size uintptr }
 
-func (p *seededDiskPart) at(i int) *seededDiskPart {
-	return (*seededDiskPart)(add(unsafe.Pointer(p), uintptr(i)*unsafe.Sizeof(*p)))
+func (p *seededIovec) at(i int) *seededIovec {
+	return (*seededIovec)(add(unsafe.Pointer(p), uintptr(i)*unsafe.Sizeof(*p)))
 }
 
-// seededDiskAwait waits until the host has read all records.
-func seededDiskAwait() {
-	const interrupted, again = 4, 11
+// seededDiskAwaitHost waits until the host has read all records.
+func seededDiskAwaitHost() {
 	m := seededDisk.memory
 	var signal [1]byte
-	seededSystemCall(diskWrite, uintptr(m.Request), uintptr(unsafe.Pointer(&signal)), 1, 0)
+	seededSystemCall(sys_write, uintptr(m.Request), uintptr(unsafe.Pointer(&signal)), 1, 0)
 	for {
-		n, errno := seededSystemCall(diskRead, uintptr(m.Answer), uintptr(unsafe.Pointer(&signal)), 1, 0)
+		n, errno := seededSystemCall(sys_read, uintptr(m.Answer), uintptr(unsafe.Pointer(&signal)), 1, 0)
 		switch {
-		case errno == interrupted:
-		case errno == again:
+		case errno == linux_EINTR:
+		case errno == linux_EAGAIN:
 			usleep(20)
 		case errno != 0 || n == 0:
-			exit(1) // the host has ended
+			exit(1) // The host has ended.
 		default:
 			return
 		}
@@ -74,59 +73,59 @@ func seededDiskAwait() {
 
 // seededDiskEnd records what a system call has done, and returns its result as the program sees it.
 func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
-	const zeroes = 2 | 0x10 // flags of fallocate: a hole, or zeroes
+	const zeroes = linux_FALLOC_FL_PUNCH_HOLE | linux_FALLOC_FL_ZERO_RANGE
 	r := seededDiskRecord{}
 	switch trap := call[0]; trap {
-	case diskWrite, diskWritev, diskPwrite, diskPwritev, diskPwritev2:
+	case sys_write, sys_writev, sys_pwrite64, sys_pwritev, sys_pwritev2:
 		r.write(call, result)
-	case diskSendfile, diskSplice, diskCopyRange:
+	case sys_sendfile, sys_splice, sys_copy_file_range:
 		r.copied(call, result)
-	case diskFtruncate, diskFallocate:
-		s, _ := seededDiskStat(call[1])
+	case sys_ftruncate, sys_fallocate:
+		s, _ := seededFstat(call[1])
 		r.resized(s)
 		seededDiskTouch(call[1], 0)
-		if trap == diskFallocate && call[2]&zeroes != 0 {
+		if trap == sys_fallocate && call[2]&zeroes != 0 {
 			r = seededDiskRecord{File: s[1], Offset: uint64(call[3])}
 			r.changed(call[1], call[4])
 		}
-	case diskTruncate:
-		s, _ := seededDiskStatAt(seededHere, call[1], true)
+	case sys_truncate:
+		s, _ := seededFstatat(linux_AT_FDCWD, call[1], true)
 		r.resized(s)
-		seededDiskTouch(seededHere, call[1])
-	case diskOpenat:
+		seededDiskTouch(linux_AT_FDCWD, call[1])
+	case sys_openat:
 		r.opened(call, result)
-	case diskMkdirat, diskMknodat:
+	case sys_mkdirat, sys_mknodat:
 		r.made(call[1], call[2], nil, 0)
-	case diskSymlinkat:
-		target := seededDiskPart{call[1], uintptr(findnull((*byte)(unsafe.Pointer(call[1]))))}
+	case sys_symlinkat:
+		target := seededIovec{call[1], uintptr(findnull((*byte)(unsafe.Pointer(call[1]))))}
 		r.made(call[2], call[3], &target, 1)
-	case diskLinkat:
-		s, _ := seededDiskStatAt(call[3], call[4], false)
+	case sys_linkat:
+		s, _ := seededFstatat(call[3], call[4], false)
 		name := ""
 		r.Kind, r.File = shm.Linked, s[1]
 		r.Folder, name = seededDiskName(call[3], call[4], true)
 		r.add(name, "", nil, 0)
-	case diskRenameat, diskRenameat2:
+	case sys_renameat, sys_renameat2:
 		var name, second string
 		r.Kind = shm.Renamed
 		r.Folder, name = seededDiskName(call[1], call[2], true)
 		r.Target, second = seededDiskName(call[3], call[4], true)
-		if trap == diskRenameat2 {
+		if trap == sys_renameat2 {
 			r.Mode = uint64(call[5])
 		}
 		r.add(name, second, nil, 0)
-	case diskUnlinkat:
+	case sys_unlinkat:
 		name := ""
 		r.Kind = shm.Removed
 		r.Folder, name = seededDiskName(call[1], call[2], true)
 		r.add(name, "", nil, 0)
-	case diskFchmod, diskFchmodat, diskFchmodat2, diskUtimensat:
+	case sys_fchmod, sys_fchmodat, sys_fchmodat2, sys_utimensat:
 		r.set(call)
-	case diskMmap:
-		seededDiskMap(call, result)
-	case diskMremap:
-		seededDiskRemap(call, result)
-	case diskSetxattr, diskSetxattr + 1, diskSetxattr + 2, diskRemovexattr, diskRemovexattr + 1, diskRemovexattr + 2:
+	case sys_mmap:
+		seededDiskMmap(call, result)
+	case sys_mremap:
+		seededDiskMremap(call, result)
+	case sys_setxattr, sys_lsetxattr, sys_fsetxattr, sys_removexattr, sys_lremovexattr, sys_fremovexattr:
 		r.attribute(call)
 	default:
 		return seededDiskShow(call, result)
@@ -136,19 +135,18 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 
 // seededDiskIsPositioned reports whether a write names its offset.
 func seededDiskIsPositioned(call *[7]uintptr) bool {
-	return (call[0] == diskPwrite || call[0] == diskPwritev || call[0] == diskPwritev2) && int64(call[4]) != -1
+	return (call[0] == sys_pwrite64 || call[0] == sys_pwritev || call[0] == sys_pwritev2) && int64(call[4]) != -1
 }
 
 // seededDiskAppends reports whether a write goes to the end of the file.
 func seededDiskAppends(call *[7]uintptr, fd uintptr) bool {
-	const writeAppends = 0x10
-	return seededFlagsOf(fd)&openAppend != 0 || call[0] == diskPwritev2 && call[6]&writeAppends != 0
+	return seededFlagsOf(fd)&linux_O_APPEND != 0 || call[0] == sys_pwritev2 && call[6]&linux_RWF_APPEND != 0
 }
 
 // write records a write.
 func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
 	fd := call[1]
-	s, ok := seededDiskStat(fd)
+	s, ok := seededFstat(fd)
 	if !ok || !s.isFile() || n == 0 {
 		return
 	}
@@ -164,12 +162,12 @@ func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
 	sync := seededDiskRecord{File: r.File, Offset: r.Offset, Length: uint64(n)}
 	seededDiskTouch(fd, 0)
 	switch {
-	case n > seededDiskCopied:
+	case n > seededDiskMaxInline:
 		r.changed(fd, n)
-	case call[0] == diskWrite || call[0] == diskPwrite:
-		r.add("", "", &seededDiskPart{call[2], n}, 1)
+	case call[0] == sys_write || call[0] == sys_pwrite64:
+		r.add("", "", &seededIovec{call[2], n}, 1)
 	default:
-		r.addVectors((*seededDiskPart)(unsafe.Pointer(call[2])), n)
+		r.addVectors((*seededIovec)(unsafe.Pointer(call[2])), n)
 	}
 	sync.syncedWrite(call, fd)
 }
@@ -177,15 +175,14 @@ func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
 // syncedWrite records that what a call has written is synced, if its flags or those of the descriptor ask for that.
 // Other parts of the file are not.
 func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
-	const writeSyncsData, writeSyncsAll = 2, 4
 	flags, own := seededFlagsOf(fd), uintptr(0)
-	if call[0] == diskPwritev2 {
+	if call[0] == sys_pwritev2 {
 		own = call[6]
 	}
 	switch {
-	case flags&openSyncAll != 0 || own&writeSyncsAll != 0:
+	case flags&linux__O_SYNC != 0 || own&linux_RWF_SYNC != 0:
 		r.Mode = shm.SyncAll
-	case flags&openSyncData != 0 || own&writeSyncsData != 0:
+	case flags&linux_O_DSYNC != 0 || own&linux_RWF_DSYNC != 0:
 		r.Mode = shm.SyncData
 	default:
 		return
@@ -195,7 +192,7 @@ func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
 }
 
 // addVectors records the first n bytes of several parts, each by itself: the last one may have been written in part.
-func (r *seededDiskRecord) addVectors(parts *seededDiskPart, n uintptr) {
+func (r *seededDiskRecord) addVectors(parts *seededIovec, n uintptr) {
 	for i := 0; n > 0; i++ {
 		part := *parts.at(i)
 		part.size = min(part.size, n)
@@ -210,16 +207,16 @@ func (r *seededDiskRecord) addVectors(parts *seededDiskPart, n uintptr) {
 func (r *seededDiskRecord) changed(fd, n uintptr) {
 	r.Kind, r.Length, r.Open = shm.Changed, uint64(n), uint64(fd)
 	r.add("", "", nil, 0)
-	seededDiskAwait()
+	seededDiskAwaitHost()
 }
 
-// copied records what the system has copied from another file.
+// copied records what the kernel has copied from another file.
 func (r *seededDiskRecord) copied(call *[7]uintptr, n uintptr) {
 	fd, offset := call[3], call[4]
-	if call[0] == diskSendfile {
+	if call[0] == sys_sendfile {
 		fd, offset = call[1], 0
 	}
-	s, ok := seededDiskStat(fd)
+	s, ok := seededFstat(fd)
 	if !ok || !s.isFile() || n == 0 {
 		return
 	}
@@ -234,7 +231,7 @@ func (r *seededDiskRecord) copied(call *[7]uintptr, n uintptr) {
 	sync.syncedWrite(call, fd)
 }
 
-func (r *seededDiskRecord) resized(s seededDiskStatus) {
+func (r *seededDiskRecord) resized(s seededStat) {
 	if s.isFile() {
 		r.Kind, r.File, r.Length = shm.Resized, s[1], s.size()
 		r.add("", "", nil, 0)
@@ -243,30 +240,30 @@ func (r *seededDiskRecord) resized(s seededDiskStatus) {
 
 // opened records a file that may be new.
 func (r *seededDiskRecord) opened(call *[7]uintptr, fd uintptr) {
-	s, ok := seededDiskStat(fd)
-	if !ok || !s.isFile() || call[3]&(openCreate|openTruncate|openUnnamed) == 0 {
+	s, ok := seededFstat(fd)
+	if !ok || !s.isFile() || call[3]&(linux_O_CREAT|linux_O_TRUNC|linux__O_TMPFILE) == 0 {
 		return
 	}
-	isNew := call[3]&openCreate != 0 && seededDisk.creates
-	if isNew || call[3]&(openTruncate|openUnnamed) != 0 {
+	isNew := call[3]&linux_O_CREAT != 0 && seededDisk.creates
+	if isNew || call[3]&(linux_O_TRUNC|linux__O_TMPFILE) != 0 {
 		seededDiskTouch(fd, 0)
 	}
 	name := ""
 	r.Kind, r.File, r.Mode = shm.Opened, s[1], s.mode()
-	if call[3]&openUnnamed == 0 {
+	if call[3]&linux__O_TMPFILE == 0 {
 		r.Folder, name = seededDiskName(call[1], call[2], isNew)
 	}
 	r.add(name, "", nil, 0)
-	if call[3]&openTruncate != 0 {
+	if call[3]&linux_O_TRUNC != 0 {
 		*r = seededDiskRecord{}
 		r.resized(s)
 	}
 }
 
 // made records a new folder, symbolic link or socket.
-func (r *seededDiskRecord) made(folder, path uintptr, target *seededDiskPart, parts int) {
-	s, _ := seededDiskStatAt(folder, path, false)
-	if !s.isOurs() {
+func (r *seededDiskRecord) made(folder, path uintptr, target *seededIovec, parts int) {
+	s, _ := seededFstatat(folder, path, false)
+	if !s.isOnDisk() {
 		return
 	}
 	seededDiskTouch(folder, path)
@@ -278,17 +275,16 @@ func (r *seededDiskRecord) made(folder, path uintptr, target *seededDiskPart, pa
 
 // set records the permissions and the time of a file.
 func (r *seededDiskRecord) set(call *[7]uintptr) {
-	const now = 1<<30 - 1 // UTIME_NOW
 	path := call[2]
-	if call[0] == diskFchmod || seededText(path) == "" {
+	if call[0] == sys_fchmod || seededGoString(path) == "" {
 		path = 0
 	}
-	s := seededDiskStatEither(call[1], path, call[0] == diskFchmod || seededDiskLast(call, 2) == seededFollow)
-	if !s.isOurs() {
+	s := seededDiskStatEither(call[1], path, call[0] == sys_fchmod || seededDiskLast(call, 2) == seededFollow)
+	if !s.isOnDisk() {
 		return
 	}
 	r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
-	if call[0] == diskUtimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == now) {
+	if call[0] == sys_utimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == linux_UTIME_NOW) {
 		seededDiskTouch(call[1], path)
 		r.Offset = uint64(getg().m.curg.bubble.now)
 	}
@@ -297,18 +293,18 @@ func (r *seededDiskRecord) set(call *[7]uintptr) {
 
 // attribute records that an extended attribute was set or removed.
 func (r *seededDiskRecord) attribute(call *[7]uintptr) {
-	from, path := seededHere, call[1]
+	from, path := linux_AT_FDCWD, call[1]
 	if seededDiskPaths(call[0]) == 0 {
 		from, path = call[1], 0
 	}
 	s := seededDiskStatEither(from, path, seededDiskLast(call, 1) == seededFollow)
-	if !s.isOurs() {
+	if !s.isOnDisk() {
 		return
 	}
 	r.Kind, r.File = shm.AttributeRemoved, s[1]
-	var value seededDiskPart
-	if call[0] < diskRemovexattr {
-		r.Kind, value = shm.AttributeSet, seededDiskPart{call[3], call[4]}
+	var value seededIovec
+	if call[0] < sys_removexattr {
+		r.Kind, value = shm.AttributeSet, seededIovec{call[3], call[4]}
 	}
-	r.add(seededText(call[2]), "", &value, 1)
+	r.add(seededGoString(call[2]), "", &value, 1)
 }

@@ -9,18 +9,18 @@ import (
 	"unsafe"
 )
 
-// seededDiskStatus is struct stat.
-type seededDiskStatus [18]uint64
+// seededStat is struct stat.
+type seededStat [18]uint64
 
-func (s *seededDiskStatus) mode() uint64     { return s[3*goarch.IsAmd64+2*goarch.IsArm64] & (1<<32 - 1) }
-func (s *seededDiskStatus) size() uint64     { return s[6] }
-func (s *seededDiskStatus) modified() uint64 { return s[11]*1e9 + s[12] }
+func (s *seededStat) mode() uint64     { return s[3*goarch.IsAmd64+2*goarch.IsArm64] & (1<<32 - 1) }
+func (s *seededStat) size() uint64     { return s[6] }
+func (s *seededStat) modified() uint64 { return s[11]*1e9 + s[12] }
 
-// isOurs reports whether the disk has the file.
-func (s *seededDiskStatus) isOurs() bool { return s[0] == seededDisk.memory.Device && !s.isOutput() }
+// isOnDisk reports whether the file is on the program's disk.
+func (s *seededStat) isOnDisk() bool { return s[0] == seededDisk.memory.Device && !s.isOutput() }
 
 // isOutput reports whether it is one of the standard streams with which the process began.
-func (s *seededDiskStatus) isOutput() bool {
+func (s *seededStat) isOutput() bool {
 	for _, stream := range &seededDisk.streams {
 		if s[0] == stream[0] && s[1] == stream[1] {
 			return true
@@ -29,34 +29,34 @@ func (s *seededDiskStatus) isOutput() bool {
 	return false
 }
 
-func (s *seededDiskStatus) isFile() bool { return s.isOurs() && s.mode()&typeMask == typeFile }
+func (s *seededStat) isFile() bool { return s.isOnDisk() && s.mode()&linux_S_IFMT == linux_S_IFREG }
 
-func seededDiskStat(fd uintptr) (s seededDiskStatus, ok bool) {
-	_, errno := seededSystemCall(diskFstat, fd, uintptr(unsafe.Pointer(&s)), 0, 0)
+func seededFstat(fd uintptr) (s seededStat, ok bool) {
+	_, errno := seededSystemCall(sys_fstat, fd, uintptr(unsafe.Pointer(&s)), 0, 0)
 	return s, errno == 0
 }
 
-func seededDiskStatAt(folder, path uintptr, follows bool) (s seededDiskStatus, ok bool) {
-	flags := uintptr(seededNoFollow)
+func seededFstatat(folder, path uintptr, follows bool) (s seededStat, ok bool) {
+	flags := uintptr(linux_AT_SYMLINK_NOFOLLOW)
 	if follows {
 		flags = 0
 	}
-	_, errno := seededSystemCall(diskFstatat, folder, path, uintptr(unsafe.Pointer(&s)), flags)
+	_, errno := seededSystemCall(sys_newfstatat, folder, path, uintptr(unsafe.Pointer(&s)), flags)
 	return s, errno == 0
 }
 
 // seededDiskStatEither returns the status of a path or, for 0, of the descriptor.
-func seededDiskStatEither(fd, path uintptr, follows bool) (s seededDiskStatus) {
+func seededDiskStatEither(fd, path uintptr, follows bool) (s seededStat) {
 	if path == 0 {
-		s, _ = seededDiskStat(fd)
+		s, _ = seededFstat(fd)
 	} else {
-		s, _ = seededDiskStatAt(fd, path, follows)
+		s, _ = seededFstatat(fd, path, follows)
 	}
 	return s
 }
 
 func seededDiskIsFile(fd uintptr) bool {
-	s, ok := seededDiskStat(fd)
+	s, ok := seededFstat(fd)
 	return ok && s.isFile()
 }
 
@@ -76,8 +76,8 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 	if start == 0 {
 		buffer[0], buffer[1] = '.', 0
 	}
-	s, _ := seededDiskStatAt(from, uintptr(unsafe.Pointer(buffer)), true)
-	if !s.isOurs() {
+	s, _ := seededFstatat(from, uintptr(unsafe.Pointer(buffer)), true)
+	if !s.isOnDisk() {
 		return 0, text[start:end]
 	}
 	if changed {
@@ -86,41 +86,41 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 	return s[1], text[start:end]
 }
 
-// seededDiskTouch gives a file the program's time. It is that of a descriptor, or that of a path if there is one.
+// seededDiskTouch sets the times of a file to the virtual time. If path is 0, the file is the one that from has open.
 func seededDiskTouch(from, path uintptr) {
 	now := getg().m.curg.bubble.now
 	times := [4]int64{now / 1e9, now % 1e9, now / 1e9, now % 1e9}
 	flags := uintptr(0)
 	if path != 0 {
-		flags = seededNoFollow // the path is resolved
+		flags = linux_AT_SYMLINK_NOFOLLOW // The path is already resolved.
 	}
-	seededSystemCall(diskUtimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
+	seededSystemCall(sys_utimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
 }
 
 // seededDiskShow changes what a system call says about the disk to what it says in each run, and returns its result.
 func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	switch call[0] {
-	case diskGetdents:
+	case sys_getdents64:
 		seededDiskSort(unsafe.Pointer(call[2]), result)
-	case diskGetcwd:
+	case sys_getcwd:
 		buffer := unsafe.Slice((*byte)(unsafe.Pointer(call[1])), result)
 		n := copy(buffer, seededDiskStrip(seededString(buffer[:result-1])))
 		buffer[n] = 0
 		return uintptr(n + 1)
-	case diskReadlink:
+	case sys_readlinkat:
 		buffer := unsafe.Slice((*byte)(unsafe.Pointer(call[3])), call[4])
 		return uintptr(copy(buffer, seededDiskShowLink(call[1], call[2])))
-	case diskFstat:
-		seededDiskTimes((*seededDiskStatus)(unsafe.Pointer(call[2])))
-	case diskFstatat:
-		s := (*seededDiskStatus)(unsafe.Pointer(call[3]))
+	case sys_fstat:
+		seededDiskTimes((*seededStat)(unsafe.Pointer(call[2])))
+	case sys_newfstatat:
+		s := (*seededStat)(unsafe.Pointer(call[3]))
 		seededDiskTimes(s)
-		if s.isOurs() && s.mode()&typeMask == typeLink {
+		if s.isOnDisk() && s.mode()&linux_S_IFMT == linux_S_IFLNK {
 			s[6] = uint64(len(seededDiskShowLink(call[1], call[2])))
 		}
-	case diskStatx:
-		seededDiskShowExtended(call)
-	case diskStatfs, diskFstatfs:
+	case sys_statx:
+		seededDiskShowStatx(call)
+	case sys_statfs, sys_fstatfs:
 		const size, blocks, free, available, files, freeFiles = 1, 2, 3, 4, 5, 6
 		s := (*[15]uint64)(unsafe.Pointer(call[2]))
 		s[blocks] = 100 << 30 / s[size]
@@ -133,30 +133,30 @@ func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	return result
 }
 
-// seededDiskTimes hides when the file system has changed or read a file.
-func seededDiskTimes(s *seededDiskStatus) {
-	if s.isOurs() {
+// seededDiskTimes replaces st_atime and st_ctime, which are real times, by st_mtime.
+func seededDiskTimes(s *seededStat) {
+	if s.isOnDisk() {
 		s[9], s[10] = s[11], s[12]
 		s[13], s[14] = s[11], s[12]
 	}
 }
 
-// seededDiskShowExtended does for statx what seededDiskShow does for fstatat.
-func seededDiskShowExtended(call *[7]uintptr) {
-	const size, accessed, modified = 5, 8, 14 // the times of birth and of the latest change are between these
+// seededDiskShowStatx does for statx what seededDiskShow does for fstatat.
+func seededDiskShowStatx(call *[7]uintptr) {
+	const size, accessed, modified = 5, 8, 14 // stx_btime and stx_ctime are between stx_atime and stx_mtime.
 	path := call[2]
-	if seededText(path) == "" {
+	if seededGoString(path) == "" {
 		path = 0
 	}
-	s := seededDiskStatEither(call[1], path, false) // the path is resolved
-	if !s.isOurs() {
+	s := seededDiskStatEither(call[1], path, false) // The path is already resolved.
+	if !s.isOnDisk() {
 		return
 	}
 	shown := (*[modified + 2]uint64)(unsafe.Pointer(call[5]))
 	for at := accessed; at < modified; at += 2 {
 		shown[at], shown[at+1] = shown[modified], shown[modified+1]
 	}
-	if s.mode()&typeMask == typeLink {
+	if s.mode()&linux_S_IFMT == linux_S_IFLNK {
 		shown[size] = uint64(len(seededDiskShowLink(call[1], call[2])))
 	}
 }
@@ -183,7 +183,7 @@ func seededDiskNameProcess() {
 	}
 	read := func(link string) string {
 		buffer := seededDisk.paths[0][:]
-		target, _ := seededReadLink(seededHere, seededTerminate(buffer, copy(buffer, link)))
+		target, _ := seededReadLink(linux_AT_FDCWD, seededCString(buffer, copy(buffer, link)))
 		return target
 	}
 	seededDisk.pid = keep(read("/proc/self"))
@@ -225,7 +225,7 @@ func seededDiskSort(entries unsafe.Pointer, n uintptr) {
 		}
 		size := uintptr(*(*uint16)(add(first, sizeAt)))
 		memmove(add(entries, done), first, size)
-		*(*byte)(add(first, nameAt)) = 0 // taken
+		*(*byte)(add(first, nameAt)) = 0 // An empty name marks the entry as copied.
 		done += size
 	}
 }

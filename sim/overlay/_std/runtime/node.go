@@ -51,7 +51,7 @@ func seededNodeInit() {
 // given that up.
 func seededAwaitDebugger() {
 	const setTracer, untraced = 0x59616d61, "\nTracerPid:\t0\n"
-	seededSystemCall(diskPrctl, setTracer, uintptr(seededNode.Debugger), 0, 0) // Yama allows only ancestors
+	seededSystemCall(sys_prctl, setTracer, uintptr(seededNode.Debugger), 0, 0) // Yama allows only ancestors
 	text := seededDisk.link[:]
 	for seededNode.Debugger != 0 {
 		copy(text, "/proc/self/status\x00")
