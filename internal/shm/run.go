@@ -49,6 +49,7 @@ type Schedule struct {
 	Every     uint64 // one in Every points has a delay; 0: none
 	Early     uint64 // so has one in Early*N of the N-th points of goroutines; 0: none
 	Ranked    uint64 // one in Ranked goroutines has a rank; 0: none
+	Deadline  uint64 // one in Deadline points with a pending timer has a delay of that kind, once; 0: none
 	Limit     uint64 // bytes that the program may use
 	MaxSteps  uint64 // 0: no limit
 	MaxSpin   uint64 // ns of CPU time without a point, until the watchdog ends the process
@@ -98,31 +99,39 @@ const (
 	Stalls       = 7     // the number of stalls; each is twice as long as the one before
 	MinStallTime = 78125 // ns; the longest stall is 5 ms
 	LongStalls   = 8     // further stalls that no seed draws, of up to 1.28 s
+
+	// Deadline lasts until the next timer fires that concerns the goroutine.
+	Deadline = MinStall + Stalls + LongStalls
 )
 
 // Point is a point that a goroutine has reached: a delay that took place or, with kind 0, an event.
 type Point struct {
 	Delay
 	At      uint64 // ns of virtual time
+	Length  uint64 // for a delay of the kind Deadline, the ns until its timer is due
 	TextLen uint64
 	Text    [MaxText]byte // the goroutine's function, then a line for each frame of its stack
 }
 
-// Visit is a point at which the module under test is on the stack, or the moment at which a goroutine becomes runnable.
+// Visit is a point at which the module under test or one of its dependencies is on the stack, or the moment at which a
+// goroutine becomes runnable or is delayed until a timer fires.
 type Visit struct {
 	Goroutine, Point uint32
 	// Site is a hash of the two innermost lines of the module on the stack; 0: there is none. It depends neither on the
 	// folder of the module nor on what the compiler has inlined.
 	Site uint32
+	// Dependency is the same for the lines of other modules that Site has called, or that run without the module.
+	Dependency uint32
 	// Inner is a hash of the line outside of the module that synchronises, modulo 1<<16; 0: the module itself does.
 	Inner  uint16
 	Access Access
+	Timer  uint8  // a hash of the timer until which the goroutine can be delayed here; 0: there is none
 	Object uint64 // the address of the lock, channel or atomic; 0: none. For Wakes, the waking goroutine; 0: a timer
 	At     uint64 // ns of virtual time
 }
 
 // Access says what a Visit does with its object.
-type Access uint16
+type Access uint8
 
 // The kinds of accesses.
 const (
@@ -132,4 +141,5 @@ const (
 	Signals                // closes a channel or counts a WaitGroup: that happens before whatever awaits it returns
 	Awaits                 // receives, or waits for a WaitGroup
 	Wakes                  // no point: the goroutine is started or woken
+	Holds                  // no point: a delay of the kind Deadline begins
 )

@@ -16,7 +16,7 @@ func (r Run) RedrawDelays(test *exec.Cmd) error {
 	for offset, value := range map[uintptr]uint64{
 		unsafe.Offsetof(s.DelaySeed): r.DelaySeed, unsafe.Offsetof(s.Given): 0,
 		unsafe.Offsetof(s.Every): r.Strategy.Every, unsafe.Offsetof(s.Early): r.Strategy.Early,
-		unsafe.Offsetof(s.Ranked): r.Strategy.Ranked,
+		unsafe.Offsetof(s.Ranked): r.Strategy.Ranked, unsafe.Offsetof(s.Deadline): r.Strategy.Deadline,
 	} {
 		memory := test.ExtraFiles[sharedRunFile-3]
 		if _, err := memory.WriteAt(binary.NativeEndian.AppendUint64(nil, value), int64(offset)); err != nil {

@@ -41,6 +41,10 @@ const (
 	MaxStall Kind = MinStall + shm.Stalls - 1 // the same for 5 ms; each kind is twice as long as the one before
 	// MaxLongStall is the same for 1.28 s. No seed draws a stall above MaxStall.
 	MaxLongStall Kind = MaxStall + shm.LongStalls
+	// Deadline lasts until the earliest timer fires that concerns the goroutine and is due in 5 ms to 10 minutes: one
+	// that it or one of its three nearest ancestors has set, has selected on, or has consulted through a context. It
+	// does not take place without such a timer, on a node, or for a second time in a run.
+	Deadline Kind = shm.Deadline
 )
 
 // Stall returns for how much virtual time timers may fire before a goroutine with such a delay continues.
@@ -175,6 +179,7 @@ type Loss struct {
 type Taken struct {
 	Delay
 	At       time.Duration // virtual time since the test began
+	Length   time.Duration // for the kind Deadline, the virtual time until its timer was due
 	Function string        // what the goroutine runs
 	Stack    []Frame       // where it was delayed, innermost first; for point 0, where it was started
 	Cut      bool          // outer frames are missing from Stack, because their names are too long
@@ -258,7 +263,7 @@ func godebug(env []string) string {
 func (r Run) share(memory *os.File) error {
 	s := &shm.Schedule{
 		Magic: shm.RunMagic, Seed: r.Seed, DelaySeed: r.DelaySeed,
-		Every: r.Strategy.Every, Early: r.Strategy.Early, Ranked: r.Strategy.Ranked,
+		Every: r.Strategy.Every, Early: r.Strategy.Early, Ranked: r.Strategy.Ranked, Deadline: r.Strategy.Deadline,
 		Limit: cmp.Or(r.Memory, defaultMemory), MaxSteps: r.MaxSteps,
 		MaxSpin: uint64(cmp.Or(r.MaxSpin, defaultMaxSpin)), Given: uint64(len(r.Delays)),
 	}
@@ -342,7 +347,7 @@ func decodePoints(points []shm.Point) []Taken {
 		}
 		taken[i] = Taken{
 			Delay: Delay{uint32(p.Goroutine), uint32(p.Point), Kind(p.Kind)}, At: time.Duration(p.At),
-			Function: lines[0], Stack: parseStack(lines[1:]), Cut: cut,
+			Length: time.Duration(p.Length), Function: lines[0], Stack: parseStack(lines[1:]), Cut: cut,
 		}
 	}
 	return taken

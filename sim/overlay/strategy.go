@@ -5,6 +5,9 @@ type Strategy struct {
 	Every  uint64 // one in so many points has a delay; 0: none
 	Early  uint64 // so has one in N·Early of the N-th points of goroutines: most are near their beginnings; 0: none
 	Ranked uint64 // one in so many goroutines has a rank; 0: none
+	// Deadline draws a delay of that kind at one in so many points, until one has taken place; 0: none. StrategyOf
+	// leaves it 0, because correct code with timeouts can fail under such a delay.
+	Deadline uint64
 }
 
 // frequencies are numbers of points that pass for one delay, on average.

@@ -65,6 +65,7 @@ func seededIdentify(gp *g, b *synctestBubble) {
 	}
 	if starter != nil {
 		gp.seeded.exempt, gp.seeded.nested = starter.seeded.exempt, starter.seeded.nested
+		seededNoteParent(gp, starter)
 	}
 	if rank := seededKind(gp, 0); rank != 0 {
 		gp.seeded.rank = uint32(rank)

@@ -36,7 +36,7 @@ func seededKind(gp *g, point uint32) uint64 {
 			break
 		}
 		gp.seeded.given = uint32(at) + 1
-		if given.Point == uint64(point) {
+		if given.Point == uint64(point) && (given.Kind != shm.Deadline || seededCanHold(gp)) {
 			return given.Kind
 		}
 	}
@@ -52,6 +52,8 @@ func seededKind(gp *g, point uint32) uint64 {
 		return 1 + drawn>>32%shm.MaxRank
 	case point == 0:
 		return 0
+	case run.Deadline != 0 && drawn>>40%run.Deadline == 0 && seededCanHold(gp):
+		return shm.Deadline
 	case (run.Every == 0 || drawn%run.Every != 0) && (run.Early == 0 || drawn%(run.Early*uint64(point)) != 0):
 		return 0
 	case drawn>>32%4 == 0:
@@ -107,6 +109,11 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase) {
 		run.Events++
 		event.fill(gp, b, gp.seeded.points, 0, sys.GetCallerPC(), sys.GetCallerSP())
 	}
+	for _, c := range cases {
+		if c.c != nil && c.c.timer != nil && c.c.timer.period == 0 {
+			seededNoteUse(gp, c.c.timer.seeded.id)
+		}
+	}
 	kind := seededKind(gp, gp.seeded.points)
 	if kind != 0 && gp.seeded.included {
 		pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
@@ -135,6 +142,8 @@ func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 	switch {
 	case kind == shm.Yield:
 		gp.seeded.delay(seededYielded)
+	case kind == shm.Deadline:
+		seededHold(gp, b)
 	case kind != 0:
 		gp.seeded.delay(b.now + shm.MinStallTime<<(kind-shm.MinStall))
 	case seeded.run.Points%seededMaxPoints == 0:

@@ -136,6 +136,7 @@ func seededExhaust(b *synctestBubble) *g {
 func seededPick(b *synctestBubble) *g {
 	queue := &b.seeded.runnable
 	for {
+		seededCheckHold(b)
 		var before, first, beforeFirst *g
 		for gp := queue.head.ptr(); gp != nil; before, gp = gp, gp.schedlink.ptr() {
 			if gp.seeded.delayed <= seededUsed() {
@@ -153,6 +154,8 @@ func seededPick(b *synctestBubble) *g {
 		fires := next > 0 && next <= first.seeded.place && (b.seeded.exact == 0 || next <= b.now)
 		if fires {
 			b.now = max(b.now, next)
+		} else if first == seededDeadlines.held.ptr() { // A timer with a channel is in no heap until it is awaited.
+			b.now = max(b.now, first.seeded.place)
 		}
 		unlock(&b.mu)
 		if !fires {
@@ -178,5 +181,8 @@ func seededRemove(queue *gQueue, before, gp *g) *g {
 	queue.size--
 	gp.schedlink = 0
 	gp.seeded.delayed = 0
+	if gp == seededDeadlines.held.ptr() {
+		seededDeadlines.held = 0
+	}
 	return gp
 }

@@ -3,6 +3,7 @@
 package runtime
 
 import (
+	"internal/abi"
 	"internal/goarch"
 	shm "internal/goos"
 	"internal/stringslite"
@@ -12,6 +13,9 @@ import (
 const (
 	seededMaxFrames = 48 // that are searched for lines of the module
 	seededMaxCases  = 4  // of a select statement that are recorded
+	// seededMaxForeign is the number of visits after which points without the module on their stack are left out, so
+	// that the goroutines of a busy dependency neither displace the module's visits nor slow the run down.
+	seededMaxForeign = shm.MaxVisits / 8
 )
 
 // SeededCover notes that a block of code has run. It is no point, and the race detector does not see it.
@@ -23,12 +27,14 @@ func SeededCover(block uint32) {
 	}
 }
 
-// seededCode is what the code at a return address belongs to. It may be several functions that were inlined.
+// seededCode is what the code at a return address belongs to. It may be several functions that were inlined. Lines are
+// hashes, innermost first, and 0 stands for none.
 type seededCode struct {
-	pc      uintptr
-	lines   [2]uint32 // hashes of the innermost lines of the module; 0: none
-	library uint32    // the same for a line of a library that these have called
-	pool    bool      // a sync.Pool, which goroutines share without affecting each other
+	pc         uintptr
+	module     [2]uint32 // the innermost lines of the module
+	dependency [2]uint32 // the innermost lines of dependencies that these have called
+	library    uint32    // the innermost line that these have called, of a dependency or of the standard library
+	pool       bool      // a sync.Pool, which goroutines share without affecting each other
 }
 
 // seededCodes is a cache, by the hash of the address.
@@ -44,22 +50,43 @@ func seededCodeAt(pc uintptr) *seededCode {
 	if !f.valid() {
 		return code
 	}
-	module, own := unsafe.String(&seeded.run.Module[0], seeded.run.ModuleLen), 0
+	module, own, foreign := unsafe.String(&seeded.run.Module[0], seeded.run.ModuleLen), 0, 0
 	inlined, frame := newInlineUnwinder(f, pc-1)
-	for ; frame.valid() && own < len(code.lines); frame = inlined.next(frame) {
+	for ; frame.valid() && own < len(code.module); frame = inlined.next(frame) {
 		file, line := inlined.fileLine(frame)
 		name := inlined.srcFunc(frame).name()
 		switch {
 		case stringslite.HasPrefix(file, module) && !stringslite.HasPrefix(file[len(module):], "vendor/"):
-			code.lines[own] = seededLineHash(file[len(module):], line)
+			code.module[own] = seededLineHash(file[len(module):], line)
 			own++
 		case stringslite.HasPrefix(name, "sync.(*Pool)"):
 			code.pool = true
-		case own == 0 && code.library == 0 && !seededIsPrimitive(name):
-			code.library = seededLineHash("", line)
+		case own == 0 && !seededIsPrimitive(name):
+			if code.library == 0 {
+				code.library = seededLineHash("", line)
+			}
+			if foreign < len(code.dependency) && seededIsDependency(name, file) {
+				code.dependency[foreign] = seededLineHash(name, line)
+				foreign++
+			}
 		}
 	}
 	return code
+}
+
+// seededStandard is the folder of the standard library's source, once it is known.
+var seededStandard string
+
+// seededIsDependency reports whether a function outside of the module under test belongs to another module. The
+// generated main package and windtunnel's own packages do not count.
+func seededIsDependency(function, file string) bool {
+	if seededStandard == "" {
+		pc := abi.FuncPCABIInternal(gopark)
+		path, _ := funcline(findfunc(pc), pc)
+		seededStandard = stringslite.TrimSuffix(path, "runtime/proc.go")
+	}
+	return !stringslite.HasPrefix(file, seededStandard) && !stringslite.HasPrefix(function, "main.") &&
+		!stringslite.HasPrefix(function, "github.com/windtunnel/windtunnel/")
 }
 
 // seededIsPrimitive reports whether a function is part of an operation by which goroutines synchronise.
@@ -83,7 +110,7 @@ func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase)
 		return
 	}
 	v := shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points, Access: access, Object: uint64(object)}
-	own := 0
+	own, foreign := 0, 0
 	for n := 0; n < seededMaxFrames && own < 2 && frame >= gp.stack.lo && frame < gp.stack.hi; n++ {
 		code := seededCodeAt(*(*uintptr)(unsafe.Pointer(frame + goarch.PtrSize)))
 		frame = *(*uintptr)(unsafe.Pointer(frame))
@@ -93,16 +120,24 @@ func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase)
 		if own == 0 && v.Inner == 0 {
 			v.Inner = uint16(code.library)
 		}
-		for _, line := range code.lines {
+		for _, line := range code.dependency {
+			if line != 0 && own == 0 && foreign < 2 {
+				v.Dependency = v.Dependency*62 + line
+				foreign++
+			}
+		}
+		for _, line := range code.module {
 			if line != 0 && own < 2 {
 				v.Site = v.Site*62 + line // odd, as line is
 				own++
 			}
 		}
 	}
-	if own == 0 && access != shm.Signals { // WaitGroup.Go signals after the function of the module has returned
+	// WaitGroup.Go signals after the function of the module has returned.
+	if own == 0 && access != shm.Signals && (foreign == 0 || seeded.run.Visits >= seededMaxForeign) {
 		return
 	}
+	v.Timer = seededNextDeadline(gp).tag()
 	recorded := 0
 	for _, c := range cases {
 		if c.c != nil && c.c.timer == nil && recorded < seededMaxCases {
