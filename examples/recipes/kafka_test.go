@@ -37,7 +37,7 @@ func TestKafka(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.Disturb(cluster.Cuts)
+	c.Disturb(cluster.Cuts, cluster.LostReplies)
 	var sent []string
 	var produced kgo.FirstErrPromise
 	for n := range 5 {

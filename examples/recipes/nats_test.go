@@ -34,7 +34,7 @@ func TestNATS(t *testing.T) {
 			_, err := js.Publish("orders", []byte("tea"), nats.MsgId(fmt.Sprint("order", n)))
 			return err
 		}
-		c.Disturb(cluster.Cuts)
+		c.Disturb(cluster.Cuts, cluster.LostReplies)
 		err := publish()
 		c.Calm()
 		if err != nil {

@@ -23,7 +23,8 @@ func TestS3(t *testing.T) {
 	c := cluster.New(t)
 	c.StartFunc("s3", serveS3).WaitForPort(9000)
 
-	c.Disturb(cluster.Cuts, cluster.SlowLinks, cluster.Pauses)
+	c.Disturb(cluster.Cuts, cluster.SlowLinks, cluster.Pauses,
+		cluster.LostReplies, cluster.StalledReplies, cluster.PausedReaders)
 	var uploaded []string
 	for n := range 10 {
 		url := fmt.Sprint("http://s3:9000/invoices/", n)

@@ -50,7 +50,15 @@ const (
 	CutPower   Action = "cut power"   // of a node, at an operation that is Disk.Operation away
 	CrashAgain Action = "crash again" // the disk of a node becomes another state of its latest power cut
 	ReadFile   Action = "read file"   // of a node: Disk.Name
-	WriteFile  Action = "write file"  // the same, with Disk.Data
+	WriteFile  Action = "write file"  // of a node: Disk.Name and Disk.Data
+
+	// DisturbWorkload is Disturb for a ready workload, in which cuts, slow links and pauses also hit single replies.
+	DisturbWorkload Action = "disturb workload"
+	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
+	// workload. Reply.Absent means that it does not.
+	DisturbStart Action = "disturb start"
+	// IsBaseline asks whether the run has the default seed and no injected fault so far. Reply.Absent means no.
+	IsBaseline Action = "is baseline"
 )
 
 // Request asks the host for an action.
@@ -114,6 +122,10 @@ type Reply struct {
 
 // TestVariable is set in the environment of a test that has a cluster.
 const TestVariable = "WINDTUNNEL_CLUSTER"
+
+// SecondModelVariable is set in the environment of a test that replays a failure of the first or second model of the
+// machine. Its checks must then make exactly the requests that they made when the failure was recorded.
+const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
 
 const functionVariable = "WINDTUNNEL_FUNCTION"
 

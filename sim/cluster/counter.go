@@ -30,8 +30,14 @@ func (c *Cluster) CheckCounter(n Counter) {
 	w := c.newWorkload(n.Servers, n.Disturbed, n.Faults, n.For, n.Increment != nil && n.Read != nil)
 	increment := w.writer(func(ctx context.Context, server string, _ int) error { return n.Increment(ctx, server) })
 	read := w.numberReader(n.Read)
-	w.run(read, client{increment, maxThinkTime}, client{read, maxThinkTime})
+	// A read comes first, because each increment that fails while the servers start widens the bounds.
+	first := []prerequisite{{respondsBeforeFaults, read}, {writesBeforeFaults, increment}}
+	if secondModel {
+		first = first[:1]
+	}
+	w.run(first, client{increment, maxThinkTime}, client{read, maxThinkTime})
 	w.judge(read, n.StaleReads, checkCounter)
+	w.requireWrite(increment)
 }
 
 // checkCounter returns the gravest anomaly in the history of a counter.

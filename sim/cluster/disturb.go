@@ -9,14 +9,28 @@ type Fault string
 const (
 	PowerCuts    Fault = "power cut"    // a machine loses its power, at any moment or at an operation of its program
 	Crashes      Fault = "crash"        // a program is killed, and the machine stays
+	Restarts     Fault = "restart"      // a program gets SIGTERM and 30 s to exit; also all of them, one by one
 	Pauses       Fault = "pause"        // a program is paused, while time passes
 	Partitions   Fault = "partition"    // links between nodes fail, in one of the shapes that Disturb lists
-	Cuts         Fault = "cut"          // one or all connections of a node break; new ones work
-	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer, or a reply stalls
+	Cuts         Fault = "cut"          // all connections of a node break; new ones work
+	SlowLinks    Fault = "slow link"    // what a node sends and receives takes 1 to 100 ms longer
 	Clocks       Fault = "wall skew"    // a wall clock is wrong by 10 ms to 30 s, either way
 	SlowDisks    Fault = "slow disk"    // a disk takes 1 ms to 1 s longer for each operation
 	FullDisks    Fault = "full disk"    // no file of a disk can grow
 	FailingDisks Fault = "failing disk" // 0.1 to 20 % of the operations of a disk fail
+)
+
+// These kinds hit a single reply on a TCP connection, while all other connections continue. In a ready workload, and in
+// a cluster with an installed server, Cuts includes LostReplies, SlowLinks includes StalledReplies, and Pauses includes
+// PausedReaders.
+const (
+	// LostReplies ends a connection in place of a reply, or in the middle of one.
+	LostReplies Fault = "lost reply"
+	// StalledReplies delays a reply by 20 ms to 12 s, also in a handshake.
+	StalledReplies Fault = "stalled reply"
+	// PausedReaders pauses the goroutine that has read a reply for 20 ms to 12 s. It hits the clients of installed
+	// servers, and the test itself unless that uses DisturbNodes.
+	PausedReaders Fault = "paused reader"
 )
 
 // Disturb injects faults from now on, until Calm or the end of the test. The run decides which of them happen, when, on
@@ -27,14 +41,15 @@ const (
 // Or the test reaches all servers, and they are split: in two, with the busiest one alone, in one direction only, with
 // a bridge, or flapping.
 //
-// Three kinds also hit single replies on TCP connections. A cut loses one with its connection. A slow link stalls one
-// for up to 12 s, also in a handshake. A pause stops the goroutine that has read one for as long, if it is the test's
-// or the reply is a database's.
+// A restart stops a program as a deployment does: it sends SIGTERM (to PostgreSQL, SIGINT), and kills the program if it
+// still runs 30 s later. Any exit code is expected then, but a panic fails the test. A rolling restart does that to one
+// server after the other.
 //
-// A run with the default choices has no faults: the test must pass without any.
+// Only the kinds that you name are injected, so a call without arguments injects none. A run with the default choices
+// has no faults: the test must pass without any.
 func (c *Cluster) Disturb(faults ...Fault) {
 	c.t.Helper()
-	c.disturb(nil, faults)
+	c.disturb(control.Disturb, nil, faults)
 }
 
 // DisturbNodes is Disturb for some of the servers. The others have no faults, and are to a partition what the test is.
@@ -43,20 +58,20 @@ func (c *Cluster) DisturbNodes(nodes []*Node, faults ...Fault) {
 	if len(nodes) == 0 {
 		c.t.Fatal("cluster: DisturbNodes needs a node; to disturb all, use Disturb")
 	}
-	c.disturb(nodes, faults)
+	c.disturb(control.Disturb, nodes, faults)
 }
 
-func (c *Cluster) disturb(nodes []*Node, faults []Fault) {
+func (c *Cluster) disturb(action control.Action, nodes []*Node, faults []Fault) control.Reply {
 	c.t.Helper()
-	r := control.Request{Action: control.Disturb, Nodes: namesOf(nodes)}
+	r := control.Request{Action: action, Nodes: namesOf(nodes)}
 	for _, fault := range faults {
 		r.Faults = append(r.Faults, string(fault))
 	}
-	c.do(r)
+	return c.do(r)
 }
 
 // Calm ends all faults that Disturb has injected. All programs run again when it returns, though they may not be ready
-// yet.
+// yet. It waits for a program that Restarts is shutting down, which can take up to 30 s.
 func (c *Cluster) Calm() {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Calm})

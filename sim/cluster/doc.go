@@ -27,10 +27,13 @@
 // concurrently. Any error is allowed: a write that fails may have taken effect, unless the error is ErrRefused. A call
 // must not repeat a request that may have taken effect, unless the servers recognize the repetition.
 //
-// A workload waits until a server responds. Then the faults begin, and each server has a client that writes and one
-// that reads. Then the faults end; if PowerCuts was one of them, all of Disturbed, or else of Servers, lose their power
-// at once and restart. Final reads and the check follow. The servers have two minutes for the first response, and for
-// the final one.
+// A workload waits until a write succeeds. Then the faults begin, and each server has a client that writes and one that
+// reads. Then the faults end; if PowerCuts was one of them, all of Disturbed, or else of Servers, lose their power at
+// once and restart. Final reads, the check and one more write follow. The servers have two minutes each for the first
+// write, the final reads and the last write; otherwise the test fails.
+//
+// In half of the runs, the faults begin at once and disturb the first start of the servers. The first write then need
+// not succeed until the faults have ended, and a program that exits before their end is started again.
 //
 //simvet:outside it serves tests, which run programs
 package cluster

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -39,12 +41,35 @@ func (c *Cluster) CheckQueue(q Queue) {
 		}
 		return []int{element}, err
 	})
-	w.run(enqueue, client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
+	first := []prerequisite{{respondsBeforeFaults, enqueue}}
+	w.run(first, client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
 	w.drain(dequeue, q.AtLeastOnce)
 	w.report(checkQueue(w.history, q.AtLeastOnce))
 	if missing := undelivered(w.history); len(missing) > 0 {
 		c.undecided(string(nothingLost), "failed dequeues may have taken "+list(missing))
 	}
+	w.requireWrite(enqueue)
+	w.requireDelivery(enqueue, dequeue)
+}
+
+// requireDelivery fails the test unless some dequeue has returned an element, or one does now. Otherwise failed
+// dequeues would explain the loss of every element.
+func (w *workload) requireDelivery(enqueue, dequeue call) {
+	w.c.t.Helper()
+	delivered := func() bool {
+		return slices.ContainsFunc(w.history.reads, func(op operation) bool { return len(op.values) > 0 })
+	}
+	if secondModel || delivered() {
+		return
+	}
+	w.c.Eventually("a dequeue returns an element", recoveryTime, func() error {
+		err := errors.Join(w.ask(enqueue, 1), w.ask(dequeue, len(w.servers)))
+		if delivered() {
+			return nil
+		}
+		return errors.Join(err, errors.New("no element was ever delivered, so nothing was checked: make sure that "+
+			"Dequeue returns the element, true and no error"))
+	})
 }
 
 // drain dequeues from all servers until the verdict is certain, or until no new element has come for recoveryTime.

@@ -27,9 +27,10 @@ func (c *Cluster) CheckRegister(r Register) {
 	c.t.Helper()
 	w := c.newWorkload(r.Servers, r.Disturbed, r.Faults, r.For, r.Write != nil && r.Read != nil)
 	write, read := w.writer(r.Write), w.numberReader(r.Read)
-	w.run(write, client{write, maxThinkTime}, client{read, maxThinkTime})
+	w.run([]prerequisite{{respondsBeforeFaults, write}}, client{write, maxThinkTime}, client{read, maxThinkTime})
 	w.readLast(read, false)
 	c.Linearizable("the register is linearizable", model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
+	w.requireWrite(write) // It follows the check, because it would hide a lost write.
 }
 
 // registerHistory converts a history for the linearizability check. Client 2i writes to server i, and client 2i+1 reads

@@ -30,8 +30,9 @@ func (c *Cluster) CheckSet(s Set) {
 	c.t.Helper()
 	w := c.newWorkload(s.Servers, s.Disturbed, s.Faults, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
-	w.run(add, client{add, maxThinkTime}, client{read, maxThinkTime})
+	w.run([]prerequisite{{respondsBeforeFaults, add}}, client{add, maxThinkTime}, client{read, maxThinkTime})
 	w.judge(read, s.StaleReads, checkSet)
+	w.requireWrite(add)
 }
 
 // checkSet returns the gravest anomaly in the history of a set.

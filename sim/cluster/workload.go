@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // ErrRefused marks the error of a workload's request that has certainly had no effect, such as the reply "not the
@@ -22,7 +25,22 @@ const (
 	maxThinkTime        = 500 * time.Millisecond // between two requests of a client
 	recoveryTime        = 2 * time.Minute        // until a cluster without faults must serve
 	retryInterval       = time.Second            // of reads that wait for servers to catch up
+	// faultHeadStart is how long the first request waits if the faults begin before it. Without that time, hardly any
+	// fault would be in place when the request arrives.
+	faultHeadStart = 30 * time.Millisecond
 )
+
+// The names under which a workload fails if its servers do not serve.
+const (
+	respondsBeforeFaults = "a server responds before the faults"
+	respondsAfterFaults  = "a server responds after the faults"
+	writesBeforeFaults   = "a write succeeds before the faults"
+	writesAfterFaults    = "a write succeeds after the faults"
+)
+
+// secondModel says that the run replays a failure that was recorded before checks required successful operations. It is
+// read once, because reading the environment in a test would renumber the points of its schedule.
+var secondModel = os.Getenv(control.SecondModelVariable) != ""
 
 // workload is the driver of the ready workloads. It runs their clients, and records what these see.
 type workload struct {
@@ -59,44 +77,116 @@ func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time
 	return &workload{c: c, servers: servers, disturbed: disturbed, faults: faults, duration: d}
 }
 
-// run waits until a first request succeeds. Then it runs each of the clients at each server, under faults.
-func (w *workload) run(first call, clients ...client) {
+// A prerequisite is a request that must succeed once before the clients begin. The test fails under the name otherwise.
+type prerequisite struct {
+	name string
+	call call
+}
+
+// run makes the first requests, of which the last is a write, and then runs each of the clients at each server, under
+// faults. In some runs the faults begin before the first requests. Those need not succeed until the faults have ended.
+func (w *workload) run(first []prerequisite, clients ...client) {
 	w.c.t.Helper()
-	w.c.Eventually("a server responds before the faults", recoveryTime, func() error {
-		return w.ask(first, 1)
-	})
-	w.c.disturb(w.disturbed, w.faults)
+	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.faults).Absent
+	if !early {
+		for _, p := range first {
+			w.require(p.name, p.call, "nothing can be checked: make sure that the servers start, and that they "+
+				"accept the requests of the workload")
+		}
+		w.c.disturb(control.DisturbWorkload, w.disturbed, w.faults)
+	}
 	end := time.Now().Add(w.duration)
+	served := !early || w.tryFirst(first, end)
+	if served {
+		w.runClients(clients, end)
+	}
+	w.c.Calm()
+	if !served {
+		w.requireWrite(first[len(first)-1].call)
+	}
+	if slices.Contains(w.faults, PowerCuts) {
+		w.restartAll((*Node).PowerOff) // No replica hides a missing sync then.
+	}
+}
+
+// tryFirst reports whether the first requests succeed, one after the other, before the faults end.
+func (w *workload) tryFirst(first []prerequisite, end time.Time) bool {
+	time.Sleep(min(faultHeadStart, time.Until(end)))
+	for _, p := range first {
+		if !w.succeedsBy(p.call, end) {
+			return false
+		}
+	}
+	return true
+}
+
+// succeedsBy repeats a request at all servers until one succeeds. It reports whether that happens before a deadline.
+func (w *workload) succeedsBy(r call, deadline time.Time) bool {
+	for w.ask(r, 1) != nil {
+		if !time.Now().Before(deadline) {
+			return false
+		}
+		time.Sleep(min(maxThinkTime/2, time.Until(deadline)))
+	}
+	return true
+}
+
+// require repeats a request at all servers until one succeeds. After recoveryTime it fails the test, with the advice.
+func (w *workload) require(name string, r call, advice string) {
+	w.c.t.Helper()
+	w.c.Eventually(name, recoveryTime, func() error {
+		if err := w.ask(r, 1); err != nil {
+			return errors.Join(err, errors.New(advice))
+		}
+		return nil
+	})
+}
+
+// requireWrite fails the test unless the servers accept a write again after the faults. Many stores stay read-only
+// after an error of their disk until they are restarted, so they get that restart.
+func (w *workload) requireWrite(write call) {
+	w.c.t.Helper()
+	if secondModel {
+		return
+	}
+	if slices.Contains(w.faults, FullDisks) || slices.Contains(w.faults, FailingDisks) {
+		if w.succeedsBy(write, time.Now().Add(recoveryTime)) {
+			return
+		}
+		w.restartAll((*Node).Kill)
+	}
+	w.require(writesAfterFaults, write, "the faults have ended, but no server accepts a write: look for what the "+
+		"servers, or the client of the test, have not recovered from")
+}
+
+// runClients runs each of the clients at each server until a deadline.
+func (w *workload) runClients(clients []client, end time.Time) {
 	var running sync.WaitGroup
 	for _, server := range w.servers {
 		for _, client := range clients {
 			running.Go(func() {
 				for time.Now().Before(end) {
-					_ = client.call(server.name) // the history has the result
+					_ = client.call(server.name) // The history has the result.
 					time.Sleep(rand.N(client.maxPause))
 				}
 			})
 		}
 	}
 	running.Wait()
-	w.c.Calm()
-	if slices.Contains(w.faults, PowerCuts) {
-		w.cutAllPower()
-	}
 }
 
-// cutAllPower cuts the power of all servers, and then starts them again. No replica hides a missing sync then.
-func (w *workload) cutAllPower() {
+// restartAll stops all servers that may have faults, and then starts them again.
+func (w *workload) restartAll(stop func(*Node)) {
 	w.c.t.Helper()
 	nodes := w.disturbed
 	if len(nodes) == 0 {
 		nodes = w.servers
 	}
 	for _, n := range nodes {
-		n.PowerOff()
+		stop(n)
 	}
 	for _, n := range nodes {
-		n.Kill() // a node may be listed twice
+		n.Kill() // A node may be listed twice.
 		n.Restart()
 	}
 }
@@ -127,8 +217,6 @@ func (w *workload) readLast(read call, staleReads bool) {
 		return w.ask(read, need)
 	})
 }
-
-const respondsAfterFaults = "a server responds after the faults"
 
 // judge makes the final reads and checks the history. If reads may be stale, the servers get time to catch up.
 func (w *workload) judge(read call, staleReads bool, check func(h history, staleReads bool) anomaly) {

@@ -138,6 +138,8 @@ type Result struct {
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
 	Guests []Guest // those of the nodes that run installed servers
+	// Stuck says what the test of a cluster was waiting for, and for how long, if its wait was judged to be endless.
+	Stuck string
 	// Trace has what happened between the nodes of a run that was described, and Choices what was not the default
 	// about their network, their disks and their faults.
 	Trace   []trace.Event

@@ -238,6 +238,8 @@ func (d *disturbance) aimedEpisode(t *trigger) *episode {
 		e.operation = draw("operation", operations)
 	case sim.FaultPartition.String():
 		e.shape = draw("shape", shapes)
+	case gracefulRestart:
+		e.shape = draw("shape", restartShapes)
 	}
 	if e.shape == shapeBusiest {
 		e.shape = shapeSplit

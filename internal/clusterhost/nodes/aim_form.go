@@ -10,7 +10,7 @@ import (
 type Form struct {
 	Kind      uint8 `json:"kind"`                // its position among those that the test has asked for
 	Length    uint8 `json:"length"`              // it lasts for 100 ms << Length
-	Shape     uint8 `json:"shape,omitempty"`     // of a partition
+	Shape     uint8 `json:"shape,omitempty"`     // of a partition or a graceful restart
 	Operation uint8 `json:"operation,omitempty"` // at which the power fails; 0: at once
 }
 
@@ -33,6 +33,9 @@ var shapeWeights = [shapes]float64{
 	shapeSplit: 1, shapeCutOff: 0.7, shapeOneWay: 0.5, shapeBridge: 0.25, shapeFlapping: 0.2, shapeLossy: 0.2,
 }
 
+// rollingWeight prefers the restart of one node to a rolling restart, which begins in the same way.
+const rollingWeight = 0.5
+
 // operationWeights prefer the first operations after an event.
 var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0.3, 0.2, 0.2}
 
@@ -40,7 +43,7 @@ var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0
 // those that interrupt a node.
 func (t Trigger) KindWeight(kind int) float64 {
 	switch t.Kinds[kind] {
-	case PowerCut, sim.FaultCrash.String():
+	case PowerCut, sim.FaultCrash.String(), gracefulRestart:
 		return 1
 	case sim.FaultPause.String(), sim.FaultPartition.String(), sim.FaultCut.String():
 		return 0.6
@@ -54,7 +57,7 @@ func (t Trigger) KindWeight(kind int) float64 {
 // timeouts of the program, which are not known: they last for half of the time that is left.
 func (t Trigger) Forms(kind int) []WeightedForm {
 	name := t.Kinds[kind]
-	ends := name == PowerCut || name == sim.FaultCrash.String()
+	ends := name == PowerCut || name == sim.FaultCrash.String() || name == gracefulRestart
 	var forms []WeightedForm
 	for length := range uint8(lengths) {
 		lasts := shortest << length
@@ -68,6 +71,10 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 				f.Shape = uint8(shape)
 				forms = append(forms, WeightedForm{f.Form, f.Weight * weight, f.Long})
 			}
+		case name == gracefulRestart:
+			forms = append(forms, f)
+			f.Shape = restartRolling
+			forms = append(forms, WeightedForm{f.Form, f.Weight * rollingWeight, f.Long})
 		case name == PowerCut && t.Timing != AfterSending && t.Timing != AfterReceiving:
 			for operation, weight := range operationWeights {
 				f.Operation = uint8(operation)

@@ -203,7 +203,7 @@ func (c *cluster) expire(conn *connection, s *socket) {
 	c.setTimers(conn)
 }
 
-// abandon ends a socket without a word to its peer.
+// abandon ends a socket without notifying its peer.
 func (c *cluster) abandon(conn *connection, s *socket) {
 	s.gone = true
 	if _, peer := conn.ends(s.node); peer.gone {
@@ -240,7 +240,7 @@ func (c *cluster) closed(n *node) {
 		}
 	}
 	for pending := n.pending; len(pending) > 0; pending = pending[1:] {
-		c.answer(n, pending[0])
+		c.reject(n, pending[0])
 	}
 	n.pending = nil
 }

@@ -59,7 +59,7 @@ func (t *conversation) reply(r control.Reply) {
 	t.send(frameEnd, nil)
 }
 
-// do does what a test asks for, and answers.
+// do performs the request of a test, and replies.
 func (t *conversation) do(line []byte) {
 	var r control.Request
 	if err := json.Unmarshal(line, &r); err != nil {
@@ -74,6 +74,11 @@ func (t *conversation) do(line []byte) {
 	}
 	t.c.record.requested(r)
 	reply, err := t.c.act(r)
+	if r.Action == control.Calm {
+		t.c.calming = append(t.c.calming, t)
+		t.c.replyWhenRestarted()
+		return
+	}
 	if err != nil {
 		reply.Error = err.Error()
 	}
@@ -115,8 +120,12 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 			return reply, errors.New("there is no server yet: use Start first")
 		}
 		return control.Reply{Node: n.name}, nil
-	case control.Disturb:
+	case control.Disturb, control.DisturbWorkload:
 		return reply, c.disturbNodes(r)
+	case control.DisturbStart:
+		return c.disturbStart(r)
+	case control.IsBaseline:
+		return control.Reply{Absent: c.Test.Seed != 0 || c.injected}, nil
 	case control.Calm:
 		c.calm()
 		return reply, nil
@@ -135,19 +144,6 @@ func (c *cluster) act(r control.Request) (reply control.Reply, err error) {
 		return reply, fmt.Errorf("no node has the name %q", r.Node)
 	}
 	return c.actOn(n, r)
-}
-
-// disturbNodes injects the faults that a test asks for, into all servers or those that it names.
-func (c *cluster) disturbNodes(r control.Request) error {
-	chosen := c.allNamed(r.Nodes)
-	if len(chosen) < len(r.Nodes) {
-		return fmt.Errorf("not all of %q are nodes of this cluster", r.Nodes)
-	}
-	if err := c.disturb(r.Faults); err != nil {
-		return err
-	}
-	c.disturbed.chosen = chosen
-	return nil
 }
 
 const (
@@ -210,7 +206,7 @@ func (c *cluster) restart(n *node) {
 	if n.process != nil || !n.hasProgram() {
 		return
 	}
-	for i := range n.pending { // whoever has sent it sends it again
+	for i := range n.pending { // Their senders retransmit these frames.
 		n.pending[i].at = max(n.pending[i].at, c.now+int64(restartDelay))
 	}
 	c.fail(c.boot(n))
@@ -225,7 +221,7 @@ func (c *cluster) resume(n *node) {
 	}
 }
 
-// end ends the process of a node, where it is.
+// end kills the process of a node.
 func (c *cluster) end(n *node) {
 	if n.process == nil {
 		return
@@ -283,7 +279,7 @@ func (c *cluster) start(r control.Request) error {
 		return err
 	}
 	if r.Doomed {
-		c.doom(n)
+		c.schedulePowerCut(n)
 	}
 	c.restart(n)
 	return nil

@@ -7,28 +7,40 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// PowerCut is the name of a fault that package sim does not have: there, a crash may be one.
-const PowerCut = "power cut"
+// The names of the kinds of faults that package sim does not have. They are keys in failure files.
+const (
+	PowerCut        = "power cut"
+	gracefulRestart = "restart"
+	lostReply       = "lost reply"
+	stalledReply    = "stalled reply"
+	pausedReader    = "paused reader"
+)
 
-// A disturbance injects faults from the moment at which a test asks for them until it wants calm.
+// A disturbance injects faults from the moment at which a test asks for them until it calls Calm.
 //
 // For each kind, time is divided into slots. Every second one has an episode on average. Tests take milliseconds or
 // hours, so each slot is twice as long as the one before. What an episode does is chosen as package sim does: each kind
 // has a stream of choices for each question, in which the number of a choice is that of the slot.
 type disturbance struct {
 	*cluster
-	kinds []string // of faults that the test has asked for
-	ended bool
-	undo  map[*overlay.Fault]func() // of episodes that last
-	count map[*overlay.Fault]func() // sets the effects so far of those that have them over time
+	kinds  []string // kinds are the requested kinds that have episodes, and so can be aimed.
+	on     []string // on are the requested kinds that this run injects at random moments.
+	chosen []*node  // chosen are the only nodes that have faults. If it is empty, all servers do.
+	ended  bool
 
-	on     []string // the kinds that this run has
-	chosen []*node  // the only nodes that have faults; none: all servers
+	undo  map[*overlay.Fault]func() // undo ends each fault that is in progress.
+	count map[*overlay.Fault]func() // count updates Effects of each fault that has its effects over time.
+
+	ofWorkload bool // ofWorkload says that a ready workload has asked for the faults.
+	// startPolicy is set if the faults have begun during the first start of the servers. Many programs give up if they
+	// cannot reach a peer then, and rely on a supervisor. It restarts them until the faults end.
+	startPolicy *restartPolicy
 }
 
 const (
@@ -41,15 +53,19 @@ const (
 	shortest   = 100 * time.Millisecond
 	sides      = 4
 	operations = 16 // among which the power may fail
+
+	// These are the documented bounds of slow links and slow disks. They also hold while episodes overlap.
+	maxLinkDelay = 100 * time.Millisecond
+	maxDiskDelay = time.Second
 )
 
-// How strong faults are, as in package sim.
+// The strengths of faults are those of package sim.
 var (
 	slowDisks = [strengths]time.Duration{
-		time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, time.Second,
+		time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond, maxDiskDelay,
 	}
 	slowLinks = [strengths]time.Duration{
-		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond,
+		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, maxLinkDelay,
 	}
 	failingDisks = [strengths]int{1, 10, 50, 200} // of a thousand operations
 	wrongClocks  = [strengths]time.Duration{
@@ -60,22 +76,24 @@ var (
 // episode is a fault that was drawn.
 type episode struct {
 	kind     string
-	fault    *overlay.Fault // what is known of it
-	when     time.Duration  // after the beginning of its slot
+	fault    *overlay.Fault // fault is its entry in the result, once it has begun.
+	when     time.Duration  // when counts from the beginning of its slot.
 	lasts    time.Duration
-	where    int // selects what it affects
-	side     int // its direction
+	where    int // where selects the nodes that it affects.
+	side     int // side selects its direction.
 	strength int
 	// operation is the number of the operation of the program at which the power fails, from the beginning of the
 	// episode. 0: it fails at once.
 	operation int
-	shape     int // of a partition
+	shape     int // shape is the variant of a partition or a graceful restart.
 }
 
-// beginOf returns what begins an episode of a kind, and returns what ends it. It is nil for other names.
+// beginOf returns the function that begins an episode of a kind, or nil if the kind has no episodes. That function
+// returns the one that ends the episode, or nil if there is nothing to undo.
 func beginOf(kind string) func(d *disturbance, e *episode) (undo func()) {
 	return map[string]func(d *disturbance, e *episode) (undo func()){
 		PowerCut:                      (*disturbance).failPower,
+		gracefulRestart:               (*disturbance).restartGracefully,
 		sim.FaultCrash.String():       (*disturbance).crash,
 		sim.FaultPause.String():       (*disturbance).pause,
 		sim.FaultPartition.String():   (*disturbance).partition,
@@ -92,7 +110,7 @@ func beginOf(kind string) func(d *disturbance, e *episode) (undo func()) {
 // failures need the absence of a fault.
 func (c *cluster) disturb(names []string) error {
 	for _, name := range names {
-		if beginOf(name) == nil {
+		if beginOf(name) == nil && !isReplyKind(name) {
 			return fmt.Errorf("this version of windtunnel does not know the fault %q: install it again", name)
 		}
 	}
@@ -100,17 +118,50 @@ func (c *cluster) disturb(names []string) error {
 		return errors.New("the cluster is disturbed already: use Calm first")
 	}
 	d := &disturbance{cluster: c, undo: map[*overlay.Fault]func(){}, count: map[*overlay.Fault]func(){}}
-	c.disturbed, d.kinds = d, names
+	c.disturbed, d.kinds = d, slices.DeleteFunc(slices.Clone(names), isReplyKind)
 	for _, name := range names {
-		if len(names) == 1 || c.choose(choice.Config, "disturb/"+name+"/on", 2) == 1 {
-			d.on = append(d.on, name)
+		if len(names) > 1 && c.choose(choice.Config, "disturb/"+name+"/on", 2) == 0 {
+			continue
+		}
+		d.on = append(d.on, name)
+		if !isReplyKind(name) {
 			d.slot(name, firstSlot)
 		}
 	}
 	return nil
 }
 
-// calm ends all faults, and starts the nodes whose programs do not run.
+// disturbNodes injects the faults that a test asks for, into all servers or those that it names.
+func (c *cluster) disturbNodes(r control.Request) error {
+	chosen := c.allNamed(r.Nodes)
+	if len(chosen) < len(r.Nodes) {
+		return fmt.Errorf("not all of %q are nodes of this cluster", r.Nodes)
+	}
+	if err := c.disturb(r.Faults); err != nil {
+		return err
+	}
+	c.record.disturbed(r.Faults)
+	c.disturbed.chosen, c.disturbed.ofWorkload = chosen, r.Action != control.Disturb
+	return nil
+}
+
+// firstStartLabel is the label of the choice whether the faults of a workload begin before its first request.
+const firstStartLabel = "workload/first start"
+
+// disturbStart begins the faults of a workload in one run of two. By default it does not.
+func (c *cluster) disturbStart(r control.Request) (control.Reply, error) {
+	if c.choose(choice.Config, firstStartLabel, 2) == 0 {
+		return control.Reply{Absent: true}, nil
+	}
+	if err := c.disturbNodes(r); err != nil {
+		return control.Reply{}, err
+	}
+	c.disturbed.startPolicy = &restartPolicy{}
+	return control.Reply{}, nil
+}
+
+// calm ends all faults, and starts the nodes whose programs do not run. A program that is shutting down keeps its grace
+// period; see replyWhenRestarted.
 func (c *cluster) calm() {
 	if c.disturbed == nil {
 		return
@@ -187,6 +238,8 @@ func (d *disturbance) drawEpisode(kind string, slot time.Duration) *episode {
 		e.operation = draw("operation", operations)
 	case sim.FaultPartition.String():
 		e.shape = draw("shape", shapes)
+	case gracefulRestart:
+		e.shape = draw("shape", restartShapes)
 	}
 	if !hits {
 		return nil
@@ -208,7 +261,7 @@ func (d *disturbance) begin(e *episode) {
 		return
 	}
 	e.fault = &overlay.Fault{Kind: e.kind, At: d.passed()}
-	d.faults = append(d.faults, e.fault)
+	d.addFault(e.fault)
 	undo := beginOf(e.kind)(d, e)
 	if undo == nil {
 		return
@@ -220,6 +273,11 @@ func (d *disturbance) begin(e *episode) {
 			undo()
 		}
 	})
+}
+
+// addFault adds an injected fault to the result of the run.
+func (d *disturbance) addFault(fault *overlay.Fault) {
+	d.faults, d.injected = append(d.faults, fault), true
 }
 
 // target returns the node that an episode affects, or nil if its program does not run.
@@ -336,4 +394,12 @@ func (d *disturbance) slowLink(e *episode) func() {
 		d.count[e.fault]()
 		n.slow -= by
 	}
+}
+
+// linkDelay returns how much longer slow links make a frame take from one node to another.
+func (c *cluster) linkDelay(from, to *node) time.Duration {
+	if c.hasSecondModel() {
+		return from.slow + to.slow
+	}
+	return min(from.slow+to.slow, maxLinkDelay)
 }

@@ -18,6 +18,13 @@ func (active diskFaults) combined() (all nodedisk.Faults) {
 	return all
 }
 
+// bounded returns the combined faults, in which the injected delays add up to at most maxDiskDelay.
+func (active diskFaults) bounded() nodedisk.Faults {
+	all := active.combined()
+	all.Slow = min(all.Slow, active[nil].Slow+maxDiskDelay)
+	return all
+}
+
 // setDiskFaults replaces the faults that a disk has from one cause. Those of other causes stay.
 func (c *cluster) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
 	if err := n.disk.SetFaults(faults); err != nil { // they are not valid
@@ -30,7 +37,10 @@ func (c *cluster) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.F
 	if faults == (nodedisk.Faults{}) {
 		delete(n.diskFaults, cause)
 	}
-	return n.disk.SetFaults(n.diskFaults.combined())
+	if c.hasSecondModel() {
+		return n.disk.SetFaults(n.diskFaults.combined())
+	}
+	return n.disk.SetFaults(n.diskFaults.bounded())
 }
 
 func (d *disturbance) slowDisk(e *episode) func() {

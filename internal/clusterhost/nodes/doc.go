@@ -13,7 +13,7 @@
 // between windows, at one moment for all nodes.
 //
 // Each machine has a disk (package nodedisk). What goes wrong with machines, disks and the network is a request of the
-// test, or a choice of the run: see cluster.disturb and cluster.doom.
+// test, or a choice of the run: see cluster.disturb and cluster.schedulePowerCut.
 //
 //simvet:outside it runs processes
 package nodes

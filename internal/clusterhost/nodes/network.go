@@ -37,8 +37,7 @@ type wire struct {
 	held   []frame // by a partition
 }
 
-// restartDelay is how long a connection rests until its side that was cut off, or that is up again, hears from the
-// other one: that sends again.
+// restartDelay is the retransmission timeout: how long after a partition or a reboot a peer sends its data again.
 const restartDelay = 200 * time.Millisecond
 
 // route takes what a node has sent, and says when it arrives.
@@ -82,7 +81,7 @@ func (c *cluster) send(from, to *node, f frame) {
 	}
 	f.event = c.record.sent(from, to, f)
 	sent := f.at
-	f.at += int64(c.minimum + w.extra + from.slow + to.slow)
+	f.at += int64(c.minimum + w.extra + c.linkDelay(from, to))
 	from.frames++
 	to.frames++
 	if f.kind == frameDial {
@@ -113,18 +112,18 @@ func (c *cluster) send(from, to *node, f frame) {
 	}
 }
 
-// arrive adds a frame to those that a node receives. Where no process runs, the machine answers, if it has power.
+// arrive adds a frame to those that a node receives. Where no process runs, the machine responds, if it has power.
 func (c *cluster) arrive(n *node, f frame) {
 	if n.process == nil && !n.off {
-		c.answer(n, f)
+		c.reject(n, f)
 		return
 	}
 	i, _ := slices.BinarySearchFunc(n.pending, f.at+1, func(f frame, t int64) int { return cmp.Compare(f.at, t) })
 	n.pending = slices.Insert(n.pending, i, f)
 }
 
-// answer is what a machine does with a frame for a process that has ended.
-func (c *cluster) answer(n *node, f frame) {
+// reject responds to a frame for a process that has ended, as the kernel of its machine would.
+func (c *cluster) reject(n *node, f frame) {
 	c.record.dropped(f, "no program runs")
 	reply := frame{at: f.at, conn: f.conn, peer: n.address}
 	switch {

@@ -30,6 +30,7 @@ type node struct {
 
 	env        []string       // NAME=VALUE, in addition to the environment of the test
 	policy     *restartPolicy // nil: an exit is a failure
+	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
 
 	outputBegins   int64  // the offset of what the latest process has printed
@@ -201,6 +202,9 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 	if n == c.test && c.Test.Prepare != nil {
 		c.Test.Prepare(command)
 	}
+	if n == c.test && c.hasSecondModel() {
+		command.Env = append(command.Env, control.SecondModelVariable+"=1")
+	}
 	if n != c.test {
 		command.Env = slices.Concat(command.Env, inherited(n.program.Env), n.env)
 		command.Stdout, command.Stderr = n.output, n.output
@@ -231,6 +235,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 func inherited(env []string) []string {
 	own := []string{
 		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,
+		control.SecondModelVariable,
 	}
 	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
@@ -310,8 +315,7 @@ func (c *cluster) endOf(n *node) control.Reply {
 	return control.Reply{Code: n.code, Output: n.printed(), Off: n.off}
 }
 
-// gone notes that the process of the node has ended. Its machine answers those that are connected to it, unless the
-// power is off.
+// gone notes that the process of the node has ended. Its machine closes the connections, unless the power is off.
 func (c *cluster) gone(n *node) {
 	command, lived := n.process.command, time.Duration(n.woke-n.process.began)
 	n.process.close()
@@ -332,6 +336,9 @@ func (c *cluster) gone(n *node) {
 		c.powerFailed(n)
 	} else if !n.ending {
 		c.exited(n, lived)
+	}
+	if n.shutdown != nil {
+		c.endShutdown(n)
 	}
 	for _, waiting := range n.waiting {
 		waiting.reply(c.endOf(n))

@@ -40,10 +40,12 @@ func asksToStop(s syscall.Signal) bool {
 // exited handles the end of a program that nobody has asked for: it is started again, or fails the run.
 func (c *cluster) exited(n *node, lived time.Duration) {
 	switch {
-	case c.diskErrors(n) > n.diskErrors: // a program may end for that
+	case c.diskErrors(n) > n.diskErrors: // A program may exit because its disk fails.
 		c.restartAfter(n, restartDelay)
 	case n.policy.expects(n.code):
 		c.restartAfter(n, n.policy.nextDelay(lived))
+	case c.disturbed != nil && c.disturbed.startPolicy != nil && c.injected:
+		c.restartAfter(n, c.disturbed.startPolicy.nextDelay(lived))
 	case c.failed == nil:
 		c.failed = c.endRecord(n, n.code)
 	}

@@ -25,19 +25,22 @@ func (c *cluster) cutPower(n *node) {
 	c.powerFailed(n)
 }
 
-// What may happen to a node that is doomed.
+// The moments at which schedulePowerCut may let the power fail. Their numbers are in failure files.
 const (
 	powerRemains = iota
 	powerFailsAtOperation
-	powerFailsAtSync    // that takes no effect
-	powerFailsAfterSync // that has failed
+	powerFailsAtSync    // The sync has no effect.
+	powerFailsAfterSync // The sync has returned an error.
 	powerFailsAtEnd
 )
 
-// doom lets the run decide when the power of a node fails during the first life of its program, and whether one of its
-// syncs fails before that. By default, nothing happens.
-func (c *cluster) doom(n *node) {
-	label := n.name + "/doom/"
+// powerCutLabel follows the name of a node in the labels of the choices of schedulePowerCut. Failure files have it.
+const powerCutLabel = "doom/"
+
+// schedulePowerCut lets the run decide when the power of a node fails during the first life of its program, and whether
+// one of its syncs fails before that. By default, nothing happens.
+func (c *cluster) schedulePowerCut(n *node) {
+	label := n.name + "/" + powerCutLabel
 	// number draws from 1 on. A program may have few operations or many: all magnitudes are as likely.
 	number := func(what string, magnitudes int) uint64 {
 		first := 1 << c.choose(choice.Fault, label+what+" magnitude", magnitudes)

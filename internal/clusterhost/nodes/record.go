@@ -143,6 +143,13 @@ func (r *record) split(p *partition) {
 	}
 }
 
+// disturbed records that faults of some kinds may begin.
+func (r *record) disturbed(kinds []string) {
+	if r != nil {
+		r.add(r.c.now, world, trace.World, 0, "faults may begin: "+strings.Join(kinds, ", "))
+	}
+}
+
 // finished records that the test has ended. What follows is left out, unless another subtest begins.
 func (r *record) finished() {
 	if r != nil {
@@ -173,8 +180,6 @@ func (r *record) requested(request control.Request) {
 		add(request.Node, trace.Fault, fmt.Sprintf("its wall clock is wrong by %v", request.By))
 	case control.BreakDisk:
 		add(request.Node, trace.Fault, "the test changes the faults of its disk")
-	case control.Disturb:
-		add(world, trace.World, "faults may begin: "+strings.Join(request.Faults, ", "))
 	case control.Calm:
 		add(world, trace.World, "all faults end")
 		for i := range r.episodes {

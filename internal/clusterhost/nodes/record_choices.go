@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -53,11 +54,13 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 		return eventtext.Link(from, to), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
 	case rest == "strict disk":
 		return subject, "its disk promises only what POSIX does"
+	case strings.HasPrefix(label, firstStartLabel):
+		return world, "faults may begin before the first request of the workload"
 	case question.Kind == choice.Config:
 		return world, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
 	case strings.HasPrefix(rest, "disk/"):
 		return subject, "its disk loses something that is not synced"
-	case strings.HasPrefix(rest, "doom/"):
+	case strings.HasPrefix(rest, powerCutLabel):
 		return subject, "its power will fail"
 	}
 	return world, "a fault is drawn that does not begin" // addFaults describes the others
@@ -84,6 +87,9 @@ func (r *record) drawn(e *episode, label string) {
 	r.episodes = append(r.episodes, d)
 }
 
+// momentaryKinds are the kinds of episodes that a trace shows as one event, without an end.
+var momentaryKinds = []string{PowerCut, gracefulRestart, sim.FaultCrash.String(), sim.FaultCut.String()}
+
 // addFaults records the faults when the run has ended: only then it is known where the power has failed.
 func (r *record) addFaults() {
 	for _, fault := range r.c.faults {
@@ -101,7 +107,7 @@ func (r *record) addFaults() {
 			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // that of the event before it
 		}
 		began := epoch + int64(fault.At)
-		if at < 0 || fault.Kind == PowerCut || fault.Kind == "crash" || fault.Kind == "cut" { // no end is drawn
+		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) {
 			add(began, trace.Fault, text)
 			for _, loss := range fault.Lost {
 				add(began, trace.Disk, loss.What)

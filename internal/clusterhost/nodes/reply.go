@@ -13,9 +13,37 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// Faults of single replies: of what the side that has accepted a TCP connection sends on it. A cut may lose a reply
-// with its connection, a slow link may stall one connection while all others continue, and a pause may stop the
-// goroutine that reads it. Each client has a stream of choices for each kind of reply of a server.
+// This file has the faults of single replies. A reply is what the side that has accepted a TCP connection sends on it.
+// It may be lost with its connection, it may stall while all other connections continue, or the goroutine that reads it
+// may be paused. Each client has a stream of choices for each kind of reply of a server.
+
+// impliedBy maps each kind of these faults to the kind of episode that includes it in some clusters; see impliesReplies.
+var impliedBy = map[string]sim.FaultKind{
+	lostReply: sim.FaultCut, stalledReply: sim.FaultSlowLink, pausedReader: sim.FaultPause,
+}
+
+func isReplyKind(kind string) bool {
+	_, ok := impliedBy[kind]
+	return ok
+}
+
+// impliesReplies reports whether cuts, slow links and pauses also hit single replies. They do for installed servers and
+// ready workloads, which have always had these faults. Other tests may rely on the narrower bounds of those kinds.
+func (d *disturbance) impliesReplies() bool {
+	return d.ofWorkload || len(d.guests.byNode) > 0 || d.hasSecondModel()
+}
+
+// enablingKind returns the requested kind through which this run has a fault of replies, or "" if it does not have it.
+// Choices and reports use that name.
+func (d *disturbance) enablingKind(kind string) string {
+	switch implying := impliedBy[kind].String(); {
+	case slices.Contains(d.on, kind):
+		return kind
+	case d.impliesReplies() && slices.Contains(d.on, implying):
+		return implying
+	}
+	return ""
+}
 
 // replyFaults is the state of these faults. Connections are given by their numbers.
 type replyFaults struct {
@@ -75,18 +103,18 @@ const whileDelayed = 16
 
 // replyOdds favour what clients get wrong: a write whose result is unknown, a handshake that times out, and a lease
 // that has expired when its holder continues.
-var replyOdds = map[sim.FaultKind]map[dbwire.ReplyClass]odds{
-	sim.FaultCut: {
+var replyOdds = map[string]map[dbwire.ReplyClass]odds{
+	lostReply: {
 		dbwire.Acknowledge: {3, []uint32{2, 2, 1, 1}},
 		dbwire.Handshake:   {24, []uint32{2, 2, 1, 1}},
 		dbwire.OtherReply:  {32, []uint32{2, 2, 1, 1}},
 	},
-	sim.FaultSlowLink: {
+	stalledReply: {
 		dbwire.Acknowledge: {10, []uint32{1, 1, 1, 1, 1}},
 		dbwire.Handshake:   {10, []uint32{1, 0, 1, 1, 4}},
 		dbwire.OtherReply:  {10, []uint32{1, 1, 1, 1, 1}},
 	},
-	sim.FaultPause: {
+	pausedReader: {
 		dbwire.Acknowledge: {10, []uint32{1, 1, 1, 1}},
 		dbwire.OtherReply:  {10, []uint32{1, 1, 1, 1}},
 	},
@@ -179,17 +207,17 @@ func (d *disturbance) disturbReply(r reply) {
 		return
 	}
 	if r.kind == frameData {
-		if how := d.drawReplyFault(sim.FaultCut, r); how != 0 {
+		if how := d.drawReplyFault(lostReply, r); how != 0 {
 			d.loseReply(r, how)
 			return
 		}
 	}
-	if variant := d.drawReplyFault(sim.FaultSlowLink, r); variant != 0 {
+	if variant := d.drawReplyFault(stalledReply, r); variant != 0 {
 		d.stallReply(r, variant)
 		return
 	}
 	if d.mayPauseReader(r) {
-		if length := d.drawReplyFault(sim.FaultPause, r); length != 0 {
+		if length := d.drawReplyFault(pausedReader, r); length != 0 {
 			d.pauseReader(r, replyDelays[length-1])
 		}
 	}
@@ -205,9 +233,10 @@ func (d *disturbance) mayPauseReader(r reply) bool {
 }
 
 // drawReplyFault returns one of the variants of a fault, from 1, or 0 for none.
-func (d *disturbance) drawReplyFault(kind sim.FaultKind, r reply) int {
+func (d *disturbance) drawReplyFault(kind string, r reply) int {
 	o, possible := replyOdds[kind][r.class]
-	if !possible || !slices.Contains(d.on, kind.String()) {
+	kind = d.enablingKind(kind)
+	if !possible || kind == "" {
 		return 0
 	}
 	label := fmt.Sprintf("disturb/%s/%s>%s %s/%s", kind, r.server.name, r.client.name, r.name+r.shape, episodeQuestion)
@@ -224,9 +253,10 @@ func (d *disturbance) drawReplyFault(kind sim.FaultKind, r reply) int {
 }
 
 // addReplyFault notes the fault that the latest choice has made.
-func (d *disturbance) addReplyFault(kind sim.FaultKind, n *node, at int64, text string) *overlay.Fault {
-	fault := &overlay.Fault{Kind: kind.String(), Node: n.name, At: sinceEpoch(at), Text: text, Effects: 1}
-	d.faults, d.replies.all = append(d.faults, fault), append(d.replies.all, fault)
+func (d *disturbance) addReplyFault(kind string, n *node, at int64, text string) *overlay.Fault {
+	fault := &overlay.Fault{Kind: d.enablingKind(kind), Node: n.name, At: sinceEpoch(at), Text: text, Effects: 1}
+	d.addFault(fault)
+	d.replies.all = append(d.replies.all, fault)
 	if d.record != nil {
 		made := &d.record.choices[len(d.record.choices)-1]
 		made.At, made.Lane, made.Text = fault.At, fault.Node, text
@@ -268,7 +298,7 @@ func (d *disturbance) loseReply(r reply, how int) {
 		r.data = r.data[:arriving]
 		d.send(r.server, r.client, r.frame)
 	}
-	d.addReplyFault(sim.FaultCut, r.server, r.at, fmt.Sprintf("its %v %s", r, text))
+	d.addReplyFault(lostReply, r.server, r.at, fmt.Sprintf("its %v %s", r, text))
 	d.send(r.server, r.client, end)
 	noticed := max(r.at+int64(d.minimum), r.server.ran)
 	d.arrive(r.server, frame{kind: frameReset, at: noticed, conn: r.conn, peer: r.client.address})
@@ -284,7 +314,7 @@ func (d *disturbance) stallReply(r reply, variant int) {
 	if variant == untilSentAgain {
 		text += ", or until the next request"
 	}
-	fault := d.addReplyFault(sim.FaultSlowLink, r.server, r.at, text)
+	fault := d.addReplyFault(stalledReply, r.server, r.at, text)
 	if variant == untilSentAgain {
 		s.sentAgain = func(at int64) {
 			if at > r.at+int64(replyDelays[0]) { // otherwise it has not waited for the reply
@@ -320,7 +350,7 @@ func (d *disturbance) pauseReader(r reply, length time.Duration) {
 	tell(r.at, 1)
 	text := fmt.Sprintf("a goroutine is paused for %v when it has read the reply of %s to %s",
 		length, r.server.name, r.name)
-	fault := d.addReplyFault(sim.FaultPause, r.client, r.at, text)
+	fault := d.addReplyFault(pausedReader, r.client, r.at, text)
 	d.endAt(fault, r.at+int64(length))
 	d.undo[fault] = func() {
 		delete(d.undo, fault)

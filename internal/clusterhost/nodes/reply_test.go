@@ -73,15 +73,15 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 		want     string
 		wantCalm string // if the faults or the test end after a second
 	}{
-		{"cut", firstOf{post, 0}, whole, ""},
-		{"cut", firstOf{post, lostByReset}, "accept reset", ""},
-		{"cut", firstOf{post, lostByEOF}, "accept close", ""},
-		{"cut", firstOf{post, lostAfterStart}, "accept fir close", ""},
-		{"cut", firstOf{post, lostBeforeEnd}, "accept firs close", ""},
-		{"slow link", firstOf{post, 3}, "accept first@2s second@2s close@2s", "accept first@1s second@1s close@1s"},
-		{"slow link", firstOf{"TCP handshake", 4}, "accept@12s first@12s second@12s close@12s", ""},
+		{lostReply, firstOf{post, 0}, whole, ""},
+		{lostReply, firstOf{post, lostByReset}, "accept reset", ""},
+		{lostReply, firstOf{post, lostByEOF}, "accept close", ""},
+		{lostReply, firstOf{post, lostAfterStart}, "accept fir close", ""},
+		{lostReply, firstOf{post, lostBeforeEnd}, "accept firs close", ""},
+		{stalledReply, firstOf{post, 3}, "accept first@2s second@2s close@2s", "accept first@1s second@1s close@1s"},
+		{stalledReply, firstOf{"TCP handshake", 4}, "accept@12s first@12s second@12s close@12s", ""},
 		{
-			"pause", firstOf{post, 3},
+			pausedReader, firstOf{post, 3},
 			"accept pause first second close resume@2s", "accept pause first second close resume@1s",
 		},
 	} {
@@ -90,7 +90,8 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 		require.Equal(t, row.want, received(c.test, 1), row)
 		require.Equal(t, whole, received(c.test, 2), row)
 		require.Len(t, c.faults, min(row.chooser.answer, 1), row)
-		require.Equal(t, row.kind == "cut" && len(c.faults) > 0, strings.HasSuffix(received(server, 1), "reset"), row)
+		lost := row.kind == lostReply && len(c.faults) > 0
+		require.Equal(t, lost, strings.HasSuffix(received(server, 1), "reset"), row)
 		if row.wantCalm != "" {
 			for _, end := range []func(*cluster){(*cluster).calm, (*cluster).finish} {
 				c, _ = exchange(t, row.kind, row.chooser)
@@ -103,7 +104,7 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 }
 
 func TestAStallMayEndWhenItsClientSendsAgain(t *testing.T) {
-	c, server := exchange(t, "slow link", firstOf{"a>test POST", untilSentAgain})
+	c, server := exchange(t, stalledReply, firstOf{"a>test POST", untilSentAgain})
 	advance(c, 3*time.Second)
 	require.Equal(t, "accept", received(c.test, 1))
 	c.transmit(c.test, server, frame{kind: frameData, at: c.now, conn: 1, data: []byte("next")})
@@ -119,13 +120,37 @@ func TestOnlyInstalledServersRunAfterTheTest(t *testing.T) {
 }
 
 func TestRepliesOfSparedNodesHaveNoFaults(t *testing.T) {
-	for _, kind := range []string{"cut", "slow link", "pause"} {
+	for _, kind := range []string{lostReply, stalledReply, pausedReader} {
 		c, a, b := threeServers(firstOf{">test ", 1})
 		require.NoError(t, c.disturb([]string{kind}))
 		c.disturbed.chosen = []*node{b}
 		c.transmit(c.test, a, frame{kind: frameDial, at: c.now, conn: 1})
 		c.transmit(a, c.test, frame{kind: frameData, at: c.now, conn: 1, data: []byte("hello")})
 		require.Empty(t, c.faults, kind)
+	}
+}
+
+func TestKindsOfEpisodesHitRepliesOnlyWhereTheyAlwaysHave(t *testing.T) {
+	for name, row := range map[string]struct {
+		action  control.Action
+		prepare func(*cluster)
+		faults  int
+	}{
+		"Go programs":      {control.Disturb, func(*cluster) {}, 0},
+		"a workload":       {control.DisturbWorkload, func(*cluster) {}, 1},
+		"an older failure": {control.Disturb, func(c *cluster) { c.Test.SecondModel = true }, 1},
+		"an installed server": {control.Disturb, func(c *cluster) {
+			c.guests.byNode = map[*node]*guestNode{c.named("b"): {}}
+		}, 1},
+	} {
+		for _, kind := range []string{"cut", "slow link", "pause"} {
+			c, a, _ := threeServers(firstOf{"disturb/" + kind + "/a>test ", 1}) // Failure files have this label.
+			row.prepare(c)
+			do(t, c, control.Request{Action: row.action, Faults: []string{kind}})
+			c.transmit(c.test, a, frame{kind: frameDial, at: c.now, conn: 1})
+			c.transmit(a, c.test, frame{kind: frameData, at: c.now, conn: 1, data: []byte("hello")})
+			require.Len(t, c.faults, row.faults, "%s: %s", name, kind)
+		}
 	}
 }
 

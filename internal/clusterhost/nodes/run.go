@@ -38,7 +38,6 @@ type Run struct {
 const (
 	epoch          = shm.Epoch
 	processTime    = 24 * time.Hour         // a run ends by its own timeout
-	maxSilence     = 10 * time.Minute       // of virtual time in which a test waits for others only
 	defaultMinimum = 500 * time.Microsecond // the latency of the network
 	defaultMaximum = time.Millisecond
 	latencyLevels  = 16
@@ -120,11 +119,17 @@ type cluster struct {
 
 	disks     nodedisk.Options // of nodes that are added later
 	disturbed *disturbance
+	injected  bool                      // injected says that a disturbance has begun a fault.
+	calming   []*conversation           // calming are the calls of Calm that wait for a graceful restart.
 	streams   map[string]*choice.Stream // of the choices about faults
 	faults    []*overlay.Fault
 	guests    guests
 	triggers  triggers
+	silence   silence
 }
+
+// hasSecondModel reports whether the run replays a failure of the first or second model of the machine.
+func (c *cluster) hasSecondModel() bool { return c.Test.FirstModel || c.Test.SecondModel }
 
 // passed returns the virtual time since the run began.
 func (c *cluster) passed() time.Duration { return time.Duration(c.now - epoch) }
@@ -159,19 +164,15 @@ func (c *cluster) play() {
 		if len(c.later) > 0 {
 			next = c.later[0].at
 		}
-		if next <= first && next != never {
+		switch {
+		case c.isTestStuck(first, next):
+			c.endStuckTest(min(first, next))
+		case next <= first:
 			c.doNextEvent()
-			continue
+		default:
+			c.now = max(c.now, first)
+			c.window(next)
 		}
-		if first == never || c.test.due() == never && first-c.test.ran > int64(maxSilence) && !c.awaitsTimeout(c.test) {
-			c.test.process.memory.Value.Stuck = 1 // it finds that it waits for ever
-			c.grant(c.test, c.now)
-			c.await(c.test)
-			c.route(c.test)
-			continue
-		}
-		c.now = max(c.now, first)
-		c.window(next)
 	}
 }
 
@@ -191,8 +192,9 @@ func (c *cluster) first() int64 {
 	return first
 }
 
-// window lets each node run for as long as it cannot hear from another one. That takes the latency, and an answer to
-// what the node itself sends takes twice as long. No node runs beyond the next event.
+// window runs the nodes with conservative lookahead: each runs until the earliest moment at which a message of another
+// node could arrive. A message takes at least the latency, so a response to the node's own message takes twice as long.
+// No node runs beyond the next event of the host.
 func (c *cluster) window(next int64) {
 	first, second := int64(never), int64(never) // the two earliest moments at which a node is due
 	for _, n := range c.nodes {
@@ -250,6 +252,7 @@ func (c *cluster) result() (overlay.Result, error) {
 		Passed: test.Passed && !c.timedOut && c.failed == nil, TimedOut: c.timedOut,
 		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(c.results), Assertions: c.asserted,
+		Stuck: c.silence.explanation,
 	}
 	all.Guests = c.guests.results()
 	for _, fault := range c.faults {

@@ -62,7 +62,7 @@ func playChaos(t *testing.T, gates int) {
 		}
 	}
 	c.Disturb(cluster.PowerCuts, cluster.Crashes, cluster.Pauses, cluster.Partitions, cluster.Cuts, cluster.SlowLinks,
-		cluster.SlowDisks, cluster.Clocks)
+		cluster.SlowDisks, cluster.Clocks, cluster.LostReplies, cluster.StalledReplies, cluster.PausedReaders)
 	time.Sleep(lasts)
 	c.Calm()
 	clients.Wait()

@@ -315,15 +315,15 @@ func TestConnectionsAreDisturbed(t *testing.T) {
 			c.Disturb(fault)
 			for range 20 {
 				began := time.Now()
-				if err := say(conn, "1"); errors.Is(err, os.ErrDeadlineExceeded) && fault == cluster.SlowLinks {
-					return // it has stalled
-				} else if err != nil && fault == cluster.SlowLinks {
+				if err := say(conn, "1"); err != nil && fault == cluster.SlowLinks {
 					t.Fatal(err)
 				} else if err != nil {
 					assert.Reachable("a connection breaks")
 					return
 				}
-				if time.Since(began) > 150*time.Millisecond {
+				if took := time.Since(began); took > 250*time.Millisecond {
+					t.Fatalf("a round trip takes %v, and a slow link adds at most 100ms each way", took)
+				} else if took > 150*time.Millisecond {
 					assert.Reachable("an answer is slow")
 				}
 				time.Sleep(100 * time.Millisecond)

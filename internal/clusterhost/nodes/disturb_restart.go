@@ -1,0 +1,119 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// The shapes of a graceful restart. Their numbers are in failure files.
+const (
+	restartOne     = iota // One server restarts.
+	restartRolling        // All servers restart, one after the other.
+	restartShapes
+)
+
+// gracePeriod is how long a program may take to shut down before it is killed. It is the default of Kubernetes.
+const gracePeriod = 30 * time.Second
+
+// A shutdown is the part of a graceful restart between the signal and the exit of the program.
+type shutdown struct {
+	disturbance *disturbance
+	downtime    time.Duration // downtime passes between the exit and the start, and again before the next node stops.
+	remaining   []*node       // remaining are the nodes that a rolling restart has yet to stop.
+}
+
+// restartGracefully begins a restart as a deployment does it. The episode ends by itself, so there is nothing to undo.
+func (d *disturbance) restartGracefully(e *episode) func() {
+	n := d.target(e)
+	if n == nil || !n.canShutDown() {
+		return nil
+	}
+	s := shutdown{disturbance: d, downtime: e.lasts}
+	if e.shape == restartRolling {
+		targets := d.targets()
+		first := slices.Index(targets, n)
+		s.remaining = slices.Concat(targets[first+1:], targets[:first])
+	}
+	d.beginShutdown(n, s, e.fault)
+	if len(s.remaining) > 0 {
+		e.fault.Text = "a rolling restart begins: " + e.fault.Text
+	}
+	return nil
+}
+
+// canShutDown reports whether the program of the node runs, and is not shutting down already.
+func (n *node) canShutDown() bool { return n.process != nil && !n.paused && n.shutdown == nil }
+
+// stopSignal returns the signal that stops the program of the node, and its name. PostgreSQL is deployed with SIGINT,
+// because after SIGTERM it waits for all of its clients to disconnect.
+func (n *node) stopSignal() (syscall.Signal, string) {
+	if guest := n.program.Guest; guest != nil && guest.Kind == control.Postgres {
+		return syscall.SIGINT, "SIGINT"
+	}
+	return syscall.SIGTERM, "SIGTERM"
+}
+
+// beginShutdown signals the program of a node, and kills it unless it exits within the grace period.
+func (c *cluster) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
+	signal, name := n.stopSignal()
+	fault.Text, fault.Effects = fmt.Sprintf("it gets %s, and starts again %v after its exit", name, s.downtime), 1
+	n.ending, n.shutdown = true, &s
+	c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(signal)})
+	c.after(gracePeriod, func() {
+		if n.shutdown == &s && !c.finished {
+			fault.Text += fmt.Sprintf("; it has not exited after %v, and is killed", gracePeriod)
+			c.end(n)
+		}
+	})
+}
+
+// endShutdown plans the start of a program that has ended during a graceful restart, for whatever reason.
+func (c *cluster) endShutdown(n *node) {
+	s, life := *n.shutdown, c.lives[n.name]
+	n.shutdown = nil
+	// After a power cut, the signal may still be pending. It must not reach the next process.
+	n.pending = slices.DeleteFunc(n.pending, func(f frame) bool { return f.kind == frameSignal })
+	if s.disturbance.ended {
+		s.downtime = 0
+	}
+	c.after(s.downtime, func() {
+		// Calm has started the programs that were down, and the test may have stopped them again since.
+		startedByCalm := s.disturbance.ended && s.downtime > 0
+		if c.lives[n.name] == life && !startedByCalm && !c.finished {
+			c.restart(n)
+		}
+		c.replyWhenRestarted()
+		c.after(s.downtime, s.continueRolling)
+	})
+}
+
+// continueRolling stops the next node of a rolling restart. It skips those that another fault has stopped.
+func (s shutdown) continueRolling() {
+	d, next := s.disturbance, slices.IndexFunc(s.remaining, (*node).canShutDown)
+	if d.ended || next < 0 {
+		return
+	}
+	n := s.remaining[next]
+	s.remaining = s.remaining[next+1:]
+	fault := &overlay.Fault{Kind: gracefulRestart, Node: n.name, At: d.passed()}
+	d.addFault(fault)
+	d.beginShutdown(n, s, fault)
+	fault.Text = "the rolling restart continues: " + fault.Text
+}
+
+// replyWhenRestarted replies to the calls of Calm, unless a program is still shutting down. Calm promises that all
+// programs run, and killing one before its grace period has ended would be a crash that the test has not asked for.
+func (c *cluster) replyWhenRestarted() {
+	if len(c.calming) == 0 || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.shutdown != nil }) {
+		return
+	}
+	for _, talk := range c.calming {
+		talk.reply(control.Reply{})
+	}
+	c.calming = nil
+}

@@ -1,0 +1,53 @@
+package nodes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// silentFor lets a node tick while the test is silent, and returns how long it takes until the test counts as stuck.
+func silentFor(c *cluster, tick time.Duration) time.Duration {
+	for c.test.ran = c.now; !c.isTestStuck(c.now+int64(tick), never); c.step++ {
+		c.now += int64(tick)
+	}
+	return c.passed()
+}
+
+func TestAWaitIsLimitedByItsCost(t *testing.T) {
+	for tick, want := range map[time.Duration]time.Duration{
+		time.Millisecond: 13 * time.Minute, 100 * time.Millisecond: 343 * time.Minute, time.Hour: maxSilence,
+	} {
+		c, _, _ := threeServers(choice.NewSeeded(1))
+		require.Equal(t, want, silentFor(c, tick).Truncate(time.Minute), tick)
+	}
+	c, _, _ := threeServers(choice.NewSeeded(1))
+	c.Test.SecondModel = true
+	require.Equal(t, 10*time.Minute, silentFor(c, time.Second), "older failures replay as recorded")
+}
+
+func TestATestWithATimerIsNeverStuck(t *testing.T) {
+	c, _, _ := threeServers(choice.NewSeeded(1))
+	c.test.next = c.now + 2*int64(maxSilence)
+	require.False(t, c.isTestStuck(c.test.next, never))
+}
+
+func TestFaultsDoNotKeepAStuckTestAlive(t *testing.T) {
+	c, _, _ := threeServers(choice.NewSeeded(1))
+	c.test.ran = c.now
+	require.True(t, c.isTestStuck(never, c.now+int64(maxSilence)+1))
+}
+
+func TestAnEndlessWaitIsExplained(t *testing.T) {
+	c, a, b := threeServers(choice.NewSeeded(1))
+	a.waiting = []*conversation{{}}
+	c.transmit(c.test, b, frame{kind: frameDial, at: c.now, conn: 1})
+	const awaited = "the exit of the program on a or data from b"
+	require.Equal(t, "the test waits for "+awaited+", and no node has a timer or a message left", c.explainSilence(never))
+	silentFor(c, time.Second)
+	require.Contains(t, c.explainSilence(c.now), "the test has waited for "+awaited+" for 55h43m21s of virtual time")
+	require.Contains(t, c.explainSilence(c.now), "the limit is 10m0s, and then 200000 steps")
+}
