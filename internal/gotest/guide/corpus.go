@@ -137,9 +137,9 @@ func (p Plan) validate() error {
 		return fmt.Errorf("it has %d delays and aims, must be at most %d", p.depth(), maxDepth)
 	}
 	for _, d := range p.Delays {
-		if d.Point == 0 || d.Kind < overlay.Yield || d.Kind > overlay.MaxLongStall {
+		if d.Point == 0 || d.Kind < overlay.Yield || d.Kind > overlay.Deadline {
 			return fmt.Errorf("it has a delay of kind %d at point %d, must be of kind %d to %d at a point from 1",
-				d.Kind, d.Point, overlay.Yield, overlay.MaxLongStall)
+				d.Kind, d.Point, overlay.Yield, overlay.Deadline)
 		}
 	}
 	return nil

@@ -1,25 +1,25 @@
 package guide
 
 import (
-	"math"
 	"math/rand/v2"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// An arm is a way to plan a run. The arms share the runs by what each has found.
+// An arm is a way to plan a run, as in a multi-armed bandit: arms whose runs find new features get more runs.
 type arm int
 
 const (
-	blindArm  arm = iota
-	pairArm       // a delay, for a pair of sites or a single one
-	aimArm        // a fault at a message or a write
-	longArm       // a delay above overlay.MaxStall
-	arms          // the number of those above
-	siteArm       // no arm of its own: its mutations are for pairArm and longArm
-	corpusArm     // an entry of the corpus runs again
+	blindArm      arm = iota // The seed draws all delays and faults.
+	pairArm                  // It adds a delay, for a pair of sites or a single one.
+	aimArm                   // It adds a fault at a message or a write.
+	longArm                  // It adds a delay above overlay.MaxStall.
+	deadlineArm              // It adds a delay until a timer fires, or continues a run that has one.
+	dependencyArm            // It adds a delay within a dependency, or continues a run that has one.
+	arms                     // This is the number of arms.
+	siteArm                  // This is no arm of its own: its mutations are for pairArm and longArm.
+	corpusArm                // An entry of the corpus runs again.
 )
 
 // Options say how a test is searched.
@@ -31,11 +31,12 @@ type Options struct {
 }
 
 const (
-	openingRuns = 8  // are blind, except the quiet one
-	quietRun    = 2  // the first run without delays and faults, which later ones mutate
-	quietEvery  = 64 // runs, another one has other random numbers
-	corpusEvery = 3  // runs, one is an entry of the corpus while there are any
-	maxLag      = 64
+	openingRuns = 8  // This many runs at the start are blind, except the quiet one.
+	quietRun    = 2  // This is the index of the first run without delays and faults, which later ones mutate.
+	quietEvery  = 64 // One run in this many is a quiet one with other random numbers.
+	corpusEvery = 3  // One run in this many is an entry of the corpus, while there are any.
+	maxLag      = 64 // At most this many runs are planned before the result of the first of them is known.
+	maxRedraws  = 8  // After this many plans that have run before, the run is blind instead.
 )
 
 // A Guide plans the runs of one test. It is not safe for concurrent use.
@@ -50,14 +51,16 @@ type Guide struct {
 	open    map[int]*run // the others, by index
 	made    map[string]bool
 
-	costs   map[Feature]int // of the simplest plan that has had a feature
-	usual   map[Feature]int // how often a run without delays and faults has had it, at most
-	orders  map[uint64]bool // of the runs without random delays
-	pools   [arms]pool
-	yield   [arms]float64 // the recent part of its runs that had a new feature
-	credit  [arms]float64
-	kept    []Entry
-	novelty Novelty
+	costs    map[Feature]int // the cost of the simplest plan that has had a feature
+	baseline map[Feature]int // how often a run without delays and faults has had it, at most
+	orders   map[uint64]bool // the orders of goroutines in the runs without random delays
+	kept     []Entry
+	novelty  Novelty
+
+	pools     [arms]pool
+	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
+	credit    [arms]float64 // how far an arm is behind its share of the runs
+	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated
 }
 
 type run struct {
@@ -71,16 +74,16 @@ type run struct {
 // New returns a guide that has planned no run.
 func New(o Options) *Guide {
 	g := &Guide{
-		options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{}, usual: map[Feature]int{},
-		orders: map[uint64]bool{},
+		options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{},
+		baseline: map[Feature]int{}, orders: map[uint64]bool{}, tolerance: 1,
 	}
 	if !o.OnlyBlind {
 		g.stored = slices.DeleteFunc(slices.Clone(o.Corpus), func(e Entry) bool {
 			return e.hasLongDelay() && !o.LongDelays
 		})
 	}
-	for a := range g.yield {
-		g.yield[a] = 0.5
+	for a := range g.reward {
+		g.reward[a] = initialReward
 	}
 	return g
 }
@@ -169,7 +172,7 @@ func (g *Guide) plan(index int, seed uint64) *run {
 		shortest, longest = overlay.MaxStall+1, overlay.MaxLongStall
 	}
 	random, pool := rand.New(rand.NewPCG(seed, 0)), &g.pools[a]
-	for range 8 {
+	for range maxRedraws {
 		c := pool.pick(random)
 		p := pool.try(c, random, shortest, longest)
 		if !g.made[p.runID()] {
@@ -179,153 +182,38 @@ func (g *Guide) plan(index int, seed uint64) *run {
 	return blind
 }
 
-// share returns the weight of an arm among the others.
-func (g *Guide) share(a arm) float64 {
-	shares := [arms]float64{blindArm: 1, pairArm: 4, aimArm: 2, longArm: 2}
-	if g.options.Cluster { // more of their bugs need faults than delays
-		shares[pairArm] = 0.5
+// armWeight returns the weight of an arm among the others.
+func (g *Guide) armWeight(a arm) float64 {
+	weight := armWeights[a]
+	switch {
+	case a == pairArm && g.options.Cluster:
+		weight = clusterPairWeight
+	case a == deadlineArm:
+		weight *= max(g.tolerance, minTolerance)
 	}
-	share := shares[a] * (0.5 + g.yield[a])
+	weight *= initialReward + g.reward[a]
 	switch {
 	case a == blindArm:
-		return share
+		return weight
 	case len(g.pools[a].candidates) == 0:
 		return 0
 	case !g.pools[a].hasUntried():
-		return share / 4
+		return weight * exhaustedWeight
 	}
-	return share
+	return weight
 }
 
-// nextArm returns the arm that is furthest behind its share.
+// nextArm returns the arm that is furthest behind its share. This is smooth weighted round-robin.
 func (g *Guide) nextArm() arm {
 	best, total := blindArm, 0.0
 	for a := range arms {
-		share := g.share(a)
-		g.credit[a] += share
-		total += share
-		if share > 0 && g.credit[a] > g.credit[best] {
+		weight := g.armWeight(a)
+		g.credit[a] += weight
+		total += weight
+		if weight > 0 && g.credit[a] > g.credit[best] {
 			best = a
 		}
 	}
 	g.credit[best] -= total
 	return best
-}
-
-// learn takes the features and the mutations of the run g.learned.
-func (g *Guide) learn(r *run) {
-	o, cost := r.observed, r.plan.cost()
-	deviation, repeated := g.deviation(r.plan, o.mutations), g.orders[o.order]
-	if r.plan.Quiet && o.order != 0 {
-		g.orders[o.order] = true
-	}
-	for _, m := range o.mutations {
-		if repeated {
-			m.weight *= repeatedWeight
-		}
-		if cost == 0 {
-			g.usual[m.feature] = max(g.usual[m.feature], m.times)
-		}
-		g.consider(m, r, deviation)
-	}
-	var fresh []Feature // new, or reached by a simpler plan than before
-	novel := 0
-	for _, f := range o.features {
-		before, known := g.costs[f]
-		if !known {
-			novel++
-		}
-		if !known || cost < before {
-			g.costs[f], fresh = cost, append(fresh, f)
-		}
-	}
-	g.novelty.Add(g.learned, novel)
-	if r.arm < arms {
-		g.yield[r.arm] += (float64(min(novel, 1)) - g.yield[r.arm]) / 8
-	}
-	if len(fresh) > 0 && !g.options.OnlyBlind {
-		g.kept = append(g.kept, Entry{r.plan, fresh[:min(len(fresh), maxFeatures)]})
-		if len(g.kept) > 4*maxEntries {
-			g.kept = minimize(g.kept)
-		}
-	}
-}
-
-// maxRareTimes is how often a run may have a feature that counts as rare.
-const maxRareTimes = 4
-
-// deviates reports whether the latest fault of a run has brought a rare trigger about, or has repeated it.
-func (g *Guide) deviates(m mutation) bool {
-	return m.arm == aimArm && m.follows && m.times > g.usual[m.feature] && g.usual[m.feature] < maxRareTimes
-}
-
-// deviation returns a hash of how a run differs from a quiet one, whatever its seed: by its delays, and by what its
-// faults have brought about. Many faults have the same effect, such as all crashes during one request: what has been
-// tried after one of them counts as tried after the others.
-func (g *Guide) deviation(p Plan, mutations []mutation) (hash uint64) {
-	for _, d := range p.Delays {
-		hash += choice.Mix(uint64(d.Goroutine), uint64(d.Point))
-	}
-	for _, m := range mutations {
-		if g.deviates(m) {
-			hash += choice.Mix(uint64(m.feature), 0) // in any order
-		}
-	}
-	return hash
-}
-
-// bearing estimates how much a mutation owes to the change of its run, up to about 1. simplest says that no simpler
-// run has offered it.
-func (g *Guide) bearing(m mutation, r *run, simplest bool) float64 {
-	bearing := max(m.nearness, unrelatedWeight)
-	if g.deviates(m) { // a retry is as rare as what it repeats
-		bearing = rarity(max(g.usual[m.feature], m.times-m.trigger.Before)) / rarity(m.times)
-	}
-	switch newCode := g.usual[m.code[0]] == 0 || g.usual[m.code[1]] == 0; {
-	case newCode && simplest:
-		return 1
-	case newCode:
-		bearing = max(bearing, 1)
-	}
-	parent := min(r.weight, 1) // to the power of 3/4, so that a long chain of changes fades slowly
-	return bearing * depthWeight * math.Sqrt(parent*math.Sqrt(parent))
-}
-
-// consider makes a mutation a candidate if no simpler run has offered it, or if it depends on the change of its run.
-func (g *Guide) consider(m mutation, r *run, deviation uint64) {
-	parent := r.plan
-	before, known := g.costs[m.feature]
-	simplest := !known || parent.cost() < before || parent.cost() == 0
-	if g.options.OnlyBlind || !simplest && !m.follows {
-		return
-	}
-	if parent.depth() > 0 {
-		m.weight *= g.bearing(m, r, simplest)
-	}
-	if !parent.Quiet {
-		m.weight *= blindWeight
-	}
-	add := func(a arm, m mutation) { g.pools[a].add(newCandidate(m, parent, deviation)) }
-	switch m.arm {
-	case aimArm:
-		for kind := range m.trigger.Kinds {
-			ofKind := m
-			ofKind.kind, ofKind.weight = kind, m.weight*m.trigger.KindWeight(kind)
-			add(aimArm, ofKind)
-		}
-		return
-	case pairArm:
-		add(pairArm, m)
-		return
-	case siteArm:
-		add(pairArm, m)
-	default:
-	}
-	if g.options.LongDelays {
-		if m.arm == siteArm { // it races with timeouts, which make no pairs, and guard frequent sites as well
-			m.weight = m.longWeight
-		}
-		m.weight /= float64(1 + 4*parent.cost())
-		add(longArm, m)
-	}
 }

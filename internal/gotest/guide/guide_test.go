@@ -180,3 +180,43 @@ func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
 	}
 	t.Fatal("no run has crashed the retry")
 }
+
+// countPlans searches a program with races of the module, races of a dependency, and a pending timer. It returns how
+// many of 200 plans delay the dependency, and how many wait for the timer.
+func countPlans(t *testing.T, toleratesTimeout bool) (dependency, deadline int) {
+	t.Helper()
+	g := New(Options{})
+	for seed := range uint64(200) {
+		require.True(t, g.Ready())
+		index, plan := g.Next(seed)
+		r := overlay.Result{Passed: true}
+		for point := range uint32(24) {
+			own := touch(1+point%2, 1+point, shm.Writes, 1)
+			own.Timer = 9
+			r.Visits = append(r.Visits, own, inDependency(3+point%2, 1+point, 0, 2))
+		}
+		for _, d := range plan.Delays {
+			if d.Kind != overlay.Deadline || toleratesTimeout {
+				r.Delays = append(r.Delays, overlay.Taken{Delay: overlay.Delay(d)})
+			}
+		}
+		if plan.hasDeadline() {
+			deadline++
+		} else if plan.InDependency {
+			dependency++
+		}
+		require.False(t, plan.hasLongDelay())
+		g.Ended(index, Observe(plan, r, nil))
+	}
+	return dependency, deadline
+}
+
+func TestDependenciesAndDeadlinesGetSmallShares(t *testing.T) {
+	dependency, deadline := countPlans(t, true)
+	require.InDelta(t, 18, dependency, 10)
+	require.InDelta(t, 18, deadline, 10)
+
+	_, wasted := countPlans(t, false)
+	require.Less(t, wasted, deadline, "a test that fails at each timeout gets fewer")
+	require.NotZero(t, wasted)
+}

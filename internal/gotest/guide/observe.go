@@ -19,6 +19,7 @@ const (
 	triggerFeature
 	assertionFeature
 	faultFeature
+	deadlineFeature
 )
 
 func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64(kind), hash)) }
@@ -28,6 +29,7 @@ type Observation struct {
 	features  []Feature
 	mutations []mutation
 	order     uint64 // in which its goroutines ran; 0: not known
+	held      bool   // a goroutine was delayed until a timer fired
 }
 
 // A mutation is a way to continue a run differently.
@@ -37,7 +39,7 @@ type mutation struct {
 	weight  float64 // up to 1; high for what is rare
 	// follows says that it comes after the latest change of the run's plan, and depends on it.
 	follows    bool
-	nearness   float64    // up to 1, for a delay that comes right after that change
+	proximity  float64    // up to 1, for a delay that comes right after that change
 	code       [2]Feature // its sites, or its trigger twice
 	longWeight float64    // of a site, for a long delay
 	times      int        // how often the run had the feature
@@ -45,17 +47,14 @@ type mutation struct {
 	seen       int        // how many there were
 	trigger    nodes.Trigger
 	kind       int // of the fault, as a position in trigger.Kinds
+
+	inDependency bool // its sites are lines of dependencies
 }
 
 // A place is a point at which a goroutine can be delayed.
 type place struct {
 	goroutine, point uint32
 	least            overlay.Kind // the shortest delay by which the other goroutine overtakes it
-}
-
-// timingWeights prefer the faults that interrupt a node between two steps of its own.
-var timingWeights = [...]float64{
-	nodes.AfterSending: 1, nodes.BeforeReceiving: 0.7, nodes.AfterReceiving: 0.4, nodes.AfterWriting: 0.7,
 }
 
 // Observe finds the features of a run, and its mutations. A run that has failed has no mutations: most would only fail
@@ -65,11 +64,21 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	if r.TimedOut { // how far it came depends on the machine
 		return o
 	}
-	o.mutations, o.order = findRaces(p, r), r.Order
+	o.held = slices.ContainsFunc(r.Delays, func(d overlay.Taken) bool { return d.Kind == overlay.Deadline })
+	if o.held != p.hasDeadline() { // A mutation of the plan would not repeat this run.
+		return o
+	}
+	o.mutations, o.order = findRaces(p, r, moduleSite), r.Order
+	if p.InDependency || p.cost() == 0 { // Other runs do not pay for a second analysis.
+		for _, m := range findRaces(p, r, dependencySite) {
+			m.inDependency = true
+			o.mutations = append(o.mutations, m)
+		}
+	}
 	for _, t := range triggers {
 		m := mutation{
 			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
-			weight: timingWeights[t.Timing] * rarity(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,
+			weight: timingWeights[t.Timing] * inverseFrequency(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,
 			times: t.Times,
 		}
 		m.code = [2]Feature{m.feature, m.feature}
@@ -97,9 +106,6 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	}
 	return o
 }
-
-// rarity is the weight of something that a run has had several times.
-func rarity(times int) float64 { return 1 / float64(min(times, 32)) }
 
 // stallFor returns the shortest stall that outlasts a time, or a kind above MaxLongStall if none does.
 func stallFor(gap time.Duration) overlay.Kind {

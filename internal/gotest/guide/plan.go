@@ -17,7 +17,9 @@ type Plan struct {
 	// Quiet says that the seed draws no delays, and no faults at random moments.
 	Quiet  bool        `json:"quiet,omitempty"`
 	Delays []Delay     `json:"delays,omitempty"` // in the order in which they were added
-	Aims   []nodes.Aim `json:"aims,omitempty"`   // the same
+	Aims   []nodes.Aim `json:"aims,omitempty"`   // in that order, too
+	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
+	InDependency bool `json:"in_dependency,omitempty"`
 }
 
 // Delay is an overlay.Delay, as a corpus stores it.
@@ -37,10 +39,14 @@ func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 }
 
 // cost orders plans: a failure of one with a lower cost is easier to shrink, and its mutations are more exact.
 func (p Plan) cost() int {
-	if p.Quiet {
-		return p.depth()
+	const class = maxDepth + 1
+	switch {
+	case p.InDependency || p.hasDeadline(): // What these have seen is new to the other arms.
+		return 2*class + p.depth()
+	case !p.Quiet:
+		return class + p.depth()
 	}
-	return maxDepth + 1 + p.depth()
+	return p.depth()
 }
 
 // id is the same for equal plans.
@@ -54,11 +60,16 @@ func (p Plan) runID() string {
 	p.Delays = slices.SortedFunc(slices.Values(p.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
 	})
+	p.InDependency = false
 	return p.id()
 }
 
 func (p Plan) hasLongDelay() bool {
-	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind > overlay.MaxStall })
+	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind.Stall() > overlay.MaxStall.Stall() })
+}
+
+func (p Plan) hasDeadline() bool {
+	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind == overlay.Deadline })
 }
 
 // withDelay returns the plan with one more delay, or with another kind for one that it has.

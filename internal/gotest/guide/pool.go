@@ -11,19 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-const (
-	maxCandidates = 4096 // of a pool; beyond them, the least promising half is dropped
-	// blindWeight is for a mutation of a blind run, whose other delays may undo it.
-	blindWeight = 0.3
-	// depthWeight is for a mutation of a mutation, if a simpler run has had the feature, too.
-	depthWeight = 0.7
-	// unrelatedWeight applies, too, if nothing shows that the first mutation has a bearing on the second.
-	unrelatedWeight = 0.2
-	// repeatedWeight is for a mutation of a run whose goroutines had the order of an earlier one.
-	repeatedWeight = 0.25
-	// siteWeight is for a site without a pair: it may race for ordinary memory, for a file or with a timer.
-	siteWeight = 0.125
-)
+// maxCandidates is the size of a pool. Beyond it, the half with the lowest priority is dropped.
+const maxCandidates = 4096
 
 // A candidate is a mutation of a run that has ended.
 type candidate struct {
@@ -31,13 +20,13 @@ type candidate struct {
 	parent Plan
 	tries  int
 	form   nodes.Form // of its latest try
-	// What it does has two names: one in all runs, and one in those that deviate as its parent does.
+	// What it does has two names: one in all runs, and one in those with the context of its parent.
 	action, inContext uint64
 }
 
-func newCandidate(m mutation, parent Plan, deviation uint64) *candidate {
+func newCandidate(m mutation, parent Plan, context uint64) *candidate {
 	c := &candidate{mutation: m, parent: parent, action: choice.Mix(uint64(m.feature), uint64(m.kind))}
-	c.inContext = choice.Mix(c.action, deviation)
+	c.inContext = choice.Mix(c.action, context)
 	return c
 }
 
@@ -57,21 +46,23 @@ type triedForm struct {
 func (p *pool) add(c *candidate) {
 	if len(p.candidates) == maxCandidates {
 		slices.SortStableFunc(p.candidates, func(a, b *candidate) int {
-			return cmp.Compare(p.promise(b), p.promise(a))
+			return cmp.Compare(p.priority(b), p.priority(a))
 		})
 		p.candidates = slices.Delete(p.candidates, maxCandidates/2, maxCandidates)
 	}
 	p.candidates = append(p.candidates, c)
 }
 
-// promise is the weight of a candidate, less for each run that has tried it or has done the same.
-func (p *pool) promise(c *candidate) float64 {
+// priority is the weight of a candidate, divided by the number of runs that have tried it, and by the number of those
+// that have done the same in its context. Tries in other contexts say less about it, and count by their fourth root.
+func (p *pool) priority(c *candidate) float64 {
 	places := 1
 	if c.arm == pairArm { // each is another race
 		places = len(c.places)
 	}
-	less := func(tries int) float64 { return 1 / float64(1+tries/places) }
-	return c.weight * less(c.tries) * less(p.tries[c.inContext]) * math.Sqrt(math.Sqrt(less(p.tries[c.action])))
+	backoff := func(tries int) float64 { return 1 / float64(1+tries/places) }
+	elsewhere := math.Sqrt(math.Sqrt(backoff(p.tries[c.action])))
+	return c.weight * backoff(c.tries) * backoff(p.tries[c.inContext]) * elsewhere
 }
 
 // hasUntried reports whether a candidate does what no run has done in its context.
@@ -88,11 +79,11 @@ func (p *pool) pick(random *rand.Rand) *candidate {
 	highest := math.Inf(-1)
 	for _, c := range p.candidates {
 		// By action, so that one that many runs have offered is not picked more often for that.
-		luck := float64(choice.Mix(seed, c.action)>>11) / (1 << 53)
-		score := p.promise(c) * (1 + luck)
+		jitter := float64(choice.Mix(seed, c.action)>>11) / (1 << 53)
+		score := p.priority(c) * (1 + jitter)
 		switch {
 		case mode == even:
-			score = luck - float64(p.tries[c.action]) + p.promise(c)/(1<<20)
+			score = jitter - float64(p.tries[c.action]) + p.priority(c)/(1<<20)
 		case mode == shallow && c.parent.depth() > 0:
 			score /= 1 << 20
 		}
@@ -121,7 +112,7 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 		place = len(c.places) - 1 - place
 	}
 	at := c.places[place]
-	kind := max(at.least, shortest)
+	kind := max(at.least, shortest) // overlay.Deadline is above all others, and stays as it is.
 	if !first && (kind > overlay.Yield || random.IntN(2) == 0) && kind < longest {
 		longer := random.IntN(int(longest-kind) + 1)
 		if shortest > overlay.MaxStall { // it has to outlast a timeout
@@ -129,7 +120,9 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 		}
 		kind += overlay.Kind(longer)
 	}
-	return c.parent.withDelay(Delay{at.goroutine, at.point, kind})
+	plan := c.parent.withDelay(Delay{at.goroutine, at.point, kind})
+	plan.InDependency = plan.InDependency || c.inDependency
+	return plan
 }
 
 // aim returns the next fault of a candidate, in the form that its node has had least for its weight.

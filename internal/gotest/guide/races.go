@@ -22,7 +22,6 @@ const (
 	maxRecent       = 32 // accesses of an object that are compared with the next one
 	maxRecentOfSite = 6
 	maxPlaces       = 6
-	nearVisits      = 12 // after so many, a delay has half of its bearing on a race
 	hotVisits       = 32 // after so many visits of both sites, only some of their races are looked at
 )
 
@@ -61,34 +60,54 @@ type races struct {
 
 	latest  Delay // of the plan
 	resumed int32 // the position at which that one has ended; 0: it has not
+	mayHold bool  // the plan can take a delay until a timer fires
 
 	found     []mutation
 	sites     [][2]uint32 // of each of found
 	byFeature map[Feature]int
 }
 
-// findRaces returns a mutation for each pair of sites that race in a run, and for each site.
-func findRaces(p Plan, r overlay.Result) []mutation {
+// A view returns a visit as one analysis of a run sees it. It is not ok if that analysis ignores the visit.
+type view func(shm.Visit) (seen shm.Visit, ok bool)
+
+// moduleSite is the view in which sites are lines of the module, and a call of a dependency is one step.
+func moduleSite(v shm.Visit) (shm.Visit, bool) {
+	return v, v.Site != 0 || v.Access == shm.Signals || v.Access == shm.Wakes
+}
+
+// dependencySite is the view in which sites are lines of dependencies. The module's own visits only order these.
+func dependencySite(v shm.Visit) (shm.Visit, bool) {
+	v.Site, v.Inner = v.Dependency, 0
+	return v, true
+}
+
+// findRaces returns a mutation for each pair of sites that race in a run, for each site, and for each site at which a
+// deadline can pass.
+func findRaces(p Plan, r overlay.Result, see view) []mutation {
 	s := races{
 		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
-		visits: map[uint32]int{}, byFeature: map[Feature]int{},
+		visits: map[uint32]int{}, byFeature: map[Feature]int{}, mayHold: p.Quiet && !p.hasDeadline(),
 	}
 	if len(p.Delays) > 0 {
 		s.latest = p.Delays[len(p.Delays)-1]
 	}
 	for _, d := range r.Delays {
-		if g := s.goroutine(d.Goroutine); d.Point != 0 {
+		if g := s.goroutine(d.Goroutine); d.Point != 0 && d.Kind != overlay.Deadline {
 			g.stall = max(g.stall, d.Kind)
 		}
 	}
-	for i, v := range r.Visits {
-		s.visit(v, int32(i+1))
+	position := int32(0)
+	for _, v := range r.Visits {
+		if seen, ok := see(v); ok {
+			position++
+			s.visit(seen, position)
+		}
 	}
 	for i, sites := range s.sites {
 		m := &s.found[i] // sites that are frequent may seldom race
 		m.code = [2]Feature{featureOf(siteFeature, uint64(sites[0])), featureOf(siteFeature, uint64(sites[1]))}
 		slices.SortStableFunc(m.places, func(a, b place) int { return cmp.Compare(a.point, b.point) })
-		m.weight *= math.Sqrt(rarity(min(s.visits[sites[0]], s.visits[sites[1]])) * rarity(m.seen))
+		m.weight *= math.Sqrt(inverseFrequency(min(s.visits[sites[0]], s.visits[sites[1]])) * inverseFrequency(m.seen))
 	}
 	return s.found
 }
@@ -160,6 +179,9 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	if v.Site == g.call.Site && (v.Point == g.call.Point || v.Inner != g.call.Inner) {
 		a.Point, a.position = g.call.Point, g.call.position // a select statement, or a library, has more objects
 	} else {
+		if v.Timer != 0 && s.mayHold {
+			s.noteDeadline(a, v.Timer != g.call.Timer)
+		}
 		g.call, g.clock[g.slot] = a, position
 		s.visits[v.Site]++
 		s.note(featureOf(siteFeature, uint64(v.Site)), a, a, overlay.Yield, siteArm)
@@ -189,6 +211,21 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 		recent = slices.Delete(recent, oldest, oldest+1)
 	}
 	s.recent[v.Object] = append(recent, a)
+}
+
+// noteDeadline notes an access before which a deadline can pass. first says that it is the goroutine's first step since
+// the timer has concerned it.
+func (s *races) noteDeadline(a access, first bool) {
+	site := uint64(a.Site)
+	if first { // These places must not displace those between two steps.
+		site = ^site
+	}
+	f := featureOf(deadlineFeature, site)
+	_, known := s.byFeature[f]
+	s.note(f, a, a, overlay.Deadline, deadlineArm)
+	if first && !known {
+		s.found[s.byFeature[f]].weight *= firstStepWeight
+	}
 }
 
 // conflict reports whether the order of two accesses of an object matters. To unlock later than another goroutine says
@@ -225,19 +262,20 @@ func (s *races) note(f Feature, first, second access, least overlay.Kind, a arm)
 	if !known {
 		at, s.byFeature[f] = len(s.found), len(s.found)
 		s.found = append(s.found, mutation{
-			feature: f, arm: a, weight: weightOf(first, least, a), longWeight: weightOf(first, least, longArm) / 6,
+			feature: f, arm: a, weight: accessWeight(first, least, a),
+			longWeight: accessWeight(first, least, longArm) * unawaitedWeight,
 		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
 	}
 	m, p := &s.found[at], place{first.Goroutine, first.Point, least}
 	involved := first.Goroutine == s.latest.Goroutine || second.Goroutine == s.latest.Goroutine
 	follows := s.resumed > 0 && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
-	nearness := 1 / (1 + float64(max(second.position-s.resumed, 0))/nearVisits)
+	near := proximity(second.position - s.resumed)
 	if follows && !m.follows { // these places are better than any before the delay
-		m.follows, m.nearness, m.places, m.seen = true, nearness, nil, 0
+		m.follows, m.proximity, m.places, m.seen = true, near, nil, 0
 	}
 	m.times++
-	if follows != m.follows || follows && nearness < m.nearness/4 || slices.Contains(m.places, p) {
+	if follows != m.follows || follows && near < m.proximity/4 || slices.Contains(m.places, p) {
 		return
 	}
 	m.seen++
@@ -246,22 +284,4 @@ func (s *races) note(f Feature, first, second access, least overlay.Kind, a arm)
 	} else if replaced := choice.Mix(uint64(f), uint64(m.seen)) % uint64(m.seen); replaced < maxPlaces {
 		m.places[replaced] = p // each place is kept with the same probability
 	}
-}
-
-// weightOf says how promising a delay before an access is, apart from how rare it is.
-func weightOf(first access, least overlay.Kind, a arm) float64 {
-	weight := 1.0
-	if first.Access == shm.Releases {
-		weight /= 2
-	}
-	if first.Inner != 0 {
-		weight *= 0.7
-	}
-	if least > nearStall && a != longArm {
-		weight /= 3
-	}
-	if a == siteArm {
-		weight *= siteWeight
-	}
-	return weight
 }

@@ -50,11 +50,52 @@ func TestRacesAreConflictsWithoutACause(t *testing.T) {
 		},
 	} {
 		var got []place
-		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}) {
+		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}, moduleSite) {
 			if m.arm != siteArm {
 				got = append(got, m.places...)
 			}
 		}
 		require.Equal(t, c.want, got, name)
 	}
+}
+
+// inDependency is a point of a goroutine at a line of a dependency, below the module's site if that is not 0.
+func inDependency(goroutine, point, site uint32, object uint64) shm.Visit {
+	return shm.Visit{
+		Goroutine: goroutine, Point: point, Site: site, Dependency: 100*goroutine + point, Inner: uint16(point),
+		Object: object,
+	}
+}
+
+func TestDependencyRacesAtItsOwnLines(t *testing.T) {
+	r := overlay.Result{Visits: []shm.Visit{inDependency(1, 3, 5, 6), inDependency(1, 4, 5, 7), inDependency(2, 1, 0, 7)}}
+	pairs := func(see view) (places []place) {
+		for _, m := range findRaces(Plan{}, r, see) {
+			if m.arm == pairArm {
+				places = append(places, m.places...)
+			}
+		}
+		return places
+	}
+	require.Empty(t, pairs(moduleSite))
+	require.Equal(t, []place{{1, 4, overlay.Yield}}, pairs(dependencySite))
+}
+
+func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
+	r := overlay.Result{Visits: []shm.Visit{
+		touch(1, 1, shm.Writes, 7), touch(1, 2, shm.Writes, 7), touch(1, 3, shm.Writes, 7), touch(1, 4, shm.Writes, 7),
+	}}
+	r.Visits[1].Timer, r.Visits[2].Timer = 9, 9
+	weights := func(p Plan) map[place]float64 {
+		weights := map[place]float64{}
+		for _, m := range findRaces(p, r, moduleSite) {
+			if m.arm == deadlineArm {
+				weights[m.places[0]] = m.weight
+			}
+		}
+		return weights
+	}
+	require.Equal(t, map[place]float64{{1, 2, overlay.Deadline}: firstStepWeight, {1, 3, overlay.Deadline}: 1},
+		weights(Plan{Quiet: true}))
+	require.Empty(t, weights(Plan{Quiet: true, Delays: []Delay{{1, 1, overlay.Deadline}}}), "a run has only one")
 }

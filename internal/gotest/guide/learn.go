@@ -1,0 +1,142 @@
+package guide
+
+import "github.com/windtunnel/windtunnel/sim/choice"
+
+// learn takes the features and the mutations of the run g.learned.
+func (g *Guide) learn(r *run) {
+	o, cost := r.observed, r.plan.cost()
+	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]
+	if r.plan.Quiet && o.order != 0 {
+		g.orders[o.order] = true
+	}
+	for _, m := range o.mutations {
+		if repeated {
+			m.weight *= repeatedWeight
+		}
+		if cost == 0 {
+			g.baseline[m.feature] = max(g.baseline[m.feature], m.times)
+		}
+		g.consider(m, r, context)
+	}
+	var fresh []Feature // These are new, or were reached by a simpler plan than before.
+	novel := 0
+	for _, f := range o.features {
+		before, known := g.costs[f]
+		if !known {
+			novel++
+		}
+		if !known || cost < before {
+			g.costs[f], fresh = cost, append(fresh, f)
+		}
+	}
+	g.novelty.Add(g.learned, novel)
+	if r.arm < arms {
+		g.reward[r.arm] = movingAverage(g.reward[r.arm], novel > 0)
+	}
+	if r.arm == deadlineArm {
+		g.tolerance = movingAverage(g.tolerance, o.held)
+	}
+	if len(fresh) > 0 && !g.options.OnlyBlind {
+		g.kept = append(g.kept, Entry{r.plan, fresh[:min(len(fresh), maxFeatures)]})
+		if len(g.kept) > 4*maxEntries {
+			g.kept = minimize(g.kept)
+		}
+	}
+}
+
+// movingAverage adds the outcome of a run to the exponential moving average of a success rate.
+func movingAverage(average float64, success bool) float64 {
+	if success {
+		return average + (1-average)*smoothing
+	}
+	return average - average*smoothing
+}
+
+// maxRareTimes is how often a run may have a feature that counts as rare.
+const maxRareTimes = 4
+
+// causedByFault reports whether the latest fault of a run has brought a rare trigger about, or has repeated it.
+func (g *Guide) causedByFault(m mutation) bool {
+	usual := g.baseline[m.feature]
+	return m.arm == aimArm && m.follows && m.times > usual && usual < maxRareTimes
+}
+
+// contextOf returns a hash of how a run differs from a quiet one, whatever its seed: by its delays, and by what its
+// faults have brought about. Many faults have the same effect, such as all crashes during one request: what has been
+// tried after one of them counts as tried after the others.
+func (g *Guide) contextOf(p Plan, mutations []mutation) (hash uint64) {
+	for _, d := range p.Delays {
+		hash += choice.Mix(uint64(d.Goroutine), uint64(d.Point))
+	}
+	for _, m := range mutations {
+		if g.causedByFault(m) {
+			hash += choice.Mix(uint64(m.feature), 0) // The sum is the same in any order.
+		}
+	}
+	return hash
+}
+
+// relevance estimates how much a mutation depends on the latest change of its run, from 0 to about 1. A mutation that
+// does not depend on it can be tried in a simpler run. simplest says that no simpler run has offered it.
+func (g *Guide) relevance(m mutation, r *run, simplest bool) float64 {
+	newCode := g.baseline[m.code[0]] == 0 || g.baseline[m.code[1]] == 0
+	if newCode && simplest { // Only this change is known to reach the code.
+		return 1
+	}
+	relevance := max(m.proximity, minProximity)
+	if g.causedByFault(m) { // A retry is as rare as what it repeats, although the run has had both.
+		relevance = inverseFrequency(max(g.baseline[m.feature], m.times-m.trigger.Before)) / inverseFrequency(m.times)
+	}
+	if newCode {
+		relevance = max(relevance, 1)
+	}
+	return relevance * depthWeight * inheritedWeight(r.weight)
+}
+
+// consider makes a mutation a candidate if no simpler run has offered it, or if it depends on the change of its run.
+func (g *Guide) consider(m mutation, r *run, context uint64) {
+	parent := r.plan
+	before, known := g.costs[m.feature]
+	simplest := !known || parent.cost() < before || parent.cost() == 0
+	if g.options.OnlyBlind || !simplest && !m.follows {
+		return
+	}
+	if parent.depth() > 0 {
+		m.weight *= g.relevance(m, r, simplest)
+	}
+	if !parent.Quiet {
+		m.weight *= blindWeight
+	}
+	add := func(a arm, m mutation) { g.pools[a].add(newCandidate(m, parent, context)) }
+	if m.arm == aimArm {
+		for kind := range m.trigger.Kinds {
+			ofKind := m
+			ofKind.kind, ofKind.weight = kind, m.weight*m.trigger.KindWeight(kind)
+			add(aimArm, ofKind)
+		}
+		return
+	}
+	a := armOf(m, parent)
+	if m.arm != longArm {
+		add(a, m)
+	}
+	if g.options.LongDelays && a == pairArm && m.arm != pairArm {
+		if m.arm == siteArm { // It races with timeouts, which make no pairs, and which guard frequent sites as well.
+			m.weight = m.longWeight
+		}
+		m.weight /= float64(1 + 4*parent.cost()) // A sleep in a test is outlasted without any other change.
+		add(longArm, m)
+	}
+}
+
+// armOf returns the arm that pays for a delay. What continues a run of deadlineArm or dependencyArm stays in that arm,
+// so that it takes no runs from the races of the module.
+func armOf(m mutation, parent Plan) arm {
+	switch {
+	case m.arm == deadlineArm || parent.hasDeadline():
+		return deadlineArm
+	case m.inDependency || parent.InDependency:
+		return dependencyArm
+	}
+	return pairArm
+}
