@@ -125,6 +125,7 @@ type Visit struct {
 	// Inner is a hash of the line outside of the module that synchronises, modulo 1<<16; 0: the module itself does.
 	Inner  uint16
 	Access Access
+	Buffer BufferUse
 	Timer  uint8  // a hash of the timer until which the goroutine can be delayed here; 0: there is none
 	Object uint64 // the address of the lock, channel or atomic; 0: none. For Wakes, the waking goroutine; 0: a timer
 	At     uint64 // ns of virtual time
@@ -142,4 +143,14 @@ const (
 	Awaits                 // receives, or waits for a WaitGroup
 	Wakes                  // no point: the goroutine is started or woken
 	Holds                  // no point: a delay of the kind Deadline begins
+)
+
+// BufferUse says what a Visit does with the buffer of a channel. For a select statement, it is what the case would do.
+type BufferUse uint8
+
+// The uses of a buffer.
+const (
+	NoBuffer BufferUse = iota // the object is no buffered channel
+	Fills                     // sends
+	Drains                    // receives
 )

@@ -65,28 +65,36 @@ func seededKind(gp *g, point uint32) uint64 {
 // seededPoint is the point of an operation whose object is not known, such as one on a file.
 //
 //go:linkname seededPoint
-func seededPoint() { seededPointAt(0, shm.Writes, nil) }
+func seededPoint() { seededPointAt(0, shm.Writes, nil, 0) }
 
 //go:linkname seededWrites
-func seededWrites(object uintptr) { seededPointAt(object, shm.Writes, nil) }
+func seededWrites(object uintptr) { seededPointAt(object, shm.Writes, nil, 0) }
 
 //go:linkname seededReads
-func seededReads(object uintptr) { seededPointAt(object, shm.Reads, nil) }
+func seededReads(object uintptr) { seededPointAt(object, shm.Reads, nil, 0) }
 
 //go:linkname seededReleases
-func seededReleases(object uintptr) { seededPointAt(object, shm.Releases, nil) }
+func seededReleases(object uintptr) { seededPointAt(object, shm.Releases, nil, 0) }
 
 //go:linkname seededSignals
-func seededSignals(object uintptr) { seededPointAt(object, shm.Signals, nil) }
+func seededSignals(object uintptr) { seededPointAt(object, shm.Signals, nil, 0) }
 
 //go:linkname seededAwaits
-func seededAwaits(object uintptr) { seededPointAt(object, shm.Awaits, nil) }
+func seededAwaits(object uintptr) { seededPointAt(object, shm.Awaits, nil, 0) }
 
-func seededSelects(first *scase, n int) { seededPointAt(0, shm.Writes, unsafe.Slice(first, n)) }
+func seededSends(c *hchan) { seededPointAt(uintptr(unsafe.Pointer(c)), shm.Writes, []scase{{c: c}}, 1) }
 
-// seededPointAt is called at each operation by which goroutines synchronise. A select statement has cases in place of
-// an object.
-func seededPointAt(object uintptr, access shm.Access, cases []scase) {
+func seededReceives(c *hchan) {
+	seededPointAt(uintptr(unsafe.Pointer(c)), shm.Awaits, []scase{{c: c}}, 0)
+}
+
+func seededSelects(first *scase, sends, receives int) {
+	seededPointAt(0, shm.Writes, unsafe.Slice(first, sends+receives), sends)
+}
+
+// seededPointAt is called at each operation by which goroutines synchronise. One on channels has a case for each,
+// those that send first. A select statement has no object.
+func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) {
 	gp := getg()
 	b := gp.bubble
 	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
@@ -133,7 +141,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase) {
 	if run.ModuleLen != 0 && !gp.seeded.exempt {
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		frame := getfp()
-		systemstack(func() { seededVisit(gp, frame, object, access, cases) })
+		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) })
 	}
 }
 

@@ -105,7 +105,7 @@ func seededLineHash(file string, line int) uint32 {
 }
 
 // seededVisit records a point of a goroutine, whose stack begins at a frame pointer.
-func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase) {
+func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase, sends int) {
 	if seeded.run.Visits == shm.MaxVisits {
 		return
 	}
@@ -139,9 +139,9 @@ func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase)
 	}
 	v.Timer = seededNextDeadline(gp).tag()
 	recorded := 0
-	for _, c := range cases {
+	for i, c := range cases {
 		if c.c != nil && c.c.timer == nil && recorded < seededMaxCases {
-			v.Object = uint64(uintptr(unsafe.Pointer(c.c)))
+			v.Object, v.Buffer = uint64(uintptr(unsafe.Pointer(c.c))), seededBufferUse(c.c, i < sends)
 			seededAddVisit(v)
 			recorded++
 		}
@@ -149,6 +149,17 @@ func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase)
 	if recorded == 0 {
 		seededAddVisit(v)
 	}
+}
+
+// seededBufferUse returns what an operation does with the buffer of a channel.
+func seededBufferUse(c *hchan, sends bool) shm.BufferUse {
+	switch {
+	case c.dataqsiz == 0:
+		return shm.NoBuffer
+	case sends:
+		return shm.Fills
+	}
+	return shm.Drains
 }
 
 // seededWake records that a goroutine becomes runnable, and which one is the cause.

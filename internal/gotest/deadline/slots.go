@@ -1,0 +1,56 @@
+package deadline
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// LosesSlot reports whether the delayed goroutine has leaked a slot of a buffered channel that serves as a semaphore or
+// as a pool: before the delay it has taken one, at a line whose other callers give theirs back, and it never does.
+func LosesSlot(r overlay.Result) bool {
+	before, hold, after, ok := split(r.Visits)
+	if !ok || len(r.Visits) == shm.MaxVisits { // The end of the run is not known.
+		return false
+	}
+	latest := map[uint64]shm.Visit{} // This is the goroutine's latest use of each channel.
+	for _, v := range before {
+		if v.Goroutine == hold.Goroutine && v.Buffer != shm.NoBuffer {
+			latest[v.Object] = v
+		}
+	}
+	for _, taken := range latest {
+		if !slices.ContainsFunc(after, func(v shm.Visit) bool { return undoes(v, taken) }) && acquires(taken, r.Visits) {
+			return true
+		}
+	}
+	return false
+}
+
+// undoes reports whether a visit is the opposite of an earlier one, by the same goroutine on the same channel.
+func undoes(v, earlier shm.Visit) bool {
+	return v.Goroutine == earlier.Goroutine && v.Object == earlier.Object && v.Buffer != shm.NoBuffer &&
+		v.Buffer != earlier.Buffer
+}
+
+// acquires reports whether a visit takes a slot: its line is where some goroutine begins to use the channel, and that
+// goroutine later does the opposite.
+func acquires(taken shm.Visit, visits []shm.Visit) bool {
+	first := map[uint32]shm.Visit{} // This is the first use of the channel by each goroutine.
+	for _, v := range visits {
+		if v.Object != taken.Object || v.Buffer == shm.NoBuffer {
+			continue
+		}
+		began, known := first[v.Goroutine]
+		if !known {
+			first[v.Goroutine] = v
+			continue
+		}
+		sameLine := began.Site == taken.Site && began.Dependency == taken.Dependency && began.Buffer == taken.Buffer
+		if sameLine && undoes(v, began) {
+			return true
+		}
+	}
+	return false
+}
