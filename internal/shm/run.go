@@ -1,6 +1,7 @@
 package shm
 
 // Epoch is the virtual time at which a run begins, in ns since 1970. It is neither midnight nor the first of a month.
+// The wall clock of the program differs from virtual time by Schedule.ClockShift.
 const Epoch int64 = 1773224256 * 1e9
 
 // Arguments of runtime.GOMAXPROCS, which changes nothing for a negative number in an ordinary program.
@@ -26,7 +27,7 @@ const (
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e06
+const RunMagic = 0x77696e6474756e07
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -39,6 +40,8 @@ type Run struct {
 	Module      [MaxModule]byte // the folder of the module under test, with a slash at its end
 	FirstVisits [MaxVisits]Visit
 	Covered     [MaxBlocks]byte // 1: the block of this number has run
+
+	FirstShortReads [MaxShortReads]ShortRead
 }
 
 // Schedule is what the host writes before the process starts.
@@ -56,6 +59,9 @@ type Schedule struct {
 	Flags     uint64
 	Given     uint64 // the number of given delays
 	ModuleLen uint64 // bytes of Run.Module; 0: no visits are recorded
+
+	ClockShift int64              // ns that are added to the wall clock
+	Splits     [SplitGroups]uint8 // see overlay.Run.Splits
 }
 
 // The flags of a Schedule.
@@ -82,6 +88,10 @@ type Results struct {
 	Noted   uint64 // bytes of notes
 	Events  uint64 // the number of recorded events
 	Visits  uint64 // the number of recorded visits
+
+	ReadsClock uint64 // 1: code outside of package testing has read the wall clock
+	LongWrites uint64 // TCP writes of more than one segment that have arrived
+	ShortReads uint64 // the number of recorded short reads
 
 	Exhausted uint64 // 1: the test has used up its steps
 	Spinning  uint64 // 1: the watchdog has ended the process

@@ -22,8 +22,11 @@ import (
 // cannot look after every step as package check does.
 const pollInterval = 50 * time.Millisecond
 
+// runBegan is the wall-clock time at which the run began.
+var runBegan = control.Began()
+
 // passed returns the virtual time since the run began.
-func passed() time.Duration { return time.Since(time.Unix(0, control.Epoch)) }
+func passed() time.Duration { return time.Since(runBegan) }
 
 // NewHistory returns an empty history for the operations of clients, with the times of the run. Leave an operation open
 // if its request fails without a definite response: it may have taken effect.

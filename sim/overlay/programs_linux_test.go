@@ -30,6 +30,12 @@ var delays = overlay.Strategy{Every: 100, Early: 10, Ranked: 16}
 // buildPrograms returns a run of a test in testdata/programs. tags selects files.
 func buildPrograms(t *testing.T, tags ...string) overlay.Run {
 	t.Helper()
+	return buildPackage(t, ".", tags...)
+}
+
+// buildPackage does the same for a package below that folder.
+func buildPackage(t *testing.T, name string, tags ...string) overlay.Run {
+	t.Helper()
 	if !*programs {
 		t.Skip("compiles the standard library; make one-seed runs it")
 	}
@@ -47,7 +53,7 @@ func buildPrograms(t *testing.T, tags ...string) overlay.Run {
 	o, err = o.ForModule(folder, t.TempDir())
 	require.NoError(t, err)
 	binary := filepath.Join(t.TempDir(), "programs.test")
-	require.NoError(t, o.Build(t.Context(), folder, ".", binary, "-tags="+strings.Join(append(tags, "overlay"), ",")))
+	require.NoError(t, o.Build(t.Context(), folder, name, binary, "-tags="+strings.Join(append(tags, "overlay"), ",")))
 	return overlay.Run{Binary: binary, Folder: folder, Seed: 1, Timeout: time.Minute}
 }
 

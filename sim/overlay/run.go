@@ -75,6 +75,13 @@ type Run struct {
 	DelaySeed uint64
 	Strategy  Strategy
 
+	// ClockShift is added to the wall clock, which otherwise begins at 10:17:36 UTC on 11 March 2026.
+	ClockShift time.Duration
+	// Splits says which TCP writes of more than one segment arrive in two parts. The n-th of those that the process
+	// receives is split by entry n modulo the length: 0 not at all, 1 after its first segment, 2 in the middle, and 3
+	// before its last segment.
+	Splits [shm.SplitGroups]uint8
+
 	// Module is the folder of the module under test, for Result.Visits. Empty: they are not recorded.
 	Module string
 	Blocks int // the length of Result.Covered
@@ -133,7 +140,11 @@ type Result struct {
 	// the windtunnel command, and may change.
 	Visits []shm.Visit
 	// Covered has a 1 for each n with which the program has called runtime.SeededCover(n), also if it was killed.
-	Covered []byte
+	Covered    []byte
+	ClockShift time.Duration // as in the Run
+	ReadsClock bool          // code outside of package testing has read the wall clock
+	LongWrites int           // the number of TCP writes that Run.Splits can split
+	ShortReads []ShortRead   // the first ones of each process
 	// Whoever runs the test as one of several nodes sets these.
 	Nodes  int     // that the test has started
 	Faults []Fault // of their machines and their network, by time
@@ -187,6 +198,12 @@ type Taken struct {
 	Cut      bool          // outer frames are missing from Stack, because their names are too long
 	Node     string        // on which the goroutine runs; set by whoever runs several, and empty for the test itself
 	Step     uint64        // of their trace, if the run was described
+}
+
+// ShortRead is a read from a TCP connection that has ended where a write was split.
+type ShortRead struct {
+	Got, Whole int     // bytes that it has returned, and would have returned without the split
+	Stack      []Frame // innermost first, if the run was described
 }
 
 // Frame is a line of a stack.
@@ -268,6 +285,7 @@ func (r Run) share(memory *os.File) error {
 		Every: r.Strategy.Every, Early: r.Strategy.Early, Ranked: r.Strategy.Ranked, Deadline: r.Strategy.Deadline,
 		Limit: cmp.Or(r.Memory, defaultMemory), MaxSteps: r.MaxSteps,
 		MaxSpin: uint64(cmp.Or(r.MaxSpin, defaultMaxSpin)), Given: uint64(len(r.Delays)),
+		ClockShift: int64(r.ClockShift), Splits: r.Splits,
 	}
 	if r.Describe {
 		s.Flags |= shm.FlagDescribe
@@ -319,10 +337,13 @@ func (r Run) readShared(memory *os.File) (Result, error) {
 		Ran: s.Started > 0, Steps: s.Steps, Points: s.Points, Hash: s.Hash, Order: s.Order, Changes: s.Changes,
 		Virtual: time.Duration(s.Virtual), Left: int(s.Left), Blocked: int(s.Blocked),
 		Exhausted: s.Exhausted != 0, Spinning: s.Spinning != 0,
+		ClockShift: r.ClockShift, ReadsClock: s.ReadsClock != 0, LongWrites: int(s.LongWrites),
 		Visits: make([]shm.Visit, s.Visits), Covered: make([]byte, min(max(r.Blocks, 0), shm.MaxBlocks)),
 	}
 	notes, delays, events := make([]byte, s.Noted), make([]shm.Point, s.Taken), make([]shm.Point, s.Events)
+	reads := make([]shm.ShortRead, s.ShortReads)
 	err := errors.Join(
+		readAt(memory, unsafe.Offsetof(run.FirstShortReads), reads),
 		readAt(memory, unsafe.Offsetof(run.Notes), notes),
 		readAt(memory, unsafe.Offsetof(run.TakenDelays), delays),
 		readAt(memory, unsafe.Offsetof(run.FirstEvents), events),
@@ -336,6 +357,10 @@ func (r Run) readShared(memory *os.File) (Result, error) {
 		result.Notes = strings.Split(noted, "\n")
 	}
 	result.Delays, result.Events = decodePoints(delays), decodePoints(events)
+	for _, read := range reads {
+		stack := decodePoints([]shm.Point{read.Point})[0].Stack
+		result.ShortReads = append(result.ShortReads, ShortRead{int(read.Got), int(read.Whole), stack})
+	}
 	return result, nil
 }
 

@@ -84,6 +84,6 @@ func retry(t *testing.T, verdict string, call func(context.Context) error) {
 func fail(t *testing.T, verdict, details string) {
 	t.Helper()
 	t.Fatal(control.Broken{
-		Name: verdict, Message: "the servers " + verdict + ": " + details, At: time.Since(time.Unix(0, control.Epoch)),
+		Name: verdict, Message: "the servers " + verdict + ": " + details, At: time.Since(control.Began()),
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
@@ -159,7 +158,7 @@ func (c *cluster) useDisk(n *node, r control.Request) (reply control.Reply, err 
 		}
 		return reply, err
 	case r.Action == control.WriteFile:
-		return reply, n.disk.WriteFile(r.Disk.Name, r.Disk.Data, time.Unix(0, c.now))
+		return reply, n.disk.WriteFile(r.Disk.Name, r.Disk.Data, c.wallTime())
 	case r.Disk.Name != "":
 		return reply, n.disk.Corrupt(r.Disk.Name, r.Disk.Offset)
 	case r.Disk.FailSync > 0:

@@ -65,6 +65,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	c.startRecord()
 	go c.watchdog.watch(ctx)
 	c.Test.Timeout = processTime
+	c.shiftClocks()
 	c.test = &node{name: "test"}
 	if err := c.add(c.test); err != nil {
 		return overlay.Result{}, err
@@ -254,7 +255,7 @@ func (c *cluster) result() (overlay.Result, error) {
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(c.results), Assertions: c.asserted,
 		Stuck: c.silence.explanation,
 	}
-	all.Guests = c.guests.results()
+	all.Guests, all.ClockShift = c.guests.results(), c.Test.ClockShift
 	for _, fault := range c.faults {
 		all.Faults = append(all.Faults, *fault)
 	}
@@ -265,6 +266,9 @@ func (c *cluster) result() (overlay.Result, error) {
 		all.Points += r.Points
 		all.Changes += r.Changes
 		all.Blocked += r.Blocked
+		all.ReadsClock = all.ReadsClock || r.ReadsClock
+		all.LongWrites += r.LongWrites
+		all.ShortReads = append(all.ShortReads, r.ShortReads...)
 		all.Delays = append(all.Delays, r.Delays...)
 		all.Events = append(all.Events, r.Events...)
 		addLearned(&all, r)

@@ -134,7 +134,8 @@ func (c *nodeConnection) send(kind, port uint64, data []byte) {
 }
 
 func newNodeConnection(id, peer uint64) *nodeConnection {
-	c := &nodeConnection{id: id, peer: peer, in: newMemoryQueue(), out: newMemoryQueue(), answer: make(chan uint64, 1)}
+	c := &nodeConnection{id: id, peer: peer, in: newMemoryQueue(), out: newMemoryQueue()}
+	seededOutsideBubble(func() { c.answer = make(chan uint64, 1) })
 	c.in.node, c.out.node = c, c
 	nodeConnections.Lock()
 	nodeConnections.all[id] = c
@@ -200,7 +201,7 @@ func (c *nodeConnection) receive(kind uint64, data []byte) {
 		if len(q.data) == 0 {
 			c.send(shm.FrameUnread, 1, nil)
 		}
-		q.data = append(q.data, data...)
+		q.arrive(data, c.peer != shm.AddressOf(shm.HostName)) // The host is no part of the program.
 	}
 	q.mu.Unlock()
 	q.changed.Broadcast()

@@ -264,7 +264,7 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 			syscall.Close(pair[1])
 			q.mu.Lock()
 			if len(written) > 0 && !fd.memory.provokesReset() {
-				q.add(written)
+				q.add(written, !fd.memory.unix)
 			}
 			q.mu.Unlock()
 			q.changed.Broadcast()

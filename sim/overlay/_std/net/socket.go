@@ -26,6 +26,10 @@ func seededPoint()
 //go:linkname seededFirstModel runtime.seededFirstModel
 func seededFirstModel() bool
 
+//go:linkname seededOutsideBubble runtime.seededOutsideBubble
+//go:noescape
+func seededOutsideBubble(f func())
+
 //go:linkname seededNote runtime.seededNote
 func seededNote(line string)
 
@@ -66,6 +70,7 @@ type memoryQueue struct {
 	mu             sync.Mutex
 	changed        sync.Cond
 	data           []byte
+	splits         *memorySplits // nil until a write is split
 	connections    []*netFD
 	datagrams      []memoryDatagram
 	writerClosed   bool
@@ -119,12 +124,13 @@ func (q *memoryQueue) setDeadline(d *memoryDeadline, t time.Time) error {
 		return nil
 	}
 	version := d.version
-	d.timer = time.AfterFunc(wait, func() {
+	expire := func() {
 		q.mu.Lock()
 		d.passed = d.passed || d.version == version
 		q.mu.Unlock()
 		q.changed.Broadcast()
-	})
+	}
+	seededOutsideBubble(func() { d.timer = time.AfterFunc(wait, expire) })
 	return nil
 }
 
@@ -304,7 +310,7 @@ func (s *memorySocket) read(p []byte) (int, error) {
 		case s.readDeadline.passed:
 			return 0, poll.ErrDeadlineExceeded
 		case len(q.data) > 0:
-			n := copy(p, q.data)
+			n := copy(p, q.data[:q.readable(len(p))])
 			q.data = q.data[n:]
 			q.took(n)
 			q.changed.Broadcast()

@@ -85,9 +85,9 @@ func (q *memoryQueue) resetError() error {
 func (q *memoryQueue) room() int { return q.capacity() - len(q.data) - q.sent }
 
 // add adds written bytes to those that wait to be read, here or at another node. The queue is locked.
-func (q *memoryQueue) add(p []byte) {
+func (q *memoryQueue) add(p []byte, overTCP bool) {
 	if q.node == nil {
-		q.data = append(q.data, p...)
+		q.arrive(p, overTCP)
 		return
 	}
 	q.sent += len(p)
@@ -140,7 +140,7 @@ func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error
 			return n + len(p), nil
 		case room > 0:
 			part := min(room, len(p))
-			q.add(p[:part])
+			q.add(p[:part], !s.unix)
 			p, n = p[part:], n+part
 			q.changed.Broadcast()
 		default:

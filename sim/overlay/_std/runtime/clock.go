@@ -5,6 +5,7 @@ package runtime
 import (
 	"internal/goarch"
 	shm "internal/goos"
+	"internal/stringslite"
 	"unsafe"
 )
 
@@ -21,16 +22,19 @@ const (
 
 func seededNanotime() int64 {
 	if seeded.on {
-		if b := getg().bubble; b != nil {
+		if b := seededOuter(getg().bubble); b != nil {
 			return b.now
 		}
 	}
 	return nanotime()
 }
 
+// seededMachineTime returns the time of the simulated machine, in ns since 1970. Files get it when they change.
+func seededMachineTime() int64 { return seeded.bubble.now + seeded.run.ClockShift }
+
 // seededTick makes a reading of the clock take time, unless a timer is due first.
 func seededTick(b *synctestBubble) {
-	if !seeded.on || b.seeded.exact != 0 {
+	if b.seeded.exact != 0 || seededHoldsClock() {
 		return
 	}
 	lock(&b.mu)
@@ -42,8 +46,11 @@ func seededTick(b *synctestBubble) {
 
 // seededPassTime makes a step take time, and fires the timers that are then due.
 func seededPassTime(b *synctestBubble) {
+	held := seededHoldsClock()
 	lock(&b.mu)
-	b.now += seededStepTime
+	if !held {
+		b.now += seededStepTime
+	}
 	next := b.timers.wakeTime()
 	unlock(&b.mu)
 	if next > 0 && next <= b.now {
@@ -54,11 +61,19 @@ func seededPassTime(b *synctestBubble) {
 // seededNow reads the clock for time.Now.
 func seededNow(b *synctestBubble) (sec int64, nsec int32, mono int64) {
 	seededTick(b)
+	if seeded.run.ReadsClock == 0 && getg() == getg().m.curg && !seededOnlyMeasures(seededCaller()) {
+		seeded.run.ReadsClock = 1
+	}
 	wall := seededWallTime(b, getg().m.curg)
 	if seededNode != nil && !seededIsNested(b, getg().m.curg) {
 		mono = b.now // the wall clock of a node may be wrong, this one is not
 	}
 	return wall / 1e9, int32(wall % 1e9), mono
+}
+
+// seededOnlyMeasures reports whether a function is among those that read the clock in every test, for durations.
+func seededOnlyMeasures(function string) bool {
+	return stringslite.HasPrefix(function, "testing.") || stringslite.HasPrefix(function, "crypto/internal/")
 }
 
 // seededWallTime returns the wall clock of a goroutine, in ns since 1970.
@@ -67,9 +82,9 @@ func seededWallTime(b *synctestBubble, gp *g) int64 {
 	case seededIsNested(b, gp):
 		return b.now + b.seeded.shift
 	case seededNode != nil:
-		return b.now + seededNode.Skew
+		return seededMachineTime() + seededNode.Skew
 	}
-	return b.now
+	return seededMachineTime()
 }
 
 // seededClockCall takes the place of clock_gettime and gettimeofday, and reports whether it has. Clocks of CPU time are
@@ -94,10 +109,10 @@ func seededReadClock(trap, clock, result uintptr) (done bool) {
 	if result == 0 || uint64(wall|monotonic)>>clock&1 == 0 {
 		return false
 	}
-	seededTick(gp.bubble)
-	now := seededWallTime(gp.bubble, gp)
-	if uint64(monotonic)>>clock&1 != 0 {
-		now = gp.bubble.now - shm.Epoch + seededUptime
+	seededTick(seeded.bubble)
+	now := seeded.bubble.now - shm.Epoch + seededUptime
+	if uint64(wall)>>clock&1 != 0 {
+		now, seeded.run.ReadsClock = seededWallTime(seeded.bubble, gp), 1
 	}
 	*(*[2]int64)(unsafe.Pointer(result)) = [2]int64{now / 1e9, now % 1e9 / unit}
 	return true

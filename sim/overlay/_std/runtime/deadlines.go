@@ -61,7 +61,7 @@ func seededNoteParent(gp, parent *g) {
 
 // seededSetTimer is called when the program starts, resets or stops a timer. when is 0 if it stops it.
 func seededSetTimer(t *timer, when, period int64) {
-	if !seededTracksTimers() || t.seeded.id == 0 || period != 0 {
+	if !seededTracksTimers() || t.seeded.id == 0 || t.seeded.isInner() || period != 0 {
 		return
 	}
 	*seededDeadlineEntry(t.seeded.id) = seededDeadline{t.seeded.id, when}
@@ -101,7 +101,8 @@ func seededNoteUse(gp *g, timer uint32) {
 // seededMayHold reports whether virtual time may pass while a goroutine is delayed. It may not when the test has ended,
 // inside a synctest.Test, or when the program depends on other processes, which run in real time.
 func seededMayHold(b *synctestBubble) bool {
-	return seededWaits.ended == 0 && b.seeded.exact == 0 && !seededWaits.started && !seededWaits.reached
+	return seededWaits.ended == 0 && !b.seeded.inner && b.seeded.exact == 0 &&
+		!seededWaits.started && !seededWaits.reached
 }
 
 // seededNextDeadline returns the earliest pending timer until which a goroutine can be delayed, if there is one.

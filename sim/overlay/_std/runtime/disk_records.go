@@ -16,7 +16,7 @@ func (r *seededDiskRecord) add(name, second string, parts *seededIovec, count in
 	if r.Number == 0 {
 		r.Number = m.Operations
 	}
-	r.Time = uint64(getg().m.curg.bubble.now)
+	r.Time = uint64(seededMachineTime())
 	r.Name, r.Second = uint64(len(name)), uint64(len(second))
 	if m.Describe != 0 {
 		r.Place = m.Place.TextLen
@@ -286,7 +286,7 @@ func (r *seededDiskRecord) set(call *[7]uintptr) {
 	r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
 	if call[0] == sys_utimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == linux_UTIME_NOW) {
 		seededDiskTouch(call[1], path)
-		r.Offset = uint64(getg().m.curg.bubble.now)
+		r.Offset = uint64(seededMachineTime())
 	}
 	r.add("", "", nil, 0)
 }

@@ -88,7 +88,7 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 
 // seededDiskTouch sets the times of a file to the virtual time. If path is 0, the file is the one that from has open.
 func seededDiskTouch(from, path uintptr) {
-	now := getg().m.curg.bubble.now
+	now := seededMachineTime()
 	times := [4]int64{now / 1e9, now % 1e9, now / 1e9, now % 1e9}
 	flags := uintptr(0)
 	if path != 0 {

@@ -39,14 +39,14 @@ func seededFileOf(device, inode uint64) (f *seededFile, known bool) {
 //go:linkname seededFileChanged
 func seededFileChanged(device, inode uint64) {
 	f, _ := seededFileOf(device, inode)
-	*f = seededFile{device: device, inode: inode, changed: seededNanotime()}
+	*f = seededFile{device: device, inode: inode, changed: seededMachineTime()}
 }
 
 // seededFileSet is called when the program sets the time of a file.
 //
 //go:linkname seededFileSet
 func seededFileSet(stamp int64) {
-	if seeded.on {
+	if seeded.bubble != nil {
 		seededFileChanged(seededSet, uint64(stamp))
 	}
 }
@@ -62,8 +62,8 @@ func seededFileTime(device, inode uint64, stamp int64) int64 {
 		return stamp
 	}
 	if stamp < seededRealStart-seededFileTick { // before this process; whole days, so that runs of a day are the same
-		if stamp > shm.Epoch {
-			stamp -= (seededRealStart - shm.Epoch + seededDay) / seededDay * seededDay
+		if began := shm.Epoch + seeded.run.ClockShift; stamp > began {
+			stamp -= (seededRealStart - began + seededDay) / seededDay * seededDay
 		}
 		return stamp
 	}
@@ -72,7 +72,7 @@ func seededFileTime(device, inode uint64, stamp int64) int64 {
 		f.stamp = stamp
 	}
 	if !known || f.stamp != stamp { // changed by another process, or in a way that is not followed
-		*f = seededFile{device, inode, seededNanotime(), stamp}
+		*f = seededFile{device, inode, seededMachineTime(), stamp}
 	}
 	return f.changed
 }

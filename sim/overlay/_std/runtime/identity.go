@@ -16,7 +16,7 @@ type seededG struct {
 	exempt   bool   // never delayed, and its points are no events; also those that it starts
 	runner   bool   // it starts the tests, and is never delayed
 	included bool   // no longer exempt: a function of the test runs, which package reflect has called
-	nested   bool   // it runs in a synctest.Test of the test; also those that it starts
+	nested   bool   // see seededNested; also those that it starts
 
 	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
 	// rank, seededYielded, or the virtual time until which timers fire first.
@@ -27,11 +27,15 @@ type seededG struct {
 // seededTimer is what the scheduler knows of a timer.
 type seededTimer struct {
 	id    uint32 // 0: it was made before the first test
-	fired uint32 // how often; with seededNestedTimer
+	fired uint32 // how often; with the marks below, because the program's addresses depend on the size of a timer
 }
 
-// seededNestedTimer marks a timer that a synctest.Test of the test has made.
-const seededNestedTimer = 1 << 31
+const (
+	seededInnerTimer  = 1 << 30 // marks a timer that was made in an inner bubble
+	seededNestedTimer = 1 << 31 // marks a timer that was made in seededNested
+)
+
+func (t seededTimer) isInner() bool { return t.fired&seededInnerTimer != 0 }
 
 func (t seededTimer) isNested() bool { return t.fired&seededNestedTimer != 0 }
 
@@ -44,7 +48,7 @@ func seededID(maker, n uint32) uint32 {
 // it, and not from what other goroutines do, from imported packages, or from the order in which timers fire.
 func seededIdentify(gp *g, b *synctestBubble) {
 	starter := getg().m.curg
-	if starter != nil && starter.bubble != b {
+	if starter != nil && starter.bubble == nil {
 		starter = nil
 	}
 	switch {
@@ -91,11 +95,15 @@ func (s *seededG) name(id uint32) {
 // seededNewTimer numbers a timer.
 func seededNewTimer() seededTimer {
 	gp := getg()
-	if !seeded.on || gp.bubble == nil || seeded.run.Started == 0 {
+	if !seeded.on || gp.bubble == nil {
 		return seededTimer{}
 	}
+	t := seededTimerOf(gp.bubble)
+	if seeded.run.Started == 0 {
+		return t
+	}
 	gp.seeded.timers++
-	t := seededTimer{id: seededID(gp.seeded.id, ^gp.seeded.timers)}
+	t.id = seededID(gp.seeded.id, ^gp.seeded.timers)
 	if gp.seeded.nested {
 		t.fired = seededNestedTimer
 	}
@@ -103,7 +111,7 @@ func seededNewTimer() seededTimer {
 }
 
 // seededFire is called before the function of a timer, which may start a goroutine.
-func seededFire(t *timer, b *synctestBubble) {
+func seededFire(t *timer) {
 	t.seeded.fired++
-	b.seeded.firing = t.seeded
+	seeded.bubble.seeded.firing = t.seeded
 }

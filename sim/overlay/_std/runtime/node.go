@@ -170,7 +170,7 @@ func seededNext(b *synctestBubble) uint64 {
 //go:linkname seededSend
 func seededSend(frame *shm.Frame, data []byte) {
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))
-	frame.At, frame.Size = uint64(getg().bubble.now), uint64(len(data))
+	frame.At, frame.Size = uint64(seeded.bubble.now), uint64(len(data))
 	if node.Sent+size+frame.Size+8 > shm.MaxFrameBytes {
 		throw("windtunnel: this node sends more than 128 MiB within a millisecond")
 	}

@@ -96,7 +96,7 @@ func seededSelects(first *scase, sends, receives int) {
 // those that send first. A select statement has no object.
 func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) {
 	gp := getg()
-	b := gp.bubble
+	b := seededOuter(gp.bubble)
 	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
 		return
 	}

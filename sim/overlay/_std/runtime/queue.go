@@ -18,7 +18,7 @@ const seededYielded = shm.MaxRank + 1
 // seededEnqueue adds a runnable goroutine to its bubble's queue. The bubble's root is never among them: it runs while
 // all others wait.
 func seededEnqueue(gp *g) {
-	b := gp.bubble
+	b := seeded.bubble
 	if gp.seeded.id == 0 {
 		seededIdentify(gp, b)
 	}

@@ -32,10 +32,10 @@ func seededRand() uint64 {
 		return seededMix(&seeded.random)
 	}
 	if gp.seeded.id == 0 {
-		return seededMix(&gp.bubble.seeded.random)
+		return seededMix(&seeded.bubble.seeded.random)
 	}
 	gp.seeded.draws++
-	return seededHash(gp.bubble.seeded.random, uint64(gp.seeded.id), uint64(gp.seeded.draws))
+	return seededHash(seeded.bubble.seeded.random, uint64(gp.seeded.id), uint64(gp.seeded.draws))
 }
 
 // seededCheapRand replaces cheaprand where the program can notice the number.

@@ -37,11 +37,12 @@ const (
 	seededGraceSteps = 1e6  // steps for those that never rest
 )
 
-// seededBubble is what the scheduler knows of a bubble.
+// seededBubble is what the scheduler knows of a bubble. An inner one uses only the first field.
 type seededBubble struct {
+	inner     bool // it is a synctest.Test of the program
 	random    uint64
 	runnable  gQueue
-	exact     int           // the number of nested synctest.Test, in which time passes only while all goroutines wait
+	exact     int           // the number of calls of seededNested, in which time passes only while all goroutines wait
 	shift     int64         // ns by which their wall clock differs
 	turn      chan struct{} // closed when they have ended; nil: nobody waits for that
 	firing    seededTimer   // the timer whose function runs
@@ -66,12 +67,6 @@ func seededInit() {
 	seededDiskInit()
 	seeded.on, seeded.watchdogOn = true, true
 	seeded.random = seeded.run.Seed * 0x9e3779b97f4a7c15
-	for _, reason := range [...]waitReason{
-		waitReasonSyncMutexLock, waitReasonSyncRWMutexRLock, waitReasonSyncRWMutexLock, waitReasonSyncWaitGroupWait,
-		waitReasonFinalizerWait, waitReasonCleanupWait, waitReasonIOWait,
-	} {
-		isIdleInSynctest[reason] = true // time passes while goroutines wait for these, too
-	}
 }
 
 // seededDescriptor returns the file descriptor that a variable of the environment names, as in "NAME=3". It hides the
@@ -119,9 +114,7 @@ var seededInitDone func()
 func seededMain() {
 	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
 	seededLocalBegin()
-	for m := &firstmoduledata; m != nil; m = m.next {
-		doInit(m.inittasks)
-	}
+	seededInitPackages()
 	inittrace.active = false
 	seededInitDone()
 	seededNodeBegin()
@@ -135,7 +128,7 @@ func seededMain() {
 }
 
 // seededIsRoot reports whether a goroutine is the bubble's root: one more than a program has as usual.
-func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == gp.bubble.root }
+func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == seeded.bubble.root }
 
 // seededIsMain reports whether a function is seededMain: its goroutine is not one of the runtime.
 func seededIsMain(f funcInfo) bool { return funcname(f) == "runtime.seededMain" }
@@ -144,6 +137,11 @@ func seededBubbleStart(b *synctestBubble) {
 	if !seeded.on {
 		return
 	}
+	if seeded.bubble != nil {
+		b.seeded.inner = true
+		return
+	}
+	b.id = bubbleGen.Add(-1) // The first bubble of a test has the number 1.
 	b.seeded.random = seededHash(seeded.run.Seed, 0, 0)
 	b.now = shm.Epoch
 	if seededNode != nil {
@@ -257,5 +255,5 @@ func seededInBubble() bool { return seeded.on && getg().bubble != nil }
 // seededHides keeps goroutines outside of a bubble out of the stacks that a goroutine inside of it reads, unless the
 // program is about to crash.
 func seededHides(me, gp *g) bool {
-	return seeded.on && panicking.Load() == 0 && me != nil && me.bubble != nil && gp.bubble != me.bubble
+	return seeded.on && panicking.Load() == 0 && me != nil && me.bubble != nil && gp.bubble == nil
 }

@@ -1,58 +1,120 @@
-// Added to package runtime by windtunnel: a test's own synctest.Test. It becomes a part of the bubble in which the test
-// runs, and keeps the promises of package synctest: its clock begins in the year 2000 and moves only while all
-// goroutines wait, and its goroutines end before it does.
+// Added to package runtime by windtunnel: a test's own synctest.Test.
+//
+// The whole program runs in the outer bubble, seeded.bubble, which stands for the real world. A synctest.Test makes an
+// inner bubble as Go does, with its own clock, timers and rules. Its goroutines have it as their g.bubble, and also
+// count in the outer one, which schedules them. The outer bubble has no rules: its channels, timers and wait groups
+// may be used anywhere, and stacks do not name it.
 
 package runtime
 
-const seededNestedEpoch = 946684800e9 // midnight UTC on 2000-01-01
+import (
+	shm "internal/goos"
+	"internal/stringslite"
+	_ "unsafe"
+)
 
-// seededNested runs the function of a synctest.Test. Those of parallel tests take turns, because they share the clock
-// and synctest.Wait.
-func seededNested(b *synctestBubble, f func()) {
+// seededIdleReasons has the waits during which the time of the outer bubble passes, besides the durable ones.
+var seededIdleReasons = [len(waitReasonStrings)]bool{
+	waitReasonChanReceive: true, waitReasonChanSend: true, waitReasonSelect: true,
+	waitReasonSyncMutexLock: true, waitReasonSyncRWMutexRLock: true, waitReasonSyncRWMutexLock: true,
+	waitReasonSyncWaitGroupWait: true, waitReasonFinalizerWait: true, waitReasonCleanupWait: true,
+	waitReasonIOWait: true,
+}
+
+// seededIsIdle reports whether a goroutine that waits for a reason lets the time of the bubble pass.
+func (b *synctestBubble) seededIsIdle(reason waitReason) bool {
+	return reason.isIdleInSynctest() || b == seeded.bubble && seededIdleReasons[reason]
+}
+
+// seededOuter returns the outer bubble in place of an inner one. Nil stays nil.
+//
+//go:nosplit
+func seededOuter(b *synctestBubble) *synctestBubble {
+	if b != nil && b.seeded.inner {
+		return seeded.bubble
+	}
+	return b
+}
+
+// seededVisible returns the bubble as the program sees it: nil in place of the outer one.
+func seededVisible(b *synctestBubble) *synctestBubble {
+	if b == seeded.bubble {
+		return nil
+	}
+	return b
+}
+
+// The next three methods count a goroutine in its bubble and then in the outer one. In this order, a goroutine that
+// the inner bubble wakes can run before the outer one looks whether all are idle.
+
+func (b *synctestBubble) changegstatus(gp *g, oldval, newval uint32) {
+	b.seededCount(gp, oldval, newval)
+	if b.seeded.inner {
+		seeded.bubble.seededCount(gp, oldval, newval)
+	}
+}
+
+func (b *synctestBubble) incActive() {
+	b.seededIncActive()
+	if b.seeded.inner {
+		seeded.bubble.seededIncActive()
+	}
+}
+
+func (b *synctestBubble) decActive() {
+	b.seededDecActive()
+	if b.seeded.inner {
+		seeded.bubble.seededDecActive()
+	}
+}
+
+// seededTimerOf returns the state of a new timer of a bubble, which may be nil.
+func seededTimerOf(b *synctestBubble) seededTimer {
+	if b != nil && b.seeded.inner {
+		return seededTimer{fired: seededInnerTimer}
+	}
+	return seededTimer{}
+}
+
+// seededTimerBubble returns the bubble whose clock a timer with virtual time follows.
+func seededTimerBubble(t *timer) *synctestBubble {
+	if seeded.on && !t.seeded.isInner() {
+		return seeded.bubble
+	}
+	return getg().bubble
+}
+
+// seededResetTime returns when a timer fires that is reset to a time of the caller's clock. Go takes the time of a
+// bubble for one of the machine's monotonic clock, so a timer from outside then fires decades later.
+func seededResetTime(t *timer, when int64) int64 {
+	const uptimeToEpoch = shm.Epoch - seededUptime
+	if b := getg().bubble; b == nil || !b.seeded.inner || t.seeded.isInner() {
+		return when
+	}
+	return min(when, maxWhen-uptimeToEpoch) + uptimeToEpoch
+}
+
+// seededCondReason returns the reason for which the caller of sync.Cond.Wait waits. Sockets in memory use a Cond, but
+// waiting for a socket is not durable, and any goroutine may end it.
+func seededCondReason() waitReason {
+	if b := getg().bubble; b != nil && b.seeded.inner && stringslite.HasPrefix(seededCaller(), "net.") {
+		return waitReasonIOWait
+	}
+	return waitReasonSyncCondWait
+}
+
+// seededMayNotWake reports whether the caller breaks a rule of a bubble if it wakes a goroutine that waits for a Cond.
+func seededMayNotWake(gp *g) bool {
+	return seededVisible(gp.bubble) != nil && getg().bubble != gp.bubble && gp.waitreason != waitReasonIOWait
+}
+
+// seededOutsideBubble calls f outside of an inner bubble: the timers and channels that it makes stand for the kernel's.
+//
+//go:linkname seededOutsideBubble
+func seededOutsideBubble(f func()) {
 	gp := getg()
-	wasNested := gp.seeded.nested
-	for b.seeded.exact != 0 && !wasNested {
-		if b.seeded.turn == nil {
-			b.seeded.turn = make(chan struct{})
-		}
-		<-b.seeded.turn
-	}
-	if b.seeded.exact == 0 {
-		b.seeded.shift = seededNestedEpoch - b.now
-	}
-	b.seeded.exact++
-	gp.seeded.nested = true
-	defer func() {
-		b.seeded.exact--
-		gp.seeded.nested = wasNested
-		if turn := b.seeded.turn; turn != nil && b.seeded.exact == 0 {
-			b.seeded.turn = nil
-			close(turn)
-		}
-	}()
+	own := gp.bubble
+	gp.bubble = seededOuter(own)
 	f()
-	if seededNestedRunnable(b) && !b.waiting && !seededFirstModel() {
-		synctestWait()
-	}
-}
-
-// seededNestedRunnable reports whether a goroutine of a synctest.Test can run.
-func seededNestedRunnable(b *synctestBubble) bool {
-	for gp := b.seeded.runnable.head.ptr(); gp != nil; gp = gp.schedlink.ptr() {
-		if gp.seeded.nested {
-			return true
-		}
-	}
-	return false
-}
-
-// seededIsNested reports whether a goroutine has the clock of a synctest.Test. Nil stands for the timer that fires.
-func seededIsNested(b *synctestBubble, gp *g) bool {
-	if b.seeded.exact == 0 {
-		return false
-	}
-	if gp == nil {
-		return b.seeded.firing.isNested()
-	}
-	return gp.seeded.nested
+	gp.bubble = own
 }

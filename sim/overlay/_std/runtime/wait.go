@@ -151,7 +151,7 @@ func seededNotice() {
 // seededWait is called when all goroutines wait, before time passes until next; 0 stands for never. It reports whether
 // some can continue instead. b.mu is locked.
 func seededWait(b *synctestBubble, next int64) (found bool) {
-	if !seeded.on || b.done || b.seeded.exhausted {
+	if b != seeded.bubble || b.done || b.seeded.exhausted {
 		return false
 	}
 	if b.running > 1 { // the root is one of them

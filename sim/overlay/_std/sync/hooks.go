@@ -19,7 +19,4 @@ func seededSignals(object uintptr)
 //go:linkname seededAwaits runtime.seededAwaits
 func seededAwaits(object uintptr)
 
-//go:linkname seededOn runtime.seededOn
-func seededOn() bool
-
 func (m *Mutex) seededAddress() uintptr { return uintptr(unsafe.Pointer(m)) }

@@ -11,6 +11,9 @@ import (
 //go:linkname seededStarted runtime.seededStarted
 func seededStarted(pid int)
 
+//go:linkname seededOpens runtime.seededOpens
+func seededOpens(path string)
+
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
 func seededRefusesChildren() bool
 

@@ -1,0 +1,57 @@
+// Added to package runtime by windtunnel: a test's own synctest.Test in failures of the first two models. There it is a
+// part of the program's bubble: its clock begins in the year 2000 and moves only while all goroutines wait.
+
+package runtime
+
+const seededNestedEpoch = 946684800e9 // midnight UTC on 2000-01-01
+
+// seededNested runs the function of a synctest.Test. Those of parallel tests take turns, because they share the clock
+// and synctest.Wait.
+func seededNested(b *synctestBubble, f func()) {
+	gp := getg()
+	wasNested := gp.seeded.nested
+	for b.seeded.exact != 0 && !wasNested {
+		if b.seeded.turn == nil {
+			b.seeded.turn = make(chan struct{})
+		}
+		<-b.seeded.turn
+	}
+	if b.seeded.exact == 0 {
+		b.seeded.shift = seededNestedEpoch - b.now
+	}
+	b.seeded.exact++
+	gp.seeded.nested = true
+	defer func() {
+		b.seeded.exact--
+		gp.seeded.nested = wasNested
+		if turn := b.seeded.turn; turn != nil && b.seeded.exact == 0 {
+			b.seeded.turn = nil
+			close(turn)
+		}
+	}()
+	f()
+	if seededNestedRunnable(b) && !b.waiting && !seededFirstModel() {
+		synctestWait()
+	}
+}
+
+// seededNestedRunnable reports whether a goroutine of a synctest.Test can run.
+func seededNestedRunnable(b *synctestBubble) bool {
+	for gp := b.seeded.runnable.head.ptr(); gp != nil; gp = gp.schedlink.ptr() {
+		if gp.seeded.nested {
+			return true
+		}
+	}
+	return false
+}
+
+// seededIsNested reports whether a goroutine has the clock of a synctest.Test. Nil stands for the timer that fires.
+func seededIsNested(b *synctestBubble, gp *g) bool {
+	if b.seeded.exact == 0 {
+		return false
+	}
+	if gp == nil {
+		return b.seeded.firing.isNested()
+	}
+	return gp.seeded.nested
+}

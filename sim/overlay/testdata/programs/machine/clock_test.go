@@ -1,0 +1,37 @@
+package machine
+
+import (
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"example.com/programs/machine/lister"
+)
+
+func TestReadsNoClock(t *testing.T) {
+	t.Run("", func(*testing.T) { time.Sleep(time.Millisecond) })
+}
+
+// All wall clocks agree, and files from before the run are older than it.
+func TestWallClocks(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	os.WriteFile(name, []byte{1}, 0o600)
+	written, _ := os.Stat(name)
+	older, _ := os.Stat("go.mod")
+	var call syscall.Timeval
+	syscall.Gettimeofday(&call)
+	now := time.Now()
+	observe(now.UTC().Format(time.DateTime), written.ModTime().Unix() == now.Unix(), call.Sec == now.Unix(),
+		older.ModTime().Before(written.ModTime()))
+}
+
+var allocated = new([100]byte) // It follows the initialisation of package lister.
+
+func TestAfterListing(*testing.T) {
+	observe(time.Now().UnixNano(), lister.Ticks.Load(), drawn, &allocated[0])
+}
+
+var drawn = rand.Uint64()
