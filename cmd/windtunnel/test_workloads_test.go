@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 func TestClustersHaveReadyWorkloads(t *testing.T) {
 	inClusterModule(t)
-	_, out := testCommandLine(t, "test", "./workloads", "--json", "--seed", "1", "--seeds", "8", "--for", "20m",
-		"--shrink", "0")
+	_, out := testCommandLine(t, "test", "./workloads", "--skip", "^TestFirstStart$", "--json", "--seed", "1",
+		"--seeds", "8", "--for", "20m", "--shrink", "0")
 	failures, runs := map[string]string{}, map[string]int{}
 	for text := range strings.Lines(out) {
 		var line struct {
@@ -31,7 +33,9 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 			runs[line.Test] = line.Runs
 		}
 	}
-	for _, name := range []string{"Set", "Counter", "Queue", "EventualSet", "EventualCounter"} {
+	for _, name := range []string{
+		"Set", "Counter", "Queue", "EventualSet", "EventualCounter", "Histories", "ExitAtFirstStart",
+	} {
 		require.Equal(t, 8, runs["TestCorrect"+name], "%s\n%s", name, out)
 		require.Empty(t, failures["TestCorrect"+name], "%s\n%s", name, out)
 	}
@@ -41,5 +45,21 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 	for _, name := range []string{"Set", "Counter", "Queue"} {
 		require.Contains(t, failures["TestTwice"+name], "no write takes effect twice", "%s\n%s", name, out)
 	}
+	for name, key := range map[string]string{
+		"TestNoIncrement":        "a write succeeds before the faults",
+		"TestNoWriteAfterFaults": "a write succeeds after the faults",
+		"TestNoDelivery":         "a dequeue returns an element",
+		"TestNoResponse":         "it is linearizable: nothing was checked",
+	} {
+		require.Contains(t, failures[name], key, "%s\n%s", name, out)
+	}
 	require.Contains(t, out, "node a has ended by itself, exit code 4")
+}
+
+func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
+	inClusterModule(t)
+	code, out := testCommandLine(t, "test", "./workloads", "--run", "^TestFirstStart$", "--seed", "1", "--seeds", "120",
+		"--for", "20m", "--shrink", "0")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "no acknowledged write is lost")
 }

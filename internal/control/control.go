@@ -76,11 +76,13 @@ type Request struct {
 	Nodes    []string      `json:"nodes,omitempty"`
 	Min      time.Duration `json:"min,omitempty"`
 	Max      time.Duration `json:"max,omitempty"`
-	Doomed   bool          `json:"doomed,omitempty"` // the power fails, at the latest when the program ends
 	Faults   []string      `json:"faults,omitempty"` // the names of their kinds
 	Disk     Disk          `json:"disk,omitzero"`
 	Split    Links         `json:"split,omitzero"`
 	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
+
+	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
+	MayLosePower bool `json:"doomed,omitempty"`
 }
 
 // Links says which links of some nodes a partition affects, and how.

@@ -40,6 +40,9 @@ func (c *Cluster) NewHistory() *check.History {
 // An open operation counts only where a response depends on it. The check has a budget of about four million steps of
 // the model. A history that needs more is undecided, which is no failure: the search counts these runs under "reached",
 // as "undecided: " and the name. Record fewer operations then, or use more keys.
+//
+// A history in which no operation has returned is undecided, too. If the run without faults has only such histories,
+// the test fails, because it checks nothing.
 func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.History) {
 	c.t.Helper()
 	judged := make(chan story.Story)
@@ -57,6 +60,7 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
 		c.t.FailNow()
 	}
+	c.requireResponse(name, h)
 }
 
 // undecided counts a run in which a check has no verdict.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync/atomic"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/control"
@@ -16,6 +17,8 @@ import (
 type Cluster struct {
 	t         testing.TB
 	authority *authority // nil: UseTLS was not called
+
+	checkedHistory atomic.Bool // checkedHistory says that Linearizable has had a history with a response.
 }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of

@@ -33,7 +33,7 @@
 // write, the final reads and the last write; otherwise the test fails.
 //
 // In half of the runs, the faults begin at once and disturb the first start of the servers. The first write then need
-// not succeed until the faults have ended, and a program that exits before their end is started again.
+// not succeed until the faults have ended. A program that was started before their end is restarted if it exits.
 //
 //simvet:outside it serves tests, which run programs
 package cluster

@@ -54,9 +54,9 @@ func (c *Cluster) checkStore(disk control.Disk, program string, args []string) {
 	t.Helper()
 	s := &storeCheck{t: t, n: &Node{c, "store"}, program: program, args: args, stored: map[int]bool{}}
 	s.strict = s.n.do(control.Request{Action: control.Add, Disk: disk}).Strict
-	for _, doomed := range []bool{true, true, false} {
+	for _, mayLosePower := range []bool{true, true, false} {
 		draws := 1
-		if s.write(doomed) {
+		if s.write(mayLosePower) {
 			draws = crashStates
 		}
 		var has map[int]bool
@@ -88,18 +88,21 @@ const afterPowerCut = "the power cut"
 // maxStoreTime is how long a call may take, in virtual time.
 const maxStoreTime = 10 * time.Minute
 
-// write has the program store the next records. If it is doomed, the power may fail meanwhile.
-func (s *storeCheck) write(doomed bool) (powerFailed bool) {
+// write has the program store the next records. If mayLosePower is set, the run may cut the power meanwhile.
+func (s *storeCheck) write(mayLosePower bool) (powerFailed bool) {
 	s.t.Helper()
 	next := 0
 	for n := range s.stored {
 		next = max(next, n+1)
 	}
-	end := s.call(doomed, "write", strconv.Itoa(next))
+	end := s.call(mayLosePower, "write", strconv.Itoa(next))
 	maps.Copy(s.stored, numbers(string(end.Output), "stored"))
 	switch {
 	case end.Off:
 		s.after = afterPowerCut
+	case end.Code == 0 && len(s.stored) == 0 && !secondModel:
+		s.fail(control.StoreFails, "write 0 reports no record, so there is nothing to check: it must print "+
+			"\"stored 0\" on a line of its own when that record is durable; it has printed:\n%s", end.Output)
 	case end.Code == 0:
 		s.after = "another start"
 	case s.after == "":
@@ -113,11 +116,11 @@ func (s *storeCheck) write(doomed bool) (powerFailed bool) {
 }
 
 // call runs the program to its end.
-func (s *storeCheck) call(doomed bool, words ...string) (end control.Reply) {
+func (s *storeCheck) call(mayLosePower bool, words ...string) (end control.Reply) {
 	s.t.Helper()
 	s.n.do(control.Request{
 		Action: control.Start, Program: s.program, Args: slices.Concat(s.args, words), Env: os.Environ(),
-		Ends: true, Doomed: doomed,
+		Ends: true, MayLosePower: mayLosePower,
 	})
 	ended := make(chan control.Reply, 1)
 	go func() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -37,10 +36,6 @@ const (
 	writesBeforeFaults   = "a write succeeds before the faults"
 	writesAfterFaults    = "a write succeeds after the faults"
 )
-
-// secondModel says that the run replays a failure that was recorded before checks required successful operations. It is
-// read once, because reading the environment in a test would renumber the points of its schedule.
-var secondModel = os.Getenv(control.SecondModelVariable) != ""
 
 // workload is the driver of the ready workloads. It runs their clients, and records what these see.
 type workload struct {

@@ -278,7 +278,7 @@ func (c *cluster) start(r control.Request) error {
 	if err := n.output.Truncate(0); err != nil {
 		return err
 	}
-	if r.Doomed {
+	if r.MayLosePower {
 		c.schedulePowerCut(n)
 	}
 	c.restart(n)

@@ -38,9 +38,6 @@ type disturbance struct {
 	count map[*overlay.Fault]func() // count updates Effects of each fault that has its effects over time.
 
 	ofWorkload bool // ofWorkload says that a ready workload has asked for the faults.
-	// startPolicy is set if the faults have begun during the first start of the servers. Many programs give up if they
-	// cannot reach a peer then, and rely on a supervisor. It restarts them until the faults end.
-	startPolicy *restartPolicy
 }
 
 const (
@@ -145,21 +142,6 @@ func (c *cluster) disturbNodes(r control.Request) error {
 	return nil
 }
 
-// firstStartLabel is the label of the choice whether the faults of a workload begin before its first request.
-const firstStartLabel = "workload/first start"
-
-// disturbStart begins the faults of a workload in one run of two. By default it does not.
-func (c *cluster) disturbStart(r control.Request) (control.Reply, error) {
-	if c.choose(choice.Config, firstStartLabel, 2) == 0 {
-		return control.Reply{Absent: true}, nil
-	}
-	if err := c.disturbNodes(r); err != nil {
-		return control.Reply{}, err
-	}
-	c.disturbed.startPolicy = &restartPolicy{}
-	return control.Reply{}, nil
-}
-
 // calm ends all faults, and starts the nodes whose programs do not run. A program that is shutting down keeps its grace
 // period; see replyWhenRestarted.
 func (c *cluster) calm() {
@@ -167,6 +149,7 @@ func (c *cluster) calm() {
 		return
 	}
 	c.disturbed.ended = true
+	c.supervisor.faultsEnd(c.now)
 	for _, fault := range c.faults {
 		if undo := c.disturbed.undo[fault]; undo != nil {
 			undo()
@@ -188,6 +171,7 @@ func (c *cluster) stopFaults() {
 			count()
 		}
 	}
+	c.supervisor.faultsEnd(c.now)
 	c.disturbed.ended, c.disturbed = true, nil
 }
 

@@ -31,10 +31,15 @@ func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
 	require.True(t, do(t, c, request).Absent)
 	require.Nil(t, c.disturbed)
+	require.False(t, c.supervisor.covers(c.now))
 
 	c, _, _ = threeServers(firstOf{firstStartLabel, 1})
 	require.False(t, do(t, c, request).Absent)
 	require.True(t, c.disturbed.ofWorkload)
+	advance(c, time.Second)
+	c.calm()
+	require.True(t, c.supervisor.covers(c.now), "a process that Calm starts may still meet what the faults have left")
+	require.False(t, c.supervisor.covers(c.now+1))
 }
 
 // restarting returns a cluster in which a graceful restart has begun at node b, with a downtime of a second.

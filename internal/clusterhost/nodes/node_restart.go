@@ -44,8 +44,8 @@ func (c *cluster) exited(n *node, lived time.Duration) {
 		c.restartAfter(n, restartDelay)
 	case n.policy.expects(n.code):
 		c.restartAfter(n, n.policy.nextDelay(lived))
-	case c.disturbed != nil && c.disturbed.startPolicy != nil && c.injected:
-		c.restartAfter(n, c.disturbed.startPolicy.nextDelay(lived))
+	case c.injected && c.supervisor.covers(n.woke-int64(lived)):
+		c.restartAfter(n, restartDelay+c.supervisor.nextDelay(lived)) // By then, peers have retransmitted their data.
 	case c.failed == nil:
 		c.failed = c.endRecord(n, n.code)
 	}

@@ -127,6 +127,8 @@ type cluster struct {
 	guests    guests
 	triggers  triggers
 	silence   silence
+
+	supervisor supervisor
 }
 
 // hasSecondModel reports whether the run replays a failure of the first or second model of the machine.

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -55,6 +56,12 @@ func serve() {
 		} else if line == "read" {
 			return slices.Clone(list)
 		}
+		switch {
+		case mistake == "no writes", mistake == "no writes after a restart" && len(text) > 0,
+			mistake == "no deliveries" && line == "take":
+			return []string{"error"}
+		}
+		beforeWrite()
 		_, err := file.WriteString(line + "\n")
 		must(err)
 		if mistake != "no sync" {
@@ -85,6 +92,36 @@ func must(err error) {
 	}
 }
 
+// serveOnceCreated has a mistake that only its first write can meet: that creates two files, one after the other. If the
+// power fails between them, each later start takes the log for incomplete, and empties it.
+func serveOnceCreated() {
+	_, noFirst := os.Stat("first")
+	_, noSecond := os.Stat("second")
+	if noFirst == nil && noSecond != nil {
+		must(os.WriteFile("log", nil, 0o644))
+	}
+	beforeWrite = sync.OnceFunc(func() {
+		for _, name := range []string{"first", "second"} {
+			if noFirst != nil {
+				file, err := os.Create(name)
+				must(err)
+				must(file.Sync())
+			}
+		}
+	})
+	serve()
+}
+
+var beforeWrite = func() {}
+
+// serveIfConnected exits unless it reaches node b when it starts, as many services do.
+func serveIfConnected() {
+	time.Sleep(100 * time.Millisecond)
+	_, err := net.DialTimeout("tcp", "b:80", 50*time.Millisecond)
+	must(err)
+	serve()
+}
+
 func ask(ctx context.Context, server, line string) (numbers []int, err error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", server+":80")
 	if err != nil {
@@ -96,7 +133,10 @@ func ask(ctx context.Context, server, line string) (numbers []int, err error) {
 	fmt.Fprintln(conn, line)
 	reply, err := bufio.NewReader(conn).ReadString('\n')
 	for word := range strings.FieldsSeq(reply) {
-		number, _ := strconv.Atoi(word)
+		number, err := strconv.Atoi(word)
+		if err != nil {
+			return nil, fmt.Errorf("the server responds %q", word)
+		}
 		numbers = append(numbers, number)
 	}
 	return numbers, err
@@ -109,7 +149,7 @@ func add(ctx context.Context, server string, element int) error {
 
 const lasts = 4 * time.Second
 
-var faults = []cluster.Fault{cluster.PowerCuts, cluster.Partitions, cluster.Pauses}
+var faults = []cluster.Fault{cluster.PowerCuts, cluster.Partitions, cluster.Pauses, cluster.Restarts}
 
 func start(t *testing.T, mistake string) (*cluster.Cluster, []*cluster.Node) {
 	c := cluster.New(t)
@@ -118,6 +158,10 @@ func start(t *testing.T, mistake string) (*cluster.Cluster, []*cluster.Node) {
 
 func set(t *testing.T, mistake string, staleReads bool) {
 	c, servers := start(t, mistake)
+	checkSet(c, servers, faults, staleReads)
+}
+
+func checkSet(c *cluster.Cluster, servers []*cluster.Node, faults []cluster.Fault, staleReads bool) {
 	c.CheckSet(cluster.Set{
 		Servers: servers, Faults: faults, For: lasts, StaleReads: staleReads, Add: add,
 		Read: func(ctx context.Context, server string) ([]int, error) { return ask(ctx, server, "read") },
@@ -168,6 +212,55 @@ func TestLostBehindTheHead(t *testing.T) { queue(t, "keeps", true) }
 func TestTwiceSet(t *testing.T)          { set(t, "twice", false) }
 func TestTwiceCounter(t *testing.T)      { counter(t, "twice", false) }
 func TestTwiceQueue(t *testing.T)        { queue(t, "keeps", false) }
+
+func TestNoIncrement(t *testing.T)        { counter(t, "no writes", false) }
+func TestNoWriteAfterFaults(t *testing.T) { set(t, "no writes after a restart", false) }
+
+func TestNoDelivery(t *testing.T) {
+	c, servers := start(t, "no deliveries")
+	c.CheckQueue(cluster.Queue{
+		Servers: servers, For: lasts, Enqueue: add,
+		Dequeue: func(ctx context.Context, server string) (int, bool, error) {
+			_, err := ask(ctx, server, "take")
+			if time.Now().Unix()%2 == 0 {
+				err = nil // The queue seems to be empty.
+			}
+			return 0, false, err
+		},
+	})
+}
+
+func TestNoResponse(t *testing.T) {
+	c := cluster.New(t)
+	history := c.NewHistory()
+	history.Call(0, model.Read{})
+	c.Linearizable("it is linearizable", model.Register(0), history)
+}
+
+// One history without a response is no mistake, nor is a run in which faults prevent all responses.
+func TestCorrectHistories(t *testing.T) {
+	c, servers := start(t, "none")
+	servers[0].WaitForPort(80)
+	c.Disturb(cluster.Crashes)
+	time.Sleep(time.Second)
+	history := c.NewHistory()
+	c.Linearizable("an unused key", model.Register(0), history)
+	if operation := history.Call(0, model.Write[int]{Value: 1}); add(t.Context(), "a", 1) == nil {
+		operation.Return(nil)
+	}
+	c.Linearizable("a used key", model.Register(0), history)
+}
+
+func TestFirstStart(t *testing.T) {
+	c := cluster.New(t)
+	checkSet(c, []*cluster.Node{c.StartFunc("a", serveOnceCreated, "none")}, []cluster.Fault{cluster.PowerCuts}, false)
+}
+
+func TestCorrectExitAtFirstStart(t *testing.T) {
+	c := cluster.New(t)
+	c.StartFunc("b", serve, "none").WaitForPort(80)
+	checkSet(c, []*cluster.Node{c.StartFunc("a", serveIfConnected, "none")}, []cluster.Fault{cluster.Partitions}, false)
+}
 
 // An exit with another code than those that are expected fails the test.
 func TestUnexpectedExit(t *testing.T) {

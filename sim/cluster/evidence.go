@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// secondModel says that the run replays a failure that was recorded before checks required successful operations. It is
+// read once, because reading the environment in a test would renumber the points of its schedule.
+var secondModel = os.Getenv(control.SecondModelVariable) != ""
+
+// requireResponse handles a history in which no operation has returned, which every model explains. Faults or the seed
+// can cause that, so the run counts as undecided. But if the baseline run ends without a single history that has a
+// response, the mistake is in the test, and it fails.
+func (c *Cluster) requireResponse(name string, h *check.History) {
+	c.t.Helper()
+	if secondModel {
+		return
+	}
+	operations := h.Operations()
+	if slices.ContainsFunc(operations, func(op trace.Operation) bool { return op.Ending == trace.Returned }) {
+		c.checkedHistory.Store(true)
+		return
+	}
+	cause := "the history is empty"
+	if len(operations) > 0 {
+		cause = fmt.Sprintf("none of the %d operations has returned", len(operations))
+	}
+	c.undecided(name, cause)
+	if c.do(control.Request{Action: control.IsBaseline}).Absent {
+		return
+	}
+	c.t.Cleanup(func() {
+		if !c.checkedHistory.Load() && !c.t.Failed() {
+			c.broken(name+": nothing was checked", cause+", although the run has no injected faults\n"+
+				"record each request with History.Call, call Return when it succeeds, and make sure that some do")
+		}
+	})
+}
