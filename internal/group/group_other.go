@@ -2,16 +2,18 @@
 
 package group
 
-import (
-	"os"
-	"os/exec"
-)
+import "os/exec"
 
 // Run runs a command. Processes that it has started may outlive it here.
 func Run(command *exec.Cmd) error { return command.Run() }
 
-// RunAndTell is Run here: only clusters, which need Linux, want to know the process.
-func RunAndTell(command *exec.Cmd, _ func(*os.Process)) error { return command.Run() }
+// RunWith is Run with another function that starts the command.
+func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
+	if err := start(command); err != nil {
+		return err
+	}
+	return command.Wait()
+}
 
 // Guard does nothing here: the command may outlive this process.
 func Guard(*exec.Cmd) error { return nil }

@@ -3,25 +3,21 @@
 package group
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 )
 
 // Run runs a command in a process group of its own, and kills what is left of the group when the command has ended or
 // its context is done. A terminal's Ctrl-C does not reach it.
-func Run(command *exec.Cmd) error { return RunAndTell(command, nil) }
+func Run(command *exec.Cmd) error { return RunWith(command, (*exec.Cmd).Start) }
 
-// RunAndTell is Run, and calls started with the process, unless that is nil.
-func RunAndTell(command *exec.Cmd, started func(*os.Process)) error {
+// RunWith is Run with another function that starts the command.
+func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	kill := func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }
 	command.Cancel = kill
-	if err := command.Start(); err != nil {
+	if err := start(command); err != nil {
 		return err
-	}
-	if started != nil {
-		started(command.Process)
 	}
 	err := command.Wait()
 	_ = kill() // the group may have ended

@@ -87,7 +87,7 @@ type Run struct {
 	Blocks int // the length of Result.Covered
 
 	Describe bool          // fill in Result.Events, and Taken.Function and Taken.Stack
-	Outside  bool          // allow connections to other machines
+	Outside  bool          // allow connections to real servers, also from child processes and C code
 	MaxSteps uint64        // how often goroutines may be picked to run before the test fails; 0: no limit
 	MaxSpin  time.Duration // of CPU time without a synchronisation operation; 0: 20 s
 	Memory   uint64        // bytes that the program may use at a time; 0: 1.5 GB
@@ -250,11 +250,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 		}
 		defer os.RemoveAll(folder)
 	}
-	if command.Stdin != nil { // a debugger has the terminal, and its keys
-		err = command.Run()
-	} else {
-		err = group.RunAndTell(command, r.Started)
-	}
+	refused, err := r.execute(command)
 	if ctx.Err() != nil {
 		return Result{}, ctx.Err()
 	}
@@ -264,6 +260,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	}
 	result, readErr := r.readShared(memory)
 	result.Passed, result.TimedOut, result.Output = err == nil, limited.Err() != nil, output.Bytes()
+	result.Notes = append(result.Notes, refused...)
 	return result, readErr
 }
 

@@ -1,0 +1,13 @@
+// Package firewall lets a command and its descendants reach only the sockets that they have opened themselves.
+//
+// The command starts under a seccomp filter. When it binds, connects or sends to an address, the kernel suspends it and
+// asks this process, which lets the call continue or fails it; see seccomp_unotify(2). That needs neither privileges
+// nor namespaces, and unlike a network namespace it also covers Unix sockets with a path.
+//
+// It prevents accidents, and is no defence against a hostile program: another thread can change an address after it was
+// checked, and io_uring and 32-bit programs are not filtered.
+//
+// The package needs Linux 5.9 on amd64 or arm64. It imports only the standard library, because sim/overlay uses it.
+//
+//simvet:outside it runs other processes
+package firewall

@@ -1,0 +1,124 @@
+package firewall
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+	"sync/atomic"
+)
+
+// A Firewall confines one command. The zero value is ready to use.
+type Firewall struct {
+	// Sockets has the Unix sockets that this process serves, by the last element of their path. When the command
+	// connects to that name in any folder, the function receives the other end of the connection. It must not block.
+	Sockets map[string]func(conn *os.File)
+
+	thread *thread
+
+	mu      sync.Mutex // guards the fields below
+	inodes  set        // The command has used the sockets with these inodes.
+	paths   set        // It has created the Unix sockets with these paths.
+	refused []string
+}
+
+// Check returns why this system has no firewall, or nil if it has one.
+func Check() error { return check() }
+
+var check = sync.OnceValue(func() error {
+	t, err := takeThread()
+	if err == nil {
+		t.release()
+	}
+	return err
+})
+
+// Start is command.Start behind the firewall. Call Close when the command has ended, or has failed to start.
+func (f *Firewall) Start(command *exec.Cmd) (err error) {
+	if f.thread, err = takeThread(); err != nil {
+		return err
+	}
+	f.thread.firewall.Store(f)
+	f.thread.commands <- command
+	return <-f.thread.results
+}
+
+// Close returns what the firewall has refused, such as "refused tcp 192.0.2.1:80". Processes that the command has left
+// behind still reach no real server.
+func (f *Firewall) Close() (refused []string) {
+	if f.thread != nil {
+		f.thread.release()
+		f.thread = nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.refused
+}
+
+// A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and
+// compiling one takes too long to do for each run of a test, so threads are kept for later commands.
+type thread struct {
+	commands chan *exec.Cmd
+	results  chan error
+	firewall atomic.Pointer[Firewall] // It decides on the calls of the thread's descendants.
+}
+
+// idle has the threads that no Firewall uses.
+var idle struct {
+	sync.Mutex
+	threads []*thread
+}
+
+func takeThread() (*thread, error) {
+	idle.Lock()
+	defer idle.Unlock()
+	if last := len(idle.threads) - 1; last >= 0 {
+		t := idle.threads[last]
+		idle.threads = idle.threads[:last]
+		return t, nil
+	}
+	t := &thread{commands: make(chan *exec.Cmd), results: make(chan error)}
+	t.firewall.Store(&Firewall{})
+	go t.run()
+	if err := <-t.results; err != nil {
+		return nil, fmt.Errorf("this system cannot block connections to real servers, "+
+			"which needs the seccomp notifications of Linux 5.9: %w", err)
+	}
+	return t, nil
+}
+
+func (t *thread) release() {
+	t.firewall.Store(&Firewall{})
+	idle.Lock()
+	defer idle.Unlock()
+	idle.threads = append(idle.threads, t)
+}
+
+func (t *thread) run() {
+	runtime.LockOSThread() // It is never unlocked: no other goroutine may run under the filter.
+	listener, err := installFilter()
+	if err != nil {
+		t.results <- err
+		return
+	}
+	go listener.serve(func(c call) { t.firewall.Load().handle(c) })
+	t.results <- nil
+	for command := range t.commands {
+		t.results <- command.Start()
+	}
+}
+
+// maxOwn bounds the inodes and the paths that a firewall remembers. Further sockets count as those of real servers.
+const maxOwn = 1 << 18
+
+type set map[string]bool
+
+func (s *set) add(member string) {
+	if *s == nil {
+		*s = set{}
+	}
+	if len(*s) < maxOwn {
+		(*s)[member] = true
+	}
+}

@@ -1,0 +1,20 @@
+//go:build !linux
+
+package firewall
+
+import (
+	"errors"
+	"os/exec"
+)
+
+// Firewall starts no command on this system.
+type Firewall struct{}
+
+// Check returns why this system has no firewall.
+func Check() error { return errors.New("blocking connections to real servers needs Linux") }
+
+// Start returns the error of Check.
+func (*Firewall) Start(*exec.Cmd) error { return Check() }
+
+// Close does nothing.
+func (*Firewall) Close() (refused []string) { return nil }

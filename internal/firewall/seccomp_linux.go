@@ -1,0 +1,172 @@
+package firewall
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"syscall"
+	"unsafe"
+)
+
+// abi has the numbers of this architecture. It is zero for one that is not supported.
+var abi = map[string]struct{ arch, seccomp, bind, listen, connect, sendto, sendmsg, sendmmsg uint32 }{
+	"amd64": {0xc000003e, 317, 49, 50, 42, 44, 46, 307},
+	"arm64": {0xc00000b7, 277, 200, 201, 203, 206, 211, 269},
+}[runtime.GOARCH]
+
+// These constants of <linux/seccomp.h> and <linux/prctl.h> are missing from package syscall.
+const (
+	seccompSetModeFilter = 1
+
+	seccompFilterFlagSpecAllow        = 1 << 2
+	seccompFilterFlagNewListener      = 1 << 3
+	seccompFilterFlagWaitKillableRecv = 1 << 5
+
+	seccompRetAllow     = 0x7fff0000
+	seccompRetUserNotif = 0x7fc00000
+
+	seccompIoctlNotifRecv  = 0xc0502100
+	seccompIoctlNotifSend  = 0xc0182101
+	seccompIoctlNotifAddFD = 0x40182103
+
+	seccompUserNotifFlagContinue = 1
+	seccompAddFDFlagSetFD        = 1
+
+	prSetNoNewPrivs = 38
+)
+
+// filterProgram returns the BPF program that suspends the calls which bind a socket or may name a destination.
+func filterProgram() []syscall.SockFilter {
+	const number, arch, sendtoAddressLength = 0, 4, 16 + 5*8 // These are offsets in struct seccomp_data.
+	const allow, notify = 11, 12                             // These are the indexes of the last two instructions.
+	var program []syscall.SockFilter
+	load := func(offset uint32) {
+		program = append(program, syscall.SockFilter{Code: syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, K: offset})
+	}
+	// jump continues at one of two indexes. Zero stands for the next instruction.
+	jump := func(value uint32, ifEqual, otherwise int) {
+		next := len(program) + 1
+		program = append(program, syscall.SockFilter{
+			Code: syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K, K: value,
+			Jt: uint8(max(ifEqual-next, 0)), Jf: uint8(max(otherwise-next, 0)),
+		})
+	}
+	load(arch)
+	jump(abi.arch, 0, allow)
+	load(number)
+	for _, call := range []uint32{abi.bind, abi.listen, abi.connect, abi.sendmsg, abi.sendmmsg} {
+		jump(call, notify, 0)
+	}
+	jump(abi.sendto, 0, allow)
+	load(sendtoAddressLength)
+	jump(0, allow, notify)
+	return append(program,
+		syscall.SockFilter{Code: syscall.BPF_RET | syscall.BPF_K, K: seccompRetAllow},
+		syscall.SockFilter{Code: syscall.BPF_RET | syscall.BPF_K, K: seccompRetUserNotif})
+}
+
+// A listener is the descriptor on which the kernel reports the calls that a filter has suspended.
+type listener uintptr
+
+// installFilter puts the calling thread under the filter.
+func installFilter() (listener, error) {
+	if abi.arch == 0 {
+		return 0, fmt.Errorf("%s is not supported", runtime.GOARCH)
+	}
+	scope, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope") // Without Yama, there is no restriction.
+	if s := strings.TrimSpace(string(scope)); s == "3" || s == "2" && os.Geteuid() != 0 {
+		return 0, fmt.Errorf("kernel.yama.ptrace_scope is %s, and must be at most 1", s)
+	}
+	program := filterProgram()
+	filter := &syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
+	flags := uintptr(seccompFilterFlagNewListener | seccompFilterFlagSpecAllow | seccompFilterFlagWaitKillableRecv)
+	install := func() (uintptr, syscall.Errno) {
+		fd, _, errno := syscall.Syscall(uintptr(abi.seccomp), seccompSetModeFilter, flags,
+			uintptr(unsafe.Pointer(filter)))
+		return fd, errno
+	}
+	fd, errno := install()
+	if errno == syscall.EINVAL { // Linux is older than 5.19.
+		flags &^= seccompFilterFlagWaitKillableRecv
+		fd, errno = install()
+	}
+	if errno == syscall.EACCES { // An ordinary user must first give up set-user-ID programs.
+		_, _, _ = syscall.RawSyscall6(syscall.SYS_PRCTL, prSetNoNewPrivs, 1, 0, 0, 0, 0) // seccomp reports a failure.
+		fd, errno = install()
+	}
+	if errno != 0 {
+		return 0, os.NewSyscallError("seccomp", errno)
+	}
+	// The newest request that is needed finds no such call, whereas an older kernel does not know the request.
+	if err := (call{listener: listener(fd)}).replaceDescriptor(int(fd)); !errors.Is(err, syscall.ENOENT) {
+		return 0, errors.Join(fmt.Errorf("SECCOMP_IOCTL_NOTIF_ADDFD: %w", err), syscall.Close(int(fd)))
+	}
+	return listener(fd), nil
+}
+
+func (l listener) ioctl(request uintptr, argument unsafe.Pointer) error {
+	for {
+		switch _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(l), request, uintptr(argument)); errno {
+		case 0:
+			return nil
+		case syscall.EINTR:
+		default:
+			return errno
+		}
+	}
+}
+
+// notification is struct seccomp_notif.
+type notification struct {
+	id        uint64
+	pid, _    uint32
+	number, _ uint32
+	_         uint64
+	args      [6]uint64
+}
+
+// A call is a suspended system call on a socket. Its first argument is the descriptor.
+type call struct {
+	notification
+	listener listener
+}
+
+// serve passes each suspended call to handle, which must reply to it.
+func (l listener) serve(handle func(call)) {
+	for {
+		c := call{listener: l}
+		switch err := l.ioctl(seccompIoctlNotifRecv, unsafe.Pointer(&c.notification)); {
+		case err == nil:
+			handle(c)
+		case !errors.Is(err, syscall.ENOENT): // ENOENT only says that the caller was interrupted.
+			_ = syscall.Close(int(l)) // From now on, the kernel fails the calls.
+			return
+		}
+	}
+}
+
+// proceed lets the kernel make the call.
+func (c call) proceed() { c.respond(0, seccompUserNotifFlagContinue) }
+
+// finish ends the call without making it. If errno is 0, the call succeeds.
+func (c call) finish(errno syscall.Errno) { c.respond(errno, 0) }
+
+func (c call) respond(errno syscall.Errno, flags uint32) {
+	response := struct { // This is struct seccomp_notif_resp.
+		id, value uint64
+		error     int32
+		flags     uint32
+	}{id: c.id, error: -int32(errno), flags: flags}
+	_ = c.listener.ioctl(seccompIoctlNotifSend, unsafe.Pointer(&response)) // The caller may have been killed.
+}
+
+// replaceDescriptor makes the descriptor of the call a duplicate of fd, which is closed on exec.
+func (c call) replaceDescriptor(fd int) error {
+	request := struct { // This is struct seccomp_notif_addfd.
+		id                                 uint64
+		flags, source, target, targetFlags uint32
+	}{c.id, seccompAddFDFlagSetFD, uint32(fd), uint32(c.args[0]), syscall.O_CLOEXEC}
+	return c.listener.ioctl(seccompIoctlNotifAddFD, unsafe.Pointer(&request))
+}

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package sandbox
+
+import "os/exec"
+
+// Unshare does nothing on a system without network namespaces.
+func Unshare(*exec.Cmd) {}

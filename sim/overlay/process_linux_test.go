@@ -1,0 +1,47 @@
+package overlay_test
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/firewall"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// The child is this binary, which has no overlay, like any other program that a test starts.
+func TestChildProcessesReachRealServersOnlyWithOutside(t *testing.T) {
+	if address := os.Getenv("STAND_IN"); address != "" {
+		_, err := net.Dial("tcp", address)
+		require.NoError(t, err)
+		return
+	}
+	if err := firewall.Check(); err != nil {
+		t.Skip(err)
+	}
+	standIn, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer standIn.Close()
+	self, err := os.Executable()
+	require.NoError(t, err)
+	run := overlay.Run{
+		Binary: "/bin/sh", Env: []string{"STAND_IN=" + standIn.Addr().String()}, Timeout: time.Minute,
+		Prepare: func(test *exec.Cmd) {
+			test.Args = []string{"sh", "-c", `"$0" -test.run "$1"; exit $?`, self, t.Name()}
+		},
+	}
+	result, err := run.Start(t.Context())
+	require.NoError(t, err)
+	require.False(t, result.Passed)
+	require.Equal(t, []string{"refused tcp " + standIn.Addr().String()}, result.Notes)
+
+	run.Outside = true
+	result, err = run.Start(t.Context())
+	require.NoError(t, err)
+	require.True(t, result.Passed, "%s", result.Output)
+	require.Empty(t, result.Notes)
+}
