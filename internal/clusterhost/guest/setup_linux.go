@@ -41,6 +41,7 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 	b := &bridge{conns: map[uint64]*bridged{}, arrivals: make(chan arrival), done: make(chan struct{})}
 	defer b.close()
 	var ports []int
+	sockets := map[string]func(*os.File){}
 	defer func() {
 		for _, s := range servers {
 			err = errors.Join(err, s.stop())
@@ -51,8 +52,11 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 			return fmt.Errorf("start %s: %w", s.Program.Name, err)
 		}
 		ports = append(ports, s.LocalPort)
+		if s.Kind == control.Postgres {
+			sockets[fmt.Sprint(".s.PGSQL.", s.LocalPort)] = func(conn *os.File) { b.acceptFile(conn, s) }
+		}
 	}
-	sh, err := startShell(setup, ports)
+	sh, err := startShell(setup, ports, sockets)
 	if err != nil {
 		return err
 	}
@@ -164,10 +168,22 @@ func (b *bridge) accept(listener net.Listener, s *SetupServer) {
 		if err != nil { // it is closed when the command has ended
 			return
 		}
-		c := &bridged{conn: conn, server: s, written: make(chan struct{})}
-		close(c.written)
-		go b.read(c)
+		b.add(conn, s)
 	}
+}
+
+// acceptFile takes a connection to the Unix socket of a server.
+func (b *bridge) acceptFile(file *os.File, s *SetupServer) {
+	defer file.Close() // After an error, the client sees the end of the connection.
+	if conn, err := net.FileConn(file); err == nil {
+		b.add(conn, s)
+	}
+}
+
+func (b *bridge) add(conn net.Conn, s *SetupServer) {
+	c := &bridged{conn: conn, server: s, written: make(chan struct{})}
+	close(c.written)
+	go b.read(c)
 }
 
 func (b *bridge) read(c *bridged) {

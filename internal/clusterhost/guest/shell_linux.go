@@ -12,12 +12,15 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/firewall"
+	"github.com/windtunnel/windtunnel/internal/sandbox"
 )
 
-// A setup command runs in a network namespace of its own where the system allows that. It then finds the simulated
-// servers on their usual ports whatever runs on this machine, and no real server by TCP. Only a process within the
-// namespace can open these ports, so this program starts itself there, under the name below. That process hands the
-// listeners to the host, runs the shell, and kills it if the host dies.
+// A setup command runs behind a firewall, which blocks all real servers. Where the system allows it, the command also
+// has a network namespace, and then finds the simulated servers on their usual ports whatever runs on this machine.
+// Only a process within the namespace can open these ports, so this program starts itself there, under the name below.
+// That process hands the listeners to the host, runs the shell, and kills it if the host dies.
 const shellParent = "windtunnel-setup"
 
 // hostSocket is the descriptor over which it sends the listeners, or why it has none.
@@ -55,7 +58,6 @@ func runShell(command string, ports []string) (code int) {
 
 // openPorts returns listeners on loopback: for each port one of IPv4 and, if the system has that, one of IPv6.
 func openPorts(ports []string) (listeners []int, err error) {
-	raiseLoopback()
 	for _, text := range ports {
 		port, _ := strconv.Atoi(text) // the host has written it
 		four, err := listen(unix.AF_INET, &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}})
@@ -72,20 +74,6 @@ func openPorts(ports []string) (listeners []int, err error) {
 		listeners = append(listeners, four)
 	}
 	return listeners, nil
-}
-
-// raiseLoopback brings up the interface of a new namespace. Elsewhere it is up, and stays as it is.
-func raiseLoopback() {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return // so does listen
-	}
-	defer func() { _ = unix.Close(fd) }()
-	lo, _ := unix.NewIfreq("lo") // the name is valid
-	if err := unix.IoctlIfreq(fd, unix.SIOCGIFFLAGS, lo); err == nil && lo.Uint16()&unix.IFF_UP == 0 {
-		lo.SetUint16(lo.Uint16() | unix.IFF_UP)
-		_ = unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
-	}
 }
 
 func listen(family int, address unix.Sockaddr) (fd int, err error) {
@@ -125,41 +113,33 @@ type shell struct {
 	ended     chan error // gets its result
 	socket    *os.File
 	output    tail
+	wall      firewall.Firewall
 }
 
-// isolations returns the ways to start a process, the best first.
-var isolations = func() []*syscall.SysProcAttr {
-	user, group := os.Geteuid(), os.Getegid()
-	return []*syscall.SysProcAttr{
-		{Setpgid: true, Cloneflags: unix.CLONE_NEWNET},
-		{
-			Setpgid: true, Cloneflags: unix.CLONE_NEWUSER | unix.CLONE_NEWNET,
-			UidMappings: []syscall.SysProcIDMap{{ContainerID: user, HostID: user, Size: 1}},
-			GidMappings: []syscall.SysProcIDMap{{ContainerID: group, HostID: group, Size: 1}},
-			AmbientCaps: []uintptr{unix.CAP_NET_ADMIN},
-		},
-		{Setpgid: true},
+// unshare is a variable so that a test can imitate a system without namespaces.
+var unshare = sandbox.Unshare
+
+// startShell starts a command for which the ports of localhost lead to the listeners of the result. sockets has its
+// Unix sockets, as in [firewall.Firewall].
+func startShell(setup Setup, ports []int, sockets map[string]func(*os.File)) (*shell, error) {
+	if err := firewall.Check(); err != nil {
+		return nil, fmt.Errorf("the setup command is not run: %w", err)
 	}
-}
-
-// startShell starts a command for which the ports of localhost lead to the listeners of the result.
-func startShell(setup Setup, ports []int) (s *shell, err error) {
 	args := []string{shellParent, setup.Command}
 	for _, port := range ports {
 		args = append(args, strconv.Itoa(port))
 	}
-	for _, isolation := range isolations() { // some systems allow a namespace, but nothing within it
-		s = &shell{ended: make(chan error, 1)}
-		err = s.start(&exec.Cmd{
-			Path: "/proc/self/exe", Args: args, Dir: setup.Folder, Env: setup.Env, SysProcAttr: isolation,
-			Stdout: &s.output, Stderr: &s.output, WaitDelay: time.Second,
-		})
-		if err == nil {
-			return s, nil
-		}
-		s.stop()
+	s := &shell{ended: make(chan error, 1), wall: firewall.Firewall{Sockets: sockets}}
+	command := &exec.Cmd{
+		Path: "/proc/self/exe", Args: args, Dir: setup.Folder, Env: setup.Env,
+		Stdout: &s.output, Stderr: &s.output, WaitDelay: time.Second, SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
-	return nil, err
+	unshare(command)
+	if err := s.start(command); err != nil {
+		s.stop()
+		return nil, err
+	}
+	return s, nil
 }
 
 func (s *shell) start(command *exec.Cmd) error {
@@ -168,14 +148,18 @@ func (s *shell) start(command *exec.Cmd) error {
 		return os.NewSyscallError("socketpair", err)
 	}
 	s.socket, command.ExtraFiles = os.NewFile(uintptr(pair[0]), "own"), []*os.File{os.NewFile(uintptr(pair[1]), "its")}
-	err = command.Start()
+	err = s.wall.Start(command)
 	command.ExtraFiles[0].Close()
 	if err != nil {
+		s.wall.Close()
 		return fmt.Errorf("start the setup command in %s: %w", command.Dir, err)
 	}
 	go func() {
 		_ = command.Wait()                                // its exit code says enough
 		_ = unix.Kill(-command.Process.Pid, unix.SIGKILL) // what it has left in the background
+		for _, refused := range s.wall.Close() {
+			fmt.Fprintf(&s.output, "windtunnel: %s, which is not a simulated server\n", refused)
+		}
 		if code := command.ProcessState.ExitCode(); code != 0 {
 			s.ended <- fmt.Errorf("the setup command has failed with exit code %d%s", code, s.output.lastLines())
 		}
