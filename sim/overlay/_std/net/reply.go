@@ -4,7 +4,6 @@ package net
 
 import (
 	shm "internal/goos"
-	"internal/strconv"
 	"runtime"
 )
 
@@ -68,7 +67,7 @@ func (c *nodeConnection) sendCallers() {
 		for more := depth > 0; more; {
 			var frame runtime.Frame
 			frame, more = frames.Next()
-			text = append(text, strconv.Itoa(frame.Line)+" "+frame.File+"\n"...)
+			text = append(text, memoryNumber(frame.Line)+" "+frame.File+"\n"...)
 		}
 		if len(c.stacks) < maxNodeStacks {
 			c.stacks[stack] = text
