@@ -16,7 +16,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/benchmarks/machine"
-	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 // kernel is a small program with a concurrency bug of a well-known project: one test.
@@ -262,7 +262,7 @@ func (b *bench) searchSeeded(ctx context.Context, k kernel) verdict {
 	if err != nil {
 		return verdict{how: err.Error()}
 	}
-	return b.seeded.firstFailure(ctx, p, k.test, gotest.Search{Base: b.s.seed, Seeds: b.s.seeds})
+	return b.seeded.firstFailure(ctx, p, k.test, search.Campaign{Base: b.s.seed, Seeds: b.s.seeds})
 }
 
 // searchPlain builds a kernel for plain go test, and runs it until it shows its bug.

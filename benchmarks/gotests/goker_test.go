@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 var goTests = flag.Bool("gotests", false, "run seeded tests, which compiles the standard library first")
@@ -40,7 +40,7 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 		k := kernel{name: "kernels", test: string(found[1])}
 		t.Run(k.test, func(t *testing.T) {
 			t.Parallel()
-			v := m.firstFailure(t.Context(), p, k.test, gotest.Search{Base: 1, Seeds: 100})
+			v := m.firstFailure(t.Context(), p, k.test, search.Campaign{Base: 1, Seeds: 100})
 			fixed := strings.HasSuffix(k.test, "Fixed")
 			switch {
 			case fixed && v.how != notFound:

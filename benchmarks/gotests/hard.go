@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 // runHard searches hard bugs from several base seeds, or their corrected forms. Each is a package of a module, with
@@ -59,7 +59,7 @@ func (m *builtModule) searchHard(ctx context.Context, s settings, name, test str
 		return nil, 0, err
 	}
 	for i := range s.bases {
-		v := m.firstFailure(ctx, p, test, gotest.Search{Base: s.seed + i, Seeds: s.seeds, LongDelays: s.longDelays})
+		v := m.firstFailure(ctx, p, test, search.Campaign{Base: s.seed + i, Seeds: s.seeds, LongDelays: s.longDelays})
 		switch {
 		case v == withoutDelays:
 			return nil, 0, fmt.Errorf("%s fails without delays and faults", test)

@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -88,10 +90,10 @@ const maxRun = 15 * time.Second
 
 // firstFailure searches a test as windtunnel test does with --leaks, until its first failure. Runs are counted as that
 // command counts them: without those that examine the test.
-func (m *builtModule) firstFailure(ctx context.Context, p gotest.Package, name string, s gotest.Search) verdict {
-	test := gotest.Test{Package: p, Name: name, Servers: m.programs, Assertions: &assertions.Binaries{}}
+func (m *builtModule) firstFailure(ctx context.Context, p gotest.Package, name string, s search.Campaign) verdict {
+	test := run.Test{Package: p, Name: name, NodePrograms: m.programs, Assertions: &assertions.Binaries{}}
 	e := test.Examine(ctx, maxRun)
-	if e.Fails || e.Found != nil || !e.EndsAll && !e.Cluster {
+	if e.Obstacle == run.AlwaysFails || e.Found != nil || !e.EndsAll && !e.Cluster {
 		return withoutDelays
 	} else if e.Problem != "" {
 		return verdict{how: e.Problem}
@@ -106,7 +108,7 @@ func (m *builtModule) firstFailure(ctx context.Context, p gotest.Package, name s
 		}
 		stop()
 	}
-	reports, err := s.Explore(searching, []gotest.Searched{{Test: e.Configure(test), Took: e.Took, Alone: e.Alone}})
+	reports, err := s.Explore(searching, []search.Searched{{Test: e.Configure(test), Took: e.Took, Alone: e.Alone}})
 	switch err = errors.Join(err, ctx.Err()); {
 	case v.run > 0:
 	case err != nil:

@@ -12,7 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 )
 
 // planted is a bug to put into a copy of golang.org/x/sync. The module's own tests pass with it, except at times.
@@ -20,7 +21,7 @@ type planted struct {
 	file  string
 	edits [][2]string
 	test  string // that finds it
-	kind  gotest.Kind
+	kind  explain.Kind
 	held  string // in a line of the bug, at which a goroutine has to be held back
 }
 
@@ -34,7 +35,7 @@ var plantedBugs = map[string]planted{
 			{"\tready := make(chan struct{})\n", "\ts.mu.Unlock()\n\tready := make(chan struct{})\n\ts.mu.Lock()\n"},
 		},
 		test: "TestAllocCancelDoesntStarve",
-		kind: gotest.Deadlock,
+		kind: explain.Deadlock,
 		held: "s.mu.",
 	},
 	// After the check, and before the lock, the waiter may get what it then never returns.
@@ -45,7 +46,7 @@ var plantedBugs = map[string]planted{
 			{"\t\t\tisFront := ", "\t\t\ts.mu.Lock()\n\t\t\tisFront := "},
 		},
 		test: "TestWeightedAcquireCanceled",
-		kind: gotest.WrongResult,
+		kind: explain.WrongResult,
 		held: "close(w.ready)", // too late for the check
 	},
 	// A call has a lock of its own. Do takes it after that of the group, the end of the call takes it before. The test
@@ -61,7 +62,7 @@ var plantedBugs = map[string]planted{
 			},
 		},
 		test: "TestGoexitDo",
-		kind: gotest.WrongResult,
+		kind: explain.WrongResult,
 		held: "c.mu.Lock()",
 	},
 	// Wait returns before the last function has made room for another one.
@@ -71,7 +72,7 @@ var plantedBugs = map[string]planted{
 			{"\t\t<-g.sem\n\t}\n\tg.wg.Done()\n", "\t\tdefer func() { <-g.sem }()\n\t}\n\tg.wg.Done()\n"},
 		},
 		test: "TestTryGo",
-		kind: gotest.Crash,
+		kind: explain.Crash,
 		held: "<-g.sem",
 	},
 }
@@ -120,7 +121,7 @@ func (p planted) requireFound(t *testing.T, out string) {
 		var found struct {
 			Type string `json:"type"`
 			Kind string `json:"kind"`
-			Held []gotest.Held
+			Held []account.Held
 		}
 		require.NoError(t, json.Unmarshal([]byte(line), &found), line)
 		if found.Type != "failure" || found.Kind != p.kind.String() {

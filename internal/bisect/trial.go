@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	verdicts "github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -126,7 +127,7 @@ func (p Plan) searchTest(ctx context.Context, scratch string, replay bool) (tria
 	}
 	path, name, _ := search.TestOf(p.Failure.Scenario)
 	engine := search.New(ctx, search.Config{
-		Pattern: gotest.Test{Name: name}.Pattern(), Tags: p.Tags, Race: gotest.IsRace(p.Failure),
+		Pattern: gotest.PatternOf(name), Tags: p.Tags, Race: verdicts.IsRace(p.Failure),
 		Base: p.Seed, Seeds: p.Seeds, For: p.For, Folder: scratch,
 		Out: io.Discard, Err: io.Discard, Warn: func(error) {},
 	})

@@ -12,10 +12,15 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // Address is where the host listens in the network of the nodes. No node can have the name.
 const Address = "cluster.windtunnel:1"
+
+// Epoch is when a run begins, in ns since 1970.
+const Epoch = shm.Epoch
 
 // An Action is what a test asks for.
 type Action string
@@ -153,6 +158,3 @@ func AssignedFunction() (r Request, ok bool) {
 	_ = os.Unsetenv(functionVariable) // its name is valid
 	return r, true
 }
-
-// Wanted is what a test prints that uses a cluster, if its process is no node. `windtunnel test` then runs it as one.
-const Wanted = "windtunnel: this test needs a cluster\n"

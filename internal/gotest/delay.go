@@ -10,11 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// A delay of a goroutine is a choice about it: "stall g123 17" holds it back at its point 17, and the answer is the
+// A delay of a goroutine is a choice about it: "stall g123 17" delays it at its point 17, and the answer is the
 // kind. "pick g123 0" is its rank.
 
-// choiceOf returns the choice that a delay is.
-func choiceOf(d overlay.Delay) choice.Choice {
+// ChoiceOf converts a delay to a choice.
+func ChoiceOf(d overlay.Delay) choice.Choice {
 	kind, alternatives := choice.Stall, int(overlay.MaxLongStall)+1
 	if d.Point == 0 {
 		kind, alternatives = choice.Pick, overlay.MaxRank+1
@@ -25,8 +25,8 @@ func choiceOf(d overlay.Delay) choice.Choice {
 	}
 }
 
-// delayOf returns the delay that a recorded choice is.
-func delayOf(key string, answer int) (overlay.Delay, bool) {
+// DelayOf converts a recorded choice to a delay. It is not ok if the choice is about something else.
+func DelayOf(key string, answer int) (overlay.Delay, bool) {
 	words := strings.Fields(key)
 	if len(words) != 3 || !strings.HasPrefix(words[1], "g") {
 		return overlay.Delay{}, false
@@ -37,14 +37,14 @@ func delayOf(key string, answer int) (overlay.Delay, bool) {
 		return overlay.Delay{}, false
 	}
 	d := overlay.Delay{Goroutine: uint32(goroutine), Point: uint32(point), Kind: overlay.Kind(answer)}
-	c := choiceOf(d)
+	c := ChoiceOf(d)
 	return d, c.Key() == key && answer > 0 && answer < c.Alternatives
 }
 
 // NeedsLongDelay reports whether choices delay a goroutine for longer than a search does by default.
 func NeedsLongDelay(choices explore.Choices) bool {
 	for key, answer := range choices {
-		if d, ok := delayOf(key, answer); ok && d.Point != 0 && d.Kind > overlay.MaxStall {
+		if d, ok := DelayOf(key, answer); ok && d.Point != 0 && d.Kind > overlay.MaxStall {
 			return true
 		}
 	}

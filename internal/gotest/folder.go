@@ -3,7 +3,6 @@ package gotest
 import (
 	"io/fs"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
@@ -50,13 +49,10 @@ func (p Package) Written(before Files) string {
 	return ""
 }
 
-// Alone makes the tests of the package run one at a time.
-func (p *Package) Alone() { p.alone = &sync.Mutex{} }
-
 // FailureFolder returns the folder for the failure files of the package. Those of a package in the module cache are
 // below folder.
 func (p Package) FailureFolder(folder string) string {
-	if p.cached {
+	if p.Cached {
 		return filepath.Join(folder, "testdata", "failures")
 	}
 	return filepath.Join(p.Folder, "testdata", "failures")

@@ -53,18 +53,6 @@ func CheckPattern(pattern string) error {
 	return nil
 }
 
-// topLevel returns the pattern without subtests.
-func (s selection) topLevel() string {
-	var tops []string
-	for _, levels := range s {
-		if levels[0] == "" {
-			return "."
-		}
-		tops = append(tops, levels[0])
-	}
-	return strings.Join(tops, "|")
-}
-
 // below returns the pattern for the subtests of a test: all of them if it is empty. It is not ok if the test is not
 // selected.
 func (s selection) below(test string) (pattern string, ok bool) {
@@ -87,5 +75,30 @@ func Skips(pattern, test string) bool {
 	return pattern != "" && ok && below == ""
 }
 
-// quoted returns the name of a test with its subtests as a pattern: "TestX/a_\\(b\\)" for "TestX/a_(b)".
-func quoted(test string) string { return regexp.QuoteMeta(test) }
+// PatternOf returns the value of -test.run for exactly one top-level test. What follows that in its name is a pattern
+// already: that of the user for subtests.
+func PatternOf(test string) string {
+	top, below, ok := strings.Cut(test, "/")
+	if !ok {
+		return "^" + top + "$"
+	}
+	var alternatives []string
+	for _, levels := range parseSelection(below) {
+		alternatives = append(alternatives, "^"+top+"$/"+strings.Join(levels, "/"))
+	}
+	return strings.Join(alternatives, "|")
+}
+
+// Select returns the top-level tests that match a pattern of go test -run, each with what selects its subtests:
+// "TestX/a|b" for "TestX/a|TestX/b".
+func Select(pattern string, tests []string) (names []string) {
+	selected := parseSelection(pattern)
+	for _, name := range tests {
+		if below, ok := selected.below(name); ok && below != "" {
+			names = append(names, name+"/"+below)
+		} else if ok {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -7,29 +7,18 @@ import (
 )
 
 func TestPatternsSelectTestsAsGoTestDoes(t *testing.T) {
-	for _, c := range []struct {
-		pattern, top string
-		tests        map[string]string // what selects the subtests; "-": the test is not selected
-	}{
-		{".", ".", map[string]string{"TestA": ""}},
-		{"", ".", map[string]string{"TestA": ""}},
-		{"A|B", "A|B", map[string]string{"TestA": "", "TestB": "", "TestC": "-"}},
-		{"A/x|B/y/z", "A|B", map[string]string{"TestA": "x", "TestB": "y/z", "TestC": "-"}},
-		{"A/x|A/y", "A|A", map[string]string{"TestA": "x|y"}},
-		{"A/x|A", "A|A", map[string]string{"TestA": ""}},
-		{"Test(A|B)/(x|y/z)", "Test(A|B)", map[string]string{"TestA": "(x|y/z)"}},
-		{`A/a[|/(]b\|c`, "A", map[string]string{"TestA": `a[|/(]b\|c`}},
-		{"/x", ".", map[string]string{"TestA": "x"}},
+	for pattern, want := range map[string][]string{
+		".":                 {"TestA", "TestB", "TestC"},
+		"":                  {"TestA", "TestB", "TestC"},
+		"A|B":               {"TestA", "TestB"},
+		"A/x|B/y/z":         {"TestA/x", "TestB/y/z"},
+		"A/x|A/y":           {"TestA/x|y"},
+		"A/x|A":             {"TestA"},
+		"Test(A|D)/(x|y/z)": {"TestA/(x|y/z)"},
+		`A/a[|/(]b\|c`:      {`TestA/a[|/(]b\|c`},
+		"/x":                {"TestA/x", "TestB/x", "TestC/x"},
 	} {
-		s := parseSelection(c.pattern)
-		require.Equal(t, c.top, s.topLevel(), c.pattern)
-		for test, want := range c.tests {
-			below, ok := s.below(test)
-			require.Equal(t, want != "-", ok, c.pattern)
-			if ok {
-				require.Equal(t, want, below, c.pattern)
-			}
-		}
+		require.Equal(t, want, Select(pattern, []string{"TestA", "TestB", "TestC"}), pattern)
 	}
 }
 
@@ -44,8 +33,9 @@ func TestInvalidPatternsAreRefused(t *testing.T) {
 	require.ErrorContains(t, CheckPattern("TestA/(b"), "missing closing )")
 }
 
-func TestNamesOfSubtestsThatAreNoPatternsAreExplained(t *testing.T) {
-	require.Equal(t, `it has no subtest that matches "load"`, noSubtest("load"))
-	require.Equal(t, `it has no subtest that matches "1+1_(sum)"; if that is a name, write '1\+1_\(sum\)'`,
-		noSubtest("1+1_(sum)"))
+func TestPatternOfSubtestsIsThatOfTheUser(t *testing.T) {
+	require.Equal(t, "^TestX$", PatternOf("TestX"))
+	require.Equal(t, "^TestX$/load", PatternOf("TestX/load"),
+		"go test -run TestX/load runs TestX/load_twice, too")
+	require.Equal(t, "^TestX$/a|^TestX$/b/c", PatternOf("TestX/a|b/c"))
 }

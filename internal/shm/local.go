@@ -1,10 +1,7 @@
 package shm
 
-// The limits of Local.
-const (
-	MaxLocalServers = 8
-	MaxSkipped      = 256 << 10 // bytes
-)
+// MaxLocalServers is the largest number of servers on the localhost of a test.
+const MaxLocalServers = 8
 
 // Local is what a test shares with the host if some ports of its localhost lead to other nodes, as under windtunnel
 // test --with. Times are in ns since 1970, and 0 means not yet.
@@ -13,12 +10,8 @@ type Local struct {
 	Servers    [MaxLocalServers]LocalServer
 	NoChildren uint64 // 1: the test may start no process, which would find a real server on one of the ports
 
-	// The test writes the rest.
-	RanMain      uint64 // 1: testing.M.Run was called
-	Began, Ended uint64 // the top-level test, with its cleanups
-	Failed       uint64 // when it, or a subtest, failed first
-	SkippedLen   uint64
-	Skipped      [MaxSkipped]byte // of each such test the name and the latest line of log, each ended by a zero byte
+	// The test writes when the top-level test has begun, and when it has ended with its cleanups.
+	Began, Ended uint64
 }
 
 // LocalServer is a node that a test reaches on a port of localhost.

@@ -4,13 +4,6 @@ package shm
 // The wall clock of the program differs from virtual time by Schedule.ClockShift.
 const Epoch int64 = 1773224256 * 1e9
 
-// Arguments of runtime.GOMAXPROCS, which changes nothing for a negative number in an ordinary program.
-const (
-	Exempt  = -0x5eed0 // never delay the calling goroutine, or those that it starts
-	Include = -0x5eed1 // undo Exempt
-	Steps   = -0x5eed2 // return the number of steps so far
-)
-
 // The limits of a run.
 const (
 	MaxDelays = 4096
@@ -42,6 +35,7 @@ type Run struct {
 	Covered     [MaxBlocks]byte // 1: the block of this number has run
 
 	FirstShortReads [MaxShortReads]ShortRead
+	Records         Records
 }
 
 // Schedule is what the host writes before the process starts.

@@ -2,16 +2,13 @@ package cluster
 
 import (
 	"fmt"
-	"os"
-	"runtime"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/story"
@@ -47,7 +44,7 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 	c.t.Helper()
 	judged := make(chan story.Story)
 	go func() {
-		runtime.GOMAXPROCS(shm.Exempt) // the check is not part of what is tested, and is not delayed
+		records.Exempt(true) // the check is not part of what is tested, and is not delayed
 		judged <- story.Story{Outcome: check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 			r.Linearizable(name, model, h, -1)
 		})}
@@ -111,14 +108,7 @@ func (c *Cluster) Eventually(name string, within time.Duration, holds func() err
 // broken fails the test under the name of an invariant.
 func (c *Cluster) broken(name, message string) {
 	c.t.Helper()
-	c.t.Error(control.Broken{Name: name, Message: strings.TrimSpace(message), At: passed()})
-}
-
-// noteFailure makes a test say when it has ended, if it has failed.
-func noteFailure(t testing.TB) {
-	t.Cleanup(func() {
-		if t.Failed() {
-			fmt.Fprint(os.Stderr, control.Failed(passed()))
-		}
-	})
+	message = strings.TrimSpace(message)
+	records.Broken.Send(name, message)
+	c.t.Errorf("invariant %q is broken: %s", name, message)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/records"
 )
 
 // Cluster is the network of a test: the test itself and the nodes that it starts.
@@ -33,10 +34,11 @@ func New(t testing.TB) *Cluster {
 		functionOf(assigned.Function)()
 		os.Exit(0)
 	}
-	noteFailure(t)
+	// Failure files name a delay by the number of its point, so the points of these two calls must stay.
+	t.Cleanup(func() { _ = t.Failed() })
 	_, hosted := os.LookupEnv(control.TestVariable)
 	if work, searched := program.AssignedWork(); searched && work.Seeded && !hosted {
-		fmt.Fprint(os.Stderr, control.Wanted) // `windtunnel test` runs the test again, as a node
+		records.NeedsCluster.Send(t.Name(), "") // `windtunnel test` runs the test again, as a node
 	}
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())

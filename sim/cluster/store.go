@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/records"
 )
 
 // Store checks a program that stores data on a machine that loses its power:
@@ -151,7 +152,7 @@ func (s *storeCheck) compare() map[int]bool {
 	}
 	if len(s.lost) > 0 {
 		s.fail(control.StoreLosesData, "after %s, it lacks %s, which it had stored; it has %s",
-			s.after, records(s.lost), list(slices.Sorted(maps.Keys(has))))
+			s.after, recordNames(s.lost), list(slices.Sorted(maps.Keys(has))))
 	}
 	return has
 }
@@ -165,11 +166,12 @@ func (s *storeCheck) fail(verdict control.StoreVerdict, format string, args ...a
 	failure := control.StoreFailure{
 		Verdict: verdict, Empty: len(s.stored) == 0, AfterPowerCut: s.after == afterPowerCut, Lost: s.lost,
 	}
-	s.t.Fatalf("%s: %s%s", failure.Name(), strings.TrimSpace(fmt.Sprintf(format, args...)), failure.Record())
+	records.Store.Send(s.t.Name(), failure.JSON())
+	s.t.Fatalf("%s: %s", failure.Name(), strings.TrimSpace(fmt.Sprintf(format, args...)))
 }
 
-// records names sorted records: "record 19", or "records 0 to 4, 7".
-func records(numbers []int) string {
+// recordNames names sorted records: "record 19", or "records 0 to 4, 7".
+func recordNames(numbers []int) string {
 	if len(numbers) == 1 {
 		return "record " + list(numbers)
 	}

@@ -1,10 +1,8 @@
 package ops
 
 import (
-	"runtime"
-
 	"github.com/windtunnel/windtunnel/internal/program"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/records"
 )
 
 // budgetSteps is about a second of CPU time.
@@ -22,12 +20,12 @@ func (c *checker) newBudget() stepBudget {
 	if !c.seeded {
 		return stepBudget{}
 	}
-	return stepBudget{until: runtime.GOMAXPROCS(shm.Steps) + budgetSteps}
+	return stepBudget{until: records.Steps() + budgetSteps}
 }
 
 // allowsRun reports whether another run may begin. Once one may not, the process plays no further program.
 func (c *checker) allowsRun() bool {
-	if c.budget.until > 0 && runtime.GOMAXPROCS(shm.Steps) > c.budget.until {
+	if c.budget.until > 0 && records.Steps() > c.budget.until {
 		c.budget.spent, c.spoiled = true, true
 	}
 	return !c.budget.spent

@@ -2,7 +2,6 @@ package ops
 
 import (
 	"fmt"
-	"os"
 	"runtime"
 	"time"
 
@@ -41,9 +40,9 @@ const (
 	minMisused = 20
 )
 
-// play plays programs until the first finding. It reports the progress on the standard output.
+// play plays programs until the first finding. It reports the progress to the process that has started this one.
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
-	out := program.Reporter{Out: os.Stdout}
+	out := reporter(w)
 	var done progress
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {

@@ -1,18 +1,26 @@
 package ops
 
 import (
+	"os"
 	"reflect"
-	"runtime"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/records"
 )
 
 // The seeded scheduler of `windtunnel test` delays goroutines at their synchronisation operations. Those of this
-// package are not part of what is tested. The scheduler takes two arguments of runtime.GOMAXPROCS, which change nothing
-// otherwise, as commands for the running goroutine and those that it starts.
+// package are not part of what is tested.
 
-func exemptThisGoroutine()  { runtime.GOMAXPROCS(shm.Exempt) }
-func includeThisGoroutine() { runtime.GOMAXPROCS(shm.Include) }
+func exemptThisGoroutine()  { records.Exempt(true) }
+func includeThisGoroutine() { records.Exempt(false) }
+
+// reporter returns where a process with some work reports its progress.
+func reporter(w program.Work) program.Reporter {
+	if w.Seeded {
+		return program.Reporter{Out: records.Program}
+	}
+	return program.Reporter{Out: os.Stdout}
+}
 
 // included calls f, which is part of what is tested if the run is concurrent.
 func (r *run) included(f func()) {

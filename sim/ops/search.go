@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -125,7 +124,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 
 // searchSeeded plays programs under the seeded scheduler of `windtunnel test`, which has started this process.
 func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, error) {
-	program.Reporter{Out: os.Stdout}.Report(program.CheckWord, c.t.Name())
+	reporter(w).Report(program.CheckWord, c.t.Name())
 	text, named, err := c.programInPattern()
 	switch {
 	case err != nil:

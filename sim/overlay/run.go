@@ -18,6 +18,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/memfile"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -139,6 +140,9 @@ type Result struct {
 	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type belongs to
 	// the windtunnel command, and may change.
 	Visits []shm.Visit
+	// Records has what the process has reported about its tests and its end. Its type belongs to the windtunnel
+	// command, too.
+	Records records.Log
 	// Covered has a 1 for each n with which the program has called runtime.SeededCover(n), also if it was killed.
 	Covered    []byte
 	ClockShift time.Duration // as in the Run
@@ -358,7 +362,8 @@ func (r Run) readShared(memory *os.File) (Result, error) {
 		stack := decodePoints([]shm.Point{read.Point})[0].Stack
 		result.ShortReads = append(result.ShortReads, ShortRead{int(read.Got), int(read.Whole), stack})
 	}
-	return result, nil
+	result.Records, err = records.Read(memory, int64(unsafe.Offsetof(run.Records)))
+	return result, err
 }
 
 func decodePoints(points []shm.Point) []Taken {
@@ -384,17 +389,8 @@ func ParseStack(text string) []Frame {
 }
 
 func parseStack(lines []string) (stack []Frame) {
-	for _, line := range lines {
-		function, place, _ := strings.Cut(line, "\t")
-		colon := strings.LastIndexByte(place, ':')
-		if colon < 0 {
-			break // the text was cut off
-		}
-		number, err := strconv.Atoi(place[colon+1:])
-		if err != nil {
-			break
-		}
-		stack = append(stack, Frame{function, place[:colon], number})
+	for _, frame := range records.ParseStack(lines) {
+		stack = append(stack, Frame(frame))
 	}
 	return stack
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -83,7 +83,7 @@ func retry(t *testing.T, verdict string, call func(context.Context) error) {
 // fail ends the test as a broken invariant does, so that the verdict is the key of the failure, and counts in the table.
 func fail(t *testing.T, verdict, details string) {
 	t.Helper()
-	t.Fatal(control.Broken{
-		Name: verdict, Message: "the servers " + verdict + ": " + details, At: time.Since(control.Began()),
-	})
+	message := "the servers " + verdict + ": " + details
+	records.Broken.Send(verdict, message)
+	t.Fatal(message)
 }

@@ -21,8 +21,6 @@ func (c *cluster) readLog(n *node) {
 		a.Node, a.At = n.name, time.Duration(max(n.ran, n.process.began)-epoch)
 		c.asserted = append(c.asserted, a)
 		c.record.asserted(a)
-		if assertions.Broken(a) && c.failed == nil {
-			c.failed = []byte{} // the report says it all
-		}
+		c.failed = c.failed || assertions.Broken(a)
 	}
 }

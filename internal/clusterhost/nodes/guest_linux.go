@@ -142,8 +142,7 @@ func (c *cluster) runMigration(m migration) error {
 	case err != nil:
 		return err
 	}
-	_, output := control.CutFailed(string(result.Output))
-	return fmt.Errorf("its migration function has not succeeded:\n%s", output)
+	return fmt.Errorf("its migration function has not succeeded:\n%s", result.Output)
 }
 
 func (c *cluster) saveSnapshot(n *node) error {

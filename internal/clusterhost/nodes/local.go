@@ -2,10 +2,10 @@ package nodes
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -53,21 +53,12 @@ type Local struct {
 	snapshots map[string]*snapshot // by node
 }
 
-// LocalRun gives a Run local servers, and records what the test has done.
+// LocalRun gives a Run local servers.
 type LocalRun struct {
 	*Local
 	Faults []string // the kinds that are injected while the test runs, not its TestMain
 
-	RanMain bool // testing.M.Run was called
-	Skipped []Skip
-
 	began, ended int64 // see shm.Local
-}
-
-// Skip is a test or subtest that has skipped itself.
-type Skip struct {
-	Test   string `json:"test"`
-	Reason string `json:"reason,omitempty"` // the latest line of its log
 }
 
 // The latency to a local server is that of loopback on a busy machine: tests were written for it.
@@ -128,21 +119,11 @@ func (c *cluster) endLocal(n *node) {
 	if c.Local == nil || n != c.test {
 		return
 	}
-	shared := &n.process.memory.Value.Local
-	c.Local.RanMain, c.Local.Skipped = shared.RanMain != 0, decodeSkips(string(shared.Skipped[:shared.SkippedLen]))
-	adjustTimes(n.result, shared)
-}
-
-func decodeSkips(records string) (skips []Skip) {
-	for fields := strings.Split(records, "\x00"); len(fields) > 2; fields = fields[2:] {
-		skips = append(skips, Skip{fields[0], strings.ToValidUTF8(fields[1], "")})
-	}
-	return skips
+	adjustTimes(n.result, &n.process.memory.Value.Local)
 }
 
 // adjustTimes makes those of the test's result count from the start of its process, as those of its servers do: its
-// TestMain may have taken long. It adds when the test has failed, as package sim/cluster does, and leaves out the
-// events of the teardown.
+// TestMain may have taken long. It leaves out the events after a failure, which are those of the teardown.
 func adjustTimes(r *overlay.Result, shared *shm.Local) {
 	if shared.Began == 0 {
 		return
@@ -154,9 +135,7 @@ func adjustTimes(r *overlay.Result, shared *shm.Local) {
 			taken[i].At += before
 		}
 	}
-	if shared.Failed != 0 {
-		failed := sinceEpoch(int64(shared.Failed))
-		r.Output = append([]byte(control.Failed(failed)), r.Output...)
-		r.Events = slices.DeleteFunc(r.Events, func(e overlay.Taken) bool { return e.At > failed })
+	if failed, ok := r.Records.First(records.Failed); ok {
+		r.Events = slices.DeleteFunc(r.Events, func(e overlay.Taken) bool { return e.At > failed.At })
 	}
 }

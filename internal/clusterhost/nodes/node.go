@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -33,10 +34,10 @@ type node struct {
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
 
-	outputBegins   int64  // the offset of what the latest process has printed
-	outputRecorded int64  // up to this offset, the output is in the trace
-	woke           int64  // when its latest window began
-	crash          []byte // the record of its first panic, fatal error or data race; nil: it has had none
+	outputBegins   int64         // the offset of what the latest process has printed
+	outputRecorded int64         // up to this offset, the output is in the trace
+	woke           int64         // when its latest window began
+	crash          *records.Node // the record of its first panic, fatal error or data race; nil: it has had none
 
 	process *process        // nil: none runs
 	result  *overlay.Result // of the latest process, when it has ended

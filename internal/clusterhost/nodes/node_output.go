@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"io"
 	"math"
-	"regexp"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -45,10 +44,11 @@ func (c *cluster) recordOutput(n *node, ended bool) {
 	}
 }
 
-// endRecord returns the record of a node whose process has failed the run.
-func (c *cluster) endRecord(n *node, code int) []byte {
-	ended := control.Ended{Node: n.name, Code: code, At: c.passed(), Output: string(n.printedFrom(n.outputBegins))}
-	return []byte(ended.Record())
+// endRecord returns the record of a node whose process has ended.
+func (c *cluster) endRecord(n *node, code int) *records.Node {
+	return &records.Node{
+		Name: n.name, Code: code, At: c.passed(), Output: string(n.printedFrom(n.outputBegins)), Log: n.result.Records,
+	}
 }
 
 // checkCrash fails the run if the process of a node, which has ended, has crashed or had a data race. An exit may be
@@ -57,11 +57,10 @@ func (c *cluster) checkCrash(n *node) {
 	if n.output == nil || n.process.command == nil || n.crash != nil {
 		return
 	}
-	code := n.process.command.ProcessState.ExitCode()
-	if !crashed(code, n.printedFrom(n.outputBegins)) {
+	if !n.result.Records.Crashed() {
 		return
 	}
-	n.crash = c.endRecord(n, code)
+	n.crash = c.endRecord(n, n.process.command.ProcessState.ExitCode())
 	if !n.program.Ends { // otherwise the test waits for its exit code, and may have a better verdict
 		c.reportCrash(n)
 	}
@@ -70,21 +69,7 @@ func (c *cluster) checkCrash(n *node) {
 // reportCrash makes the crash of a node the failure of the run, unless that has another one.
 func (c *cluster) reportCrash(n *node) {
 	testFailed := c.test.result != nil && !c.test.result.Passed
-	if c.failed == nil && !testFailed {
-		c.failed = n.crash
+	if n.crash != nil && !c.failed && !testFailed {
+		c.failed, c.ended = true, n.crash
 	}
-}
-
-// crashCode is the exit code with which the Go runtime ends a program.
-const crashCode = 2
-
-// What the Go runtime prints. A program may log a panic that it has recovered from, and continue.
-var (
-	runtimeCrash = regexp.MustCompile(`(?ms)^(panic|fatal error|SIG(SEGV|BUS|FPE|ILL)): .*^goroutine \d+ `)
-	dataRace     = []byte("==================\nWARNING: DATA RACE\n")
-)
-
-// crashed reports whether a process has panicked, had a fatal error, or had a data race.
-func crashed(code int, output []byte) bool {
-	return code == crashCode && runtimeCrash.Match(output) || bytes.Contains(output, dataRace)
 }

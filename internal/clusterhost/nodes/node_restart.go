@@ -46,8 +46,8 @@ func (c *cluster) exited(n *node, lived time.Duration) {
 		c.restartAfter(n, n.policy.nextDelay(lived))
 	case c.injected && c.supervisor.covers(n.woke-int64(lived)):
 		c.restartAfter(n, restartDelay+c.supervisor.nextDelay(lived)) // By then, peers have retransmitted their data.
-	case c.failed == nil:
-		c.failed = c.endRecord(n, n.code)
+	case !c.failed:
+		c.failed, c.ended = true, c.endRecord(n, n.code)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -106,7 +107,8 @@ type cluster struct {
 	nodes     []*node // in the order in which they were added
 	byAddress map[uint64]*node
 	later     []event                  // by time
-	failed    []byte                   // what the node has printed that has ended by itself; nil: none has
+	failed    bool                     // a node has broken an assertion, or has ended by itself
+	ended     *records.Node            // the latter; nil: none has
 	talks     map[uint64]*conversation // with tests, by their connections
 	results   []overlay.Result         // of all processes, in the order in which they ended
 	asserted  []overlay.Assertion
@@ -157,7 +159,7 @@ func (c *cluster) plan(e event) {
 // play runs the nodes until the test ends, or the run.
 func (c *cluster) play() {
 	defer c.affinity.unpin()
-	for c.test.process != nil && c.failed == nil && c.err == nil && c.ctx.Err() == nil {
+	for c.test.process != nil && !c.failed && c.err == nil && c.ctx.Err() == nil {
 		if time.Now().After(c.deadline) {
 			c.timedOut = true
 			return
@@ -252,12 +254,14 @@ func (c *cluster) result() (overlay.Result, error) {
 	}
 	test := c.test.result
 	all := overlay.Result{
-		Passed: test.Passed && !c.timedOut && c.failed == nil, TimedOut: c.timedOut,
-		Output: append(test.Output, c.failed...), Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
+		Passed: test.Passed && !c.timedOut && !c.failed, TimedOut: c.timedOut,
+		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(c.results), Assertions: c.asserted,
 		Stuck: c.silence.explanation,
 	}
 	all.Guests, all.ClockShift = c.guests.results(), c.Test.ClockShift
+	all.Records = test.Records
+	all.Records.Node = c.ended
 	for _, fault := range c.faults {
 		all.Faults = append(all.Faults, *fault)
 	}

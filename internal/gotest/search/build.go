@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -131,9 +132,9 @@ func (t Config) flags() []string {
 }
 
 // test returns a test with the flags of this search, whose nodes run its programs.
-func (s *Engine) test(p gotest.Package, name string) gotest.Test {
-	test := gotest.Test{Package: p, Name: name, Outside: s.Outside, Servers: s.programs, Assertions: &s.binaries}
-	test.Plans, test.Cover, test.With = &gotest.Plans{}, s.counters, s.localhost
+func (s *Engine) test(p gotest.Package, name string) run.Test {
+	test := run.Test{Package: p, Name: name, Outside: s.Outside, NodePrograms: s.programs, Assertions: &s.binaries}
+	test.Plans, test.Cover, test.With = &run.Plans{}, s.counters, s.localhost
 	if s.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+s.Without)
 	}

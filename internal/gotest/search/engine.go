@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -29,7 +30,7 @@ type Config struct {
 	Debug            bool   // build for a debugger
 	DebugNode        string // with Debug: the node that runs in it; empty: the test does
 
-	With gotest.With // the servers on localhost
+	With run.With // the servers on localhost
 
 	Base     uint64 // seed
 	Resume   bool   // continue where earlier searches have ended; otherwise Base decides all runs
@@ -51,33 +52,38 @@ type Config struct {
 // Engine is one search, or one replay.
 type Engine struct {
 	Config
-	ctx      context.Context
-	folder   string // for binaries
-	overlay  overlay.Overlay
-	packages []gotest.Package
-	tests    map[string]gotest.Test // by the name of their scenario
-	examined map[string]gotest.Examined
-	programs *nodes.Programs // that tests start on nodes
-	binaries assertions.Binaries
-	tally    assertions.Tally
-	cache    string                   // the folder for what calls share
-	memory   map[string]gotest.Memory // of earlier calls, by package
-	known    findings.ByCause[knownFailure]
-	failing  failingRuns
-	atOnce   []explore.Report // of tests whose failure needs no delay
-	spent    time.Duration    // of For, to examine the tests
-	early    []string         // failure files that were written before they were shrunk
-	result   gotest.Result
+	ctx          context.Context
+	folder       string // for binaries
+	overlay      overlay.Overlay
+	packages     []gotest.Package
+	tests        map[string]run.Test // by the name of their scenario
+	examined     map[string]run.Baseline
+	programs     *nodes.Programs // that tests start on nodes
+	binaries     assertions.Binaries
+	tally        assertions.Tally
+	cache        string            // the folder for what calls share
+	memory       map[string]Memory // of earlier calls, by package
+	known        findings.ByCause[knownFailure]
+	failing      failingRuns
+	reports      []explore.Report // of the tests that have been searched
+	runs         int              // of these reports
+	earlier      map[string]int   // the runs that earlier calls have given to each test
+	unchecked    []string         // tests that could not run, and that go test skips
+	began        time.Time        // of the time that For limits
+	built        time.Duration    // what the programs of nodes had taken by then
+	triedPlainly int              // see maxPlain
+	early        []string         // failure files that were written before they were shrunk
+	result       Result
 	learning
 
-	localhost *gotest.Localhost // nil without Config.With
+	localhost *run.Localhost // nil without Config.With
 }
 
 // New returns an engine that stops early when ctx ends. Close it after use.
 func New(ctx context.Context, config Config) *Engine {
 	return &Engine{
 		Config: config, ctx: ctx, programs: &nodes.Programs{},
-		tests: map[string]gotest.Test{}, examined: map[string]gotest.Examined{},
+		tests: map[string]run.Test{}, examined: map[string]run.Baseline{}, earlier: map[string]int{},
 	}
 }
 
@@ -88,8 +94,9 @@ func (s *Engine) Close() {
 
 // Search builds, examines and searches the tests of packages, and prints the failures. An error means that some or all
 // could not run. The result has what is known, also after an error.
-func (s *Engine) Search(packages []string) (gotest.Result, error) {
+func (s *Engine) Search(packages []string) (Result, error) {
 	err := s.searchAll(packages)
+	s.result.setStatuses()
 	return s.result, errors.Join(err, s.programsErr())
 }
 
@@ -120,12 +127,10 @@ func (s *Engine) searchAll(packages []string) error {
 	s.recall()
 	s.replayKept(all)
 	s.replayFolder(all)
-	searched := s.examine(all)
-	s.reportSkipped()
-	if len(searched)+len(s.known.All())+len(s.atOnce) == 0 && s.ctx.Err() == nil && s.Shard.Count() == 1 {
-		return errors.New("none of these tests can be searched")
+	if err := s.searchTests(all); err != nil {
+		return err
 	}
-	return s.search(searched)
+	return s.conclude()
 }
 
 // programsErr returns an error if the program of a node does not build.

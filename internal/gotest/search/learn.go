@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/outfile"
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // Guidance says how a search is steered, and what it measures.
@@ -23,7 +21,7 @@ type Guidance struct {
 
 // learning is what an Engine learns from its runs, besides failures.
 type learning struct {
-	knowledge gotest.Knowledge
+	knowledge Knowledge
 	counters  *cover.Counters // nil without Cover
 }
 
@@ -46,7 +44,7 @@ func (s *Engine) instrument() error {
 
 // useFolder reads the corpus of the folder, if there is one, and has the corpus and the coverage saved there. A shard
 // takes only its own part of it: what the others learn of theirs replaces the rest when the folders are merged.
-func (s *Engine) useFolder(all []gotest.Test) error {
+func (s *Engine) useFolder(all []run.Test) error {
 	if s.Folder == "" {
 		return nil
 	}
@@ -88,18 +86,4 @@ func (s *Engine) reportLearned() {
 	if err := outfile.Write(s.CoverProfile, s.counters.Profile()); err != nil {
 		s.problem(fmt.Errorf("--coverprofile: %w", err))
 	}
-}
-
-// repeatCommand returns the command that repeats a failing run: its seed, or the search up to it if earlier runs have
-// guided it.
-func (s *Engine) repeatCommand(test gotest.Test, found explore.Found) string {
-	if !test.Plans.Has(found.Seed) {
-		return s.seedCommand(test, found.Seed)
-	}
-	command := s.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds %d --for %v",
-		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For)) + s.With.Flags()
-	if len(s.knowledge.Stored[test.ScenarioName()]) > 0 {
-		command += "  # with --out and the corpus that this search started from"
-	}
-	return command
 }

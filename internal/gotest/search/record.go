@@ -9,6 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -22,14 +25,14 @@ func (s *Engine) failureFolder(p gotest.Package) string {
 
 // causeOf returns what identifies a finding among those of other tests. A crash, race, deadlock or leak in the program
 // is the same in every test, and an assertion in every test of its package. The rest belongs to its test.
-func causeOf(f gotest.Finding) shards.Cause {
+func causeOf(f explain.Finding) shards.Cause {
 	top, _, _ := strings.Cut(f.Test, "/")
 	test := f.Package + "." + top
-	cause := &explore.Failure{Key: f.Key, Invariant: f.Kind == gotest.Broken, Function: f.Function, Message: f.Message}
+	cause := &explore.Failure{Key: f.Key, Invariant: f.Kind == explain.Broken, Function: f.Function, Message: f.Message}
 	switch {
 	case cause.Invariant:
 		return shards.CauseWithin(f.Package, cause)
-	case f.Kind <= gotest.Leak && !gotest.InTestCode(cause):
+	case f.Kind <= explain.Leak && !verdict.InTestCode(cause):
 		return shards.CauseOf(test, cause)
 	}
 	return shards.CauseWithin(test, cause)
@@ -37,7 +40,7 @@ func causeOf(f gotest.Finding) shards.Cause {
 
 // record adds a finding to the record of the search. A failure file of a package is copied to the folder, unless it is
 // accepted.
-func (s *Engine) record(f gotest.Finding) {
+func (s *Engine) record(f explain.Finding) {
 	if s.Recorder == nil {
 		return
 	}
@@ -121,7 +124,7 @@ func (s *Engine) recordAll() {
 }
 
 // replayFolder replays the failure files in the folder of the search. What a package accepts stays accepted.
-func (s *Engine) replayFolder(all []gotest.Test) {
+func (s *Engine) replayFolder(all []run.Test) {
 	if s.Folder == "" {
 		return
 	}

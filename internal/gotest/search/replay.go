@@ -6,10 +6,15 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -24,24 +29,25 @@ const maxSimilarTests = 100
 
 // Replay runs the failure of a Go test again, and prints it. With Config.Debug, the test then runs in the debugger,
 // whose flags are dlvFlags. An error means that it could not run.
-func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (gotest.Result, error) {
-	test, err := s.Recorded(kept.File)
+func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
+	test, file, err := s.Recorded(kept.File)
 	if err != nil {
 		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
 	}
-	kept.File = test.Rekey(s.ctx, kept.File)
+	kept.File = file
 	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests)
 	if err := cmp.Or(s.programsErr(), err, s.ctx.Err()); err != nil {
 		return s.result, err
 	}
 	s.printf("%s\n", replayed.Explain(kept.File))
-	s.printf("%s", gotest.ChangedServers(kept.File, replayed.Outcome))
-	s.result.Tests = []gotest.Searchable{{Package: test.Package.Path, Test: test.Name, Runs: replayed.Tried + 1}}
+	s.printf("%s", run.ChangedServers(kept.File, replayed.Outcome))
+	s.result.Tests = []Searchable{{Package: test.Package.Path, Test: test.Name, Runs: replayed.Tried + 1}}
+	defer func() { s.result.setStatuses() }()
 	if replayed.Verdict == explore.Gone {
 		return s.result, nil
 	}
 	finding := s.replayed(test, replayed)
-	s.result.Findings = []gotest.Finding{finding}
+	s.result.Findings = []explain.Finding{finding}
 	s.printf("%s", finding.Text())
 	if s.Debug {
 		err = s.debug(test, replayed.Choices, finding, dlvFlags)
@@ -49,28 +55,29 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (gotest.Result, e
 	return s.result, err
 }
 
-// Recorded builds the test whose failure a file has, and returns it with the settings for a replay.
-func (s *Engine) Recorded(file explore.File) (gotest.Test, error) {
+// Recorded builds the test whose failure a file has, and returns both as run.Test.ForReplay does.
+func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 	path, name, _ := TestOf(file.Scenario)
-	s.Race, s.Changed = s.Race || gotest.IsRace(file), ""
+	s.Race, s.Changed = s.Race || verdict.IsRace(file), ""
 	if err := s.build([]string{path}); err != nil {
-		return gotest.Test{}, err
+		return run.Test{}, file, err
 	}
 	if problem := s.packages[0].Problem; problem != "" {
-		return gotest.Test{}, fmt.Errorf("%s: %s", path, problem)
+		return run.Test{}, file, fmt.Errorf("%s: %s", path, problem)
 	}
 	if err := s.prepareRecordedServers(file, s.packages[0]); err != nil {
-		return gotest.Test{}, err
+		return run.Test{}, file, err
 	}
 	test := s.test(s.packages[0], name)
-	if names, err := test.Tests(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
-		return test, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
+	if names, err := test.List(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
+		return test, file, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
 	}
-	return test.ForReplay(s.ctx, file), nil
+	test, file = test.ForReplay(s.ctx, file)
+	return test, file, nil
 }
 
 // debug runs a failing test in the debugger.
-func (s *Engine) debug(test gotest.Test, choices explore.Choices, finding gotest.Finding, flags []string) error {
+func (s *Engine) debug(test run.Test, choices explore.Choices, finding explain.Finding, flags []string) error {
 	if len(finding.Held) > 0 && finding.Held[0].Line > 0 {
 		at := finding.Held[0].Place
 		s.printf("\nto stop where it is delayed: break %s:%d, then continue\n", at.File, at.Line)
@@ -95,12 +102,32 @@ func (s *Engine) debug(test gotest.Test, choices explore.Choices, finding gotest
 
 // knownFailure is a failure whose file existed.
 type knownFailure struct {
-	finding gotest.Finding
+	finding explain.Finding
 	passes  bool // its replay does; it counts if the search finds it again
+	// guessedKey is the key in its file if a released version has derived that from the output of the test.
+	guessedKey string
+}
+
+// knownAs returns the known failure that the search has found again, or nil. If a file of a released version passes
+// now, its key is still the old one, so it takes a run to find out whether the new failure would have had that key.
+func (s *Engine) knownAs(scenario string, found explore.Found) *knownFailure {
+	if k := s.known.Find(scenario, found.Outcome.Failure); k != nil {
+		return k
+	}
+	guessed := slices.DeleteFunc(s.known.Of(scenario), func(k *knownFailure) bool { return k.guessedKey == "" })
+	if len(guessed) == 0 || found.Outcome.Failure.Blocked {
+		return nil
+	}
+	r, err := s.tests[scenario].Run(s.ctx, run.Options{Chooser: choice.NewReplayer(found.File.Choices, nil)})
+	at := slices.IndexFunc(guessed, func(k *knownFailure) bool { return r.HadKey(k.guessedKey) })
+	if err != nil || at < 0 {
+		return nil
+	}
+	return guessed[at]
 }
 
 // replayKept replays the failure files in testdata/failures of the packages, and notes the failures that still exist.
-func (s *Engine) replayKept(all []gotest.Test) {
+func (s *Engine) replayKept(all []run.Test) {
 	for _, p := range s.packages {
 		folder := p.FailureFolder(workingFolder())
 		kept, unreadable := findings.Read(folder)
@@ -123,8 +150,8 @@ func (s *Engine) replayKept(all []gotest.Test) {
 }
 
 // replayOne replays a kept failure for the search of a scenario. accepted is why it does not count, if it does not.
-func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept, accepted string) {
-	if gotest.IsRace(kept.File) && !s.Race {
+func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
+	if verdict.IsRace(kept.File) && !s.Race {
 		s.printf("not replayed: %s: a data race is found only with --race\n", shortPath(kept.Path))
 		return
 	}
@@ -132,8 +159,7 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 	if !ok {
 		return
 	}
-	test = test.ForReplay(s.ctx, kept.File)
-	kept.File = test.Rekey(s.ctx, kept.File)
+	test, kept.File = test.ForReplay(s.ctx, kept.File)
 	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests/5)
 	if err != nil {
 		if s.ctx.Err() == nil {
@@ -141,7 +167,7 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		}
 		return
 	}
-	s.printf("%s", gotest.ChangedServers(kept.File, replayed.Outcome))
+	s.printf("%s", run.ChangedServers(kept.File, replayed.Outcome))
 	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
 	inFolder := filepath.Dir(kept.Path) == s.Folder
 	if inFolder && (failure.passes || replayed.Verdict == explore.OtherFailure) {
@@ -152,9 +178,12 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 		if accepted == "" {
 			return
 		}
-		cause = gotest.CauseOf(kept.File) // a change may only have moved the moment at which it fails
+		cause = verdict.CauseOf(kept.File) // a change may only have moved the moment at which it fails
 		failure.finding = s.finding(test, cause, kept.File.Choices)
 		failure.finding.Known, failure.finding.File = true, kept.Path
+		if run.HasGuessedKey(kept.File) {
+			failure.guessedKey = cause.Key
+		}
 	} else {
 		s.printf("replayed %s: it still fails\n", shortPath(kept.Path))
 		failure.finding = s.replayed(test, replayed)
@@ -180,22 +209,22 @@ func (s *Engine) replayOne(test gotest.Test, scenario string, kept findings.Kept
 }
 
 // replayed returns the finding of a failure file that still fails.
-func (s *Engine) replayed(test gotest.Test, r findings.Replayed) gotest.Finding {
+func (s *Engine) replayed(test run.Test, r findings.Replayed) explain.Finding {
 	f := s.finding(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, s.replayCommand(r.Path)
-	if account, err := test.Describe(s.ctx, r.Choices); err == nil {
-		describe(&f, account, r.Choices)
+	if a, err := test.Describe(s.ctx, r.Choices); err == nil {
+		describe(&f, a, r.Choices)
 		if r.Verdict != explore.Identical { // which choices matter is not known any more
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}
-		s.writeCluster(&f, r.Kept, account)
+		s.writeCluster(&f, r.Kept, a)
 	}
 	return f
 }
 
 // testOfKept returns the test to which a kept failure belongs, as it has to be run for it, and the scenario of the
 // search. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test, too.
-func testOfKept(all []gotest.Test, kept string) (test gotest.Test, scenario string, ok bool) {
+func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
 	path, name, _ := TestOf(kept)
 	top, _, _ := strings.Cut(name, "/")
 	for _, wanted := range []string{name, top} {
@@ -206,5 +235,5 @@ func testOfKept(all []gotest.Test, kept string) (test gotest.Test, scenario stri
 			}
 		}
 	}
-	return gotest.Test{}, "", false
+	return run.Test{}, "", false
 }

@@ -13,7 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -26,7 +31,7 @@ type foundFailure struct {
 }
 
 // add adds a test that fails at the same place. The failure with the fewest steps is the one to report.
-func (f *foundFailure) add(test gotest.Test, found explore.Found, report explore.Report) {
+func (f *foundFailure) add(test run.Test, found explore.Found, report explore.Report) {
 	if found.Outcome.Steps >= f.Outcome.Steps {
 		f.also = append(f.also, test.Name)
 		return
@@ -45,11 +50,11 @@ func (s *Engine) distinct(reports []explore.Report) []*foundFailure {
 		test := s.tests[report.Scenario]
 		for _, found := range report.Found {
 			cause := found.Outcome.Failure
-			if k := s.known.Find(report.Scenario, cause); k != nil {
+			if k := s.knownAs(report.Scenario, found); k != nil {
 				k.finding.Times, k.finding.Runs = found.Times, report.Runs
 				continue
 			}
-			if gotest.KindOf(cause, nil) <= gotest.Leak && !gotest.InTestCode(cause) {
+			if explain.KindOf(cause, nil) <= explain.Leak && !verdict.InTestCode(cause) {
 				place := test.Package.Path + " " + cause.Key
 				if first := byPlace[place]; first != nil {
 					first.add(test, found, report)
@@ -63,13 +68,13 @@ func (s *Engine) distinct(reports []explore.Report) []*foundFailure {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *foundFailure) int {
-		kindA, kindB := gotest.KindOf(a.Outcome.Failure, nil), gotest.KindOf(b.Outcome.Failure, nil)
+		kindA, kindB := explain.KindOf(a.Outcome.Failure, nil), explain.KindOf(b.Outcome.Failure, nil)
 		switch { // runs without an end take long: the others are reduced first
 		case kindA == kindB:
 			return 0
-		case kindA == gotest.NoEnd:
+		case kindA == explain.NoEnd:
 			return 1
-		case kindB == gotest.NoEnd:
+		case kindB == explain.NoEnd:
 			return -1
 		}
 		return cmp.Compare(kindA, kindB)
@@ -102,20 +107,20 @@ func (s *Engine) reportAll(reports []explore.Report) {
 			s.result.Findings = append(s.result.Findings, k.finding)
 		}
 	}
-	slices.SortFunc(s.result.Findings, func(a, b gotest.Finding) int {
+	slices.SortFunc(s.result.Findings, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	for _, f := range s.result.Findings {
 		s.printf("\n%s", f.Text())
 	}
 	until := time.Now().Add(s.For * 2 / 3)
-	var last []gotest.Finding
+	var last []explain.Finding
 	for i, f := range found {
 		if len(found) > 1 && s.ctx.Err() == nil {
 			fmt.Fprintf(s.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
 		finding := s.report(f, time.Until(until)/time.Duration(len(found)-i))
-		if finding.Kind == gotest.Timing {
+		if finding.Kind == explain.Timing {
 			last = append(last, finding) // only the reduced failure shows that it is one
 			continue
 		}
@@ -131,7 +136,7 @@ func (s *Engine) reportAll(reports []explore.Report) {
 
 // list prints the failures again, one a line, if there are several.
 func (s *Engine) list() {
-	if len(s.result.Findings) == 0 && s.programs.Err() == nil {
+	if len(s.result.Findings) == 0 && s.programs.Err() == nil && len(s.unchecked) == 0 {
 		s.printf("no failures%s\n", s.result.Coverage().Caveat())
 	}
 	if len(s.result.Findings) < 2 {
@@ -143,8 +148,12 @@ func (s *Engine) list() {
 	}
 }
 
+func (s *Engine) explainer() explain.Explainer {
+	return explain.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
+}
+
 // report reduces a failure within a time, writes its file and tries it with plain go test.
-func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding {
+func (s *Engine) report(found *foundFailure, limit time.Duration) explain.Finding {
 	test, cause := s.tests[found.scenario], found.Outcome.Failure
 	f := s.finding(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
@@ -152,13 +161,13 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		f.Replay = s.repeatCommand(test, found.Found)
 		return f
 	}
-	e := gotest.Explanation{Test: test, Cause: cause, File: found.File}
+	e := explain.Explanation{Test: test, Cause: cause, File: found.File}
 	limit = min(limit, s.Shrink)
 	reduced := limit > 0 && s.ctx.Err() == nil
 	if reduced {
 		var err error
-		explainer := gotest.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
-		e, err = explainer.Explain(s.ctx, test, found.Found, s.failing.others(found.scenario, found.Found), limit)
+		others := s.failing.others(found.scenario, found.Found)
+		e, err = s.explainer().Explain(s.ctx, test, found.Found, others, limit)
 		if err != nil && s.ctx.Err() == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), s.repeatCommand(test, found.Found)
 			return f
@@ -169,10 +178,10 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 		e = s.unreduced(test, found.Found)
 		f.Remark = "not shrunk to the delays that matter: " + s.whyNotReduced()
 	} else { // only a reduced failure shows that it depends on timing
-		f.Kind = gotest.KindOf(e.Cause, e.File.Choices)
+		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 	}
 	if gotest.NeedsLongDelay(e.File.Choices) {
-		f.Kind = gotest.Timing
+		f.Kind = explain.Timing
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
@@ -196,12 +205,13 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) gotest.Finding
 
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
 // build of the program can be started on them.
-func (s *Engine) keepDisks(f *gotest.Finding, e gotest.Explanation) {
+func (s *Engine) keepDisks(f *explain.Finding, e explain.Explanation) {
 	if !e.Account.LosesPower() {
 		return
 	}
 	folder := findings.Beside(f.File, ".disks")
-	if err := e.Test.KeepDisks(s.ctx, e.File.Choices, folder); err != nil {
+	keep := run.Options{Chooser: choice.NewReplayer(e.File.Choices, nil), Keep: folder}
+	if _, err := e.Test.Run(s.ctx, keep); err != nil {
 		s.problem(fmt.Errorf("keep the disks of a failure: %w", err))
 		return
 	}
@@ -212,21 +222,21 @@ func (s *Engine) keepDisks(f *gotest.Finding, e gotest.Explanation) {
 }
 
 // writeCluster writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
-func (s *Engine) writeCluster(f *gotest.Finding, kept findings.Kept, account gotest.Account) {
-	if account.Cluster == nil || account.Cluster.Outcome.Failure == nil {
+func (s *Engine) writeCluster(f *explain.Finding, kept findings.Kept, a account.Account) {
+	if a.Cluster == nil || a.Cluster.Outcome.Failure == nil {
 		return
 	}
-	page, err := findings.Replayed{Kept: kept, Answer: *account.Cluster}.Failure(f.Replay).WritePage()
+	page, err := findings.Replayed{Kept: kept, Answer: *a.Cluster}.Failure(f.Replay).WritePage()
 	if err != nil {
 		s.Warn(err)
 	} else {
 		f.Page = shortPath(page)
 	}
-	if len(account.Log) == 0 {
+	if len(a.Log) == 0 {
 		return
 	}
 	log := findings.Beside(kept.Path, ".log")
-	if err := outfile.Write(log, account.Log.Bytes()); err != nil {
+	if err := outfile.Write(log, a.Log.Bytes()); err != nil {
 		s.Warn(fmt.Errorf("output of the nodes: %w", err))
 		return
 	}
@@ -234,14 +244,14 @@ func (s *Engine) writeCluster(f *gotest.Finding, kept findings.Kept, account got
 }
 
 // unreduced describes a failing run as it was found.
-func (s *Engine) unreduced(test gotest.Test, found explore.Found) gotest.Explanation {
-	e := gotest.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
+func (s *Engine) unreduced(test run.Test, found explore.Found) explain.Explanation {
+	e := explain.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
 	ctx := context.WithoutCancel(s.ctx) // after an interrupt, a single run still says what was found
 	e.Account, e.NotTried = test.Describe(ctx, found.File.Choices)
 	if e.NotTried == nil {
 		e.NotTried = errors.New(s.whyNotReduced())
 	}
-	e.Account.Held = slices.DeleteFunc(e.Account.Held, func(h gotest.Held) bool { return h.File == "" })
+	e.Account.Held = slices.DeleteFunc(e.Account.Held, func(h account.Held) bool { return h.File == "" })
 	return e
 }
 
@@ -258,11 +268,11 @@ func (s *Engine) whyNotReduced() string {
 
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
-func (s *Engine) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
+func (s *Engine) confirmProgram(f *explain.Finding, e explain.Explanation) {
 	if f.File != "" && s.writePlain(f, e.Test, e.Account) {
 		return
 	}
-	native, err := e.Test.Confirm(s.ctx, s.overlay, e.Account, e.Cause, s.flags())
+	native, err := s.explainer().Confirm(s.ctx, e.Test, e.Account, e.Cause)
 	if err != nil {
 		f.NotTried = err.Error()
 		return
@@ -272,7 +282,7 @@ func (s *Engine) confirmProgram(f *gotest.Finding, e gotest.Explanation) {
 
 // writePlain writes the failure of a program beside its file, as a test that needs only the standard library. It
 // reports whether that test fails with plain go test.
-func (s *Engine) writePlain(f *gotest.Finding, test gotest.Test, account gotest.Account) bool {
+func (s *Engine) writePlain(f *explain.Finding, test run.Test, a account.Account) bool {
 	path := findings.Beside(f.File, "_test.go")
 	if s.Folder != "" { // go test ./... must not take the folder for a package
 		path = filepath.Join(s.Folder, "testdata", filepath.Base(path))
@@ -281,7 +291,7 @@ func (s *Engine) writePlain(f *gotest.Finding, test gotest.Test, account gotest.
 			return false
 		}
 	}
-	plain, err := test.WritePlain(s.ctx, s.overlay, account, s.flags(), path)
+	plain, err := s.explainer().WritePlain(s.ctx, test, a, path)
 	if err != nil {
 		f.NotWritten = err.Error()
 		return false

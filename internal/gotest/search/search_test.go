@@ -10,13 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestNewFailureIsPrintedWithTheCommandThatRepeatsIt(t *testing.T) {
 	var problems bytes.Buffer
 	s := New(t.Context(), Config{Race: true, Err: &problems})
-	s.tests = map[string]gotest.Test{
+	s.tests = map[string]run.Test{
 		"example.com/a.TestX/sub": {Package: gotest.Package{Path: "example.com/a"}, Name: "TestX/sub"},
 	}
 	s.notice("example.com/a.TestX/sub", explore.Found{Seed: 7, Outcome: explore.Outcome{Failure: &explore.Failure{
@@ -51,13 +53,14 @@ func TestFlagsOfASearchApplyToItsReplays(t *testing.T) {
 
 func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 	var problems bytes.Buffer
-	test := gotest.Test{Package: gotest.Package{Path: "example.com/a", Binary: "/does/not/exist"}, Name: "TestX"}
+	test := run.Test{Package: gotest.Package{Path: "example.com/a", Binary: "/does/not/exist"}, Name: "TestX"}
 	s := New(t.Context(), Config{
 		Seeds: 1, For: time.Minute, Base: 1, Out: io.Discard, Err: io.Discard,
 		Warn: func(err error) { problems.WriteString(err.Error()) },
 	})
-	s.tests = map[string]gotest.Test{"example.com/a.TestX": test}
-	require.NoError(t, s.search([]gotest.Searched{{Test: test}}))
+	s.tests = map[string]run.Test{"example.com/a.TestX": test}
+	require.NoError(t, s.search([]Searched{{Test: test}}, time.Minute, &searchWatch{search: s}))
+	require.NoError(t, s.conclude())
 	require.True(t, s.result.Failed())
 	require.Contains(t, problems.String(), "example.com/a.TestX: there are runs without a result: fork/exec /does/not")
 }
@@ -67,11 +70,12 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 	for _, leaks := range []bool{false, true} {
 		var out bytes.Buffer
 		s := New(t.Context(), Config{Leaks: leaks, Out: &out})
-		var all []gotest.Test
-		for _, name := range []string{"TestA", "TestB", "TestC"} {
-			all = append(all, gotest.Test{Package: gotest.Package{Path: "example.com/a"}, Name: name})
+		var all []*candidate
+		for i, b := range []*run.Baseline{{Left: []string{place}}, {Left: []string{place}}, {EndsAll: true}} {
+			test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + "ABC"[i:i+1]}
+			all = append(all, &candidate{test: test, baseline: b})
 		}
-		s.searchable(all, []*gotest.Examined{{Left: []string{place}}, {Left: []string{place}}, {EndsAll: true}})
+		s.leftBehind(s.admit(all))
 		said := strings.Contains(out.String(), "\n  example.com/a: "+place+", by TestA and 1 more test\n")
 		require.Equal(t, !leaks, said, out.String())
 		require.Equal(t, leaks, s.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
@@ -81,7 +85,7 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 // A failure that was found by -run TestX/sub is still there when all tests are searched.
 func TestKeptFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
 	a := gotest.Package{Path: "example.com/a"}
-	all := []gotest.Test{{Package: a, Name: "TestX"}, {Package: a, Name: "TestY/one"}}
+	all := []run.Test{{Package: a, Name: "TestX"}, {Package: a, Name: "TestY/one"}}
 	for kept, want := range map[string]string{
 		"example.com/a.TestX": "example.com/a.TestX", "example.com/a.TestX/sub": "example.com/a.TestX",
 		"example.com/a.TestY/one": "example.com/a.TestY/one", "example.com/a.TestY/two": "",
@@ -101,13 +105,13 @@ func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
 	s := New(t.Context(), Config{})
 	var reports []explore.Report
 	for _, name := range []string{"TestA", "TestB", "TestC"} {
-		s.tests["example.com/a."+name] = gotest.Test{Package: a, Name: name}
+		s.tests["example.com/a."+name] = run.Test{Package: a, Name: name}
 		report := explore.Report{Scenario: "example.com/a." + name, Runs: 10}
 		for _, key := range []string{
 			"no end at a_test.go:5", "a_test.go:" + name, "panic at a.go:7", "panic at a_test.go:3",
 		} {
 			report.Found = append(report.Found, explore.Found{Times: 1, Outcome: explore.Outcome{
-				Failure: gotest.CauseOf(explore.File{Failure: explore.FileFailure{Key: key}}),
+				Failure: verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: key}}),
 			}})
 		}
 		reports = append(reports, report)

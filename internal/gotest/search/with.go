@@ -1,18 +1,15 @@
 package search
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
-	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -38,7 +35,7 @@ func (s *Engine) prepareServers() (err error) {
 // prepareRecordedServers prepares those of a failure in a package. Flags replace them, but not their faults. Files
 // travel between machines, so only a flag can name a command.
 func (s *Engine) prepareRecordedServers(file explore.File, p gotest.Package) error {
-	recorded, err := gotest.WithOf(file)
+	recorded, err := run.WithOf(file)
 	if err != nil {
 		return err
 	}
@@ -59,21 +56,13 @@ func (s *Engine) prepareRecordedServers(file explore.File, p gotest.Package) err
 	return s.prepareServers()
 }
 
-// replayFlags returns those that a replay needs for its servers: none, unless they have a setup command.
-func (t Config) replayFlags() string {
-	if t.With.Setup == "" {
-		return ""
-	}
-	return t.With.Flags()
-}
-
 // ErrOutside is the error for Config.Outside with servers.
 var ErrOutside = errors.New("--outside cannot be combined with --with: tests could reach a real database")
 
 // forKept returns the test with the servers for a kept failure: those of the search, with the faults of the file. It is
 // not ok if the search has none: it runs no command that only a file names.
-func (s *Engine) forKept(test gotest.Test, kept findings.Kept) (_ gotest.Test, ok bool) {
-	recorded, err := gotest.WithOf(kept.File)
+func (s *Engine) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bool) {
+	recorded, err := run.WithOf(kept.File)
 	switch {
 	case err != nil:
 		s.problem(fmt.Errorf("%s: %w", kept.Path, err))
@@ -91,55 +80,10 @@ func (s *Engine) forKept(test gotest.Test, kept findings.Kept) (_ gotest.Test, o
 
 // describe adds the account of a run to its finding. A statement takes time, so a goroutine that another one overtakes
 // at a database is always delayed while timers fire: that alone does not make an anomaly a matter of timing.
-func describe(f *gotest.Finding, account gotest.Account, choices explore.Choices) {
-	f.Describe(account)
-	anomaly := account.Statements != nil && account.Statements.Anomaly != ""
-	if anomaly && f.Kind == gotest.Timing && !gotest.NeedsLongDelay(choices) {
-		f.Kind = gotest.WrongResult
-	}
-}
-
-// skipOf returns how a whole test has skipped itself. It is not ok if it has run, or some of its subtests have.
-func skipOf(test gotest.Test, e gotest.Examined) (_ nodes.Skip, ok bool) {
-	top, _, _ := strings.Cut(test.Name, "/")
-	for _, skip := range e.Skipped {
-		if skip.Test == top && e.Found == nil {
-			return skip, true
-		}
-	}
-	return nodes.Skip{}, false
-}
-
-// skip notes a test, or a whole package, that skips itself.
-func (s *Engine) skip(skipped gotest.Searchable, reason string) {
-	skipped.Skipped, skipped.Reason = true, skipReason(reason)
-	s.result.Tests = append(s.result.Tests, skipped)
-}
-
-func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, "it gives no reason") }
-
-// reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
-func (s *Engine) reportSkipped() {
-	var lines []string
-	for _, one := range s.result.Tests {
-		if one.Skipped {
-			lines = append(lines, one.Name()+": "+one.Reason)
-		}
-	}
-	tests := len(lines)
-	for _, name := range slices.Sorted(maps.Keys(s.examined)) {
-		for _, skip := range s.examined[name].Skipped {
-			lines = append(lines, s.tests[name].Package.Path+"."+skip.Test+": "+skipReason(skip.Reason))
-		}
-	}
-	if len(lines) == 0 {
-		return
-	}
-	s.printf("%s and %s are skipped:\n", campaign.Plural(tests, "test"), campaign.Plural(len(lines)-tests, "subtest"))
-	for _, line := range lines[:min(len(lines), maxExcluded)] {
-		s.printf("  %s\n", line)
-	}
-	if len(lines) > maxExcluded {
-		s.printf("  and %d more; --json and --junit list all\n", len(lines)-maxExcluded)
+func describe(f *explain.Finding, a account.Account, choices explore.Choices) {
+	f.Describe(a)
+	anomaly := a.Statements != nil && a.Statements.Anomaly != ""
+	if anomaly && f.Kind == explain.Timing && !gotest.NeedsLongDelay(choices) {
+		f.Kind = explain.WrongResult
 	}
 }

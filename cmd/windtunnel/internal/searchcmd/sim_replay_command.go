@@ -57,7 +57,7 @@ func (r *ReplayCommand) replayOther(c *console.Console, file explore.File) error
 func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error {
 	engine := search.New(c.Ctx, withOutput(search.Config{}, c))
 	defer engine.Close()
-	test, err := engine.Recorded(file)
+	test, file, err := engine.Recorded(file)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, fmt.Errorf("%s: %w", r.Failure, err))
 	}

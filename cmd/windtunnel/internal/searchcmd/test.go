@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/garbage"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -134,13 +135,13 @@ func withOutput(config search.Config, c *console.Console) search.Config {
 }
 
 // finish writes the reports and returns the error for the exit code. failed is why the search could not run.
-func (t *TestCommand) finish(c *console.Console, result gotest.Result, failed, unwritten error) error {
+func (t *TestCommand) finish(c *console.Console, result search.Result, failed, unwritten error) error {
 	interrupted, found := c.Ctx.Err() != nil, result.Failed()
 	if failed != nil && !interrupted { // a reader of the reports must learn of it, too
 		result.Problems = append(result.Problems, failed)
 	}
 	if t.JSON {
-		unwritten = errors.Join(unwritten, gotest.JSON(c.Data, result))
+		unwritten = errors.Join(unwritten, search.JSON(c.Data, result))
 	}
 	unwritten = errors.Join(unwritten, t.write(c, result.Report()))
 	switch {
@@ -181,7 +182,7 @@ func (t *TestCommand) validate() error {
 		return exitcode.With(exitcode.Usage, errors.New("--debug and --debug-node need --replay FILE"))
 	}
 	if t.Debug {
-		if _, err := gotest.FindDebugger(); err != nil {
+		if _, err := run.FindDebugger(); err != nil {
 			return exitcode.With(exitcode.NotStarted, err)
 		}
 	}

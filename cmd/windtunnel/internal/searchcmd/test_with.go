@@ -2,7 +2,7 @@ package searchcmd
 
 import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
@@ -17,8 +17,8 @@ type testServers struct {
 // RunSetupIfAsked does not return in a process that windtunnel test has started for its --setup. Call it first.
 func RunSetupIfAsked() { nodes.RunSetupIfAsked() }
 
-func (t testServers) with() gotest.With {
-	return gotest.With{Servers: t.With, Env: t.Env, Setup: t.Setup, Disturb: t.Disturb}
+func (t testServers) with() run.With {
+	return run.With{Servers: t.With, Env: t.Env, Setup: t.Setup, Disturb: t.Disturb}
 }
 
 func (t testServers) validateServers(outside bool) error {

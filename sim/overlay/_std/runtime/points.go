@@ -11,19 +11,6 @@ import (
 
 const seededMaxPoints = 1000 // after so many, another goroutine may run
 
-// seededProcs replaces GOMAXPROCS. In an ordinary run, a negative number changes nothing. Here package sim/ops uses
-// some as commands; see shm.Exempt.
-func seededProcs(n int) int {
-	if n == shm.Steps {
-		return int(seeded.run.Steps)
-	}
-	if n == shm.Exempt || n == shm.Include {
-		gp := getg()
-		gp.seeded.exempt, gp.seeded.included = n == shm.Exempt, n == shm.Include
-	}
-	return int(gomaxprocs)
-}
-
 // seededKind returns the kind of delay for a goroutine's point, or 0.
 func seededKind(gp *g, point uint32) uint64 {
 	if gp.seeded.exempt || gp.seeded.runner {

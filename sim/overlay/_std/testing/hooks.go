@@ -4,6 +4,7 @@ package testing
 
 import (
 	"fmt"
+	shm "internal/goos"
 	"os"
 	"runtime"
 	"strconv"
@@ -26,6 +27,12 @@ func seededFirstModel() bool
 //go:linkname seededPid runtime.seededPid
 func seededPid() int
 
+//go:linkname seededLocal runtime.seededLocal
+func seededLocal() *shm.Local
+
+//go:linkname seededLocalMark runtime.seededLocalMark
+func seededLocalMark(moment *uint64)
+
 // seededMaxParallel is how many subtests run at a time, as with go test on a machine with as many cores.
 const seededMaxParallel = 16
 
@@ -41,34 +48,48 @@ func seededParallel(t *T) bool {
 	return true
 }
 
-// seededBefore is called before each top-level test. It returns how many goroutines there are, and the largest of their
-// numbers.
-func seededBefore() (others int, last uint64) {
+// seededLast is the largest number that a goroutine had when the latest top-level test began.
+var seededLast uint64
+
+// seededBefore is called before each top-level test. It returns how many goroutines there are.
+func seededBefore() (others int) {
 	if !seededOn() {
-		return 0, 0
+		return 0
 	}
-	last = seededBegin()
-	localBegins()
-	return runtime.NumGoroutine(), last
+	seededLast = seededBegin()
+	if local := seededLocal(); local != nil {
+		seededLocalMark(&local.Began)
+	}
+	return runtime.NumGoroutine()
 }
 
-// seededAfter is called after each top-level test. It prints the goroutines that the test has left behind.
-func seededAfter(others int, last uint64) {
+// seededAfter is called after each top-level test. It reports the goroutines that the test has left behind.
+func seededAfter(t *T, others int) {
 	if !seededOn() {
 		return
 	}
-	localEnds()
-	seededEnd()
-	if runtime.NumGoroutine() <= others {
-		return
+	if local := seededLocal(); local != nil {
+		seededLocalMark(&local.Ended)
 	}
+	seededEnds(t)
+	seededEnd()
+	if runtime.NumGoroutine() > others {
+		left := seededStarted()
+		seededRecord(shm.EntryLeft, "", left)
+		fmt.Fprint(os.Stderr, "windtunnel: goroutines that the test has left behind:\n", left)
+	}
+}
+
+// seededStarted returns the stacks of the other goroutines that were started since the latest top-level test began.
+func seededStarted() string {
 	text := make([]byte, 1<<20)
-	fmt.Fprint(os.Stderr, "windtunnel: goroutines that the test has left behind:\n")
-	for _, stack := range strings.Split(string(text[:runtime.Stack(text, true)]), "\n\n") {
-		if seededNumber(stack) > last {
-			fmt.Fprintf(os.Stderr, "\n%s\n", strings.TrimSpace(stack))
+	var stacks strings.Builder
+	for _, stack := range strings.Split(string(text[:runtime.Stack(text, true)]), "\n\n")[1:] {
+		if seededNumber(stack) > seededLast {
+			stacks.WriteString("\n" + strings.TrimSpace(stack) + "\n")
 		}
 	}
+	return stacks.String()
 }
 
 // seededNumber returns the number of the goroutine whose stack begins with "goroutine 17 [running]:".

@@ -1,0 +1,59 @@
+package account
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// MachineFault is what went wrong on a machine of a cluster, or in its network.
+type MachineFault struct {
+	Kind string        `json:"kind"`
+	Node string        `json:"node,omitempty"`
+	At   time.Duration `json:"at"` // virtual time since the test began
+	What string        `json:"what"`
+	gotest.Place
+	Lost []LostChange `json:"lost,omitempty"` // by a power cut, the latest ones last
+
+	onGuest bool // the node runs an installed server, which does not use its disk
+}
+
+// LostChange is a change of a disk that a power cut has taken, and the line of the program that made it.
+type LostChange struct {
+	What string `json:"what"`
+	gotest.Place
+}
+
+// machineFaults describes the faults of a run that made a difference.
+func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []MachineFault {
+	place := func(stack []overlay.Frame) gotest.Place {
+		at := slices.IndexFunc(stack, func(f overlay.Frame) bool { return !t.Package.Standard(f.File) })
+		if at < 0 {
+			return gotest.Place{}
+		}
+		return t.Package.Place(source, "", stack[at])
+	}
+	var faults []MachineFault
+	for _, fault := range r.Faults {
+		if fault.Effects == 0 {
+			continue
+		}
+		f := MachineFault{Kind: fault.Kind, Node: fault.Node, At: fault.At, What: fault.Text, Place: place(fault.Stack)}
+		f.onGuest = slices.ContainsFunc(r.Guests, func(g overlay.Guest) bool { return g.Node == fault.Node })
+		for _, loss := range fault.Lost {
+			f.Lost = append(f.Lost, LostChange{loss.What, place(loss.Stack)})
+		}
+		faults = append(faults, f)
+	}
+	slices.SortStableFunc(faults, func(a, b MachineFault) int { return cmp.Compare(a.At, b.At) })
+	return faults
+}
+
+// LosesPower reports whether a power cut of a simulated disk is part of what happened.
+func (a Account) LosesPower() bool {
+	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool { return f.Kind == nodes.PowerCut && !f.onGuest })
+}

@@ -1,0 +1,244 @@
+package account
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Statements is what the databases of a cluster were asked, as far as it matters for a failure.
+type Statements struct {
+	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // that some of them seem to form
+	Shown   []Statement        `json:"shown"`             // by time
+	Total   int                `json:"total"`
+	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself has logged or printed
+}
+
+// Statement is an SQL statement or a Redis command.
+type Statement struct {
+	At     time.Duration `json:"at"`     // virtual time at which it has reached the server
+	Client string        `json:"client"` // the node; with the number of its connection if several are shown
+	Server string        `json:"server"`
+	Text   string        `json:"text"`
+	Result string        `json:"result,omitempty"` // empty: the server has not replied
+	Waited time.Duration `json:"waited,omitempty"` // for a lock, say
+	Lost   bool          `json:"lost,omitempty"`   // the reply has not reached the client
+	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
+	Isolation    string `json:"isolation,omitempty"`
+	gotest.Place        // the innermost line of the module that has sent it
+}
+
+// statements selects those of a described run that has failed. It is nil if there are none.
+func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
+	d := deliveriesOf(r.Trace)
+	all := transactionsBefore(f.At, r.Guests, d)
+	if len(all) == 0 {
+		return nil
+	}
+	selected := selectTransactions(all, f.Message, disruptionsOf(r))
+	result := &Statements{Anomaly: selected.Kind, TestLog: testLog(string(r.Output), f.Message)}
+	for _, tx := range all {
+		result.Total += len(tx.Statements)
+	}
+	all = slices.DeleteFunc(all, func(tx *dbwire.Transaction) bool {
+		return !slices.Contains(selected.Transactions, tx)
+	})
+	clients, senders := clientNames(all), sendersOf(t.Package, r.Guests)
+	for _, tx := range all {
+		result.Shown = append(result.Shown, statementsOf(tx, clients[tx], senders)...)
+	}
+	slices.SortStableFunc(result.Shown, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
+	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // a single transaction may be long
+	return result
+}
+
+func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]gotest.Place) (all []Statement) {
+	for _, s := range tx.Statements {
+		all = append(all, Statement{
+			At: s.At, Client: client, Server: tx.Server, Text: s.Text, Result: s.Result, Waited: max(s.Done-s.At, 0),
+			Lost: tx.ReplyLost && s == tx.Last(), Place: senders[moment{tx.Conn, s.At}],
+		})
+	}
+	if len(all) > 1 {
+		all[0].Isolation = tx.Isolation
+	}
+	return all
+}
+
+// outcome returns the result with what else has happened. It is empty if it would repeat the text, as for COMMIT.
+func (s Statement) outcome() string {
+	result := cmp.Or(shorten(s.Result, maxResultWidth), "no reply")
+	if strings.EqualFold(strings.Fields(s.Text + " ;")[0], result) {
+		result = ""
+	}
+	if s.Waited > 0 {
+		result = fmt.Sprintf("waits %v: %s", s.Waited.Round(time.Microsecond), cmp.Or(result, s.Result))
+	}
+	if s.Isolation != "" && !strings.Contains(strings.ToLower(s.Text), s.Isolation) {
+		result += " (" + s.Isolation + ")"
+	}
+	if s.Lost {
+		result += " (the reply is lost)"
+	}
+	return strings.TrimSpace(result)
+}
+
+const maxTestLog = 10 // lines
+
+var (
+	// notLogged matches the lines of package testing and of windtunnel.
+	notLogged = regexp.MustCompile(`^(--- |=== |FAIL|PASS|$)|windtunnel:`)
+	// dumpBegins matches the first line of what the runtime prints at a crash.
+	dumpBegins = regexp.MustCompile(`^(panic: |fatal error: |SIG[A-Z]+: |goroutine \d+ |={18})`)
+	loggedAt   = regexp.MustCompile(`^\S+\.go:\d+: `)
+)
+
+// testLog returns the last lines of a test's output, without those that the message of its failure has.
+func testLog(output, message string) (lines []string) {
+	for line := range strings.Lines(gotest.WithoutColors(output)) {
+		line = strings.TrimSpace(line)
+		if dumpBegins.MatchString(line) {
+			break
+		}
+		inMessage := strings.Contains("\n"+message+"\n", "\n"+loggedAt.ReplaceAllString(line, "")+"\n")
+		if !notLogged.MatchString(line) && !inMessage {
+			lines = append(lines, shorten(line, maxStatementWidth+maxResultWidth))
+		}
+	}
+	return lines[max(0, len(lines)-maxTestLog):]
+}
+
+// moment identifies a request or a reply by when its server has received or written it.
+type moment struct {
+	conn uint64
+	at   time.Duration
+}
+
+// sendersOf returns the lines of the module that have sent requests. A goroutine of a library has none.
+func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place {
+	places := map[moment]gotest.Place{}
+	isOwn := func(f overlay.Frame) bool {
+		rest, below := strings.CutPrefix(f.File, p.Module+string(filepath.Separator))
+		return below && !strings.HasPrefix(rest, "vendor/") && !p.Standard(f.File)
+	}
+	for _, g := range guests {
+		for _, s := range g.Traffic {
+			if own := slices.IndexFunc(s.Stack, isOwn); own >= 0 {
+				places[moment{s.Conn, s.At}] = gotest.Place{File: p.Relative(s.Stack[own].File), Line: s.Stack[own].Line}
+			}
+		}
+	}
+	return places
+}
+
+func disruptionsOf(r overlay.Result) (hits []disruption) {
+	for _, fault := range r.Faults {
+		if fault.Effects > 0 {
+			hits = append(hits, disruption{fault.Node, fault.At})
+		}
+	}
+	for _, delay := range r.Delays {
+		if len(r.Delays) <= MaxHeld && delay.Point != 0 {
+			hits = append(hits, disruption{cmp.Or(delay.Node, testNode), delay.At})
+		}
+	}
+	return hits
+}
+
+// clientNames numbers the connections of the clients that have several to one server.
+func clientNames(all []*dbwire.Transaction) map[*dbwire.Transaction]string {
+	conns, names := map[[2]string][]uint64{}, map[*dbwire.Transaction]string{}
+	for _, tx := range all {
+		if pair := [2]string{tx.Client, tx.Server}; !slices.Contains(conns[pair], tx.Conn) {
+			conns[pair] = append(conns[pair], tx.Conn)
+		}
+	}
+	for _, tx := range all {
+		names[tx] = tx.Client
+		if own := conns[[2]string{tx.Client, tx.Server}]; len(own) > 1 {
+			names[tx] += fmt.Sprint("#", 1+slices.Index(own, tx.Conn))
+		}
+	}
+	return names
+}
+
+// statementEvents returns all statements of a described run as events of their servers. Those that the report of its
+// failure shows are relevant; f is nil if it has passed.
+func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events []trace.Event) {
+	var shown []Statement
+	if f != nil {
+		shown = cmp.Or(t.statements(r, f), &Statements{}).Shown
+	}
+	d, senders := deliveriesOf(r.Trace), sendersOf(t.Package, r.Guests)
+	for _, g := range r.Guests {
+		for _, tx := range transactionsOf(g, d) {
+			for _, s := range statementsOf(tx, tx.Client, senders) {
+				if s.File != "" {
+					s.Client += " at " + s.Place.String()
+				}
+				text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth),
+					cmp.Or(s.outcome(), s.Result))
+				same := func(o Statement) bool { return o.At == s.At && o.Server == s.Server && o.Text == s.Text }
+				events = append(events, trace.Event{
+					At: s.At + s.Waited, Lane: g.Node, Kind: trace.Note, Text: text,
+					Relevant: slices.ContainsFunc(shown, same),
+				})
+			}
+		}
+	}
+	return events
+}
+
+// The widths of a report's columns, in characters. Its JSON has the whole texts.
+const (
+	maxStatementWidth = 140
+	maxResultWidth    = 80
+)
+
+// shorten leaves out the middle of a long text: a statement ends with its conditions, a script with its arguments.
+func shorten(text string, width int) string {
+	runes := []rune(text)
+	if len(runes) <= width {
+		return text
+	}
+	return string(runes[:width/2]) + "…" + string(runes[len(runes)-width/2+1:])
+}
+
+// Print lists what the databases were asked. It prints nothing for nil.
+func (all *Statements) Print(b *strings.Builder) {
+	if all == nil {
+		return
+	}
+	if all.Anomaly != "" {
+		fmt.Fprintf(b, "anomaly: %s: %s\n", all.Anomaly, all.Anomaly.Explanation())
+	}
+	fmt.Fprintf(b, "what its databases were asked (%d of %d statements):\n", len(all.Shown), all.Total)
+	var rows strings.Builder
+	table := tabwriter.NewWriter(&rows, 0, 0, 2, ' ', tabwriter.DiscardEmptyColumns)
+	for _, s := range all.Shown {
+		place := ""
+		if s.File != "" {
+			place = s.Place.String()
+		}
+		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place,
+			shorten(s.Text, maxStatementWidth), s.outcome())
+	}
+	table.Flush()
+	for row := range strings.Lines(rows.String()) {
+		fmt.Fprintf(b, "  %s\n", strings.TrimRight(row, " \n"))
+	}
+	if len(all.TestLog) > 0 {
+		fmt.Fprintf(b, "what the test has logged last:\n  %s\n", strings.Join(all.TestLog, "\n  "))
+	}
+}

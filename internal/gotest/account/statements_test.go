@@ -1,0 +1,78 @@
+package account
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// redisRun returns a run in which app sends a command each millisecond. One that ends in "!" gets no reply.
+func redisRun(commands ...string) overlay.Result {
+	g, r := overlay.Guest{Node: "cache", Program: "Redis", Version: "7.0.15", Protocol: "redis"}, overlay.Result{}
+	for i, command := range commands {
+		at, id := time.Duration(i+1)*time.Millisecond, uint64(i+1)
+		command, lost := strings.CutSuffix(command, "!")
+		g.Traffic = append(g.Traffic, overlay.Segment{Conn: id, Client: "app", Data: []byte(command + "\r\n"), At: at},
+			overlay.Segment{Conn: id, Client: "app", Reply: true, Data: []byte(":1\r\n"), At: at, Sent: at})
+		r.Trace = append(r.Trace, trace.Event{ID: id, Kind: trace.Send, Lane: "cache", At: at})
+		if !lost {
+			r.Trace = append(r.Trace, trace.Event{Cause: id, Kind: trace.Deliver, Lane: "app", At: at + 1})
+		}
+	}
+	r.Guests = []overlay.Guest{g}
+	return r
+}
+
+func statementsText(message string, commands ...string) string {
+	for i := range 2 * maxStatements {
+		commands = append(commands, fmt.Sprint("LLEN queue", i))
+	}
+	var b strings.Builder
+	failure := &explore.Failure{At: time.Second, Message: message}
+	narrator{}.statements(redisRun(commands...), failure).Print(&b)
+	return b.String()
+}
+
+func TestAReportShowsTheCauseAndNotTheLastStatements(t *testing.T) {
+	require.Equal(t, `anomaly: unknown commit: a change has taken effect, but its client has not received the reply
+what its databases were asked (2 of 51 statements):
+  0.0010s  app#1 → cache  INCR sold  1 (the reply is lost)
+  0.0030s  app#2 → cache  INCR sold  1
+`, statementsText("too many", "INCR sold!", "INCR seen", "INCR sold"))
+	require.Equal(t, `what its databases were asked (1 of 50 statements):
+  0.0020s  app → cache  DEL user:7  1
+`, statementsText("user:7 is gone", "DEL user:6", "DEL user:7"))
+}
+
+func TestAStatementHasTheInnermostLineOfTheModule(t *testing.T) {
+	r, module := redisRun("INCR a", "INCR b"), filepath.FromSlash("/shop")
+	library := overlay.Frame{File: filepath.FromSlash("/shop/vendor/redis/conn.go"), Line: 1}
+	r.Guests[0].Traffic[0].Stack = []overlay.Frame{
+		library, {File: filepath.Join(module, "cache.go"), Line: 7}, {File: filepath.Join(module, "main.go"), Line: 9},
+	}
+	r.Guests[0].Traffic[2].Stack = []overlay.Frame{library}
+	test := narrator{Package: gotest.Package{Module: module, Library: filepath.FromSlash("/go/src")}}
+	shown := test.statements(r, &explore.Failure{At: time.Second}).Shown
+	require.Equal(t, []gotest.Place{{File: "cache.go", Line: 7}, {}}, []gotest.Place{shown[0].Place, shown[1].Place})
+}
+
+func TestAReportHasWhatTheTestHasLogged(t *testing.T) {
+	const output = `printed
+--- FAIL: TestPay (0.01s)
+    pay_test.go:3: logged
+    pay_test.go:4: it is broken
+windtunnel: goroutines that the test has left behind:
+FAIL
+panic: later
+`
+	require.Equal(t, []string{"printed", "pay_test.go:3: logged"}, testLog(output, "it is broken"))
+}

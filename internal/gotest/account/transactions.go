@@ -1,0 +1,198 @@
+package account
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// departure is the moment at which something has left a node for another one.
+type departure struct {
+	from, to string
+	at       time.Duration
+}
+
+// deliveries has the times at which messages between nodes have arrived.
+type deliveries map[departure]time.Duration
+
+func deliveriesOf(events []trace.Event) deliveries {
+	d, sends := deliveries{}, map[uint64]trace.Event{}
+	for _, e := range events {
+		if e.Kind == trace.Send {
+			sends[e.ID] = e
+		}
+		if send, ok := sends[e.Cause]; ok && e.Kind == trace.Deliver {
+			d[departure{send.Lane, e.Lane, send.At}] = e.At
+		}
+	}
+	return d
+}
+
+// keepAlive matches what drivers send to check a connection.
+var keepAlive = regexp.MustCompile(`(?i)^(;|ping|select 1;?|)$`)
+
+// transactionsOf returns those of a server, by their beginning.
+func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
+	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node, Isolation: g.Isolation}
+	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
+	for _, s := range g.Traffic {
+		switch {
+		case s.Data == nil:
+			ends[s.Conn] = cmp.Or(ends[s.Conn], s.At)
+		case s.Reply:
+			log.Reply(s.Conn, s.Data, s.At)
+			arrivals[moment{s.Conn, s.At}] = d[departure{g.Node, s.Client, s.Sent}]
+		default:
+			log.Request(s.Conn, s.Client, s.Data, s.At)
+		}
+	}
+	for _, t := range log.Transactions {
+		arrival, end := arrivals[moment{t.Conn, t.Last().Done}], ends[t.Conn]
+		t.ReplyLost = t.Last().Done != 0 && (arrival == 0 || end != 0 && end <= arrival)
+	}
+	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {
+		return len(t.Statements) == 1 && keepAlive.MatchString(t.Last().Text)
+	})
+}
+
+// transactionsBefore returns the transactions that have begun until a failure, in the latest cluster that has some.
+func transactionsBefore(failure time.Duration, guests []overlay.Guest, d deliveries) (all []*dbwire.Transaction) {
+	cluster := -1
+	for _, g := range guests {
+		own := slices.DeleteFunc(transactionsOf(g, d), func(t *dbwire.Transaction) bool {
+			return t.Statements[0].At > failure
+		})
+		if len(own) > 0 && g.Cluster != cluster {
+			all, cluster = nil, g.Cluster
+		}
+		all = append(all, own...)
+	}
+	slices.SortStableFunc(all, func(a, b *dbwire.Transaction) int {
+		return cmp.Compare(a.Statements[0].At, b.Statements[0].At)
+	})
+	return all
+}
+
+// disruption is a fault or a delay that a failure needs.
+type disruption struct {
+	node string
+	at   time.Duration
+}
+
+// How much a transaction has to do with a failure, by reason. They add up.
+const (
+	scoreNamed    = 4 // it has a value that the failure's message has, too
+	scoreHit      = 3 // a disruption of its client or server falls into it, or is next after it
+	scoreTroubled = 2 // it has an error, or no reply
+	scoreRelated  = 1 // it shares a row or a value with one that has such a reason
+)
+
+// maxStatements is how many a report shows.
+const maxStatements = 24
+
+// selectTransactions returns the transactions that explain a failure best, and an anomaly among them, if any.
+func selectTransactions(all []*dbwire.Transaction, message string, hits []disruption) dbwire.Anomaly {
+	scores := scoreTransactions(all, message, hits)
+	var best dbwire.Anomaly
+	highest := 0
+	for _, a := range dbwire.FindAnomalies(all) {
+		score := 0
+		for _, t := range a.Transactions {
+			score = max(score, scores[t])
+		}
+		if best.Kind == "" || score > highest {
+			best, highest = a, score
+		}
+	}
+	ranked := slices.Clone(all)
+	slices.Reverse(ranked) // of equal ones, the latest
+	slices.SortStableFunc(ranked, func(a, b *dbwire.Transaction) int { return scores[b] - scores[a] })
+	if best.Kind != "" && highest >= min(scores[ranked[0]], scoreHit) {
+		return best
+	}
+	count := 0 // the anomaly may be harmless, so others are shown, too
+	for _, t := range ranked {
+		count += len(t.Statements)
+		unrelated := scores[t] == 0 && scores[ranked[0]] > 0 && len(all) > maxStatements
+		if t != ranked[0] && (count > maxStatements || unrelated) {
+			break
+		}
+		best.Transactions = append(best.Transactions, t)
+	}
+	return best
+}
+
+func scoreTransactions(all []*dbwire.Transaction, message string, hits []disruption) map[*dbwire.Transaction]int {
+	scores, values := map[*dbwire.Transaction]int{}, map[*dbwire.Transaction][]string{}
+	named, hit := keyPattern.FindAllString(message, -1), hitTransactions(all, hits)
+	for _, t := range all {
+		values[t] = valuesOf(t)
+		if sharesValue(values[t], named) {
+			scores[t] += scoreNamed
+		}
+		if hit[t] {
+			scores[t] += scoreHit
+		}
+		troubled := func(s *dbwire.Statement) bool { return s.Failed || s.Done == 0 }
+		if t.ReplyLost || slices.ContainsFunc(t.Statements, troubled) {
+			scores[t] += scoreTroubled
+		}
+	}
+	for i, t := range all {
+		if scores[t] == 0 && slices.ContainsFunc(dbwire.Near(all, i), func(other *dbwire.Transaction) bool {
+			return scores[other] > scoreRelated && (t.Conflicts(other) || sharesValue(values[t], values[other]))
+		}) {
+			scores[t] = scoreRelated
+		}
+	}
+	return scores
+}
+
+// hitTransactions returns those that were open at a disruption of one of their nodes, or else the last one before.
+func hitTransactions(all []*dbwire.Transaction, hits []disruption) map[*dbwire.Transaction]bool {
+	hit := map[*dbwire.Transaction]bool{}
+	for _, h := range hits {
+		var latest *dbwire.Transaction
+		open := false
+		for _, t := range all {
+			if t.Client != h.node && t.Server != h.node || t.Statements[0].At > h.at {
+				continue
+			}
+			latest = t
+			if t.Covers(h.at, h.at) {
+				hit[t], open = true, true
+			}
+		}
+		if !open && latest != nil {
+			hit[latest] = true
+		}
+	}
+	return hit
+}
+
+// keyPattern matches the words that may be keys of rows.
+var keyPattern = regexp.MustCompile(`[\pL\d][\pL\d_:.@-]+[\pL\d]`)
+
+var quotedPattern = regexp.MustCompile(`'[^']*'`)
+
+// valuesOf returns the keys among the strings of a transaction, and among the arguments of its commands.
+func valuesOf(t *dbwire.Transaction) (values []string) {
+	for _, s := range t.Statements {
+		text := strings.Join(quotedPattern.FindAllString(s.Text, -1), " ")
+		if t.Protocol == dbwire.Redis {
+			text = strings.Join(slices.Concat(s.Read, s.Written), " ")
+		}
+		values = append(values, keyPattern.FindAllString(text, -1)...)
+	}
+	return values
+}
+
+func sharesValue(a, b []string) bool {
+	return slices.ContainsFunc(a, func(value string) bool { return slices.Contains(b, value) })
+}

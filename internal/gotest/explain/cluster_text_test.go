@@ -1,0 +1,44 @@
+package explain
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
+	frame := func(file string, line int) []overlay.Frame {
+		return []overlay.Frame{{File: "/go/src/fmt/print.go", Line: 1}, {File: file, Line: line}}
+	}
+	r := overlay.Result{Faults: []overlay.Fault{
+		{Kind: "crash", Node: "b", Text: "its process is killed"},
+		{Kind: "partition", At: time.Second, Text: "a, b cut off for 800ms", Effects: 3},
+		{
+			Kind: "power cut", Node: "a", At: 2 * time.Second, Text: "the power fails before", Effects: 1,
+			Stack: frame("/module/store.go", 12),
+			Lost: []overlay.Loss{
+				{What: "the creation of /log is lost", Stack: frame("/module/store.go", 7)},
+				{What: "12 bytes of /log at 0 are lost"},
+			},
+		},
+	}}
+	a := described("/module", r)
+	require.True(t, a.LosesPower())
+	text := Finding{Machines: a.Machines, Disks: "testdata/failures/x.disks"}.Text()
+	require.Contains(t, text, `what goes wrong on its machines:
+  network after 1s: a, b cut off for 800ms
+  a after 2s: the power fails before store.go:12`)
+	require.Contains(t, text, "\n    the creation of /log is lost, by store.go:7")
+	require.Contains(t, text, "\n    12 bytes of /log at 0 are lost\n")
+	require.Contains(t, text, "\ndisks after the power cut: testdata/failures/x.disks\n")
+	require.NotContains(t, text, "killed", "it made no difference")
+}
+
+func TestReportsHaveTheLastOutputOfNodes(t *testing.T) {
+	text := Finding{LastLines: account.Log{{Node: "a", At: 3 * time.Second, Text: "ready"}}, Log: "x.log"}.Text()
+	require.Contains(t, text, "last output of its nodes:\n  a after 3s: ready\nall output: x.log\n")
+}

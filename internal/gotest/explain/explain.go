@@ -1,0 +1,151 @@
+package explain
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Explainer reduces failures to the delays that matter, and runs them by plain go test.
+type Explainer struct {
+	Overlay  overlay.Overlay
+	Flags    []string // of go test, for the build
+	Parallel int
+}
+
+// Explanation is a failure that was reduced.
+type Explanation struct {
+	Test    run.Test // it plays a single program if the failure is that of one
+	Cause   *explore.Failure
+	File    explore.File
+	Account account.Account
+	Native  *Confirmation // nil if plain go test was not tried
+	// NotTried says why.
+	NotTried error
+}
+
+// maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.
+const maxExplained = 3
+
+// endlessSteps replaces run.SpareSteps while the failure of a test that does not end is reduced. A run takes a fraction of
+// the time then, but still outlasts several delays beside loops that poll.
+const endlessSteps = 200_000
+
+// Explain reduces several runs with the same failure within a time, one after the other, and returns the clearest
+// explanation: which delays a run has, and which of them can be removed, depends on its seed. The first run was
+// recorded, others are seeds. The error is that of the first run.
+func (x Explainer) Explain(
+	ctx context.Context, t run.Test, first explore.Found, others []uint64, limit time.Duration,
+) (Explanation, error) {
+	until := time.Now().Add(limit)
+	best, err := x.reduce(ctx, t, first, limit*2/3)
+	if err != nil {
+		return best, err
+	}
+	if best.Account.Program != nil {
+		others = nil
+	}
+	for i, seed := range others {
+		left := time.Until(until)
+		if best.clear() || i+1 == maxExplained || left < limit/10 || ctx.Err() != nil {
+			break
+		}
+		found, ok := again(ctx, t, seed)
+		if !ok || !found.Outcome.Failure.Same(first.Outcome.Failure) {
+			continue
+		}
+		if other, failed := x.reduce(ctx, t, found, left*2/3); failed == nil && other.clearer(best) {
+			best = other
+		}
+	}
+	return best, err
+}
+
+// reduce shrinks a failing run, moves its delays to lines of the program, and tries them with plain go test.
+func (x Explainer) reduce(
+	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
+) (Explanation, error) {
+	if reduced, single, ok := reduceProgram(ctx, t, found, limit/2); ok {
+		t, found = reduced, single
+	}
+	full := t
+	if verdict.SymptomOf(found.Outcome.Failure) == verdict.OutOfSteps && t.MaxSteps >= run.SpareSteps && !t.Programs {
+		t.MaxSteps -= run.SpareSteps - endlessSteps
+	}
+	shrunk, err := explore.Shrinking{For: limit, Parallel: x.Parallel}.Shrink(ctx, t.Scenario(ctx).Body, found.File)
+	if err != nil {
+		return Explanation{}, err
+	}
+	e := Explanation{Test: full, Cause: shrunk.Outcome.Failure}
+	s := shrinker{t, e.Cause, time.Now().Add(limit / 2)}
+	e.File = s.pinpoint(ctx, s.simplify(ctx, shrunk.File))
+	if t.MaxSteps != full.MaxSteps {
+		s.test = full
+		var same bool
+		if e.File, same = s.with(ctx, e.File, e.File.Choices); !same { // it only takes long
+			e.File = found.File
+		}
+	}
+	e.Account, e.NotTried = t.Describe(ctx, e.File.Choices)
+	if e.NotTried == nil && e.Account.Program == nil { // a program becomes a test of its own
+		var native Confirmation
+		native, e.NotTried = x.Confirm(ctx, t, e.Account, e.Cause)
+		if e.NotTried == nil {
+			e.Native = &native
+		}
+	}
+	return e, nil
+}
+
+// again records the run of a seed.
+func again(ctx context.Context, t run.Test, seed uint64) (explore.Found, bool) {
+	reports, err := explore.Campaign{
+		Scenarios: []explore.Scenario{t.Scenario(ctx)}, Base: seed, Seeds: 1, TwinEvery: -1,
+	}.Explore(ctx)
+	if err != nil || len(reports[0].Found) == 0 || reports[0].Found[0].Diverged != nil {
+		return explore.Found{}, false
+	}
+	return reports[0].Found[0], true
+}
+
+// clear reports whether an explanation needs no better one.
+func (e Explanation) clear() bool {
+	return e.unknown() == 0 && len(e.Account.Held) <= 2 && (e.Native == nil || e.Native.confirmed())
+}
+
+// clearer reports whether an explanation says more than another: plain Go confirms it, all its lines are known, and it
+// has few delays.
+func (e Explanation) clearer(than Explanation) bool {
+	return slices.Compare(e.flaws(), than.flaws()) < 0
+}
+
+// flaws returns what is wrong with an explanation, the worst first.
+func (e Explanation) flaws() []int {
+	unconfirmed, passed := 0, 0
+	if e.Native != nil {
+		passed = e.Native.Runs - e.Native.Failed
+		if !e.Native.confirmed() {
+			unconfirmed = 1
+		}
+	} else if e.NotTried != nil {
+		unconfirmed = 1
+	}
+	return []int{unconfirmed, min(e.unknown(), 1), len(e.Account.Held), passed}
+}
+
+// unknown returns the number of delays whose line is not known.
+func (e Explanation) unknown() int {
+	unknown := 0
+	for _, h := range e.Account.Held {
+		if h.File == "" {
+			unknown++
+		}
+	}
+	return unknown
+}

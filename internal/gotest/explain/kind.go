@@ -1,0 +1,80 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Kind says what a failure is. Those that are most likely faults of the program come first.
+type Kind int
+
+// The kinds of failures. A crash or a race in a test's own code comes late: it is a fault of the test, or follows from
+// another one.
+const (
+	Crash Kind = iota
+	Race
+	Broken // an assertion or an invariant
+	Deadlock
+	Leak // a goroutine that is still there when the test has ended
+	NoEnd
+	TestRace
+	TestCrash
+	WrongResult
+	Timing // it needs a goroutine that is late while timers fire
+)
+
+func (k Kind) String() string {
+	names := [...]string{
+		"crash", "data race", "broken invariant", "deadlock", "leak", "no end", "data race in test code",
+		"crash in test code", "wrong result", "depends on timing",
+	}
+	if k < 0 || int(k) >= len(names) {
+		return fmt.Sprintf("kind %d", int(k))
+	}
+	return names[k]
+}
+
+// MarshalText writes the kind as its name.
+func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
+// KindOf classifies a failure. choices are those that it needs, or nil if they are not known.
+func KindOf(f *explore.Failure, choices explore.Choices) Kind {
+	s := verdict.SymptomOf(f)
+	crash := s == verdict.Panics || s == verdict.FatalError || s == verdict.CallPanics || s == verdict.ProcessCrashes
+	switch {
+	case gotest.NeedsLongDelay(choices): // correct code may have a shorter time limit
+		return Timing
+	case f.Blocked, s == verdict.OutOfSteps:
+		return NoEnd
+	case f.Invariant:
+		return Broken
+	case s == verdict.Deadlock, s == verdict.CallHangs:
+		return Deadlock
+	case s == verdict.Leak, s == verdict.CallsLeak:
+		return Leak
+	case s == verdict.DataRace && verdict.InTestCode(f):
+		return TestRace
+	case s == verdict.DataRace:
+		return Race
+	case crash && !verdict.InTestCode(f):
+		return Crash
+	case needsTimers(choices):
+		return Timing
+	case crash:
+		return TestCrash
+	}
+	return WrongResult
+}
+
+// needsTimers reports whether a goroutine is delayed while timers fire.
+func needsTimers(choices explore.Choices) bool {
+	for key, answer := range choices {
+		if d, ok := gotest.DelayOf(key, answer); ok && d.Point != 0 && d.Kind.Stall() > 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,208 @@
+package explain
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// native is a test binary without the seeded scheduler, in which places can sleep.
+type native struct {
+	binary string
+	copies map[string]string // copies of modules that were changed, with the folder of the original
+}
+
+// buildNative builds the tests of the package with pauses and more source files. What it needs for that is in folder.
+func (x Explainer) buildNative(
+	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
+) (native, error) {
+	n := native{binary: filepath.Join(folder, "native.test"), copies: map[string]string{}}
+	changed, err := withPauses(p, pauses)
+	if err != nil {
+		return n, err
+	}
+	maps.Copy(changed, more)
+	replace, err := replaceModules(p, folder, changed, n.copies)
+	if err != nil {
+		return n, err
+	}
+	plain := overlay.Overlay{Toolchain: x.Overlay.Toolchain, File: filepath.Join(folder, "overlay.json")}
+	if err := writeChanged(plain.File, replace); err != nil {
+		return n, err
+	}
+	return n, plain.Build(ctx, p.Folder, ".", n.binary, x.Flags...)
+}
+
+// replaceModules returns changed files that the go command accepts. It refuses those in the module cache: instead, the
+// go.mod of the package's module gets a replacement by a copy of the other module, which has the changes.
+func replaceModules(p gotest.Package, folder string, changed map[string][]byte, copies map[string]string) (
+	map[string][]byte, error,
+) {
+	accepted := map[string][]byte{}
+	var replacements strings.Builder
+	for file, text := range changed {
+		original, ok := cachedModule(p, file)
+		if !ok {
+			accepted[file] = text
+			continue
+		}
+		copied := ""
+		for known, of := range copies {
+			if of == original {
+				copied = known
+			}
+		}
+		if copied == "" {
+			copied = filepath.Join(folder, fmt.Sprintf("module%d", len(copies)))
+			path, err := copyModule(original, copied)
+			if err != nil {
+				return nil, err
+			}
+			copies[copied] = original
+			fmt.Fprintf(&replacements, "\nreplace %s => %s\n", path, copied)
+		}
+		if err := os.WriteFile(filepath.Join(copied, strings.TrimPrefix(file, original)), text, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	if len(copies) == 0 {
+		return accepted, nil
+	}
+	list := filepath.Join(p.Module, "go.mod")
+	text, err := os.ReadFile(list)
+	if err != nil {
+		return nil, err
+	}
+	accepted[list] = append(text, replacements.String()...)
+	return accepted, nil
+}
+
+// cachedModule returns the folder of the module of a file in the module cache, such as .../example.com/queue@v1.2.0.
+func cachedModule(p gotest.Package, file string) (folder string, ok bool) {
+	below, ok := strings.CutPrefix(file, p.ModuleCache+string(filepath.Separator))
+	if !ok || p.ModuleCache == "" {
+		return "", false
+	}
+	at := strings.IndexByte(below, '@')
+	if at < 0 {
+		return "", false
+	}
+	end := strings.IndexByte(below[at:], filepath.Separator)
+	if end < 0 {
+		return "", false
+	}
+	return filepath.Join(p.ModuleCache, below[:at+end]), true
+}
+
+// maxModule is the size of the largest module that is copied.
+const maxModule = 100 << 20
+
+// copyModule copies a module from the module cache, so that it can be changed, and returns its path.
+func copyModule(from, to string) (path string, err error) {
+	size := int64(0)
+	err = filepath.WalkDir(from, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		target := filepath.Join(to, strings.TrimPrefix(name, from))
+		if entry.IsDir() {
+			return os.MkdirAll(target, 0o700)
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		size += int64(len(text))
+		if size > maxModule {
+			return errors.New("the module is too large to change a copy of it")
+		}
+		return os.WriteFile(target, text, 0o600)
+	})
+	if err != nil {
+		return "", err
+	}
+	text, err := os.ReadFile(filepath.Join(to, "go.mod"))
+	if err != nil {
+		return "", fmt.Errorf("the module of %s has no go.mod", filepath.Base(from))
+	}
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) >= 2 && words[0] == "module" {
+			return strings.Trim(words[1], `"`+"`"), nil
+		}
+	}
+	return "", fmt.Errorf("the go.mod of %s names no module", filepath.Base(from))
+}
+
+// writeChanged writes changed files beside the list of what they replace.
+func writeChanged(list string, changed map[string][]byte) error {
+	replace := map[string]string{}
+	for file, text := range changed {
+		copied := filepath.Join(filepath.Dir(list), fmt.Sprintf("changed%d%s", len(replace), filepath.Ext(file)))
+		if err := os.WriteFile(copied, text, 0o600); err != nil {
+			return err
+		}
+		replace[file] = copied
+	}
+	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(list, text, 0o600)
+}
+
+// run runs the test once as go test does. env says how long places sleep.
+func (n native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
+	limited, cancel := context.WithTimeout(ctx, t.Timeout)
+	defer cancel()
+	args := append([]string{"-test.run", t.Pattern(), "-test.timeout", "0"}, t.Args...)
+	command := exec.CommandContext(limited, n.binary, args...)
+	command.Dir = t.Package.Folder
+	command.Env = slices.Concat(os.Environ(), env, []string{program.ReportVariable + "=1"})
+	command.WaitDelay = time.Second
+	var output bytes.Buffer
+	command.Stdout, command.Stderr = &output, &output
+	if group.Run(command) == nil {
+		return verdict.PlainRun{Passed: true}
+	}
+	text := output.Bytes()
+	for copied, original := range n.copies { // a failure is known by its place
+		text = bytes.ReplaceAll(text, []byte(copied), []byte(original))
+	}
+	return verdict.PlainRun{Output: string(text), TimedOut: limited.Err() != nil}
+}
+
+// PassesPlainly reports whether a test passes a run of plain go test, as it is.
+func (x Explainer) PassesPlainly(ctx context.Context, t run.Test) (bool, error) {
+	folder, err := os.MkdirTemp("", "windtunnel-native-")
+	if err != nil {
+		return false, err
+	}
+	defer os.RemoveAll(folder)
+	built, err := x.buildNative(ctx, t.Package, folder, nil, nil)
+	if err != nil {
+		return false, err
+	}
+	t.Timeout = nativeTimeout
+	plain := built.run(ctx, t, nil)
+	if plain.TimedOut {
+		return false, fmt.Errorf("it takes longer than %v there", t.Timeout)
+	}
+	return plain.Passed, nil
+}

@@ -1,0 +1,77 @@
+package explain
+
+import (
+	"context"
+	"regexp"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// triesOfProgram is the number of processes that try the simpler programs.
+const triesOfProgram = 3
+
+// reduceProgram returns the test that plays only the simplest program with the same failure, and the failing run. It is
+// not ok if the failure is not that of a program.
+func reduceProgram(
+	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
+) (run.Test, explore.Found, bool) {
+	if !t.Programs {
+		return t, found, false
+	}
+	described, err := t.Describe(ctx, found.File.Choices)
+	if err != nil || described.Program == nil {
+		return t, found, false
+	}
+	cause, name := found.Outcome.Failure, described.Program.Test
+	p, err := program.Parse(described.Program.Program)
+	if err != nil {
+		return t, found, false
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	only := t
+	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
+	reports, err := explore.Campaign{
+		Scenarios: []explore.Scenario{only.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
+	}.Explore(ctx)
+	if err != nil || len(reports[0].Found) == 0 || !reports[0].Found[0].Outcome.Failure.Same(cause) {
+		return t, found, false
+	}
+	return only, reports[0].Found[0], true
+}
+
+// simplest removes calls from a program, and simplifies them, as long as it fails in the same way.
+func simplest(
+	ctx context.Context, t run.Test, test string, p program.Program, cause *explore.Failure,
+) program.Program {
+	for {
+		var programs []string
+		for _, simpler := range p.Simpler() {
+			programs = append(programs, simpler.String())
+		}
+		failing, ok := firstFailing(ctx, t, run.Play{Test: test, Programs: programs}, cause)
+		if !ok {
+			return p
+		}
+		p = failing
+	}
+}
+
+// firstFailing plays several programs and returns one that fails in the same way.
+func firstFailing(ctx context.Context, t run.Test, play run.Play, cause *explore.Failure) (program.Program, bool) {
+	for seed := range uint64(triesOfProgram) {
+		r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(explore.SeedAt(seed, 0)), Play: play})
+		if err != nil {
+			return program.Program{}, false
+		}
+		if r.Program != nil && r.Failure.Same(cause) {
+			p, err := program.Parse(r.Program.Program)
+			return p, err == nil
+		}
+	}
+	return program.Program{}, false
+}

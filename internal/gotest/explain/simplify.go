@@ -1,0 +1,111 @@
+package explain
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// shrinker has the passes that follow the general shrinking of package explore.
+type shrinker struct {
+	test  run.Test
+	cause *explore.Failure
+	until time.Time // no run begins later
+}
+
+func (s shrinker) late(ctx context.Context) bool {
+	return time.Now().After(s.until) || ctx.Err() != nil
+}
+
+// maxPaired is the number of delays up to which simplify tries each two of them.
+const maxPaired = 12
+
+// simplify returns a failure with one or two of the delays, if that is enough. Shrinking cannot find it if several
+// delays must be removed at a time: one holds the first goroutine back, and the others do so with all that would
+// overtake it.
+func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File {
+	for _, some := range fewer(file.Choices) {
+		if s.late(ctx) {
+			return file
+		}
+		if smaller, ok := s.with(ctx, file, some); ok {
+			return smaller
+		}
+	}
+	if len(file.Choices) < 2 {
+		return file
+	}
+	for _, one := range s.others(ctx, file.Choices) {
+		if s.late(ctx) {
+			break
+		}
+		if smaller, ok := s.with(ctx, file, one); ok {
+			return smaller
+		}
+	}
+	return file
+}
+
+// others returns a delay at each of the last points of the program in a run with some choices. One of them may be
+// enough where the run needs two, for example because they only let the goroutines change places.
+func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore.Choices {
+	var sets []explore.Choices
+	for _, e := range slices.Backward(s.pointsOf(ctx, choices)) {
+		_, at := s.test.Package.CallSite(e.Stack)
+		if at.File == "" || gotest.IsTestFile(at.File) {
+			continue
+		}
+		delay := overlay.Delay{Goroutine: e.Goroutine, Point: e.Point, Kind: overlay.Yield}
+		sets = append(sets, explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)})
+		if len(sets) == maxPinpointed {
+			break
+		}
+	}
+	return sets
+}
+
+// pointsOf returns the points of a run with some choices.
+func (s shrinker) pointsOf(ctx context.Context, choices explore.Choices) []overlay.Taken {
+	result, err := s.test.Run(ctx, run.Options{Chooser: choice.NewReplayer(choices, nil), Describe: true})
+	if err != nil {
+		return nil
+	}
+	return result.Events
+}
+
+// fewer returns each of the choices alone, and then each two of them.
+func fewer(all explore.Choices) []explore.Choices {
+	var sets []explore.Choices
+	keys := slices.Sorted(maps.Keys(all))
+	if len(keys) > 1 {
+		for _, key := range keys {
+			sets = append(sets, explore.Choices{key: all[key]})
+		}
+	}
+	if len(keys) > 2 && len(keys) <= maxPaired {
+		for i, first := range keys {
+			for _, second := range keys[:i] {
+				sets = append(sets, explore.Choices{first: all[first], second: all[second]})
+			}
+		}
+	}
+	return sets
+}
+
+// with returns the failure with other choices, if the test still fails in the same way.
+func (s shrinker) with(ctx context.Context, file explore.File, choices explore.Choices) (explore.File, bool) {
+	outcome := s.test.Scenario(ctx).Body(choice.NewReplayer(choices, nil), true)
+	if !outcome.Failure.Same(s.cause) {
+		return file, false
+	}
+	changed := explore.NewFile(file.Scenario, file.Strategy, file.Seed, outcome, choices)
+	changed.ShrunkFrom = file.ShrunkFrom
+	return changed, true
+}

@@ -1,0 +1,233 @@
+package explain
+
+import (
+	"bytes"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"slices"
+)
+
+// sleep is a call to insert into a source file, where a goroutine was held back.
+type sleep struct {
+	line   int
+	where  position
+	method string // that the line called: "Unlock"; empty for an operation of the language, such as a send
+	number int    // different for each sleep of a package, because it names a variable
+}
+
+// position says where a sleep goes, relative to the statement at a line.
+type position int
+
+const (
+	before      position = iota
+	after                // the delay was between this statement and the next
+	inGoroutine          // at the beginning of the function literal in the statement, which a new goroutine runs
+)
+
+// statements is what a source file has at a line.
+type statements struct {
+	innermost ast.Stmt
+	literal   *ast.FuncLit   // begins there
+	function  *ast.BlockStmt // the body around the line
+}
+
+// sleepVariable begins the names of the variables in the environment that have the lengths of sleeps, in milliseconds.
+const sleepVariable = "WINDTUNNEL_SLEEP_"
+
+// sleepFunction is what an inserted call calls; %[1]d is the number of the sleep. It takes real time also in a test
+// that has virtual time, where time.Sleep would keep a lock for ever if another goroutine waits for it.
+const sleepFunction = `
+
+var windtunnelSleeps%[1]d windtunnelAtomic.Int64
+
+func windtunnelSleep%[1]d() {
+	length, milliseconds := int64(0), ""
+	if windtunnelSleeps%[1]d.Add(1) <= %[2]d {
+		milliseconds, _ = windtunnelSyscall.Getenv("%[3]s%[1]d")
+	}
+	for _, digit := range milliseconds {
+		length = length*10 + int64(digit-'0')
+	}
+	if length > 0 {
+		_ = windtunnelSyscall.Nanosleep(&windtunnelSyscall.Timespec{
+			Sec: length / 1000, Nsec: length %% 1000 * 1000000,
+		}, nil)
+	}
+}
+`
+
+// insertion is a text to insert into a file.
+type insertion struct {
+	at   token.Pos
+	text string
+}
+
+// insert returns the source file with the sleep. No line moves.
+func (s sleep) insert(text []byte) ([]byte, error) {
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	insertions := s.place(s.find(files, file))
+	if len(insertions) == 0 {
+		return nil, errNoPlace
+	}
+	if !bytes.Contains(text, []byte("windtunnelSyscall ")) { // imports follow the package clause on its line
+		imports := `; import windtunnelSyscall "syscall"; import windtunnelAtomic "sync/atomic"`
+		insertions = slices.Insert(insertions, 0, insertion{file.Name.End(), imports})
+	}
+	var changed bytes.Buffer
+	done := 0
+	for _, i := range insertions {
+		at := files.Position(i.at).Offset
+		changed.Write(text[done:at])
+		changed.WriteString(i.text)
+		done = at
+	}
+	changed.Write(text[done:])
+	fmt.Fprintf(&changed, sleepFunction, s.number, maxSleeps, sleepVariable)
+	late := fmt.Sprintf("windtunnelLate%d", s.number)
+	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // modules for Go before 1.18 have no type parameters
+		fmt.Fprintf(&changed, "\nfunc %s[T any](value T) T {\n\twindtunnelSleep%d()\n\treturn value\n}\n",
+			late, s.number)
+	}
+	return changed.Bytes(), nil
+}
+
+// find returns what a file has at the line.
+func (s sleep) find(files *token.FileSet, file *ast.File) statements {
+	covers := func(n ast.Node) bool {
+		return files.Position(n.Pos()).Line <= s.line && s.line <= files.Position(n.End()).Line
+	}
+	var found statements
+	ast.Inspect(file, func(n ast.Node) bool {
+		var list []ast.Stmt
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			if n.Body != nil && covers(n.Body) {
+				found.function = n.Body
+			}
+		case *ast.BlockStmt:
+			list = n.List
+		case *ast.CaseClause:
+			list = n.Body
+		case *ast.CommClause:
+			list = n.Body
+		case *ast.FuncLit:
+			if covers(n.Body) {
+				found.function = n.Body
+			}
+			if files.Position(n.Pos()).Line == s.line {
+				found.literal = n
+			}
+		}
+		for _, statement := range list {
+			_, sends := statement.(*ast.CommClause) // nothing can precede the case of a select
+			_, compares := statement.(*ast.CaseClause)
+			if covers(statement) && !sends && !compares {
+				found.innermost = statement
+			}
+		}
+		return true
+	})
+	return found
+}
+
+// place returns what makes the goroutine sleep at the line, in the order of the file, or nothing if that is impossible.
+func (s sleep) place(at statements) []insertion {
+	call := fmt.Sprintf("windtunnelSleep%d()", s.number)
+	_, returns := at.innermost.(*ast.ReturnStmt)
+	if at.innermost == nil || returns { // here functions call what they have deferred
+		if deferred := s.deferred(at.function); deferred != nil {
+			if s.where == after { // deferred calls run in reverse order
+				return []insertion{{deferred.Pos(), "defer " + call + "; "}}
+			}
+			return []insertion{{deferred.End(), "; defer " + call}}
+		}
+	}
+	started, starts := at.innermost.(*ast.GoStmt)
+	_, defers := at.innermost.(*ast.DeferStmt)
+	switch {
+	case at.innermost == nil:
+		return nil
+	case s.where == inGoroutine && at.literal != nil:
+		return []insertion{{at.literal.Body.Lbrace + 1, call + "; "}}
+	case s.where == inGoroutine && starts && len(started.Call.Args) == 0:
+		return []insertion{{started.Call.Pos(), "func() { " + call + "; "}, {started.Call.End(), " }()"}}
+	case s.where == inGoroutine, defers:
+		return nil
+	case returns && s.where == after && len(s.calls(at.innermost)) == 0:
+		return nil
+	case returns && s.where == after:
+		return []insertion{{at.innermost.Pos(), "defer " + call + "; "}}
+	case s.where == after, starts:
+		return []insertion{{at.innermost.End(), "; " + call}}
+	}
+	if argument := s.argument(at.innermost); argument != nil {
+		return []insertion{{argument.Pos(), fmt.Sprintf("windtunnelLate%d(", s.number)}, {argument.End(), ")"}}
+	}
+	return []insertion{{at.innermost.Pos(), call + "; "}}
+}
+
+// calls returns the calls of the method in a statement.
+func (s sleep) calls(statement ast.Stmt) []*ast.CallExpr {
+	var calls []*ast.CallExpr
+	ast.Inspect(statement, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok {
+			if called, ok := call.Fun.(*ast.SelectorExpr); ok && called.Sel.Name == s.method {
+				calls = append(calls, call)
+			}
+		}
+		return true
+	})
+	return calls
+}
+
+// argument returns the last argument of the only call of the method in a statement, if it calls something itself, as in
+// n.Store(n.Load() + 1): there the goroutine was held back between the two.
+func (s sleep) argument(statement ast.Stmt) ast.Expr {
+	calls := s.calls(statement)
+	if len(calls) != 1 || len(calls[0].Args) == 0 || calls[0].Ellipsis.IsValid() {
+		return nil
+	}
+	last := calls[0].Args[len(calls[0].Args)-1]
+	if _, literal := last.(*ast.FuncLit); literal {
+		return nil
+	}
+	inner := false
+	ast.Inspect(last, func(n ast.Node) bool {
+		_, ok := n.(*ast.CallExpr)
+		inner = inner || ok
+		return true
+	})
+	if !inner {
+		return nil
+	}
+	return last
+}
+
+// deferred returns the only statement of a function that defers a call of the method.
+func (s sleep) deferred(function *ast.BlockStmt) *ast.DeferStmt {
+	if function == nil || s.method == "" {
+		return nil
+	}
+	var found []*ast.DeferStmt
+	ast.Inspect(function, func(n ast.Node) bool {
+		if _, other := n.(*ast.FuncLit); other {
+			return false
+		}
+		if statement, ok := n.(*ast.DeferStmt); ok {
+			if called, ok := statement.Call.Fun.(*ast.SelectorExpr); ok && called.Sel.Name == s.method {
+				found = append(found, statement)
+			}
+		}
+		return true
+	})
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
+}

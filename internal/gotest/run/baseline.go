@@ -1,0 +1,195 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// An Obstacle is the reason for which a test cannot be searched.
+type Obstacle int
+
+// The obstacles.
+const (
+	NoObstacle  Obstacle = iota
+	NoRun                // its process or its cluster cannot be started, or it has no such subtest
+	TooSlow              // a run has not ended within the limit
+	Skips                // it skips itself
+	Differs              // two runs with the same choices are different
+	AlwaysFails          // it fails under every schedule that was tried
+)
+
+// Baseline is what the runs of a test without delays show.
+type Baseline struct {
+	Obstacle Obstacle `json:"-"`
+	Problem  string   `json:"-"` // the obstacle in words
+	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
+	// data race, whose order it may never have, a broken assertion, which it ignores, or any failure of a cluster.
+	Found *explore.Found `json:"-"`
+
+	Notes    []string      `json:"notes,omitempty"`    // what it wanted from outside: "refused tcp 192.0.2.1:80"
+	Took     time.Duration `json:"took_ns"`            // real time of a run
+	Points   uint64        `json:"points"`             // how often its goroutines synchronise
+	Steps    uint64        `json:"steps"`              // how often one was picked to run; 0 if no run has passed
+	Alone    bool          `json:"alone,omitempty"`    // no other goroutine ran beside that of the test
+	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
+	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
+	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
+	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
+	OwnCluster bool `json:"-"`
+	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
+	Left []string `json:"left,omitempty"`
+	// Assertions has what those of its programs have reported.
+	Assertions []overlay.Assertion `json:"assertions,omitempty"`
+	// Skipped has the subtests that skip themselves, and OnlySkips reports that no other one has run.
+	Skipped   []verdict.Skip `json:"skipped,omitempty"`
+	OnlySkips bool           `json:"only_skips,omitempty"`
+}
+
+// minTimeout is long enough for a test on a busy machine.
+const minTimeout = time.Minute
+
+// aloneChanges is how often another goroutine than before runs in a test without any of its own: that of the test, and
+// before and after it those of package testing.
+const aloneChanges = 3
+
+// otherSchedules is the number of schedules that a test which fails without delays gets to pass.
+const otherSchedules = 40
+
+// Examine runs the test twice without delays, each time for at most limit.
+func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
+	t.Timeout = limit
+	first, err := t.Run(ctx, Options{})
+	b := t.judgeFirst(first, err)
+	if b.Obstacle != NoObstacle || b.Found != nil {
+		return b
+	}
+	t.Cluster = first.OwnCluster
+	second, err := t.Run(ctx, Options{})
+	switch b.Took = second.Took; { // the first run may have built programs
+	case err != nil:
+		return b.obstructed(NoRun, err.Error())
+	case second.TimedOut:
+		return b.obstructed(TooSlow, tooSlow(limit))
+	case second.Hash != first.Hash || !second.Failure.Same(first.Failure):
+		return b.obstructed(Differs, "two runs with one seed were different")
+	case first.Failure == nil:
+		return b.measured(first)
+	}
+	if passed, ok := t.findPassing(ctx, first, limit); ok {
+		b = b.measured(passed)
+		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first), false, false, nil
+		return b
+	}
+	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
+}
+
+// judgeFirst returns what the first run of a test shows by itself.
+func (t Test) judgeFirst(r Result, err error) Baseline {
+	b := Baseline{
+		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster,
+		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
+	}
+	top, below, selectsSubtests := strings.Cut(t.Name, "/")
+	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
+	switch f := r.Failure; {
+	case err != nil:
+		return b.obstructed(NoRun, err.Error())
+	case r.TimedOut:
+		return b.obstructed(TooSlow, tooSlow(t.Timeout))
+	case f != nil && (r.OwnCluster || f.Invariant || verdict.SymptomOf(f) == verdict.DataRace):
+		b.Found = t.found(r)
+	case f != nil:
+	case !r.Ran:
+		return b.obstructed(NoRun, "there is no such test")
+	case skips >= 0:
+		return b.obstructed(Skips, r.Skipped[skips].Reason)
+	case selectsSubtests && !r.Records.Has(records.Subtest):
+		return b.obstructed(NoRun, noSubtest(below))
+	}
+	return b
+}
+
+func tooSlow(limit time.Duration) string {
+	return fmt.Sprintf("a run takes longer than %v", limit.Round(time.Second))
+}
+
+func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
+	b.Obstacle, b.Problem = o, problem
+	return b
+}
+
+// measured returns the baseline with the figures of a run that has passed.
+func (b Baseline) measured(r Result) Baseline {
+	b.Points, b.Steps, b.Alone, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Changes <= aloneChanges, r.Left == 0, r.LeftAt
+	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
+	if r.PlaysPrograms { // they leave goroutines behind
+		b.Programs, b.Alone, b.EndsAll, b.Left = true, false, false, nil
+	}
+	return b
+}
+
+// found returns a run without any choice as a failure of the search.
+func (t Test) found(r Result) *explore.Found {
+	outcome := t.outcome(r, false)
+	file := explore.NewFile(t.ScenarioName(), explore.Random.Name, 0, outcome, explore.Choices{})
+	return &explore.Found{Times: 1, Outcome: outcome, File: file}
+}
+
+// findPassing looks for a schedule under which a test passes that has failed without delays. If there is one, the test
+// has a race. Otherwise it is broken, or needs something that the simulation lacks. No run begins after limit.
+func (t Test) findPassing(ctx context.Context, failed Result, limit time.Duration) (_ Result, ok bool) {
+	t.Points, t.MaxSteps = failed.Points, SpareSteps+100*failed.Steps
+	for i, began := 0, time.Now(); i < otherSchedules && time.Since(began) < limit; i++ {
+		r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(explore.SeedAt(1, i))})
+		if err != nil {
+			break
+		}
+		if r.Failure == nil && r.Records.Completed > 0 {
+			return r, true
+		}
+	}
+	return Result{}, false
+}
+
+// noSubtest explains that a pattern selects no subtest. It may be the name of one, in which some characters need a
+// backslash.
+func noSubtest(pattern string) string {
+	problem := fmt.Sprintf("it has no subtest that matches %q", pattern)
+	if name := regexp.QuoteMeta(pattern); name != pattern && !strings.Contains(pattern, `\`) {
+		problem += fmt.Sprintf("; if that is a name, write '%s'", name)
+	}
+	return problem
+}
+
+// maxProgramSteps is enough for calls that poll until the patience of Check ends. Its programs also share their clock
+// with what earlier ones have left behind.
+const maxProgramSteps = 3e7
+
+// SpareSteps is how many more steps than usual a test may have in any case.
+const SpareSteps = 1_000_000
+
+// maxSteps returns how many steps a run of the search may have. A test with more waits for something that never
+// happens, while its timers go on.
+func (b Baseline) maxSteps() uint64 {
+	if b.Programs { // the examined run has played none
+		return maxProgramSteps
+	}
+	return SpareSteps + 100*b.Steps
+}
+
+// Configure returns the examined test with the limits and settings for its search.
+func (b Baseline) Configure(t Test) Test {
+	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
+	t.EndsAll, t.Programs, t.Cluster = b.EndsAll, b.Programs, b.Cluster
+	return t
+}

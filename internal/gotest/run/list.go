@@ -1,0 +1,52 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/records"
+)
+
+// ErrSkipsAll is the error for a package that looks like a success to go test, but has tested nothing.
+var ErrSkipsAll = errors.New("its TestMain exits without running the tests")
+
+// listTimeout limits how long a test binary may take to list its tests: its init functions and TestMain run first.
+const listTimeout = time.Minute
+
+// List returns the tests of the package that match a pattern of go test -run; see gotest.Select. The binary lists them
+// in a simulated run, because its init functions and its TestMain must not reach real servers.
+func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
+	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list", "."), listTimeout, nil
+	if t.With != nil { // its TestMain may migrate a database
+		t.Timeout = maxReplay
+	}
+	r, err := t.Run(ctx, Options{})
+	output := strings.TrimSpace(string(r.Output))
+	if len(r.Notes) > 0 {
+		output = "it wanted from outside: " + strings.Join(r.Notes, ", ") + "\n" + output
+	}
+	var listed []string
+	for _, entry := range r.Records.All(records.Listed) {
+		listed = append(listed, entry.Name)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case len(listed) > 0: // a failure after the list is one of each test, too
+		return gotest.Select(pattern, listed), nil
+	case r.TimedOut:
+		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain waits",
+			t.Timeout)
+	case !r.Passed:
+		return nil, fmt.Errorf("its test binary ends before the first test:\n%s", gotest.Clip(output, 20))
+	case !r.Records.Has(records.Main):
+		return nil, fmt.Errorf("%w: %s", ErrSkipsAll, cmp.Or(gotest.LastLines(output, 1), "it prints nothing"))
+	}
+	return nil, nil
+}

@@ -1,0 +1,37 @@
+package run
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+func TestFailureFilesKeepTheirModel(t *testing.T) {
+	for _, m := range []model{currentModel, firstModel, secondModel} {
+		test := Test{Profile: Profile{model: m}}
+		p := test.process(Options{Chooser: choice.NewSeeded(1)})
+		require.Equal(t, [2]bool{m == firstModel, m == secondModel}, [2]bool{p.FirstModel, p.SecondModel})
+		outcome := test.outcome(Result{Verdict: verdict.Verdict{Failure: &explore.Failure{}}}, false)
+		file := explore.NewFile("a", "random", 1, outcome, nil)
+		require.Equal(t, m, modelOf(file))
+		require.Equal(t, m != currentModel, HasGuessedKey(file))
+	}
+}
+
+func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {
+	now := explore.Outcome{Config: serverSettings([]overlay.Guest{{Node: "cache", Program: "Redis", Version: "7.0.15"}})}
+	require.Empty(t, ChangedServers(explore.File{Config: map[string]string{"server cache": "Redis 7.0.15"}}, now))
+	require.Equal(t,
+		"node cache runs Redis 7.0.15, but the failure was recorded with \"Valkey 9.1.0\": the replay may differ\n",
+		ChangedServers(explore.File{Config: map[string]string{"server cache": "Valkey 9.1.0"}}, now))
+}
+
+func TestFaultsAreCountedByKind(t *testing.T) {
+	require.Equal(t, []explore.Fault{{Kind: "crash", Injected: 2, Biting: 1}, {Kind: "partition", Injected: 1}},
+		counts([]overlay.Fault{{Kind: "crash"}, {Kind: "partition"}, {Kind: "crash", Effects: 3}}))
+}

@@ -1,0 +1,32 @@
+package run
+
+import "github.com/windtunnel/windtunnel/internal/program"
+
+// A test that calls Check of package sim/ops generates concurrent programs. A run of the search plays some of them,
+// each under several schedules. When one fails, the search reduces the program first, and then the delays of a run that
+// plays only this program, once.
+
+const (
+	programsOfRun = 8  // that a run of the search plays
+	runsOfProgram = 15 // in a run of the search
+	runsOfTry     = 40 // of each program of a Play
+)
+
+// Play selects the programs of a run.
+type Play struct {
+	Test     string // the test or subtest that plays them; empty if the run generates its programs
+	Programs []string
+	Specify  bool // report what the first one does sequentially, instead of running it concurrently
+}
+
+// work returns what Check does in a run.
+func (t Test) work(seed uint64, play Play) program.Work {
+	w := program.Work{Seeded: true, Seed: seed}
+	switch {
+	case play.Test != "":
+		w.Test, w.Programs, w.Runs, w.Specify = play.Test, play.Programs, runsOfTry, play.Specify
+	case t.Programs:
+		w.Count, w.Runs = programsOfRun, runsOfProgram
+	}
+	return w
+}

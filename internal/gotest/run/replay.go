@@ -1,0 +1,47 @@
+package run
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// maxReplay is how long the replay of a test may take. The search measures each test, a replay does not.
+const maxReplay = 5 * time.Minute
+
+// ForReplay returns the test with the settings that reproduce a failure, and the file with the key that its failure has
+// in this version. It runs the test once, as a search does first, to find out whether it generates programs or starts
+// nodes.
+func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
+	symptom := verdict.SymptomOf(verdict.CauseOf(file))
+	t.Profile = Profile{
+		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
+		model: modelOf(file),
+	}
+	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
+		t.Programs, t.Cluster = probe.PlaysPrograms, probe.OwnCluster
+	}
+	if t.Programs {
+		t.MaxSteps = maxProgramSteps
+	}
+	if symptom == verdict.OutOfSteps {
+		t.MaxSteps = file.Steps
+	}
+	if !HasGuessedKey(file) {
+		return t, file
+	}
+	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(file.Choices, nil)})
+	if err == nil && r.Failure != nil && (r.HadKey(file.Failure.Key) || verdict.Logged(r.Output, file.Failure.Key)) {
+		file.Failure.Key, file.Failure.Function = r.Failure.Key, r.Failure.Function
+	}
+	return t, file
+}
+
+// HasGuessedKey reports whether a failure file is of a version that derived keys from the output of tests. The same
+// failure may have another key now.
+func HasGuessedKey(file explore.File) bool {
+	return modelOf(file) != currentModel && !file.Failure.Invariant
+}

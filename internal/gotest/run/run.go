@@ -1,0 +1,145 @@
+package run
+
+import (
+	"context"
+	"os/exec"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Options are the settings of a single run.
+type Options struct {
+	// Chooser makes the run's choices. It must have a choice.Schedule. Nil makes the default choices.
+	Chooser  choice.Chooser
+	Describe bool   // record stacks, events and the trace of a cluster
+	Play     Play   // the programs that ops.Check plays instead of generated ones
+	Keep     string // a folder for the disks of nodes as their latest power cuts leave them
+
+	schedule *choice.Schedule // replaces that of the Chooser
+	visits   bool             // record them for the planner
+	prepare  func(*exec.Cmd)  // see overlay.Run
+	debugger nodes.Debugger   // see nodes.Run
+}
+
+// Result is a run that has ended, with its verdict.
+type Result struct {
+	overlay.Result
+	verdict.Verdict
+	Triggers   []nodes.Trigger // the events of a cluster at which a fault could have been aimed
+	OwnCluster bool            // the test has started nodes by package sim/cluster
+	Took       time.Duration   // real time
+}
+
+// Run runs the test once. The error means that there was no run, not that the test has failed.
+func (t Test) Run(ctx context.Context, o Options) (Result, error) {
+	if t.Package.OneAtATime != nil {
+		t.Package.OneAtATime.Lock()
+		defer t.Package.OneAtATime.Unlock()
+	}
+	if o.Chooser == nil {
+		o.Chooser = choice.NewReplayer(nil, nil)
+	}
+	began := time.Now()
+	r, err := t.start(ctx, t.process(o), o)
+	r.Took = time.Since(began)
+	if err != nil {
+		return r, err
+	}
+	t.Cover.Add(r.Covered)
+	hideFramework(r.Events)
+	hideFramework(r.Delays)
+	r.Verdict = verdict.Of(t.Package, r.Result, verdict.Rules{Leaks: t.EndsAll, Programs: t.Programs})
+	return r, nil
+}
+
+// seeds is the number of different seeds for the random numbers of the program.
+const seeds = 1 << 31
+
+// process returns the process of the test for a run.
+func (t Test) process(o Options) overlay.Run {
+	schedule, _, _ := choice.ScheduleOf(o.Chooser)
+	if o.schedule != nil {
+		schedule = *o.schedule
+	}
+	p := overlay.Run{
+		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Args,
+		Seed:      uint64(choice.NewStream(choice.Seed, "program").Ask(o.Chooser, seeds, nil)),
+		DelaySeed: schedule.Seed, Strategy: t.strategy(schedule.Seed),
+		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Blocks: t.Cover.Len(),
+		FirstModel: t.model == firstModel, SecondModel: t.model == secondModel,
+		Describe: o.Describe, Prepare: o.prepare,
+	}
+	if o.Play.Test != "" {
+		p.Test = gotest.PatternOf(regexp.QuoteMeta(o.Play.Test))
+	}
+	if o.visits {
+		p.Module = t.Package.Module
+	}
+	p.Env = []string{t.work(p.Seed, o.Play).Variable()}
+	for key, answer := range schedule.Answers {
+		if delay, ok := gotest.DelayOf(key, answer); ok {
+			p.Delays = append(p.Delays, delay)
+		}
+	}
+	return t.With.withVariables(p)
+}
+
+// start starts the process alone, or beside the servers of its localhost. A test that asks for a cluster runs again, as
+// the first node of that.
+func (t Test) start(ctx context.Context, p overlay.Run, o Options) (r Result, err error) {
+	switch {
+	case t.With != nil:
+		r, err = t.startNodes(ctx, p, o, t.With.localRun())
+	case !t.Cluster:
+		r.Result, err = t.startAlone(ctx, p)
+	}
+	if known := t.Cluster && t.With == nil; err != nil || !known && !verdict.NeedsCluster(r.Records) {
+		return r, err
+	}
+	p.Env = append(p.Env, control.TestVariable+"=1")
+	r, err = t.startNodes(ctx, p, o, nil)
+	r.OwnCluster = true
+	return r, err
+}
+
+// startAlone runs a test that has no cluster, and reads what its assertions have reported.
+func (t Test) startAlone(ctx context.Context, run overlay.Run) (overlay.Result, error) {
+	log, err := t.Assertions.Open(run.Binary)
+	if err != nil {
+		return overlay.Result{}, err
+	}
+	defer log.Close()
+	run.Env = slices.Concat(run.Env, log.Env())
+	result, err := run.Start(ctx)
+	if err == nil {
+		result.Assertions, err = log.Read()
+	}
+	return result, err
+}
+
+// startNodes runs the test as the first node of a network.
+func (t Test) startNodes(ctx context.Context, p overlay.Run, o Options, local *nodes.LocalRun) (r Result, err error) {
+	r.Result, err = nodes.Run{
+		Test: p, Chooser: o.Chooser, Programs: t.NodePrograms, Keep: o.Keep, Assertions: t.Assertions,
+		Strategy: clusterStrategy, Debugger: o.debugger, Local: local, JudgesLeaks: t.EndsAll,
+		Saw: func(triggers []nodes.Trigger) { r.Triggers = triggers },
+	}.Start(ctx)
+	return r, err
+}
+
+// hideFramework removes windtunnel's own functions from stacks: a report names the line of the test that calls them.
+func hideFramework(points []overlay.Taken) {
+	for i := range points {
+		points[i].Stack = slices.DeleteFunc(points[i].Stack, func(frame overlay.Frame) bool {
+			return verdict.InFramework(frame.Function, frame.File)
+		})
+	}
+}

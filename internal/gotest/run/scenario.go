@@ -1,0 +1,96 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Scenario returns the test as a scenario of package explore. Runs end when ctx does.
+func (t Test) Scenario(ctx context.Context) explore.Scenario { return t.Observed(ctx, nil) }
+
+// Observed is Scenario for a search: it calls saw after each run, with the seed of the schedule that was asked for.
+func (t Test) Observed(ctx context.Context, saw func(scheduleSeed uint64, r Result)) explore.Scenario {
+	var hasNodes atomic.Bool // only between their windows can a run change its schedule
+	body := func(chooser choice.Chooser, keep bool) explore.Outcome {
+		schedule, answered, ok := choice.ScheduleOf(chooser)
+		if _, changes := chooser.(choice.Follower); !ok || changes && !hasNodes.Load() {
+			return explore.Outcome{Unknown: []string{"this schedule cannot be passed to another process"}}
+		}
+		o := Options{Chooser: chooser, Describe: keep, schedule: &schedule}
+		plan, planned := t.Plans.of(schedule)
+		if planned {
+			delays := scheduleOf(plan)
+			o.Chooser, o.schedule = plannedChooser{plan, answered}, &delays
+		}
+		// The nodes of a cluster have many points: only the runs that delays are added to pay for recording them.
+		o.visits = saw != nil && !keep && (!t.Cluster || plan.Quiet && len(plan.Aims) == 0)
+		r, err := t.Run(ctx, o)
+		if saw != nil {
+			saw(schedule.Seed, r)
+		}
+		if err != nil {
+			return explore.Outcome{Unknown: []string{err.Error()}}
+		}
+		if r.Nodes > 0 {
+			hasNodes.Store(true)
+		}
+		for _, taken := range r.Delays {
+			answered(gotest.ChoiceOf(taken.Delay), int(taken.Kind))
+		}
+		return t.outcome(r, keep)
+	}
+	return explore.Scenario{Name: t.ScenarioName(), Body: body}
+}
+
+// outcome converts a result for package explore. Only that of a described run can have a trace.
+func (t Test) outcome(r Result, withTrace bool) explore.Outcome {
+	o := explore.Outcome{
+		Hash: r.Hash, Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults),
+		Failure: r.Failure, Faults: counts(r.Faults),
+		Config: slices.Concat(t.model.settings(), serverSettings(r.Guests), t.With.settings(t.Package)),
+	}
+	if withTrace {
+		account.Trace(&o, t.Package, t.Name, r.Result, r.Verdict)
+	}
+	return o
+}
+
+// Describe repeats a run with its choices, and describes it.
+func (t Test) Describe(ctx context.Context, choices explore.Choices) (account.Account, error) {
+	chooser := choice.NewRecorder(choice.NewReplayer(choices, nil))
+	r, err := t.Run(ctx, Options{Chooser: chooser, Describe: true})
+	if err != nil {
+		return account.Account{}, err
+	}
+	a := account.Of(t.Package, t.Name, r.Result, r.Verdict)
+	if r.Nodes > 0 {
+		a.Cluster = &explore.Answer{
+			Outcome: t.outcome(r, true), Verdict: explore.Identical, Choices: choices,
+			Asked: chooser.Asked() + uint64(len(r.Delays)),
+		}
+	}
+	return a, nil
+}
+
+// counts returns how often each kind of fault was injected into a run, and took effect.
+func counts(faults []overlay.Fault) []explore.Fault {
+	var all []explore.Fault
+	for _, fault := range faults {
+		at := slices.IndexFunc(all, func(f explore.Fault) bool { return f.Kind == fault.Kind })
+		if at < 0 {
+			at, all = len(all), append(all, explore.Fault{Kind: fault.Kind})
+		}
+		all[at].Injected++
+		if fault.Effects > 0 {
+			all[at].Biting++
+		}
+	}
+	return all
+}

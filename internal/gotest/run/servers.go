@@ -1,0 +1,37 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// serverSetting begins the names of the settings that have the version of the installed server on a node.
+const serverSetting = "server "
+
+// serverSettings returns what the failure file of a run says about its installed servers.
+func serverSettings(guests []overlay.Guest) (settings []explore.Setting) {
+	for _, g := range guests {
+		setting := explore.Setting{Name: serverSetting + g.Node, Value: g.Program + " " + g.Version}
+		if !slices.Contains(settings, setting) {
+			settings = append(settings, setting)
+		}
+	}
+	return settings
+}
+
+// ChangedServers returns a line for each installed server of a replay that is not the one in the failure file.
+func ChangedServers(file explore.File, replay explore.Outcome) string {
+	var lines strings.Builder
+	for _, now := range replay.Config {
+		node, isServer := strings.CutPrefix(now.Name, serverSetting)
+		if then := file.Config[now.Name]; isServer && then != "" && then != now.Value {
+			fmt.Fprintf(&lines, "node %s runs %s, but the failure was recorded with %q: the replay may differ\n",
+				node, now.Value, then)
+		}
+	}
+	return lines.String()
+}

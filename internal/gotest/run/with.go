@@ -1,0 +1,211 @@
+package run
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// With says which servers unmodified tests find on localhost. Its fields have the values of the flags of windtunnel
+// test, and failure files keep them.
+type With struct {
+	Servers []string `json:"servers"`       // "redis", "postgres://ann@localhost:5433/shop"
+	Env     []string `json:"env,omitempty"` // NAME=VALUE, or NAME for a variable of this process
+	Setup   string   `json:"setup,omitempty"`
+	// Folder is where Setup runs. In a failure file it is relative to the package; empty: the working folder.
+	Folder  string   `json:"folder,omitempty"`
+	Disturb []string `json:"disturb,omitempty"` // keys of faultKinds
+}
+
+// faultKinds has the faults that local servers can have, by the names of package sim/cluster.
+var faultKinds = map[string]sim.FaultKind{
+	"cuts": sim.FaultCut, "slow-links": sim.FaultSlowLink, "pauses": sim.FaultPause, "crashes": sim.FaultCrash,
+}
+
+// IsSet reports whether there are servers.
+func (w With) IsSet() bool { return len(w.Servers) > 0 }
+
+// Validate returns an error that names the flag with a wrong value.
+func (w With) Validate() error {
+	if !w.IsSet() && (len(w.Env)+len(w.Disturb) > 0 || w.Setup != "") {
+		return errors.New("--env, --setup and --disturb need --with postgres or --with redis")
+	}
+	for _, name := range w.Disturb {
+		if _, known := faultKinds[name]; !known {
+			return fmt.Errorf("--disturb: there is no fault %q: use %s", name,
+				strings.Join(slices.Sorted(maps.Keys(faultKinds)), ", "))
+		}
+	}
+	for _, variable := range w.Env {
+		if err := checkVariable(variable); err != nil {
+			return fmt.Errorf("--env: %w", err)
+		}
+	}
+	_, err := w.servers()
+	return err
+}
+
+var (
+	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	controlled   = regexp.MustCompile(`^(TMPDIR|GOMAXPROCS|GODEBUG|GORACE|GOTRACEBACK|WINDTUNNEL_.*)$`)
+	libpqSetting = regexp.MustCompile(`^PG[A-Z]+=`)
+	sqlName      = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$`)
+)
+
+func checkVariable(variable string) error {
+	name, _, hasValue := strings.Cut(variable, "=")
+	_, inherited := os.LookupEnv(name)
+	switch {
+	case !variableName.MatchString(name): // the text may be a misplaced secret
+		return errors.New("a name must have only letters, digits and underscores: write NAME=VALUE or NAME")
+	case controlled.MatchString(name):
+		return fmt.Errorf("%s cannot be set: the simulation controls this variable", name)
+	case !hasValue && !inherited:
+		return fmt.Errorf("%s is not set in the environment: export it, or write %s=VALUE", name, name)
+	}
+	return nil
+}
+
+// servers returns one for each port. The first of a kind has the kind as its name.
+func (w With) servers() ([]nodes.LocalServer, error) {
+	var all []nodes.LocalServer
+	for _, text := range w.Servers {
+		s, err := parseServer(text)
+		if err != nil {
+			return nil, fmt.Errorf("--with: %w", err)
+		}
+		if slices.ContainsFunc(all, func(other nodes.LocalServer) bool { return other.Kind == s.Kind }) {
+			s.Name += "-" + strconv.Itoa(s.Port)
+		}
+		switch i := slices.IndexFunc(all, func(other nodes.LocalServer) bool { return other.Port == s.Port }); {
+		case i < 0:
+			all = append(all, s)
+		case all[i].Kind != s.Kind || all[i].Password != s.Password:
+			return nil, fmt.Errorf("--with: two different servers have port %d: give one of them another", s.Port)
+		default:
+			all[i].Logins = append(all[i].Logins, s.Logins...)
+		}
+	}
+	if len(all) > shm.MaxLocalServers {
+		return nil, fmt.Errorf("--with: there are %d servers, must be at most %d", len(all), shm.MaxLocalServers)
+	}
+	return all, nil
+}
+
+// parseServer reads the name of a server, or the URL that a client has for it. The parameters of that are the client's.
+func parseServer(text string) (s nodes.LocalServer, err error) {
+	const usage = "use postgres, redis, or a URL such as postgres://USER@localhost:PORT/DATABASE"
+	u := &url.URL{Scheme: text}
+	if strings.Contains(text, ":") {
+		if u, err = url.Parse(text); err != nil || u.Opaque != "" { // the error would show the password
+			return s, errors.New("the value is neither a server nor a URL: " + usage)
+		}
+	}
+	switch u.Scheme {
+	case "postgres", "postgresql":
+		user := cmp.Or(u.User.Username(), "postgres")
+		login := nodes.Login{User: user, Database: cmp.Or(strings.TrimPrefix(u.Path, "/"), user)}
+		for _, name := range []string{login.User, login.Database} {
+			if !sqlName.MatchString(name) {
+				return s, fmt.Errorf("the name %q must have up to 63 letters, digits and any of . - _", name)
+			}
+		}
+		s = nodes.LocalServer{Kind: control.Postgres, Port: control.PostgresPort, Logins: []nodes.Login{login}}
+	case "redis":
+		if user := u.User.Username(); user != "" && user != "default" {
+			return s, errors.New("the only user of Redis is default: write redis://:PASSWORD@localhost")
+		}
+		s = nodes.LocalServer{Kind: control.Redis, Port: control.RedisPort}
+		s.Password, _ = u.User.Password()
+	default:
+		return s, fmt.Errorf("there is no server %q: %s", u.Scheme, usage)
+	}
+	if !slices.Contains([]string{"", "localhost", "127.0.0.1", "::1"}, u.Hostname()) {
+		return s, fmt.Errorf("the host is %q, must be localhost: the server is simulated", u.Hostname())
+	}
+	s.Name = string(s.Kind)
+	if u.Port() != "" {
+		if s.Port, err = strconv.Atoi(u.Port()); err != nil || s.Port < 1024 || s.Port > 65535 {
+			return s, fmt.Errorf("the port is %s, must be 1024 to 65535", u.Port())
+		}
+	}
+	return s, nil
+}
+
+// withoutPasswords returns w without the passwords of PostgreSQL, which accepts any.
+func (w With) withoutPasswords() With {
+	w.Servers = slices.Clone(w.Servers)
+	for i, text := range w.Servers {
+		if u, err := url.Parse(text); err == nil && strings.HasPrefix(u.Scheme, string(control.Postgres)) {
+			if u.User != nil {
+				u.User = url.User(u.User.Username())
+			}
+			u.RawQuery = ""
+			w.Servers[i] = u.String()
+		}
+	}
+	return w
+}
+
+// environ returns an environment for the servers. The variables of libpq that it has are about a real server.
+func (w With) environ(env []string, servers []nodes.LocalServer) []string {
+	env = slices.Clone(env)
+	if i := slices.IndexFunc(servers, func(s nodes.LocalServer) bool { return s.Kind == control.Postgres }); i >= 0 {
+		login := servers[i].Logins[0]
+		env = append(slices.DeleteFunc(env, libpqSetting.MatchString),
+			"PGHOST=localhost", "PGPORT="+strconv.Itoa(servers[i].Port), "PGUSER="+login.User,
+			"PGDATABASE="+login.Database, "PGSSLMODE=disable")
+	}
+	for _, variable := range w.Env {
+		if !strings.Contains(variable, "=") {
+			variable += "=" + os.Getenv(variable)
+		}
+		env = append(env, variable)
+	}
+	return env
+}
+
+// Flags returns w for a command line. Each flag has a space before it.
+func (w With) Flags() string {
+	var text strings.Builder
+	add := func(name string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				text.WriteString(" --" + name + "=" + findings.ShellQuote(value))
+			}
+		}
+	}
+	add("with", w.withoutPasswords().Servers...)
+	add("env", w.Env...)
+	add("setup", w.Setup)
+	add("disturb", strings.Join(w.Disturb, ","))
+	return text.String()
+}
+
+// withSetting is the name under which a failure file has its With, as JSON.
+const withSetting = "with"
+
+// WithOf returns the servers with which a failure was recorded; they are not set if it had none.
+func WithOf(file explore.File) (w With, err error) {
+	if text := file.Config[withSetting]; text != "" {
+		if err := json.Unmarshal([]byte(text), &w); err != nil {
+			return With{}, fmt.Errorf("its setting %q is damaged: %w", withSetting, err)
+		}
+	}
+	return w, nil
+}

@@ -1,0 +1,95 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Localhost has the servers of a With, ready for runs.
+type Localhost struct {
+	With
+	local   *nodes.Local
+	servers []nodes.LocalServer
+}
+
+// Prepare finds the servers and runs the setup command.
+func (w With) Prepare(ctx context.Context) (*Localhost, error) {
+	if err := w.Validate(); err != nil {
+		return nil, err
+	}
+	servers, _ := w.servers() // they are valid
+	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
+	local, err := nodes.PrepareLocal(ctx, servers, setup)
+	if err != nil {
+		return nil, err
+	}
+	return &Localhost{w, local, servers}, nil
+}
+
+// String says which servers there are, in lines.
+func (l *Localhost) String() string {
+	var all []string
+	for i, s := range l.servers {
+		all = append(all, fmt.Sprintf("localhost:%d is a simulated %s\n", s.Port, l.local.Versions[i]))
+	}
+	if port := l.local.Occupied; port != 0 {
+		all = append(all, fmt.Sprintf("a real program has port %d, too: tests may start no process, which could "+
+			"reach it\n", port))
+	}
+	return strings.Join(all, "")
+}
+
+// Disturbed returns the same servers with other faults.
+func (l *Localhost) Disturbed(faults []string) *Localhost {
+	other := *l
+	other.Disturb = faults
+	return &other
+}
+
+// settings returns what the failure file of a test in a package says about its servers.
+func (l *Localhost) settings(p gotest.Package) []explore.Setting {
+	if l == nil {
+		return nil
+	}
+	w := l.withoutPasswords()
+	w.Folder = ""
+	if relative, err := filepath.Rel(p.Folder, l.Folder); err == nil && w.Setup != "" && !p.Cached {
+		w.Folder = filepath.ToSlash(relative)
+	}
+	text, _ := json.Marshal(w) // it has only strings
+	return []explore.Setting{{Name: withSetting, Value: string(text)}}
+}
+
+// withVariables returns a run whose process has the environment for the servers, if there are any.
+func (l *Localhost) withVariables(run overlay.Run) overlay.Run {
+	if l == nil {
+		return run
+	}
+	prepare := run.Prepare
+	run.Prepare = func(command *exec.Cmd) {
+		command.Env = l.environ(command.Env, l.servers)
+		if prepare != nil {
+			prepare(command)
+		}
+	}
+	return run
+}
+
+// localRun returns the servers and the faults for one run.
+func (l *Localhost) localRun() *nodes.LocalRun {
+	local := &nodes.LocalRun{Local: l.local}
+	for _, name := range l.Disturb {
+		local.Faults = append(local.Faults, faultKinds[name].String())
+	}
+	return local
+}

@@ -1,0 +1,239 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Campaign runs tests under many schedules. Tests with more to find get more time. The runs of a test, in their order,
+// follow from Base, LongDelays and the corpus.
+type Campaign struct {
+	Base       uint64 // seed
+	Seeds      int    // maximum number of runs of each test
+	For        time.Duration
+	Parallel   int        // 0: one run per core
+	LongDelays bool       // goroutines may be delayed for longer than overlay.MaxStall
+	UntilQuiet int        // a test ends after this many runs without anything new; 0: it does not
+	Knowledge  *Knowledge // has the corpus, and gets what is learned; nil: there is none
+	// Each is called with every run when it ends, by one goroutine at a time.
+	Each func(explore.Ran)
+	// NewFailure is called with the first failure of every key of a test, never concurrently with Each.
+	NewFailure func(scenario string, found explore.Found)
+	Tally      *assertions.Tally // counts the assertions of each seed; it may be nil
+}
+
+// Searched is a test with what is known of it.
+type Searched struct {
+	Test   run.Test
+	Took   time.Duration // a run without delays
+	Alone  bool          // no other goroutine runs beside it
+	Before Progress      // of earlier calls
+}
+
+// Report is what a search has found of a test.
+type Report struct {
+	explore.Report
+	Progress Progress // of this search
+}
+
+// Knowledge is what a search learns. Its methods may be called while the search runs.
+type Knowledge struct {
+	Stored guide.Corpus // from which it starts
+
+	mu     sync.Mutex // also guards the sharing of the search
+	guides map[string]*guide.Guide
+}
+
+// Corpus returns the corpus for the next search. It has the stored entries of tests that were not searched, too.
+func (k *Knowledge) Corpus() guide.Corpus {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	corpus := guide.Corpus{}
+	maps.Copy(corpus, k.Stored)
+	for test, g := range k.guides {
+		corpus[test] = g.Corpus()
+	}
+	maps.DeleteFunc(corpus, func(_ string, entries []guide.Entry) bool { return len(entries) == 0 })
+	return corpus
+}
+
+// Novelty returns when the runs of all tests had something new.
+func (k *Knowledge) Novelty() (sum guide.Novelty) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, g := range k.guides {
+		sum = sum.Plus(g.Novelty())
+	}
+	return sum
+}
+
+// Explore returns the reports of the tests, in their order. Those that got no run have none in their report.
+func (s Campaign) Explore(ctx context.Context, tests []Searched) ([]Report, error) {
+	if len(tests) == 0 {
+		return nil, nil
+	}
+	shared := s.share(tests)
+	all := explore.Campaign{
+		Base: s.Base, Seeds: s.Seeds, For: s.For, Parallel: s.Parallel, Collect: true, TwinEvery: 64,
+		Each: s.Each, NewFailure: s.NewFailure, Choose: shared.choose,
+	}
+	for i, test := range tests {
+		test.Test.Plans = shared.seen[i].plans
+		saw := func(seed uint64, r run.Result) { shared.saw(i, seed, r) }
+		all.Scenarios = append(all.Scenarios, test.Test.Observed(ctx, saw))
+	}
+	found, err := all.Explore(ctx)
+	if err != nil {
+		return nil, err
+	}
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	reports := make([]Report, len(found))
+	for i, report := range found {
+		shared.seen[i].guide.Finish()
+		reports[i] = Report{report, shared.tests[i].minus(tests[i].Before)}
+	}
+	return reports, nil
+}
+
+// sharing divides the runs of a search, and has them planned.
+type sharing struct {
+	base       uint64
+	untilQuiet int
+	until      time.Time
+	parallel   int           // runs at a time
+	share      time.Duration // of each test
+
+	mu    *sync.Mutex
+	ended *sync.Cond // a run has
+	tests []contender
+	seen  []seen
+	tally *assertions.Tally
+}
+
+// seen is what the runs of a test had.
+type seen struct {
+	guide   *guide.Guide
+	plans   *run.Plans
+	running map[uint64]running // by the seed of their schedule
+	orders  map[uint64]int     // number of runs
+}
+
+// running is a run that has not ended.
+type running struct {
+	index int
+	plan  guide.Plan
+}
+
+func (s Campaign) share(tests []Searched) *sharing {
+	parallel, known := cmp.Or(s.Parallel, runtime.GOMAXPROCS(0)), cmp.Or(s.Knowledge, &Knowledge{})
+	shared := &sharing{
+		base: s.Base, untilQuiet: s.UntilQuiet, mu: &known.mu, ended: sync.NewCond(&known.mu),
+		until: time.Now().Add(s.For), parallel: parallel, tally: cmp.Or(s.Tally, &assertions.Tally{}),
+		share: s.For * time.Duration(parallel) / time.Duration(len(tests)),
+	}
+	known.mu.Lock()
+	defer known.mu.Unlock()
+	if known.guides == nil {
+		known.guides = map[string]*guide.Guide{}
+	}
+	for _, test := range tests {
+		t := test.Test
+		g := guide.New(guide.Options{
+			Cluster: t.Cluster, LongDelays: s.LongDelays, Corpus: known.Stored[t.ScenarioName()],
+			OnlyBlind: t.Programs, // one run has many programs, and each of them under many schedules
+		})
+		known.guides[t.ScenarioName()] = g
+		shared.tests = append(shared.tests, contender{Progress: test.Before, alone: test.Alone, took: test.Took})
+		shared.seen = append(shared.seen, seen{g, cmp.Or(t.Plans, &run.Plans{}), map[uint64]running{}, map[uint64]int{}})
+	}
+	return shared
+}
+
+// choose returns the test that gets the next run, and plans that. It waits if the plan needs runs that have not ended.
+func (s *sharing) choose(open []int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for {
+		chosen, wait := s.ready(open)
+		if wait {
+			s.ended.Wait()
+			if time.Now().After(s.until) {
+				return -1
+			}
+			continue
+		}
+		if chosen >= 0 {
+			s.begin(chosen)
+		}
+		return chosen
+	}
+}
+
+// ready returns the test that gets the next run, or -1 if none needs one, or that this is not known yet.
+func (s *sharing) ready(open []int) (chosen int, wait bool) {
+	var ready []int
+	for _, i := range open {
+		if g := s.seen[i].guide; g.Ready() {
+			ready = append(ready, i)
+			s.tests[i].quiet = s.untilQuiet > 0 && g.Quiet() >= s.untilQuiet
+		}
+	}
+	b := budget{s.share, time.Until(s.until) * time.Duration(s.parallel)}
+	chosen = next(open, s.tests, b)
+	if chosen < 0 || slices.Contains(ready, chosen) {
+		return chosen, false
+	}
+	// Another test uses the core meanwhile, unless it would keep it for long.
+	chosen = next(slices.DeleteFunc(ready, func(i int) bool { return s.tests[i].took > s.share }), s.tests, b)
+	return chosen, chosen < 0
+}
+
+// begin plans the next run of a test.
+func (s *sharing) begin(test int) {
+	t, seen := &s.tests[test], s.seen[test]
+	seed := explore.SeedAt(s.base, t.begun)
+	index, plan := seen.guide.Next(seed)
+	seen.plans.Add(seed, plan)
+	seen.running[run.ScheduleSeed(seed)] = running{index, plan}
+	t.begun++
+	t.active++
+}
+
+// saw notes a run that has ended. Some seeds run more than once.
+func (s *sharing) saw(test int, scheduleSeed uint64, r run.Result) {
+	t, seen := &s.tests[test], s.seen[test]
+	s.mu.Lock()
+	t.Spent += r.Took
+	begun, first := seen.running[scheduleSeed]
+	delete(seen.running, scheduleSeed)
+	s.mu.Unlock()
+	if !first {
+		return
+	}
+	observed := guide.Observe(begun.plan, r.Result, r.Triggers)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seen.guide.Ended(begun.index, observed)
+	s.ended.Broadcast()
+	t.active--
+	t.Runs++
+	s.tally.Add(r.Assertions)
+	seen.orders[r.Order]++
+	switch seen.orders[r.Order] {
+	case 1:
+		t.Once++
+	case 2:
+		t.Once--
+	}
+}

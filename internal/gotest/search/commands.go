@@ -1,0 +1,83 @@
+package search
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// seedCommand returns the command that repeats the run of a seed.
+func (t Config) seedCommand(test run.Test, seed uint64) string {
+	return t.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds 1",
+		test.Package.Path, findings.ShellQuote(test.Pattern()), seed)) + t.With.Flags()
+}
+
+// replayCommand returns the command that replays a failure file.
+func (t Config) replayCommand(path string) string {
+	return t.withFlags("windtunnel test --replay "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
+}
+
+// Selection returns the arguments that decide which tests are searched, and how they are built.
+func (t Config) Selection(packages []string) string {
+	selection := slices.Sorted(slices.Values(packages))
+	if t.Pattern != "." {
+		selection = append(selection, "--run="+findings.ShellQuote(t.Pattern))
+	}
+	if t.Changed != "" {
+		selection = append(selection, "--changed-since="+findings.ShellQuote(t.Changed))
+	}
+	return strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
+}
+
+// withFlags adds the flags that decide what a test does, but not those of its servers, which failure files have.
+func (t Config) withFlags(command string) string {
+	for _, flag := range []struct{ name, value string }{{"tags", t.Tags}, {"skip", t.Without}} {
+		if flag.value != "" {
+			command += " --" + flag.name + "=" + findings.ShellQuote(flag.value)
+		}
+	}
+	for _, flag := range []struct {
+		name string
+		set  bool
+	}{{"race", t.Race}, {"short", t.Short}, {"outside", t.Outside}, {"long-delays", t.LongDelays}} {
+		if flag.set {
+			command += " --" + flag.name
+		}
+	}
+	return command
+}
+
+// shortPath returns a path relative to the working directory, if it is below it.
+func shortPath(path string) string {
+	if short, err := filepath.Rel(workingFolder(), path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}
+
+// repeatCommand returns the command that repeats a failing run: its seed, or the search up to it if earlier runs have
+// guided it.
+func (s *Engine) repeatCommand(test run.Test, found explore.Found) string {
+	if !test.Plans.Has(found.Seed) {
+		return s.seedCommand(test, found.Seed)
+	}
+	command := s.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds %d --for %v",
+		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For)) + s.With.Flags()
+	if len(s.knowledge.Stored[test.ScenarioName()]) > 0 {
+		command += "  # with --out and the corpus that this search started from"
+	}
+	return command
+}
+
+// replayFlags returns those that a replay needs for its servers: none, unless they have a setup command.
+func (t Config) replayFlags() string {
+	if t.With.Setup == "" {
+		return ""
+	}
+	return t.With.Flags()
+}

@@ -1,0 +1,61 @@
+package search
+
+import "fmt"
+
+// Coverage counts the tests by how much they were searched, with earlier calls.
+type Coverage struct {
+	Searched int `json:"searched"`
+	Hardly   int `json:"hardly"` // in fewer than enoughRuns runs
+	Not      int `json:"not"`
+	Skipped  int `json:"skipped,omitempty"` // those of Not that skip themselves
+}
+
+// Coverage returns how much of the tests was searched.
+func (r Result) Coverage() Coverage {
+	var c Coverage
+	for _, t := range r.Tests {
+		switch runs := t.Runs + t.Earlier; {
+		case t.Skipped:
+			c.Not++
+			c.Skipped++
+		case t.Reason != "":
+			c.Not++
+		case runs >= enoughRuns, t.Alone: // a single schedule is known when the test has been examined
+			c.Searched++
+		case runs == 0:
+			c.Not++
+		default:
+			c.Hardly++
+		}
+	}
+	return c
+}
+
+// All returns the number of tests.
+func (c Coverage) All() int { return c.Searched + c.Hardly + c.Not }
+
+// Percent returns the part of the tests that were searched, rounded down; all of none.
+func (c Coverage) Percent() int {
+	if c.All() == 0 {
+		return 100
+	}
+	return 100 * c.Searched / c.All()
+}
+
+// String describes the coverage in a line, which is the same for every search: CI can look for it.
+func (c Coverage) String() string {
+	line := fmt.Sprintf("searched %d of %d tests; %d under-explored, in fewer than %d runs; %d not at all",
+		c.Searched, c.All(), c.Hardly, enoughRuns, c.Not)
+	if c.Not > 0 {
+		line += fmt.Sprintf(" (%d skipped, %d could not run)", c.Skipped, c.Not-c.Skipped)
+	}
+	return line
+}
+
+// Caveat says that a search without failures has not seen everything. It is empty if all tests were searched.
+func (c Coverage) Caveat() string {
+	if c.Searched == c.All() {
+		return ""
+	}
+	return fmt.Sprintf(", but %d of %d tests are under-explored or not searched", c.Hardly+c.Not, c.All())
+}

@@ -1,0 +1,29 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
+	r := Result{Tests: []Searchable{
+		{Test: "TestOften", Runs: enoughRuns},
+		{Test: "TestOftenWithEarlierCalls", Runs: 1, Earlier: enoughRuns - 1},
+		{Test: "TestOneSchedule", Runs: aloneRuns, Alone: true},
+		{Test: "TestOneScheduleWithoutTime", Alone: true},
+		{Test: "TestSeldom", Runs: enoughRuns - 1},
+		{Test: "TestLate"},
+		{Test: "TestDiffers", Runs: 99, Reason: "two runs with one seed were different"},
+		{Package: "example.com/broken", Reason: "its tests do not build"},
+	}}
+	c := r.Coverage()
+	require.Equal(t, Coverage{Searched: 4, Hardly: 1, Not: 3}, c)
+	require.Equal(t, 50, c.Percent())
+	require.Equal(t,
+		"searched 4 of 8 tests; 1 under-explored, in fewer than 20 runs; 3 not at all (0 skipped, 3 could not run)",
+		c.String())
+	require.Equal(t, ", but 4 of 8 tests are under-explored or not searched", c.Caveat())
+	require.Empty(t, Coverage{Searched: 3}.Caveat())
+	require.Equal(t, 100, Coverage{}.Percent(), "nothing was to be searched")
+}

@@ -1,0 +1,241 @@
+package search
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/junit"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Result is a whole search.
+type Result struct {
+	Base     uint64
+	Took     time.Duration // real time of the search, without the build and the reports
+	Tests    []Searchable
+	Findings []explain.Finding
+	Problems []error // a kept file that could not be replayed, a run without a result: the search has failed
+	// Assertions has those of the programs that must hold in some run.
+	Assertions []assertions.Count
+	// Total has the counts of all calls with the same folder; nil without one.
+	Total   *shards.Tally
+	Novelty guide.Novelty
+	Cover   *cover.Summary // nil if code coverage was not measured
+}
+
+// Status says how the search of a test has ended. Every test has one.
+type Status string
+
+// The statuses.
+const (
+	WasSearched Status = "searched" // without a failure
+	HasFailed   Status = "failed"
+	WasSkipped  Status = "skipped" // by itself
+	CouldNotRun Status = "could not run"
+)
+
+// Searchable is a test of a search, or a package whose tests could not even be listed.
+type Searchable struct {
+	Package string   `json:"package"`
+	Test    string   `json:"test,omitempty"`
+	Status  Status   `json:"status"`
+	Runs    int      `json:"runs"`
+	Earlier int      `json:"earlier_runs,omitempty"` // of earlier calls, since the package has changed
+	Alone   bool     `json:"one_schedule,omitempty"` // no other goroutine runs beside the test
+	Seconds float64  `json:"seconds,omitempty"`      // real time of a run without delays
+	Notes   []string `json:"notes,omitempty"`        // what it wanted from outside: "refused tcp 192.0.2.1:80"
+	Reason  string   `json:"reason,omitempty"`       // why it was not searched
+	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
+	Left []string `json:"left,omitempty"`
+	// Faults has those of a cluster, by kind.
+	Faults map[string]shards.Fault `json:"faults,omitempty"`
+	// Skipped reports that the test, or TestMain, skips itself.
+	Skipped         bool           `json:"skipped,omitempty"`
+	SkippedSubtests []verdict.Skip `json:"skipped_subtests,omitempty"`
+}
+
+// Name returns the package with the test.
+func (s Searchable) Name() string {
+	if s.Test == "" {
+		return s.Package
+	}
+	return s.Package + "." + s.Test
+}
+
+func (s Searchable) skippedCases() (cases []findings.Case) {
+	for _, skip := range s.SkippedSubtests {
+		cases = append(cases, findings.Case{
+			Class: s.Package, Name: skip.Test, Title: s.Package + "." + skip.Test, Verdict: findings.Skipped,
+			Message: "skipped: " + skip.Reason,
+		})
+	}
+	return cases
+}
+
+// setStatuses gives each test its status.
+func (r Result) setStatuses() {
+	failed := map[string]bool{}
+	for _, f := range r.Findings {
+		for _, test := range append([]string{f.Test}, f.Also...) {
+			top, _, _ := strings.Cut(test, "/")
+			failed[f.Package+"."+top] = true
+		}
+	}
+	for i, t := range r.Tests {
+		switch top, _, _ := strings.Cut(t.Test, "/"); {
+		case failed[t.Package+"."+top]:
+			r.Tests[i].Status = HasFailed
+		case t.Skipped:
+			r.Tests[i].Status = WasSkipped
+		case t.Reason != "" || t.Runs+t.Earlier == 0 && !t.Alone:
+			r.Tests[i].Status = CouldNotRun
+		default:
+			r.Tests[i].Status = WasSearched
+		}
+	}
+}
+
+// Failed reports whether anything failed, known failures included, but not those that are accepted.
+func (r Result) Failed() bool {
+	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, func(f explain.Finding) bool { return f.Accepted == "" })
+}
+
+// Runs returns the number of runs of all tests.
+func (r Result) Runs() int {
+	runs := 0
+	for _, t := range r.Tests {
+		runs += t.Runs
+	}
+	return runs
+}
+
+// Searched returns the number of tests that had runs.
+func (r Result) Searched() int {
+	searched := 0
+	for _, t := range r.Tests {
+		if t.Runs > 0 {
+			searched++
+		}
+	}
+	return searched
+}
+
+// Skipped returns the numbers of tests and subtests that skip themselves. A whole package counts as one test.
+func (r Result) Skipped() (tests, subtests int) {
+	for _, s := range r.Tests {
+		subtests += len(s.SkippedSubtests)
+		if s.Skipped {
+			tests++
+		}
+	}
+	return tests, subtests
+}
+
+// JSON writes a line for each test, failure, assertion and problem, and a last one with totals. The field type
+// says which it is.
+func JSON(out io.Writer, r Result) error {
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+	for _, t := range r.Tests {
+		if err := encoder.Encode(struct {
+			Type string `json:"type"`
+			Searchable
+		}{"test", t}); err != nil {
+			return err
+		}
+	}
+	for _, f := range r.Findings {
+		if err := encoder.Encode(struct {
+			Type string `json:"type"`
+			explain.Finding
+		}{"failure", f}); err != nil {
+			return err
+		}
+	}
+	for _, a := range r.Assertions {
+		if err := encoder.Encode(struct {
+			Type string `json:"type"`
+			assertions.Count
+		}{"assertion", a}); err != nil {
+			return err
+		}
+	}
+	for _, problem := range r.Problems {
+		if err := encoder.Encode(map[string]any{"type": "problem", "message": problem.Error()}); err != nil {
+			return err
+		}
+	}
+	skipped, skippedSubtests := r.Skipped()
+	return encoder.Encode(struct {
+		Type     string   `json:"type"`
+		Base     uint64   `json:"base_seed"`
+		Tests    int      `json:"tests"`
+		Searched int      `json:"searched"`
+		Runs     int      `json:"runs"`
+		Failures int      `json:"failures"`
+		Seconds  float64  `json:"seconds"`
+		Coverage Coverage `json:"coverage"`
+
+		Total   *shards.Tally  `json:"total,omitempty"`
+		Novelty guide.Novelty  `json:"novelty"`
+		Cover   *cover.Summary `json:"code_coverage,omitempty"`
+
+		Skipped         int `json:"skipped,omitempty"`
+		SkippedSubtests int `json:"skipped_subtests,omitempty"`
+	}{
+		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
+		r.Total, r.Novelty, r.Cover, skipped, skippedSubtests,
+	})
+}
+
+// Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.
+func (r Result) Report() findings.Report {
+	report := findings.Report{
+		Command: "windtunnel test", Took: r.Took,
+		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
+		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n",
+			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base),
+	}
+	failed := map[string]bool{}
+	for _, f := range r.Findings {
+		test := f.Package + "." + f.Test
+		c := findings.Case{
+			Class: f.Package, Name: f.Test, Verdict: findings.Failed, Kind: f.Kind.String(), Message: f.Message,
+			Text: f.Text(), Title: test + ": " + f.Key, Note: f.Kind.String(), Replay: f.Replay,
+			Cause: explore.Failure{Key: f.Key, Invariant: f.Kind == explain.Broken},
+		}
+		if f.Accepted != "" {
+			c.Verdict, c.Note = findings.Accepted, c.Note+", accepted"
+		} else if failed[test] {
+			c.Name += ": " + f.Key
+		}
+		failed[test] = failed[test] || f.Accepted == ""
+		report.Cases = append(report.Cases, c)
+	}
+	for _, t := range r.Tests {
+		c := findings.Case{Class: t.Package, Name: t.Test, Title: t.Name(), Text: fmt.Sprintf("%d runs", t.Runs)}
+		if t.Reason != "" {
+			c.Verdict, c.Message = findings.Skipped, t.Reason
+		}
+		if !failed[t.Name()] {
+			report.Cases = append(report.Cases, c)
+		}
+		report.Cases = append(report.Cases, t.skippedCases()...)
+	}
+	for _, problem := range r.Problems {
+		report.Cases = append(report.Cases,
+			findings.Problem("windtunnel.test", "search", "problem", "the search is incomplete", problem.Error()))
+	}
+	return report
+}

@@ -1,0 +1,65 @@
+package search
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRunsGoWhereRacesCanBe(t *testing.T) {
+	const ms = time.Millisecond
+	searched := func(runs, once int, spent time.Duration) Progress { return Progress{runs, once, spent} }
+	for _, c := range []struct {
+		what  string
+		tests []contender
+		want  int
+	}{
+		{"the fastest comes first", []contender{{took: 9 * ms}, {took: 3 * ms}, {took: 5 * ms}}, 1},
+		{"then one that has had no time", []contender{
+			{took: 3 * ms, Progress: searched(1, 1, 3*ms)}, {took: 900 * ms},
+		}, 1},
+		{"a run that has begun counts", []contender{{took: 3 * ms, begun: 1, active: 1}, {took: 900 * ms}}, 1},
+		{"slow tests get fewer runs", []contender{
+			{took: 900 * ms, Progress: searched(1, 1, 900*ms)}, {took: 3 * ms, Progress: searched(100, 100, 300*ms)},
+		}, 1},
+		{"a test whose orders are known gets less time", []contender{
+			{took: 3 * ms, Progress: searched(100, 0, 300*ms)}, {took: 3 * ms, Progress: searched(200, 200, 600*ms)},
+		}, 1},
+		{"but some", []contender{
+			{took: 3 * ms, Progress: searched(100, 0, 300*ms)},
+			{took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
+		}, 0},
+		{"a test with one schedule can wait", []contender{
+			{took: 3 * ms, alone: true}, {took: 4 * ms, Progress: searched(10, 10, 40*ms)},
+		}, 1},
+		{"until others were searched", []contender{
+			{took: 3 * ms, alone: true}, {took: 4 * ms, Progress: searched(20, 20, 80*ms)},
+		}, 0},
+		{"and is done after few runs", []contender{
+			{took: 3 * ms, alone: true, begun: aloneRuns}, {took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
+		}, 1},
+		{"also if earlier calls have run it", []contender{{alone: true, Progress: searched(aloneRuns, 0, ms)}}, -1},
+		{"none is left", nil, -1},
+	} {
+		var open []int
+		for i := range c.tests {
+			open = append(open, i)
+		}
+		require.Equal(t, c.want, next(open, c.tests, budget{time.Minute, time.Minute}), c.what)
+	}
+	require.Equal(t, 2, next([]int{2}, make([]contender, 3), budget{}), "the others have ended")
+}
+
+func TestASlowTestTakesNoTimeFromFastOnes(t *testing.T) {
+	fast := contender{took: time.Millisecond, Progress: Progress{Runs: 900, Once: 900, Spent: time.Second}}
+	tests := []contender{fast, {took: 9 * time.Second}, fast, {took: 8 * time.Second}}
+	open := []int{0, 1, 2, 3}
+	share := 5 * time.Second
+	require.Equal(t, 0, next(open, tests, budget{share, 11 * time.Second}))
+	require.Equal(t, 3, next(open, tests, budget{share, 10 * time.Second}), "the end belongs to the slow ones")
+	require.Equal(t, 3, next([]int{1, 3}, tests, budget{share, 20 * time.Second}), "the others have ended")
+	tests[3].begun, tests[3].active = 1, 1
+	require.Equal(t, 0, next(open, tests, budget{share, 6 * time.Second}))
+	require.Equal(t, 1, next(open, tests, budget{share, 5 * time.Second}))
+}

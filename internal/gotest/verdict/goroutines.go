@@ -1,0 +1,121 @@
+package verdict
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var (
+	stackFrame = regexp.MustCompile(`(?m)^(\S.*)\(.*\)\n\t(\S.*?):(\d+)(?: |$)`)
+	header     = regexp.MustCompile(`^\d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[([^],(]*[^],( ])`)
+)
+
+// framesOf returns the frames of a stack as the runtime or the race detector prints it.
+func framesOf(stack string, frame *regexp.Regexp) (frames []records.Frame) {
+	for _, parts := range frame.FindAllStringSubmatch(stack, -1) {
+		line, _ := strconv.Atoi(parts[3]) // it has only digits
+		frames = append(frames, records.Frame{Function: parts[1], File: parts[2], Line: line})
+	}
+	return frames
+}
+
+// goroutine is one whose stack the runtime has recorded.
+type goroutine struct {
+	function, position string // the innermost frame of the program
+	state              string // such as "chan receive"
+	stack              string
+}
+
+// goroutines returns those in a dump that run code of the program.
+func (j judge) goroutines(dump string) []goroutine {
+	var all []goroutine
+	for _, text := range strings.Split("\n"+program.WithoutInternals(dump), "\ngoroutine ")[1:] {
+		stack, _, _ := strings.Cut(text, "\n\n")
+		state := header.FindStringSubmatch(stack)
+		if frame, ok := j.programFrame(framesOf(stack, stackFrame)); ok && state != nil {
+			all = append(all, goroutine{
+				gotest.ShortFunction(frame.Function), j.position(frame), state[1], "goroutine " + strings.TrimSpace(stack),
+			})
+		}
+	}
+	return all
+}
+
+// maxWaiting is how many places a deadlock names.
+const maxWaiting = 10
+
+// stacks describes a failure by the places at which the goroutines of a dump are. It is named after that of the test
+// itself, if the test is among them.
+func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
+	f := &explore.Failure{}
+	s.name(f, "")
+	var places []string
+	times := map[string]int{}
+	for _, g := range j.goroutines(dump) {
+		if f.Stack == "" || strings.Contains(g.stack, "testing.tRunner") {
+			f.Function, f.Stack = g.function, g.stack
+			s.name(f, g.position)
+		}
+		place := fmt.Sprintf("%s is at %s (%s)", g.function, g.position, g.state)
+		if _, below, panics := strings.Cut(g.stack, "\npanic("); panics { // a deferred call keeps it from crashing
+			if frame, ok := j.programFrame(framesOf(below, stackFrame)); ok {
+				place += ", after a panic at " + j.position(frame)
+			}
+		}
+		times[place]++
+		if times[place] == 1 {
+			places = append(places, place)
+		}
+	}
+	lines := []string{message}
+	for i, place := range places {
+		if i == maxWaiting {
+			lines = append(lines, fmt.Sprintf("and at %d other places", len(places)-i))
+			break
+		}
+		if n := times[place]; n > 1 {
+			place = fmt.Sprintf("%d times: %s", n, place)
+		}
+		lines = append(lines, place)
+	}
+	f.Message = strings.Join(lines, "\n")
+	return f
+}
+
+// left returns the stacks of the goroutines that the test has left behind.
+func (j judge) left() string {
+	entry, _ := j.log.First(records.Left)
+	return entry.Text
+}
+
+// leak is the failure of a test that passes, but leaves goroutines behind.
+func (j judge) leak() *explore.Failure {
+	goroutines := "a goroutine is"
+	if j.run.Left > 1 {
+		goroutines = fmt.Sprintf("%d goroutines are", j.run.Left)
+	}
+	return j.stacks(Leak, "the test passes, but "+goroutines+" still there 10s later:", j.left())
+}
+
+// leftGoroutines is the failure, still without a message, of a test in which goleak has found goroutines.
+func (j judge) leftGoroutines() *explore.Failure {
+	return j.locate(Leak, framesOf(j.left(), stackFrame))
+}
+
+// leftAt returns where the goroutines are that the test has left behind, each place once.
+func (j judge) leftAt() (places []string) {
+	for _, g := range j.goroutines(j.left()) {
+		if place := g.function + " at " + g.position; !slices.Contains(places, place) {
+			places = append(places, place)
+		}
+	}
+	return places
+}

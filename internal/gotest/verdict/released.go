@@ -1,0 +1,56 @@
+package verdict
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// HadKey reports whether a released version may have given this failure a key. Such versions named a failure after the
+// end of the process, and knew less about its line.
+func (v Verdict) HadKey(key string) bool {
+	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.formerKeys, key))
+}
+
+// A module may require a released version of the packages sim/cluster and sim/ops, while the command is newer. These
+// versions send no records. They say the same by the calls that they make, and by marks in their messages.
+const (
+	releasedNew        = module + "sim/cluster.New"
+	releasedBrokenMark = "windtunnel: broken invariant "
+	releasedStoreMark  = "windtunnel:store "
+)
+
+// NeedsCluster reports whether a test has asked for a cluster, and must run again as a node.
+func NeedsCluster(log records.Log) bool {
+	return log.Has(records.NeedsCluster) || slices.ContainsFunc(log.All(records.Skipped), func(e records.Entry) bool {
+		return slices.ContainsFunc(e.Stack, func(f records.Frame) bool { return f.Function == releasedNew })
+	})
+}
+
+// withReleasedLibraries returns the log of a run with the entries that newer versions would have sent.
+func withReleasedLibraries(r overlay.Result) records.Log {
+	log := r.Records
+	add := func(e records.Entry) { log.Entries = append(slices.Clip(log.Entries), e) }
+	if log.OldLibrary && bytes.Contains(r.Output, []byte("\nwindtunnel ops: ")) {
+		untilRace, _, _ := strings.Cut(string(r.Output), raceWarning)
+		log.Entries = slices.Insert(slices.Clone(log.Entries), 0, records.Entry{Kind: records.Program, Text: untilRace})
+	}
+	check, _ := log.First(records.Failed)
+	if !calls(check.Stack, module+"sim/cluster.") {
+		return log
+	}
+	if _, rest, ok := strings.Cut(check.Text, releasedBrokenMark); ok {
+		broken := records.Entry{Kind: records.Broken}
+		if _, err := fmt.Sscanf(rest, "%q at %d: %q", &broken.Name, &broken.At, &broken.Text); err == nil {
+			add(broken)
+		}
+	}
+	if _, rest, ok := strings.Cut(check.Text, releasedStoreMark); ok {
+		add(records.Entry{Kind: records.Store, Text: rest})
+	}
+	return log
+}

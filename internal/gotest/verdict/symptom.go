@@ -1,0 +1,78 @@
+package verdict
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Symptom is how a run has failed: the value of explore.Failure.Kind. A failed check of the test has none.
+//
+// A key is a symptom, perhaps followed by " at FILE:LINE" or " in TEST". Failure files store keys, so the values must
+// not change.
+type Symptom string
+
+// The symptoms.
+const (
+	Panics       Symptom = "panic"
+	FatalError   Symptom = "fatal error"
+	DataRace     Symptom = "data race"
+	Deadlock     Symptom = "deadlock"
+	Leak         Symptom = "leak"
+	OutOfSteps   Symptom = "no end"
+	Exits        Symptom = "exit"
+	WaitsOutside Symptom = "wait in real time"
+
+	// Those of package sim/ops.
+	ProcessCrashes = Symptom(program.Crash)
+	CallPanics     = Symptom(program.Panics)
+	CallHangs      = Symptom(program.Hang)
+	CallsLeak      = Symptom(program.Leak)
+)
+
+// SymptomOf returns the symptom of a failure.
+func SymptomOf(f *explore.Failure) Symptom { return Symptom(f.Kind) }
+
+// crash reports whether the process has ended by a panic or a fatal error.
+func (s Symptom) crash() bool { return s == Panics || s == FatalError }
+
+// name gives a failure its symptom, and the key for a position, which may be empty.
+func (s Symptom) name(f *explore.Failure, position string) {
+	f.Kind, f.Key = string(s), string(s)
+	if position != "" {
+		f.Key += " at " + position
+	}
+}
+
+// CauseOf returns the failure that a file has recorded. The file has its symptom only as part of the key.
+func CauseOf(file explore.File) *explore.Failure {
+	stored := file.Failure
+	f := &explore.Failure{
+		Key: stored.Key, Invariant: stored.Invariant, Function: stored.Function, Message: stored.Message,
+	}
+	known := []Symptom{
+		Panics, FatalError, DataRace, Deadlock, Leak, OutOfSteps, Exits, WaitsOutside,
+		ProcessCrashes, CallPanics, CallHangs, CallsLeak,
+	}
+	at := slices.IndexFunc(known, func(s Symptom) bool {
+		rest, ok := strings.CutPrefix(f.Key, string(s))
+		return ok && (rest == "" || strings.HasPrefix(rest, " at ") || strings.HasPrefix(rest, " in "))
+	})
+	if at >= 0 && !f.Invariant {
+		f.Kind = string(known[at])
+	}
+	return f
+}
+
+// IsRace reports whether a failure is one that only the race detector notices.
+func IsRace(file explore.File) bool { return SymptomOf(CauseOf(file)) == DataRace }
+
+// InTestCode reports whether a failure is at a line of a test file.
+func InTestCode(f *explore.Failure) bool {
+	file, _, ok := findings.Position(f)
+	return ok && gotest.IsTestFile(file)
+}

@@ -1,0 +1,52 @@
+package shm
+
+// The sizes of the parts of Records, in bytes. Memory that is not written costs nothing.
+const (
+	MaxEntries = 8 << 20
+	MaxDump    = 4 << 20
+	MaxRace    = 32 << 10
+)
+
+// Records is what a process reports about its tests and about its end. The verdict of a run follows from it, and never
+// from what the process prints.
+type Records struct {
+	EntriesLen, DumpLen, RaceLen uint64
+
+	Deadlocked uint64 // 1: the process has crashed because no goroutine could run
+	Completed  uint64 // the number of tests without subtests that have run to their end, and have not been skipped
+	// OldLibrary is 1 if the program has a version of package sim/ops that prints its reports.
+	OldLibrary uint64
+
+	// Entries has an Entry after another, each followed by its name, its text and its stack.
+	Entries [MaxEntries]byte
+	// Dump is what the runtime itself has printed about a panic, a fatal error or a fatal signal.
+	Dump [MaxDump]byte
+	// Race has the frames of the race detector's reports, in the form of the stack of an Entry.
+	Race [MaxRace]byte
+}
+
+// Entry begins an entry of Records. Its stack has a line for each frame: the function, a tab, and FILE:LINE.
+type Entry struct {
+	Kind                       uint64
+	At                         uint64 // ns of virtual time since the run began
+	NameLen, TextLen, StackLen uint64
+}
+
+// The kinds of entries. Package records describes them.
+const (
+	EntryMain = 1 + iota
+	EntryListed
+	EntrySubtest
+	EntryFailed
+	EntrySkipped
+	EntryEnded
+	EntryEndedFailed
+	EntryLeft
+	EntryExit
+	EntryRace
+	EntryRecovered
+	EntryNeedsCluster
+	EntryBroken
+	EntryStore
+	EntryProgram
+)

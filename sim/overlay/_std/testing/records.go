@@ -1,0 +1,96 @@
+// Added to package testing by windtunnel: what the host learns of tests. Nothing here takes a lock, which would be a
+// point of the schedule: only one goroutine runs at a time.
+
+package testing
+
+import (
+	shm "internal/goos"
+	_ "unsafe"
+)
+
+//go:linkname seededRecord runtime.seededRecord
+func seededRecord(kind uint64, name, text string)
+
+//go:linkname seededCompletes runtime.seededCompletes
+func seededCompletes()
+
+//go:linkname seededCalledBy runtime.seededCalledBy
+func seededCalledBy(prefix string) bool
+
+// seededTest is what these hooks know of a test.
+type seededTest struct {
+	logged   string // its latest message, after FILE:LINE
+	subtests bool
+}
+
+// seededReported says which of the entries that a top-level test has only once it has written.
+var seededReported struct{ failed, subtest bool }
+
+func seededRunsMain() { seededRecord(shm.EntryMain, "", "") }
+
+func seededLists(name string) { seededRecord(shm.EntryListed, name, "") }
+
+// seededLogs is called when a test has logged a message. No other goroutine runs between this and the Fail of an Error.
+//
+//go:norace
+func seededLogs(c *common, message string) {
+	if seededOn() {
+		c.seeded.logged = message
+	}
+}
+
+// seededStarts is called before a test or subtest starts.
+//
+//go:norace
+func seededStarts(t *T) {
+	if !seededOn() || t.level == 1 {
+		return
+	}
+	t.parent.seeded.subtests = true
+	if !seededReported.subtest {
+		seededReported.subtest = true
+		seededRecord(shm.EntrySubtest, t.name, "")
+	}
+}
+
+// seededFails records the first failure. A T without a parent is no test: tests of assertions make such ones fail.
+//
+//go:norace
+func seededFails(c *common) {
+	if !seededOn() || c.parent == nil || seededReported.failed {
+		return
+	}
+	seededReported.failed = true
+	seededRecord(shm.EntryFailed, c.name, c.seeded.logged)
+	if seededCalledBy("go.uber.org/goleak.") {
+		seededRecord(shm.EntryLeft, "", seededStarted())
+	}
+}
+
+//go:norace
+func seededSkips(c *common) {
+	if seededOn() && c.parent != nil {
+		seededRecord(shm.EntrySkipped, c.name, c.seeded.logged)
+	}
+}
+
+// seededReports is called when a test or subtest has ended.
+//
+//go:norace
+func seededReports(t *T) {
+	if seededOn() && t.parent != nil && !t.isSynctest && !t.skipped && !t.seeded.subtests {
+		seededCompletes()
+	}
+}
+
+// seededEnds is called when a top-level test has ended, before what it has left behind gets time to end.
+//
+//go:norace
+func seededEnds(t *T) {
+	kind := uint64(shm.EntryEnded)
+	if t.failed {
+		kind = shm.EntryEndedFailed
+	}
+	seededRecord(kind, t.name, "")
+	seededReported.subtest = false
+}
