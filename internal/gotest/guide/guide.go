@@ -59,8 +59,9 @@ type Guide struct {
 
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
-	credit    [arms]float64 // how far an arm is behind its share of the runs
 	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated
+
+	turns, blindTurns roundRobin // see nextArm
 }
 
 type run struct {
@@ -186,8 +187,8 @@ func (g *Guide) plan(index int, seed uint64) *run {
 func (g *Guide) armWeight(a arm) float64 {
 	weight := armWeights[a]
 	switch {
-	case a == pairArm && g.options.Cluster:
-		weight = clusterPairWeight
+	case (a == pairArm || a == dependencyArm) && g.options.Cluster:
+		weight *= clusterDelayWeight
 	case a == deadlineArm:
 		weight *= max(g.tolerance, minTolerance)
 	}
@@ -203,17 +204,29 @@ func (g *Guide) armWeight(a arm) float64 {
 	return weight
 }
 
-// nextArm returns the arm that is furthest behind its share. This is smooth weighted round-robin.
+// nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
+// they do not postpone the aimed runs of the module's own code.
 func (g *Guide) nextArm() arm {
-	best, total := blindArm, 0.0
-	for a := range arms {
-		weight := g.armWeight(a)
-		g.credit[a] += weight
+	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm); a != blindArm {
+		return a
+	}
+	return g.blindTurns.next(g.armWeight, blindArm, dependencyArm, deadlineArm)
+}
+
+// roundRobin is the state of a smooth weighted round-robin: how far each arm is behind its share.
+type roundRobin [arms]float64
+
+// next returns the arm that is furthest behind. The first one must have a weight above 0.
+func (credit *roundRobin) next(weightOf func(arm) float64, among ...arm) arm {
+	best, total := among[0], 0.0
+	for _, a := range among {
+		weight := weightOf(a)
+		credit[a] += weight
 		total += weight
-		if weight > 0 && g.credit[a] > g.credit[best] {
+		if weight > 0 && credit[a] > credit[best] {
 			best = a
 		}
 	}
-	g.credit[best] -= total
+	credit[best] -= total
 	return best
 }

@@ -211,10 +211,12 @@ func countPlans(t *testing.T, toleratesTimeout bool) (dependency, deadline int) 
 	return dependency, deadline
 }
 
-func TestDependenciesAndDeadlinesGetSmallShares(t *testing.T) {
+func TestDependenciesAndDeadlinesTakeOnlyBlindRuns(t *testing.T) {
 	dependency, deadline := countPlans(t, true)
-	require.InDelta(t, 18, dependency, 10)
-	require.InDelta(t, 18, deadline, 10)
+	require.InDelta(t, 16, dependency, 6)
+	require.InDelta(t, 8, deadline, 4)
+
+	require.LessOrEqual(t, dependency+deadline, 200/5)
 
 	_, wasted := countPlans(t, false)
 	require.Less(t, wasted, deadline, "a test that fails at each timeout gets fewer")

@@ -14,17 +14,19 @@ import (
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{
-	blindArm:      1,   // Random delays reach what no recorded race suggests.
-	pairArm:       4,   // Most bugs of one process are races in the module's own code.
-	aimArm:        2,   // Only clusters have these.
-	longArm:       2,   // The user has asked for these.
+	blindArm: 1, // Random delays reach what no recorded race suggests.
+	pairArm:  4, // Most bugs of one process are races in the module's own code.
+	aimArm:   2, // Only clusters have these.
+	longArm:  2, // The user has asked for these.
+
+	// These two compete only with blindArm, for its runs.
+	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
 	deadlineArm:   0.5, // Many tests do not tolerate a timeout, and such a run shows nothing.
-	dependencyArm: 0.5, // Dependencies have many races and few bugs, and must not displace the module.
 }
 
 const (
-	// clusterPairWeight replaces the weight of pairArm in a cluster, where more bugs need faults than delays.
-	clusterPairWeight = 0.5
+	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
+	clusterDelayWeight = 0.125
 	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.
 	exhaustedWeight = 0.25
 	// initialReward is the reward of an arm before its first run, and also what every arm gets on top of its reward.
