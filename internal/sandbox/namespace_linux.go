@@ -16,9 +16,13 @@ import (
 // there under the name helper, and then replaces itself by the command.
 const helper, self = "windtunnel-sandbox", "/proc/self/exe"
 
-// init does not return in the helper. A hook for main would be missing from test binaries, which would then run their
-// tests again.
-func init() {
+// hasHelper says that this program has called RunHelperIfAsked. Another one, such as a test binary, would run its main
+// function again in place of the helper.
+var hasHelper bool
+
+// RunHelperIfAsked does not return in the helper. A program must call it first, or its commands get no namespace.
+func RunHelperIfAsked() {
+	hasHelper = true
 	if len(os.Args) == 0 || os.Args[0] != helper {
 		return
 	}
@@ -55,6 +59,9 @@ func raiseLoopback() error {
 // namespaces returns the attributes with which this user gets a network namespace, or nil if the system allows none.
 // They are tried out, because some systems allow a namespace, but nothing within it.
 var namespaces = sync.OnceValue(func() *syscall.SysProcAttr {
+	if !hasHelper {
+		return nil
+	}
 	user, group := os.Geteuid(), os.Getegid()
 	for _, attributes := range []*syscall.SysProcAttr{
 		{Cloneflags: unix.CLONE_NEWNET},

@@ -6,3 +6,6 @@ import "os/exec"
 
 // Unshare does nothing on a system without network namespaces.
 func Unshare(*exec.Cmd) {}
+
+// RunHelperIfAsked does nothing either.
+func RunHelperIfAsked() {}

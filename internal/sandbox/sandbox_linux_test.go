@@ -14,6 +14,7 @@ import (
 // TestMain makes the binary a client if its name is "client". It is given the addresses of two stand-ins for real
 // servers, and prints which of them, and of its own listeners, it reaches.
 func TestMain(m *testing.M) {
+	RunHelperIfAsked()
 	if os.Args[0] != "client" {
 		m.Run()
 		return

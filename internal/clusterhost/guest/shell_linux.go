@@ -26,8 +26,10 @@ const shellParent = "windtunnel-setup"
 // hostSocket is the descriptor over which it sends the listeners, or why it has none.
 const hostSocket = 3
 
-// RunSetupIfAsked does not return in that process. A program that uses RunSetup must call it first.
+// RunSetupIfAsked does not return in that process, or in the helper of package sandbox. A program that uses RunSetup
+// must call it first.
 func RunSetupIfAsked() {
+	sandbox.RunHelperIfAsked()
 	if len(os.Args) > 1 && os.Args[0] == shellParent {
 		os.Exit(runShell(os.Args[1], os.Args[2:]))
 	}
