@@ -129,7 +129,7 @@ func (p Plan) searchTest(ctx context.Context, scratch string, replay bool) (tria
 	engine := search.New(ctx, search.Config{
 		Pattern: gotest.PatternOf(name), Tags: p.Tags, Race: verdicts.IsRace(p.Failure),
 		Base: p.Seed, Seeds: p.Seeds, For: p.For, Folder: scratch,
-		Out: io.Discard, Err: io.Discard, Warn: func(error) {},
+		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	})
 	defer engine.Close()
 	result, err := engine.Search([]string{path})

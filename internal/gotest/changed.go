@@ -9,54 +9,64 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// ChangedSince returns the packages whose tests may behave differently since a git commit: a file of theirs has
-// changed, committed or not, or one of a package that they import.
+// ChangedSince returns the packages whose tests may behave differently since a git commit, also by changes that are not
+// committed. When in doubt, it returns a package. flags are those of go test for the build. hasSetup says that a setup
+// command prepares the tests, which may run or read any file.
 func ChangedSince(
-	ctx context.Context, o overlay.Overlay, folder, commit, tags string, packages []Package,
+	ctx context.Context, o overlay.Overlay, folder, commit string, flags []string, hasSetup bool, packages []Package,
 ) ([]Package, error) {
-	files, err := changedFiles(ctx, folder, commit)
+	root, files, err := changedFiles(ctx, folder, commit)
+	if err != nil || len(files) == 0 {
+		return nil, err
+	}
+	if hasSetup {
+		return packages, nil
+	}
+	graph, err := listImports(ctx, o, folder, flags, packages)
 	if err != nil {
 		return nil, err
 	}
-	if len(files) == 0 {
-		return nil, nil
-	}
-	args := []string{"list", "-e", "-test", "-deps", "-json=ImportPath,Dir,ForTest,Deps", "-tags=" + tags, "--"}
+	graph.readSources(root)
+	return slices.DeleteFunc(slices.Clone(packages), func(p Package) bool {
+		in := graph.inputsOf(p.Path)
+		return !slices.ContainsFunc(files, in.mayInclude)
+	}), nil
+}
+
+// listImports returns the packages that tests are built from.
+func listImports(
+	ctx context.Context, o overlay.Overlay, folder string, flags []string, packages []Package,
+) (importGraph, error) {
+	args := slices.Concat([]string{"list", "-e", "-test", "-deps", "-json=" + listedFields}, flags, []string{"--"})
 	for _, p := range packages {
 		args = append(args, p.Path)
 	}
-	command := o.Command(ctx, folder, args...)
-	out, err := command.Output()
+	out, err := o.Command(ctx, folder, args...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", withStderr(err))
 	}
-	graph := imports{folders: map[string]string{}, needs: map[string][]string{}}
+	graph := importGraph{}
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
 		var listed listedPackage
 		if err := decoder.Decode(&listed); errors.Is(err, io.EOF) {
-			break
+			return graph, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
-		graph.add(listed)
+		graph[listed.ImportPath] = &listed
 	}
-	var changed []Package
-	for _, p := range packages {
-		if graph.needsAny(p.Path, files) {
-			changed = append(changed, p)
-		}
-	}
-	return changed, nil
 }
 
-// changedFiles returns the files that are different from a commit, also those that git does not know yet.
-func changedFiles(ctx context.Context, folder, commit string) ([]string, error) {
-	git := func(args ...string) (string, error) {
+// changedFiles returns the root of the repository, and the files that differ from a commit, also those that git does
+// not know yet. Their names are relative to the root, with slashes.
+func changedFiles(ctx context.Context, folder, commit string) (root string, files []string, err error) {
+	git := func(folder string, args ...string) (string, error) {
 		command := exec.CommandContext(ctx, "git", args...)
 		command.Dir = folder
 		out, err := command.Output()
@@ -65,28 +75,23 @@ func changedFiles(ctx context.Context, folder, commit string) ([]string, error) 
 		}
 		return string(out), nil
 	}
-	root, err := git("rev-parse", "--show-toplevel")
-	if err != nil {
-		return nil, err
+	if root, err = git(folder, "rev-parse", "--show-toplevel"); err != nil {
+		return "", nil, err
 	}
 	if root, err = filepath.EvalSymlinks(strings.TrimRight(root, "\r\n")); err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	tracked, err := git("diff", "--name-only", "--no-renames", "-z", "--end-of-options", commit, "--")
+	// Git runs in the root, because the setting diff.relative would hide the changes in other folders.
+	tracked, err := git(root, "diff", "--name-only", "--no-renames", "--ignore-submodules=none", "-z",
+		"--end-of-options", commit, "--")
 	if err != nil {
-		return nil, fmt.Errorf("%w; a shallow clone lacks earlier commits", err)
+		return "", nil, fmt.Errorf("%w; a shallow clone lacks earlier commits", err)
 	}
-	fresh, err := git("ls-files", "--others", "--exclude-standard", "--full-name", "-z", ":/")
+	fresh, err := git(root, "ls-files", "--others", "--exclude-standard", "-z")
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	var files []string
-	for name := range strings.SplitSeq(tracked+fresh, "\x00") {
-		if name != "" {
-			files = append(files, filepath.Join(root, filepath.FromSlash(name)))
-		}
-	}
-	return files, nil
+	return root, strings.FieldsFunc(tracked+fresh, func(c rune) bool { return c == 0 }), nil
 }
 
 // withStderr returns the error of a command with what it has printed.
@@ -96,55 +101,4 @@ func withStderr(err error) error {
 		return errors.New(strings.TrimSpace(string(failed.Stderr)))
 	}
 	return err
-}
-
-// listedPackage is a package as go list -test describes it. The tests of package a are "a.test".
-type listedPackage struct {
-	ImportPath, Dir, ForTest string
-	Deps                     []string
-}
-
-// imports says which packages the tests of others need.
-type imports struct {
-	folders map[string]string   // by import path
-	needs   map[string][]string // import paths, by the package that is tested
-}
-
-func (g imports) add(p listedPackage) {
-	path, _, _ := strings.Cut(p.ImportPath, " ") // "a [a.test]" is a, compiled with its tests
-	if tested, ok := strings.CutSuffix(path, ".test"); ok {
-		for _, needed := range p.Deps {
-			needed, _, _ = strings.Cut(needed, " ")
-			g.needs[tested] = append(g.needs[tested], needed)
-		}
-		return
-	}
-	g.folders[path] = p.Dir
-}
-
-// needsAny reports whether the tests of a package depend on one of the files: its own, also in folders below it that
-// are no packages, those of packages that it imports, or a list of modules.
-func (g imports) needsAny(path string, files []string) bool {
-	folders := map[string]bool{g.folders[path]: true}
-	for _, needed := range g.needs[path] {
-		folders[g.folders[needed]] = true
-	}
-	delete(folders, "")
-	isPackage := map[string]bool{}
-	for _, folder := range g.folders {
-		isPackage[folder] = true
-	}
-	for _, file := range files {
-		if name := filepath.Base(file); name == "go.mod" || name == "go.sum" || name == "go.work" {
-			return true
-		}
-		folder := filepath.Dir(file)
-		for !isPackage[folder] && folder != filepath.Dir(folder) {
-			folder = filepath.Dir(folder)
-		}
-		if folders[folder] {
-			return true
-		}
-	}
-	return false
 }

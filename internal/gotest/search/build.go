@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/firewall"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/group"
@@ -49,8 +50,12 @@ func (s *Engine) prepare(patterns []string) error {
 	if len(s.packages) == 0 {
 		return errors.New("these packages have no tests")
 	}
+	if err := firewall.Check(); err != nil && !s.Outside {
+		s.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
+	}
 	if s.Changed != "" {
-		s.packages, err = gotest.ChangedSince(s.ctx, s.overlay, ".", s.Changed, s.Tags, s.packages)
+		hasSetup := s.With.Setup != ""
+		s.packages, err = gotest.ChangedSince(s.ctx, s.overlay, ".", s.Changed, s.flags(), hasSetup, s.packages)
 	}
 	return err
 }
