@@ -81,8 +81,8 @@ var errNoPlace = errors.New("a goroutine is delayed where no sleep can be insert
 
 // Confirm inserts the delays of a failing run into a copy of the source, and runs the test without the seeded
 // scheduler. If they are not enough, it imposes the whole order of the run by more sleeps, and removes those that are
-// not needed. It returns an error if a delay has no place in the source, if that does not compile, or if the test was
-// refused a connection to another machine.
+// not needed. It returns an error if a delay has no place in the source, if that does not compile, or if this system
+// cannot keep the test away from real servers.
 func (x Explainer) Confirm(
 	ctx context.Context, t run.Test, a account.Account, cause *explore.Failure,
 ) (Confirmation, error) {
@@ -127,9 +127,7 @@ func (x Explainer) Confirm(
 func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error {
 	switch {
 	case t.With != nil:
-		return errors.New("it would use the real servers of this machine")
-	case len(a.Notes) > 0: // nothing would refuse it now
-		return fmt.Errorf("it wants connections to other machines: %s", strings.Join(a.Notes, ", "))
+		return errors.New("its simulated servers need `windtunnel test`")
 	case a.Run.Passed && verdict.SymptomOf(cause) == verdict.Leak:
 		return errors.New("it does not report goroutines that are left")
 	case a.Run.Nodes > 0:
@@ -143,7 +141,7 @@ func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error 
 	case len(a.Run.Delays) > maxPlaces:
 		return fmt.Errorf("goroutines are delayed at %d places, more than %d", len(a.Run.Delays), maxPlaces)
 	}
-	return nil
+	return cannotIsolate(t)
 }
 
 // confirm looks for few pauses with which most runs fail: those of the delays, or else those that are needed of all.

@@ -245,10 +245,3 @@ func TestPinpointingEndsInTime(t *testing.T) {
 	s := shrinker{cause: &explore.Failure{}, until: time.Now().Add(-time.Second)}
 	require.Equal(t, file, s.pinpoint(t.Context(), file))
 }
-
-// Outside of the seeded scheduler, nothing would keep the test from reaching other machines.
-func TestRefusedConnectionsAreNotTriedForReal(t *testing.T) {
-	a := described("/m", overlay.Result{Notes: []string{"refused tcp x"}})
-	_, err := Explainer{}.Confirm(t.Context(), run.Test{}, a, &explore.Failure{})
-	require.EqualError(t, err, "it wants connections to other machines: refused tcp x")
-}

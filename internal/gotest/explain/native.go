@@ -18,7 +18,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -178,7 +177,7 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	command.WaitDelay = time.Second
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
-	if group.Run(command) == nil {
+	if runIsolated(t, command) == nil {
 		return verdict.PlainRun{Passed: true}
 	}
 	text := output.Bytes()
@@ -190,6 +189,9 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 
 // PassesPlainly reports whether a test passes a run of plain go test, as it is.
 func (x Explainer) PassesPlainly(ctx context.Context, t run.Test) (bool, error) {
+	if err := cannotIsolate(t); err != nil {
+		return false, err
+	}
 	folder, err := os.MkdirTemp("", "windtunnel-native-")
 	if err != nil {
 		return false, err

@@ -17,7 +17,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -132,6 +131,9 @@ func specified(ctx context.Context, t run.Test, found program.Finding) (plaintes
 func (x Explainer) runPlain(
 	ctx context.Context, t run.Test, source plaintest.Source, kind program.Kind, pauses []pause,
 ) (p PlainTest, err error) {
+	if err := cannotIsolate(t); err != nil {
+		return p, err
+	}
 	folder, err := os.MkdirTemp("", "windtunnel-plain-")
 	if err != nil {
 		return p, err
@@ -150,7 +152,7 @@ func (x Explainer) runPlain(
 		var output bytes.Buffer
 		command.Stdout, command.Stderr = &output, &output
 		p.Runs++
-		if group.Run(command) != nil && plaintest.Shows(output.String(), kind) {
+		if runIsolated(t, command) != nil && plaintest.Shows(output.String(), kind) {
 			p.Failed++
 		}
 		if p.Failed == 0 && p.Runs == plainTries {

@@ -1,0 +1,25 @@
+package explain
+
+import (
+	"os/exec"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/sandbox"
+)
+
+// cannotIsolate returns why runIsolated cannot run a test on this system, or nil.
+func cannotIsolate(t run.Test) error {
+	if t.Outside {
+		return nil
+	}
+	return sandbox.Check()
+}
+
+// runIsolated runs a binary that was built without the overlay. It reaches real servers only if the test may.
+func runIsolated(t run.Test, command *exec.Cmd) error {
+	if t.Outside {
+		return group.Run(command)
+	}
+	return sandbox.Run(command)
+}
