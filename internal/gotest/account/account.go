@@ -23,6 +23,7 @@ type Account struct {
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
 	Log, LastLines Log
 	Statements     *Statements // to its databases; nil: there are none
+	Conditions
 	verdict.Details
 
 	Run overlay.Result // from which all this follows
@@ -77,7 +78,7 @@ func (t narrator) account(r overlay.Result) Account {
 	names, source := t.goroutines(r), gotest.Source{}
 	type point struct{ goroutine, number uint32 }
 	held, first, slow := map[point]bool{}, r.Virtual, false
-	a.Machines = t.machineFaults(r, source)
+	a.Machines, a.Conditions = t.machineFaults(r, source), t.conditions(r, source)
 	for _, d := range r.Delays {
 		held[point{d.Goroutine, d.Point}] = true
 		first, slow = min(first, d.At), slow || d.Point == 0

@@ -134,6 +134,10 @@ func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error 
 		return errors.New("its nodes need `windtunnel test`")
 	case verdict.Duration(a.Run) > nativeFor && !t.Programs: // programs have virtual time there, too
 		return fmt.Errorf("it waits for %v, in real time", verdict.Duration(a.Run).Round(time.Second))
+	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
+		return errors.New("it cannot split a write")
+	case len(a.Run.Delays) == 0 && !a.Began.IsZero():
+		return errors.New("it cannot set the time of day")
 	case cause.Invariant:
 		return errors.New("assertions fail only under `windtunnel test`")
 	case t.Package.Cached:

@@ -34,6 +34,7 @@ type Finding struct {
 	// LastLines is what its nodes have printed last, and Log the file with all their output.
 	LastLines account.Log `json:"last_lines,omitempty"`
 	Log       string      `json:"log,omitempty"`
+	account.Conditions
 	verdict.Details
 	// Native is what plain go test does; nil if that was not tried. NotTried says why.
 	Native   *Confirmation `json:"native,omitempty"`
@@ -54,7 +55,7 @@ type Finding struct {
 // Describe adds the account of a failing run.
 func (f *Finding) Describe(a account.Account) {
 	f.Held, f.Machines, f.Steps, f.LastLines, f.Details = a.Held, a.Machines, a.Steps, a.LastLines, a.Details
-	f.Statements = a.Statements
+	f.Statements, f.Conditions = a.Statements, a.Conditions
 }
 
 const (
@@ -89,6 +90,7 @@ func (f Finding) Text() string {
 	}
 	f.machines(&b)
 	f.Statements.Print(&b)
+	f.Conditions.Print(&b)
 	f.delays(&b)
 	f.order(&b)
 	f.logs(&b)
@@ -123,7 +125,7 @@ func (f Finding) Text() string {
 // delays lists the goroutines that are held back.
 func (f Finding) delays(b *strings.Builder) {
 	if len(f.Held) == 0 {
-		if f.File != "" {
+		if f.File != "" && f.Usual() {
 			b.WriteString("no goroutine has to be delayed for it\n")
 		}
 		return

@@ -44,6 +44,10 @@ type Baseline struct {
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
 	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
+	// Servers reports that some of its nodes run installed servers.
+	Servers bool `json:"servers,omitempty"`
+	// Sensitive reports that the time of day or a short read may change its result.
+	Sensitive bool `json:"sensitive,omitempty"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
 	OwnCluster bool `json:"-"`
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
@@ -97,6 +101,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster,
+		Servers: len(r.Guests) > 0, Sensitive: r.ReadsClock || r.LongWrites > 0,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
@@ -190,6 +195,6 @@ func (b Baseline) maxSteps() uint64 {
 // Configure returns the examined test with the limits and settings for its search.
 func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
-	t.EndsAll, t.Programs, t.Cluster = b.EndsAll, b.Programs, b.Cluster
+	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
 	return t
 }

@@ -22,7 +22,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 		model: modelOf(file),
 	}
 	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
-		t.Programs, t.Cluster = probe.PlaysPrograms, probe.OwnCluster
+		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps

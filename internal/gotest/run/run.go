@@ -77,6 +77,7 @@ func (t Test) process(o Options) overlay.Run {
 		FirstModel: t.model == firstModel, SecondModel: t.model == secondModel,
 		Describe: o.Describe, Prepare: o.prepare,
 	}
+	p.ClockShift, p.Splits = t.chooseConditions(o.Chooser)
 	if o.Play.Test != "" {
 		p.Test = gotest.PatternOf(regexp.QuoteMeta(o.Play.Test))
 	}

@@ -36,7 +36,8 @@ type Profile struct {
 	Programs bool // it generates programs by package sim/ops; its name may have one, as in "TestPool/Put;Close"
 	Cluster  bool // it starts nodes by package sim/cluster
 
-	model model
+	servers bool // some of its nodes run installed servers
+	model   model
 }
 
 // ScenarioName returns the name of the test as a scenario.

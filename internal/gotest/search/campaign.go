@@ -34,10 +34,11 @@ type Campaign struct {
 
 // Searched is a test with what is known of it.
 type Searched struct {
-	Test   run.Test
-	Took   time.Duration // a run without delays
-	Alone  bool          // no other goroutine runs beside it
-	Before Progress      // of earlier calls
+	Test      run.Test
+	Took      time.Duration // a run without delays
+	Alone     bool          // no other goroutine runs beside it
+	Sensitive bool          // the time of day or a short read may change its result
+	Before    Progress      // of earlier calls
 }
 
 // Report is what a search has found of a test.
@@ -154,7 +155,9 @@ func (s Campaign) share(tests []Searched) *sharing {
 			OnlyBlind: t.Programs, // one run has many programs, and each of them under many schedules
 		})
 		known.guides[t.ScenarioName()] = g
-		shared.tests = append(shared.tests, contender{Progress: test.Before, alone: test.Alone, took: test.Took})
+		shared.tests = append(shared.tests, contender{
+			Progress: test.Before, alone: test.Alone, sensitive: test.Sensitive, took: test.Took,
+		})
 		shared.seen = append(shared.seen, seen{g, cmp.Or(t.Plans, &run.Plans{}), map[uint64]running{}, map[uint64]int{}})
 	}
 	return shared

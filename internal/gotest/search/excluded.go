@@ -36,7 +36,8 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 			continue
 		}
 		searched = append(searched, Searched{
-			Test: test, Took: b.Took, Alone: b.Alone, Before: s.memory[test.Package.Path].Tests[test.Name].Progress,
+			Test: test, Took: b.Took, Alone: b.Alone, Sensitive: b.Sensitive,
+			Before: s.memory[test.Package.Path].Tests[test.Name].Progress,
 		})
 	}
 	return searched

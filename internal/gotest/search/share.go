@@ -16,6 +16,9 @@ const (
 	enoughRuns = 20
 	// aloneRuns is the number of runs of a test that has one schedule: only the random numbers of the program differ.
 	aloneRuns = 1
+	// sensitiveRuns replaces aloneRuns if the time of day or a short read may change the result. Each of their most
+	// common kinds occurs in one run of four.
+	sensitiveRuns = 30
 	// minNewness leaves some time for tests whose schedules seem to be known.
 	minNewness = 0.02
 )
@@ -39,23 +42,30 @@ func (p Progress) minus(before Progress) Progress {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone  bool          // it has one schedule
-	quiet  bool          // its runs no longer have anything new
-	took   time.Duration // a run without delays
-	begun  int           // runs of this search, with those that have not ended
-	active int           // runs that have not ended
+	alone     bool          // it has one schedule
+	sensitive bool          // see Searched
+	quiet     bool          // its runs no longer have anything new
+	took      time.Duration // a run without delays
+	begun     int           // runs of this search, with those that have not ended
+	active    int           // runs that have not ended
 }
 
 // finished reports whether more runs of the test would show nothing.
-func (c contender) finished() bool { return c.quiet || c.alone && max(c.Runs, c.begun) >= aloneRuns }
+func (c contender) finished() bool {
+	needed := aloneRuns
+	if c.sensitive {
+		needed = sensitiveRuns
+	}
+	return c.quiet || c.alone && max(c.Runs, c.begun) >= needed
+}
 
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.
-// One with a single schedule waits until others of its speed were searched.
+// One with a single schedule waits until others of its speed were searched, and then as one whose runs repeat.
 func (c contender) wait() float64 {
-	if c.alone {
-		return c.took.Seconds() * enoughRuns
-	}
 	spent := c.Spent + time.Duration(c.active)*c.took
+	if c.alone {
+		return c.took.Seconds()*enoughRuns + spent.Seconds()/minNewness
+	}
 	return spent.Seconds() / c.newness()
 }
 

@@ -40,6 +40,13 @@ func TestRunsGoWhereRacesCanBe(t *testing.T) {
 			{took: 3 * ms, alone: true, begun: aloneRuns}, {took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
 		}, 1},
 		{"also if earlier calls have run it", []contender{{alone: true, Progress: searched(aloneRuns, 0, ms)}}, -1},
+		{"one that reads the clock needs more", []contender{
+			{alone: true, sensitive: true, Progress: searched(sensitiveRuns, 0, ms)},
+			{alone: true, sensitive: true, Progress: searched(aloneRuns, 0, ms)},
+		}, 1},
+		{"but after the first runs of others", []contender{
+			{took: ms, alone: true, sensitive: true, Progress: searched(1, 1, ms)}, {took: 3 * ms, alone: true},
+		}, 1},
 		{"none is left", nil, -1},
 	} {
 		var open []int

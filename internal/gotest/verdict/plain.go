@@ -44,7 +44,8 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure) bool {
 	switch s := SymptomOf(cause); {
 	case s == Deadlock, s == OutOfSteps: // there, most deadlocks are tests that do not end
 		return r.TimedOut || strings.Contains(output, "all goroutines are asleep") ||
-			strings.Contains(output, "all goroutines in bubble are blocked")
+			strings.Contains(output, "all goroutines in bubble are blocked") ||
+			strings.Contains(output, "main bubble goroutine has exited")
 	case s == DataRace:
 		_, report, _ := strings.Cut(output, raceWarning)
 		return j.locate(DataRace, framesOf(report, raceFrame)).Same(cause)

@@ -1,0 +1,57 @@
+package account
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Conditions says how a run differs from the baseline, apart from delays and faults.
+type Conditions struct {
+	// Began is the time at which the run began. It is zero if that is the usual one, or if nothing has read the clock.
+	Began      time.Time   `json:"began,omitzero"`
+	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first one of each line
+}
+
+// ShortRead is a read from a TCP connection that has returned only a part of a write.
+type ShortRead struct {
+	gotest.Place     // empty if only the standard library is on the stack
+	Got          int `json:"got"`   // bytes
+	Whole        int `json:"whole"` // bytes that it returns if the write arrives at once
+}
+
+func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditions) {
+	if r.ClockShift != 0 && r.ReadsClock {
+		c.Began = time.Unix(0, shm.Epoch).Add(r.ClockShift).UTC()
+	}
+	for _, read := range r.ShortReads {
+		operation, at := t.Package.CallSite(read.Stack)
+		place := t.Package.Place(source, operation, at)
+		if !slices.ContainsFunc(c.ShortReads, func(other ShortRead) bool { return other.Place == place }) {
+			c.ShortReads = append(c.ShortReads, ShortRead{place, read.Got, read.Whole})
+		}
+	}
+	return c
+}
+
+// Usual reports whether the conditions are those of the baseline.
+func (c Conditions) Usual() bool { return c.Began.IsZero() && len(c.ShortReads) == 0 }
+
+// Print writes a line for each unusual condition.
+func (c Conditions) Print(w io.Writer) {
+	if !c.Began.IsZero() {
+		fmt.Fprintf(w, "it fails in a run that begins at %s\n", c.Began.Format("15:04:05.000000 MST on 2 January 2006"))
+	}
+	for _, read := range c.ShortReads {
+		fmt.Fprintf(w, "it fails when a TCP read returns only %d of %d bytes", read.Got, read.Whole)
+		if read.File != "" {
+			fmt.Fprintf(w, ", at %s  %s", read.Place, read.Text)
+		}
+		fmt.Fprintln(w)
+	}
+}
