@@ -60,7 +60,7 @@ func (s *Engine) obstructed(test run.Test, b run.Baseline) {
 			": " + b.Problem
 	default:
 	}
-	if b.OwnCluster && b.Obstacle != run.TooSlow {
+	if b.OwnCluster {
 		s.unchecked = append(s.unchecked, test.ScenarioName())
 	}
 	s.exclude(excluded)

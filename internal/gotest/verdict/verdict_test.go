@@ -1,0 +1,149 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+var queue = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src"}
+
+func failureOf(r overlay.Result) *explore.Failure { return Of(queue, r, Rules{Leaks: true}).Failure }
+
+func TestEachEndHasItsKey(t *testing.T) {
+	for name, c := range ends() {
+		f := failureOf(c.run)
+		if c.key == "" {
+			require.Nil(t, f, name)
+			continue
+		}
+		require.NotNil(t, f, name)
+		require.Equal(t, c.key, f.Key, name)
+		require.Contains(t, f.Message, c.message, name)
+		stored := CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key, Invariant: f.Invariant}})
+		require.Equal(t, stored.Kind, f.Kind, "%s: a file has the same symptom as its run", name)
+	}
+}
+
+func TestOutputNeverChangesAVerdict(t *testing.T) {
+	pieces := []string{
+		panicDump, deadlockDump, "fatal error: x\n", raceWarning, "found unexpected goroutines", "SIGQUIT: quit\n",
+		"    y_test.go:3: logged\n", "--- FAIL: TestY (0.00s)\n", "PASS\n", releasedBrokenMark + `"a" at 1: "b"`,
+		"\nwindtunnel ops: check \"TestX\"\n", "\nSummarizing 1 Failure:\n  [FAIL] it\n  /m/y_test.go:25\n", "\n",
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		output := strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, "output"), "")
+		for name, c := range ends() {
+			quiet := Of(queue, c.run, Rules{Leaks: true})
+			c.run.Output = []byte(output)
+			noisy := Of(queue, c.run, Rules{Leaks: true})
+			for _, f := range []*explore.Failure{quiet.Failure, noisy.Failure} {
+				if f != nil {
+					f.Message = "" // it may quote the output
+				}
+			}
+			require.Equal(t, quiet, noisy, name)
+		}
+	})
+}
+
+func TestGoroutinesThatAreLeftFailOnlyByTheRules(t *testing.T) {
+	r := ends()["leak"].run
+	v := Of(queue, r, Rules{})
+	require.Nil(t, v.Failure)
+	require.Equal(t, []string{"queue.clean at queue/queue.go:7"}, v.LeftAt, "each place once, and none of net/http")
+	require.Nil(t, Of(queue, ends()["goleak in TestMain"].run, Rules{Programs: true}).Failure)
+	require.NotNil(t, Of(queue, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
+}
+
+func TestAFailedCheckIsKnownWhateverFollows(t *testing.T) {
+	for name, want := range map[string]bool{
+		"error, then a crash of the program": true, "error, then a deadlock": true, "panic": false, "data race": false,
+	} {
+		require.Equal(t, want, Of(queue, ends()[name].run, Rules{}).CheckFailed, name)
+	}
+}
+
+func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
+	for key, store := range map[string]control.StoreFailure{
+		"queue/x_test.go:14: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
+		"queue/x_test.go:14: the empty store is broken": {Verdict: control.StoreIsBroken, Empty: true},
+	} {
+		v := Of(queue, failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
+		require.Equal(t, key, v.Failure.Key)
+		require.Equal(t, &store, v.Store)
+	}
+}
+
+func TestTheEndOfANodeNamesTheNode(t *testing.T) {
+	for key, log := range map[string]records.Log{
+		"node a ends":                            {},
+		"panic at queue/queue.go:31":             {Dump: panicDump},
+		"data race at queue/queue.go:12":         {Race: []records.Frame{inProgram("Len", 12)}},
+		"wait in real time at queue/queue.go:50": {Dump: "SIGQUIT: quit\n" + deadlockDump},
+	} {
+		r := failing()
+		r.Records.Node = &records.Node{Name: "a", Code: 2, At: time.Second, Output: panicDump, Log: log}
+		v := Of(queue, r, Rules{})
+		require.Equal(t, [3]string{key, "a", "a"}, [3]string{v.Failure.Key, v.Failure.Who, v.EndedNode})
+		require.Equal(t, time.Second, v.Failure.At)
+	}
+}
+
+func reported[T program.Begun | program.Finding](word string, value T) records.Entry {
+	var text strings.Builder
+	program.Reporter{Out: &text}.Report(word, value)
+	return records.Entry{Kind: records.Program, Text: text.String()}
+}
+
+func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
+	begins := func(name string) records.Entry {
+		return reported(program.BeginsWord, program.Begun{Test: "TestX", Program: name, Calls: "goroutine 1: Put(1)\n"})
+	}
+	crashed := failing(begins("Get"), begins("Put"))
+	crashed.Records.Dump = panicDump
+	v := Of(queue, crashed, Rules{Programs: true})
+	require.Equal(t, [2]string{"panic at queue/queue.go:31", "Put"}, [2]string{v.Failure.Key, v.Program.Program})
+	require.Contains(t, v.Failure.Message, "goroutine 1: Put(1)\n")
+	require.True(t, v.PlaysPrograms)
+
+	raced := failing(begins("Get"), records.Entry{Kind: records.Race}, begins("Put"))
+	raced.Records.Race = []records.Frame{inProgram("Len", 12)}
+	v = Of(queue, raced, Rules{Programs: true})
+	require.Equal(t, program.Race, v.Program.Kind)
+	require.Equal(t, "Get", v.Program.Program, "the process continues after a data race")
+
+	hang := reported(program.FindingWord, program.Finding{Kind: program.Hang, Test: "TestX", Program: "Put"})
+	require.Equal(t, "a call never returns in TestX", failureOf(failing(hang, errorAt(14, "hangs"))).Key)
+}
+
+func TestReleasedLibrariesAreUnderstood(t *testing.T) {
+	byCluster := func(kind records.Kind, function, text string) records.Entry {
+		return records.Entry{Kind: kind, Text: text, Stack: []records.Frame{{Function: module + function}}}
+	}
+	require.True(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/cluster.New", "")).Records))
+	require.False(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/simtest.New", "")).Records))
+
+	broken := "x_test.go:1: " + releasedBrokenMark + `"one leader" at 5: "a and b"`
+	f := failureOf(failing(byCluster(records.Failed, "sim/cluster.(*Cluster).broken", broken)))
+	require.Equal(t, explore.Failure{Key: "one leader", Invariant: true, Message: "a and b", At: 5, Who: "test"}, *f)
+
+	r := overlay.Result{Passed: true, Output: []byte("\nwindtunnel ops: check \"TestX\"\n")}
+	r.Records.OldLibrary = true
+	require.True(t, Of(queue, r, Rules{}).PlaysPrograms)
+}
+
+func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {
+	r := failing(records.Entry{Kind: records.Skipped, Name: "TestX/a", Text: "x_test.go:3: no URL\n    set it\n"})
+	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queue, r, Rules{}).Skipped)
+}
