@@ -58,8 +58,8 @@ func (*TestCommand) Help() string {
 		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
-		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run, 4 fewer tests were searched than " +
-		"--min-searched asks for, 130 interrupted.\n"
+		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run (all tests, or a cluster), " +
+		"4 fewer tests were searched than --min-searched asks for, 130 interrupted.\n"
 }
 
 // Run executes the command.
