@@ -11,18 +11,24 @@ import (
 )
 
 // A delay of a goroutine is a choice about it: "stall g123 17" delays it at its point 17, and the answer is the
-// kind. "pick g123 0" is its rank.
+// kind. "pick g123 0" is its rank. A delay until a timer fires is "stall g123.deadline 17": it has a key of its own,
+// because shrinking would otherwise replace it by a stall, which has a smaller answer.
+
+// deadlineSuffix follows the goroutine in the key of a delay until a timer fires.
+const deadlineSuffix = ".deadline"
 
 // ChoiceOf converts a delay to a choice.
 func ChoiceOf(d overlay.Delay) choice.Choice {
 	kind, alternatives := choice.Stall, int(overlay.MaxLongStall)+1
-	if d.Point == 0 {
+	name := fmt.Sprintf("g%d", d.Goroutine)
+	switch {
+	case d.Point == 0:
 		kind, alternatives = choice.Pick, overlay.MaxRank+1
+	case d.Kind == overlay.Deadline:
+		name, alternatives = name+deadlineSuffix, int(overlay.Deadline)+1
 	}
-	return choice.Choice{
-		Kind: kind, Stream: choice.NewStream(kind, fmt.Sprintf("g%d", d.Goroutine)), N: uint64(d.Point),
-		Alternatives: alternatives,
-	}
+	stream := choice.NewStream(kind, name)
+	return choice.Choice{Kind: kind, Stream: stream, N: uint64(d.Point), Alternatives: alternatives}
 }
 
 // DelayOf converts a recorded choice to a delay. It is not ok if the choice is about something else.
@@ -31,7 +37,7 @@ func DelayOf(key string, answer int) (overlay.Delay, bool) {
 	if len(words) != 3 || !strings.HasPrefix(words[1], "g") {
 		return overlay.Delay{}, false
 	}
-	goroutine, err1 := strconv.ParseUint(words[1][1:], 10, 32)
+	goroutine, err1 := strconv.ParseUint(strings.TrimSuffix(words[1][1:], deadlineSuffix), 10, 32)
 	point, err2 := strconv.ParseUint(words[2], 10, 32)
 	if err1 != nil || err2 != nil {
 		return overlay.Delay{}, false
@@ -41,10 +47,20 @@ func DelayOf(key string, answer int) (overlay.Delay, bool) {
 	return d, c.Key() == key && answer > 0 && answer < c.Alternatives
 }
 
-// NeedsLongDelay reports whether choices delay a goroutine for longer than a search does by default.
+// NeedsLongDelay reports whether choices have a stall that is longer than those of a search by default.
 func NeedsLongDelay(choices explore.Choices) bool {
+	return hasDelay(choices, func(k overlay.Kind) bool { return k.Stall() > overlay.MaxStall.Stall() })
+}
+
+// NeedsDeadline reports whether choices delay a goroutine until a timer fires.
+func NeedsDeadline(choices explore.Choices) bool {
+	return hasDelay(choices, func(k overlay.Kind) bool { return k == overlay.Deadline })
+}
+
+// hasDelay reports whether choices delay a goroutine at a point, by a kind that matches.
+func hasDelay(choices explore.Choices, matches func(overlay.Kind) bool) bool {
 	for key, answer := range choices {
-		if d, ok := DelayOf(key, answer); ok && d.Point != 0 && d.Kind > overlay.MaxStall {
+		if d, ok := DelayOf(key, answer); ok && d.Point != 0 && matches(d.Kind) {
 			return true
 		}
 	}

@@ -22,3 +22,18 @@ func TestRecordedChoicesAreDelays(t *testing.T) {
 	_, ok = DelayOf("stall g123 17", int(overlay.MaxLongStall)+1)
 	require.False(t, ok)
 }
+
+func TestDelayUntilATimerDoesNotShrinkToAStall(t *testing.T) {
+	want := overlay.Delay{Goroutine: 123, Point: 17, Kind: overlay.Deadline}
+	key := ChoiceOf(want).Key()
+	require.Equal(t, "stall g123.deadline 17", key)
+	delay, ok := DelayOf(key, int(overlay.Deadline))
+	require.True(t, ok)
+	require.Equal(t, want, delay)
+	_, ok = DelayOf(key, int(overlay.MaxLongStall))
+	require.False(t, ok)
+
+	choices := map[string]int{key: int(overlay.Deadline)}
+	require.True(t, NeedsDeadline(choices))
+	require.False(t, NeedsLongDelay(choices))
+}

@@ -41,6 +41,8 @@ type Held struct {
 	// Timers reports that timers fire meanwhile. Otherwise the goroutine continues when no other can run.
 	Timers bool          `json:"timers"`
 	Stall  time.Duration `json:"-"` // for how long they fire at most
+	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
+	Deadline bool `json:"deadline,omitempty"`
 }
 
 // Step is a line at which a goroutine synchronised with others.
@@ -85,7 +87,7 @@ func (t narrator) account(r overlay.Result) Account {
 		operation, at := t.Package.CallSite(d.Stack)
 		h := Held{Goroutine: names[d.Goroutine], When: "before"}
 		if d.Point != 0 {
-			h.Stall = d.Kind.Stall()
+			h.Stall, h.Deadline = delayLength(d), d.Kind == overlay.Deadline
 		}
 		h.Timers = h.Stall > 0
 		switch {

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/program"
@@ -103,7 +104,9 @@ func (t narrator) describe(d overlay.Taken) string {
 		return "runs only while no other goroutine can"
 	}
 	until := "until no other goroutine can run"
-	if d.Kind.Stall() > 0 {
+	if d.Kind == overlay.Deadline {
+		until = UntilDeadline(delayLength(d))
+	} else if d.Kind.Stall() > 0 {
 		until = fmt.Sprintf("while timers fire, for up to %v", d.Kind.Stall())
 	}
 	operation, at := t.Package.CallSite(d.Stack)
@@ -114,4 +117,17 @@ func (t narrator) describe(d overlay.Taken) string {
 		operation = " by " + operation
 	}
 	return fmt.Sprintf("is delayed%s at %s:%d %s", operation, t.Package.Relative(at.File), at.Line, until)
+}
+
+// delayLength returns for how much virtual time a delay at a point lasts at most.
+func delayLength(d overlay.Taken) time.Duration {
+	if d.Kind == overlay.Deadline {
+		return d.Length.Round(time.Millisecond)
+	}
+	return d.Kind.Stall()
+}
+
+// UntilDeadline describes a delay until a timer fires.
+func UntilDeadline(length time.Duration) string {
+	return fmt.Sprintf("until its deadline or timeout has passed, %v later", length)
 }

@@ -65,6 +65,11 @@ func Judge(f Failure, r overlay.Result) Ruling {
 	return NeedsControl
 }
 
+// Possible reports whether a run has had a point at which such a delay could take place.
+func Possible(r overlay.Result) bool {
+	return slices.ContainsFunc(r.Visits, func(v shm.Visit) bool { return v.Timer != 0 })
+}
+
 // Taken reports whether a run has had such a delay.
 func Taken(r overlay.Result) bool { return slices.ContainsFunc(r.Delays, isDeadline) }
 

@@ -1,6 +1,7 @@
 package deadline
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/shm"
@@ -20,8 +21,10 @@ func LosesSlot(r overlay.Result) bool {
 			latest[v.Object] = v
 		}
 	}
-	for _, taken := range latest {
-		if !slices.ContainsFunc(after, func(v shm.Visit) bool { return undoes(v, taken) }) && acquires(taken, r.Visits) {
+	for _, channel := range slices.Sorted(maps.Keys(latest)) {
+		taken := latest[channel]
+		returned := slices.ContainsFunc(after, func(v shm.Visit) bool { return undoes(v, taken) })
+		if !returned && acquires(taken, r.Visits) {
 			return true
 		}
 	}

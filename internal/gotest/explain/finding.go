@@ -145,6 +145,9 @@ func (f Finding) delays(b *strings.Builder) {
 		if h.Timers {
 			until = fmt.Sprintf("while timers fire, for at most %v", h.Stall)
 		}
+		if h.Deadline {
+			until = account.UntilDeadline(h.Stall)
+		}
 		if h.When == "from" {
 			until = "runs only while no other can"
 		}

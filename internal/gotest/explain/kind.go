@@ -18,7 +18,7 @@ const (
 	Race
 	Broken // an assertion or an invariant
 	Deadlock
-	Leak // a goroutine that is still there when the test has ended
+	Leak // a goroutine that is still there when the test has ended, or a lost slot of a pool
 	NoEnd
 	TestRace
 	TestCrash
@@ -45,7 +45,7 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	s := verdict.SymptomOf(f)
 	crash := s == verdict.Panics || s == verdict.FatalError || s == verdict.CallPanics || s == verdict.ProcessCrashes
 	switch {
-	case gotest.NeedsLongDelay(choices): // correct code may have a shorter time limit
+	case NeedsLongDelays(f, choices): // correct code may have a shorter time limit
 		return Timing
 	case f.Blocked, s == verdict.OutOfSteps:
 		return NoEnd
@@ -53,7 +53,7 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 		return Broken
 	case s == verdict.Deadlock, s == verdict.CallHangs:
 		return Deadlock
-	case s == verdict.Leak, s == verdict.CallsLeak:
+	case s == verdict.Leak, s == verdict.CallsLeak, s == verdict.LostSlot:
 		return Leak
 	case s == verdict.DataRace && verdict.InTestCode(f):
 		return TestRace
@@ -67,6 +67,11 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 		return TestCrash
 	}
 	return WrongResult
+}
+
+// NeedsLongDelays reports whether only a search with --long-delays reports a failure with these choices.
+func NeedsLongDelays(f *explore.Failure, choices explore.Choices) bool {
+	return gotest.NeedsLongDelay(choices) || gotest.NeedsDeadline(choices) && verdict.IsWrongResult(f)
 }
 
 // needsTimers reports whether a goroutine is delayed while timers fire.

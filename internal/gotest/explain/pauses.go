@@ -30,7 +30,7 @@ func pausesOf(pkg gotest.Package, a account.Account) []pause {
 	var all []pause
 	for i, d := range a.Run.Delays {
 		operation, _ := pkg.CallSite(d.Stack)
-		p := pause{at: d, where: before, place: a.Held[i].Place, length: max(nativeSleep, longStall(d.Delay))}
+		p := pause{at: d, where: before, place: a.Held[i].Place, length: max(nativeSleep, longStall(d))}
 		switch {
 		case d.Point == 0:
 			p.where = inGoroutine
@@ -48,9 +48,12 @@ func pausesOf(pkg gotest.Package, a account.Account) []pause {
 }
 
 // longStall returns how long a delay lasts that has to outlast a sleep or a timeout of the test, or 0.
-func longStall(d overlay.Delay) time.Duration {
-	if d.Point == 0 || d.Kind <= overlay.MaxStall {
+func longStall(d overlay.Taken) time.Duration {
+	switch {
+	case d.Point == 0 || d.Kind <= overlay.MaxStall:
 		return 0
+	case d.Kind == overlay.Deadline: // What the timer causes needs some time, too.
+		return d.Length.Round(time.Millisecond) + nativeSleep
 	}
 	return d.Kind.Stall()
 }

@@ -68,7 +68,9 @@ func inDependency(goroutine, point, site uint32, object uint64) shm.Visit {
 }
 
 func TestDependencyRacesAtItsOwnLines(t *testing.T) {
-	r := overlay.Result{Visits: []shm.Visit{inDependency(1, 3, 5, 6), inDependency(1, 4, 5, 7), inDependency(2, 1, 0, 7)}}
+	r := overlay.Result{Visits: []shm.Visit{
+		inDependency(1, 3, 5, 6), inDependency(1, 4, 5, 7), inDependency(2, 1, 0, 7),
+	}}
 	pairs := func(see view) (places []place) {
 		for _, m := range findRaces(Plan{}, r, see) {
 			if m.arm == pairArm {

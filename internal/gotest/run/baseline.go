@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -40,7 +41,7 @@ type Baseline struct {
 	Took     time.Duration `json:"took_ns"`            // real time of a run
 	Points   uint64        `json:"points"`             // how often its goroutines synchronise
 	Steps    uint64        `json:"steps"`              // how often one was picked to run; 0 if no run has passed
-	Alone    bool          `json:"alone,omitempty"`    // no other goroutine ran beside that of the test
+	Alone    bool          `json:"alone,omitempty"`    // it had neither another goroutine nor a pending timer
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
 	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
@@ -72,7 +73,7 @@ const otherSchedules = 40
 // Examine runs the test twice without delays, each time for at most limit.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout = limit
-	first, err := t.Run(ctx, Options{})
+	first, err := t.Run(ctx, Options{visits: t.With == nil}) // They show whether a deadline can pass.
 	b := t.judgeFirst(first, err)
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
@@ -135,7 +136,8 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 
 // measured returns the baseline with the figures of a run that has passed.
 func (b Baseline) measured(r Result) Baseline {
-	b.Points, b.Steps, b.Alone, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Changes <= aloneChanges, r.Left == 0, r.LeftAt
+	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
+	b.Alone = r.Changes <= aloneChanges && !deadline.Possible(r.Result)
 	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
 	if r.PlaysPrograms { // they leave goroutines behind
 		b.Programs, b.Alone, b.EndsAll, b.Left = true, false, false, nil

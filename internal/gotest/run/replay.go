@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -20,6 +21,9 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
 		model: modelOf(file),
+	}
+	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
+		t.LongDelays = true // The search that has written the file had that flag.
 	}
 	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -24,6 +25,7 @@ type Options struct {
 	Keep     string // a folder for the disks of nodes as their latest power cuts leave them
 
 	schedule *choice.Schedule // replaces that of the Chooser
+	mutated  bool             // it continues a run that has had no drawn delay until a timer fires
 	visits   bool             // record them for the planner
 	prepare  func(*exec.Cmd)  // see overlay.Run
 	debugger nodes.Debugger   // see nodes.Run
@@ -48,8 +50,18 @@ func (t Test) Run(ctx context.Context, o Options) (Result, error) {
 		o.Chooser = choice.NewReplayer(nil, nil)
 	}
 	began := time.Now()
-	r, err := t.start(ctx, t.process(o), o)
+	p := t.process(o)
+	r, err := t.runProcess(ctx, p, o)
+	if err == nil && r.Failure != nil && deadline.Taken(r.Result) && o.prepare == nil { // A debugger starts once.
+		r, err = t.judgeDeadline(ctx, p, o, r)
+	}
 	r.Took = time.Since(began)
+	return r, err
+}
+
+// runProcess runs a process of the test, and adds its verdict.
+func (t Test) runProcess(ctx context.Context, p overlay.Run, o Options) (Result, error) {
+	r, err := t.start(ctx, p, o)
 	if err != nil {
 		return r, err
 	}
@@ -81,14 +93,17 @@ func (t Test) process(o Options) overlay.Run {
 	if o.Play.Test != "" {
 		p.Test = gotest.PatternOf(regexp.QuoteMeta(o.Play.Test))
 	}
-	if o.visits {
-		p.Module = t.Package.Module
-	}
 	p.Env = []string{t.work(p.Seed, o.Play).Variable()}
 	for key, answer := range schedule.Answers {
 		if delay, ok := gotest.DelayOf(key, answer); ok {
 			p.Delays = append(p.Delays, delay)
 		}
+	}
+	if !o.mutated {
+		p.Strategy.Deadline = t.deadlineFrequency(schedule.Seed)
+	}
+	if o.visits || p.Strategy.Deadline != 0 || slices.ContainsFunc(p.Delays, isDeadline) { // see judgeDeadline
+		p.Module = t.Package.Module
 	}
 	return t.With.withVariables(p)
 }

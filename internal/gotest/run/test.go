@@ -16,6 +16,8 @@ type Test struct {
 	Args    []string   // for the test binary
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // nil if it has no servers there
+	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
+	LongDelays bool
 	Profile
 
 	NodePrograms *nodes.Programs      // builds the programs that it starts on nodes

@@ -89,7 +89,7 @@ func (s Campaign) Explore(ctx context.Context, tests []Searched) ([]Report, erro
 		Each: s.Each, NewFailure: s.NewFailure, Choose: shared.choose,
 	}
 	for i, test := range tests {
-		test.Test.Plans = shared.seen[i].plans
+		test.Test.Plans, test.Test.LongDelays = shared.seen[i].plans, s.LongDelays
 		saw := func(seed uint64, r run.Result) { shared.saw(i, seed, r) }
 		all.Scenarios = append(all.Scenarios, test.Test.Observed(ctx, saw))
 	}

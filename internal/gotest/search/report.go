@@ -12,7 +12,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -180,7 +179,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) explain.Findin
 	} else { // only a reduced failure shows that it depends on timing
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 	}
-	if gotest.NeedsLongDelay(e.File.Choices) {
+	if explain.NeedsLongDelays(e.Cause, e.File.Choices) {
 		f.Kind = explain.Timing
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack

@@ -51,6 +51,8 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure) bool {
 		return j.locate(DataRace, framesOf(report, raceFrame)).Same(cause)
 	case s == Leak:
 		return strings.Contains(output, "found unexpected goroutines") // by goleak
+	case s == LostSlot:
+		return Logged([]byte(output), strings.TrimPrefix(cause.Key, string(s)+" at "))
 	case s == Exits:
 		_, printed, _ := strings.Cut(cause.Message, "\n")
 		return !r.TimedOut && findings.Wording(gotest.LastLines(output, 1)) == findings.Wording(gotest.LastLines(printed, 1))

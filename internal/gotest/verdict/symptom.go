@@ -26,6 +26,7 @@ const (
 	OutOfSteps   Symptom = "no end"
 	Exits        Symptom = "exit"
 	WaitsOutside Symptom = "wait in real time"
+	LostSlot     Symptom = "lost slot" // see AsLostSlot
 
 	// Those of package sim/ops.
 	ProcessCrashes = Symptom(program.Crash)
@@ -55,7 +56,7 @@ func CauseOf(file explore.File) *explore.Failure {
 		Key: stored.Key, Invariant: stored.Invariant, Function: stored.Function, Message: stored.Message,
 	}
 	known := []Symptom{
-		Panics, FatalError, DataRace, Deadlock, Leak, OutOfSteps, Exits, WaitsOutside,
+		Panics, FatalError, DataRace, Deadlock, Leak, OutOfSteps, Exits, WaitsOutside, LostSlot,
 		ProcessCrashes, CallPanics, CallHangs, CallsLeak,
 	}
 	at := slices.IndexFunc(known, func(s Symptom) bool {
@@ -75,4 +76,15 @@ func IsRace(file explore.File) bool { return SymptomOf(CauseOf(file)) == DataRac
 func InTestCode(f *explore.Failure) bool {
 	file, _, ok := findings.Position(f)
 	return ok && gotest.IsTestFile(file)
+}
+
+// IsWrongResult reports whether a failure is a failed check, a broken assertion or a broken invariant.
+func IsWrongResult(f *explore.Failure) bool { return SymptomOf(f) == "" && !f.Blocked }
+
+// AsLostSlot returns a failed check as the sign of a leak: a goroutine has kept a slot of a buffered channel.
+func AsLostSlot(check *explore.Failure) *explore.Failure {
+	f := *check
+	LostSlot.name(&f, check.Key)
+	f.Message += "\nthe delayed goroutine has taken a slot of a buffered channel, and never gives it back"
+	return &f
 }

@@ -153,7 +153,8 @@ func seededHold(gp *g, b *synctestBubble) {
 		taken.Length = uint64(until.when - b.now)
 	}
 	if run.ModuleLen != 0 {
-		seededAddVisit(shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points, Access: shm.Holds, Timer: until.tag()})
+		s := &gp.seeded
+		seededAddVisit(shm.Visit{Goroutine: s.id, Point: s.points, Access: shm.Holds, Timer: until.tag()})
 	}
 }
 

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// inDeadlinesModule changes to a copy of the module whose tests depend on timers.
+func inDeadlinesModule(t *testing.T) {
+	t.Helper()
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests runs it")
+	}
+	enterModule(t, "testdata/deadlines")
+}
+
+func TestGuidedSearchPutsADeadlineBetweenTwoSteps(t *testing.T) {
+	inDeadlinesModule(t)
+	out, failures := searchGuided(t, "Bug", "--seeds", "80")
+	require.Len(t, failures, 4, out)
+	for _, finding := range []string{"LosesAToken: leak", "Hangs: deadlock", "Leaks: leak", "Crashes: crash"} {
+		require.Contains(t, out, "TestBug"+finding)
+	}
+	for path, file := range failures {
+		code, replayed := testCommandLine(t, "test", "--replay", path)
+		require.Equal(t, 1, code, replayed)
+		require.Contains(t, replayed, file.Failure.Key)
+	}
+}
+
+func TestGuidedSearchDismissesWhatFollowsFromATimeout(t *testing.T) {
+	inDeadlinesModule(t)
+	out, failures := searchGuided(t, "Correct", "--seeds", "80")
+	require.Empty(t, failures, out)
+
+	out, failures = searchGuided(t, "CorrectWatchdogFails", "--seeds", "80", "--long-delays")
+	require.Contains(t, out, "TestCorrectWatchdogFails: depends on timing")
+	for path := range failures {
+		code, replayed := testCommandLine(t, "test", "--replay", path)
+		require.Equal(t, 1, code, replayed)
+	}
+}

@@ -1,0 +1,77 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// deadlineEvery says that one blind run in this many draws a delay until a timer fires.
+const deadlineEvery = 8
+
+// deadlineFrequency returns overlay.Strategy.Deadline for the blind run of a seed. Only the first draw takes place, so
+// the frequency follows the length of the test: otherwise that would always be near its beginning.
+func (t Test) deadlineFrequency(seed uint64) uint64 {
+	if seed == 0 || seed>>10%deadlineEvery != 0 || t.Programs || t.Cluster {
+		return 0
+	}
+	return max(t.Points/4, 2)
+}
+
+func isDeadline(d overlay.Delay) bool { return d.Kind == overlay.Deadline }
+
+// judgeDeadline returns the result of a process that has failed after a delay until a timer fired. If that failure
+// only follows from the timeout, the process runs again without the delay, which might have hidden another failure.
+func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Result) (Result, error) {
+	failure := deadline.Failure{Class: classOf(r), InTestCode: verdict.InTestCode(r.Failure)}
+	ruling := deadline.Judge(failure, r.Result)
+	p.Strategy.Deadline = 0
+	if delays, ok := deadline.Control(r.Result); ok && ruling == deadline.NeedsControl {
+		control := p
+		control.DelaySeed, control.Delays, control.Describe = 0, delays, false
+		c, err := t.runProcess(ctx, control, o)
+		if err != nil {
+			return c, err
+		}
+		if c.Failure == nil && deadline.Taken(c.Result) {
+			ruling = deadline.Count
+		}
+	}
+	switch {
+	case ruling == deadline.Count && failure.Class == deadline.LostSlot:
+		r.Failure = verdict.AsLostSlot(r.Failure)
+		return r, nil
+	case ruling == deadline.Count, t.LongDelays && verdict.IsWrongResult(r.Failure):
+		return r, nil
+	}
+	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), isDeadline)
+	return t.runProcess(ctx, p, o)
+}
+
+// classOf classifies the failure of a run.
+func classOf(r Result) deadline.Class {
+	switch s := verdict.SymptomOf(r.Failure); {
+	case verdict.IsWrongResult(r.Failure) && !r.Failure.Invariant && deadline.LosesSlot(r.Result):
+		return deadline.LostSlot
+	case verdict.IsWrongResult(r.Failure), r.CheckFailed, len(r.Skipped) > 0 && s == verdict.Leak:
+		return deadline.WrongResult // A test that gives up, by Fatal or by Skip, may leave its goroutines running.
+	case r.Failure.Blocked, s == verdict.Deadlock, s == verdict.OutOfSteps:
+		return deadline.Hang
+	case s == verdict.Leak:
+		return deadline.Leak
+	case s == verdict.DataRace, s == verdict.FatalError, raisedByGo(r.Failure):
+		return deadline.Fault
+	}
+	return deadline.Abort
+}
+
+// raisedByGo reports whether a panic is one by which the runtime or package sync rejects an operation.
+func raisedByGo(f *explore.Failure) bool {
+	messages := []string{"runtime error: ", "send on closed channel", "close of ", "assignment to entry", "sync: "}
+	return slices.ContainsFunc(messages, func(m string) bool { return strings.HasPrefix(f.Message, "panic: "+m) })
+}
