@@ -75,15 +75,17 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 
 func TestClustersRestartGracefullyAndWaitLong(t *testing.T) {
 	inClusterModule(t)
-	code, out := testCommandLine(t, "test", "./restarts", "--seed", "1", "--seeds", "6", "--for", "20m", "--shrink", "0")
+	code, out := testCommandLine(t, "test", "./restarts", "--seed=1", "--seeds=6", "--for=20m", "--shrink=0")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Equal(t, 2, strings.Count(out, "--- FAIL: "), out)
+	require.Equal(t, 3, strings.Count(out, "--- FAIL: "), out)
+	require.Regexp(t, `deadlock at \S+_test.go:\d+\n +the test waits for the exit of the program on a`, out)
 	require.Regexp(t, `FAIL: \S+TestPanicInShutdown: crash.*\n.*\n.*\n  panic: in the shutdown`, out)
 	require.Regexp(t, `\n  [ab] after \S+: .*it gets SIGTERM, and starts again \S+ after its exit`, out)
 	for _, reached := range []string{"a server shuts down", "a server is killed", "the signal ends a server"} {
 		require.Regexp(t, `reached .*`+reached, out)
 	}
 	require.Regexp(t, `FAIL: \S+TestEndlessWait: .*\ndeadlock at restarts/restarts_test.go:\d+`, out)
+	require.Regexp(t, `the test has waited for data from a for \S+ of virtual time, .*\n +the limit is 10m0s, `, out)
 }
 
 func TestClustersWhoseProgramDoesNotBuildCannotRun(t *testing.T) {

@@ -16,9 +16,9 @@ type Counter struct {
 	// count all acknowledged increments within two minutes.
 	StaleReads bool
 
-	Faults    []Fault       // for Disturb
-	Disturbed []*Node       // the only nodes that have faults; none means all
-	For       time.Duration // how long there are clients and faults, up to 5 minutes; 0 means 20 s
+	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
+	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
+	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
 }
 
 // CheckCounter runs a workload (see the package comment) that increments the counter and reads it. It fails the test if
@@ -95,7 +95,7 @@ func findExcess(increments []operation, read operation) anomaly {
 // shortfall explains why a read is too low, or returns "". The bound is the highest that the beginning of the history
 // or an earlier read gives.
 func shortfall(acknowledged, reads []operation, read operation) string {
-	var began []int // of the increments that the read must count, in order
+	var began []int // began has the beginnings of the increments that the read must count, in order.
 	for _, op := range acknowledged {
 		if op.ended.before(read.began) {
 			began = append(began, op.began.order)

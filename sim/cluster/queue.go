@@ -19,9 +19,9 @@ type Queue struct {
 	// a Dequeue that fails must take nothing: return an element that has arrived, even if acknowledging it fails.
 	AtLeastOnce bool
 
-	Faults    []Fault       // for Disturb
-	Disturbed []*Node       // the only nodes that have faults; none means all
-	For       time.Duration // how long there are clients and faults, up to 5 minutes; 0 means 20 s
+	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
+	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
+	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
 }
 
 // CheckQueue runs a workload (see the package comment) that enqueues unique numbers, dequeues half as often, and drains

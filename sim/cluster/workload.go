@@ -19,11 +19,11 @@ var ErrRefused = errors.New("the request was refused")
 
 const (
 	defaultWorkloadTime = 20 * time.Second
-	maxWorkloadTime     = 5 * time.Minute // the checks take quadratic time
+	maxWorkloadTime     = 5 * time.Minute // The checks take quadratic time.
 	requestTimeout      = time.Second
-	maxThinkTime        = 500 * time.Millisecond // between two requests of a client
-	recoveryTime        = 2 * time.Minute        // until a cluster without faults must serve
-	retryInterval       = time.Second            // of reads that wait for servers to catch up
+	maxThinkTime        = 500 * time.Millisecond // A client pauses up to this long between two requests.
+	recoveryTime        = 2 * time.Minute        // A cluster without faults must serve within this time.
+	retryInterval       = time.Second            // Reads that wait for servers to catch up are this far apart.
 	// faultHeadStart is how long the first request waits if the faults begin before it. Without that time, hardly any
 	// fault would be in place when the request arrives.
 	faultHeadStart = 30 * time.Millisecond
@@ -44,9 +44,9 @@ type workload struct {
 	faults             []Fault
 	duration           time.Duration
 
-	mu      sync.Mutex // for what follows
+	mu      sync.Mutex // mu guards the fields below.
 	history history
-	events  int // how many operations have begun, plus how many have ended
+	events  int // events counts the beginnings and the ends of operations.
 }
 
 // call makes one request to the server with this name, and records it.

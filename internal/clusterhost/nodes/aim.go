@@ -16,12 +16,13 @@ import (
 type Trigger struct {
 	Name   string // "a after sending GET /pay to b"
 	Timing Timing
-	Times  int // how often it happened
-	Before int // how many of these were before the latest aimed fault
+	Times  int // Times is how often it happened.
+	Before int // Before is how many of those times preceded the latest aimed fault.
 
 	Node  string
-	Kinds []string      // of the faults that the test has asked for
-	Left  time.Duration // of the disturbance when it first happened; if it can, after the latest aimed fault
+	Kinds []string // Kinds are the requested kinds of faults that can be aimed.
+	// Left is how long the disturbance lasted after its first event, or its first one after the latest aimed fault.
+	Left time.Duration
 }
 
 // Timing says when a fault begins, relative to its trigger.
@@ -37,15 +38,15 @@ const (
 
 // An Aim is a fault at one event.
 type Aim struct {
-	Trigger string `json:"trigger"` // its name
-	N       uint64 `json:"n"`       // how many of its kind pass before it
-	Seed    uint64 `json:"seed"`    // draws what Form does not say
+	Trigger string `json:"trigger"` // Trigger is the name of the trigger.
+	N       uint64 `json:"n"`       // N is the number of its events that pass before the fault.
+	Seed    uint64 `json:"seed"`    // Seed draws what Form leaves open.
 	Form    *Form  `json:"form,omitempty"`
 }
 
 const (
 	aimQuestion = "fault"
-	maxTriggers = 1024 // of a run; later kinds of events have no faults
+	maxTriggers = 1024 // Further kinds of events in a run get no aimed faults.
 	// handlingTime is how long a node has for a message until a fault follows.
 	handlingTime = 100 * time.Microsecond
 )
@@ -62,7 +63,7 @@ func (a Aim) Answer(c choice.Choice) (answer int, ok bool) {
 	}
 	question, ok := strings.CutPrefix(c.Stream.Label(), aimLabel(a.Trigger))
 	switch {
-	case !ok || strings.Contains(question, "/"): // a longer name
+	case !ok || strings.Contains(question, "/"): // The question is about a trigger with a longer name.
 		return 0, false
 	case question == aimQuestion:
 		return 1, true
@@ -81,7 +82,7 @@ type triggers struct {
 	ordered []*trigger
 	kinds   messageKinds
 	writes  map[*node]writes
-	latest  int64 // the moment of the latest event
+	latest  int64 // latest is the moment of the latest event.
 }
 
 // triggerEvent identifies a trigger.
@@ -94,14 +95,14 @@ type triggerEvent struct {
 type trigger struct {
 	Trigger
 	stream *choice.Stream
-	first  int64 // the moment from which Left counts
+	first  int64 // first is the moment from which Left counts.
 }
 
 // writes is what a node had done at the end of its latest window.
 type writes struct {
 	operations, syncs uint64
-	received          messageKind // last
-	life              uint64      // of the node
+	received          messageKind // received is the kind of the latest message for the node.
+	life              uint64      // life is the number of its process.
 }
 
 func (t *triggers) all() []Trigger {

@@ -8,10 +8,10 @@ import (
 
 // A Form is what a search decides about an aimed fault, so that it can try the different ones in turn.
 type Form struct {
-	Kind      uint8 `json:"kind"`                // its position among those that the test has asked for
-	Length    uint8 `json:"length"`              // it lasts for 100 ms << Length
-	Shape     uint8 `json:"shape,omitempty"`     // of a partition or a graceful restart
-	Operation uint8 `json:"operation,omitempty"` // at which the power fails; 0: at once
+	Kind      uint8 `json:"kind"`                // Kind is an index of Trigger.Kinds.
+	Length    uint8 `json:"length"`              // The fault lasts for 100 ms << Length.
+	Shape     uint8 `json:"shape,omitempty"`     // Shape is the variant of a partition or a graceful restart.
+	Operation uint8 `json:"operation,omitempty"` // Operation is that at which the power fails, or 0 for at once.
 }
 
 // answer returns the answer to a question of aimedEpisode. It is not ok if the form leaves that to a seed.
@@ -25,7 +25,7 @@ func (f Form) answer(question string) (answer uint8, ok bool) {
 type WeightedForm struct {
 	Form
 	Weight float64
-	Long   bool // it lasts for much of the rest of the disturbance
+	Long   bool // Long says that the fault lasts for much of the rest of the disturbance.
 }
 
 // shapeWeights prefer a node that is alone, but still has its clients.

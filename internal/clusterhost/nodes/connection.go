@@ -12,23 +12,23 @@ import (
 // probes or retransmissions are simulated, only the moment at which they would end the connection.
 type connection struct {
 	id      uint64
-	sockets [2]socket // of the client and the server
-	ended   *node     // the first of them that sends no more data; nil: both may
-	request []byte    // the first frame of what the client has sent last
-	replied bool      // the server has sent something since
+	sockets [2]socket // sockets are those of the client and the server.
+	ended   *node     // ended is the first node that has stopped sending, or nil.
+	request []byte    // request is the first frame of the latest request of the client.
+	replied bool      // replied says that the server has sent something since.
 }
 
 // socket is one end of a connection. Its times are in ns since 1970, and 0 means none.
 type socket struct {
 	node *node
 	shm.Timeouts
-	unread bool // it has data that the program has not read
-	gone   bool // it has ended, and the peer does not know
+	unread bool // unread says that it has data that the program has not read.
+	gone   bool // gone says that it has ended, and the peer does not know.
 
-	heard   int64 // when it last heard from the peer
-	silent  int64 // since when the peer cannot respond
-	unacked int64 // when it sent the first data after that
-	due     int64 // of its event among cluster.later
+	heard   int64 // heard is when it last received something from the peer.
+	silent  int64 // silent is when the peer became unable to respond.
+	unacked int64 // unacked is when it first sent data after that.
+	due     int64 // due is the time of its event in cluster.later.
 }
 
 // ends returns the socket of a node, and the other one.

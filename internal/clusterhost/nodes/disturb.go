@@ -43,13 +43,13 @@ type disturbance struct {
 const (
 	firstSlot  = 10 * time.Millisecond
 	maxSlot    = 10 * time.Second
-	moments    = 16 // at which an episode may begin in its slot
+	moments    = 16 // An episode begins at one of these moments of its slot.
 	places     = 1 << 16
 	strengths  = 4
-	lengths    = 8 // of an episode, each twice as long as the one before
+	lengths    = 8 // Each length of an episode is twice the one before.
 	shortest   = 100 * time.Millisecond
 	sides      = 4
-	operations = 16 // among which the power may fail
+	operations = 16 // The power may fail at one of the next operations.
 
 	// These are the documented bounds of slow links and slow disks. They also hold while episodes overlap.
 	maxLinkDelay = 100 * time.Millisecond
@@ -64,7 +64,7 @@ var (
 	slowLinks = [strengths]time.Duration{
 		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, maxLinkDelay,
 	}
-	failingDisks = [strengths]int{1, 10, 50, 200} // of a thousand operations
+	failingDisks = [strengths]int{1, 10, 50, 200} // These are errors per thousand operations.
 	wrongClocks  = [strengths]time.Duration{
 		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
 	}

@@ -11,11 +11,11 @@ import (
 
 // network carries frames between nodes.
 type network struct {
-	minimum, maximum time.Duration          // the latency; how much longer than the minimum a message takes is a choice
-	wires            map[[2]*node]*wire     // from one node to another
-	conns            map[uint64]*connection // that have been dialed, and not ended by both sides
+	minimum, maximum time.Duration          // These bound the latency, which is a choice for each message.
+	wires            map[[2]*node]*wire     // wires are indexed by sender and receiver.
+	conns            map[uint64]*connection // conns have been dialed, and not yet ended by both sides.
 	partitions       []*partition
-	traffic          map[*node]traffic // between servers
+	traffic          map[*node]traffic // traffic counts the frames between servers.
 	replies          replyFaults
 }
 
@@ -31,10 +31,10 @@ func newNetwork() network {
 // wire is the way from a node to another one.
 type wire struct {
 	delays *choice.Stream
-	window int64 // what is sent in one window has one latency
+	window int64 // window identifies the sender's window, all of whose frames have one latency.
 	extra  time.Duration
-	latest int64   // when the latest frame of a connection arrives: they do not overtake each other
-	held   []frame // by a partition
+	latest int64   // latest is when the last TCP frame arrives. Later ones do not overtake it.
+	held   []frame // held has the frames that a partition stops.
 }
 
 // restartDelay is the retransmission timeout: how long after a partition or a reboot a peer sends its data again.
@@ -85,7 +85,7 @@ func (c *cluster) send(from, to *node, f frame) {
 	from.frames++
 	to.frames++
 	if f.kind == frameDial {
-		f.data = []byte(from.name) // for reverse look-ups
+		f.data = []byte(from.name) // The receiver needs it for reverse look-ups.
 	}
 	if !f.isDatagram() {
 		c.follow(from, to, f)

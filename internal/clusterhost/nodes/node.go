@@ -24,51 +24,51 @@ import (
 type node struct {
 	name    string
 	address uint64
-	program control.Request // how the program is started
+	program control.Request // program says how the program is started.
 	binary  string
 	disk    *nodedisk.Disk
-	output  *os.File // what the processes of its program have printed
+	output  *os.File // output has what the processes of the program have printed.
 
-	env        []string       // NAME=VALUE, in addition to the environment of the test
-	policy     *restartPolicy // nil: an exit is a failure
+	env        []string       // env has NAME=VALUE pairs that are added to the environment of the test.
+	policy     *restartPolicy // policy is nil if an exit is a failure.
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
 
-	outputBegins   int64         // the offset of what the latest process has printed
-	outputRecorded int64         // up to this offset, the output is in the trace
-	woke           int64         // when its latest window began
-	crash          *records.Node // the record of its first panic, fatal error or data race; nil: it has had none
+	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
+	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.
+	woke           int64         // woke is when its latest window began.
+	crash          *records.Node // crash records its first panic, fatal error or data race, if it had one.
 
-	process *process        // nil: none runs
-	result  *overlay.Result // of the latest process, when it has ended
-	code    int             // its exit code
-	off     bool            // without power
+	process *process        // process is nil while no program runs.
+	result  *overlay.Result // result is set when the latest process has ended.
+	code    int             // code is the exit code of that process.
+	off     bool            // off says that the machine has no power.
 	paused  bool
-	ending  bool // its end was requested
+	ending  bool // ending says that the exit of the process is expected.
 	skew    int64
-	slow    time.Duration // by which its frames take longer
-	frames  uint64        // that it has sent, and that were sent to it
+	slow    time.Duration // slow is the sum of the delays of its slow links.
+	frames  uint64        // frames counts those that it has sent, and those that were sent to it.
 
-	powerFault *overlay.Fault // the fault by which the power may fail
-	latestCut  *overlay.Fault // the one by which it has failed last
-	diskErrors uint64         // that the disk had before this life
-	powerEnds  bool           // the power fails when the program ends, if not before
+	powerFault *overlay.Fault // powerFault is the episode in which the power may fail.
+	latestCut  *overlay.Fault // latestCut is the fault by which the power has failed last.
+	diskErrors uint64         // diskErrors counts those that the disk had before this process.
+	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.
 
-	next    int64   // when something happens here if nobody sends anything
-	ran     int64   // the end of the latest window
-	until   int64   // of the window that begins
-	resumed int64   // its clock is not earlier
-	pending []frame // that arrive here, by time
+	next    int64   // next is when the node next runs if nobody sends it anything.
+	ran     int64   // ran is the end of its latest window.
+	until   int64   // until is the end of the window that is about to begin.
+	resumed int64   // resumed is the end of its latest pause. Its clock is never earlier.
+	pending []frame // pending has the frames on their way to the node, sorted by arrival.
 	waiting []*conversation
 }
 
 // process is one life of a node.
 type process struct {
 	link    runner
-	others  [2]*os.File // its ends of the pipes of a link
+	others  [2]*os.File // others are the ends of the link's pipes that the process inherits.
 	memory  memory
 	log     *assertions.Log
-	command *exec.Cmd // others may read it when the process has ended
+	command *exec.Cmd // command may be read by other goroutines once the process has ended.
 	started atomic.Pointer[os.Process]
 	began   int64
 	ended   chan struct{}
@@ -76,7 +76,7 @@ type process struct {
 	err     error
 }
 
-const firstPid = 5_000_000 // more than the machine has: a stray signal hits nobody
+const firstPid = 5_000_000 // This exceeds every real process ID, so a stray signal hits nobody.
 
 // add makes a node whose program does not run yet.
 func (c *cluster) add(n *node) error {
@@ -179,7 +179,7 @@ func (c *cluster) boot(n *node) error {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
 		for _, end := range p.others {
-			end.Close() // whoever waits for the node finds its end
+			end.Close() // A wait for the node then sees EOF.
 		}
 	}()
 	c.await(n)
@@ -271,7 +271,7 @@ func (c *cluster) grant(n *node, until int64) {
 	n.woke = max(min(n.due(), until), n.resumed)
 	n.pending = memory.receive(pending, until)
 	if len(n.pending) > 0 {
-		until = min(until, n.pending[0].at) // there was no room for more
+		until = min(until, n.pending[0].at) // The inbox had no room for more.
 	}
 	memory.Value.Now = uint64(n.resumed)
 	memory.Value.Until = uint64(until)
@@ -329,7 +329,7 @@ func (c *cluster) gone(n *node) {
 		c.closed(n)
 	}
 	n.code = -1
-	if command != nil { // otherwise it could not be started
+	if command != nil { // It is nil if the process could not be started.
 		n.code = command.ProcessState.ExitCode()
 	}
 	c.record.ended(n, false)

@@ -21,14 +21,14 @@ import (
 // unless the run is described, and its methods then do nothing.
 type record struct {
 	c        *cluster
-	events   []trace.Event // in the order in which the host learned of them; an ID is the index plus 1
+	events   []trace.Event // events are in the order in which the host saw them. An ID is the index plus 1.
 	choices  []trace.Choice
 	episodes []drawnEpisode
-	windows  map[string][]window // by node
-	down     map[*node]bool      // its end is recorded
-	latest   map[*node]int64     // when it last sent or received
+	windows  map[string][]window // windows are indexed by the name of the node.
+	down     map[*node]bool      // down has the nodes whose end is recorded.
+	latest   map[*node]int64     // latest is when each node last sent or received.
 
-	end         int64 // of the test; 0: it has not ended
+	end         int64 // end is when the test ended, or 0.
 	eventsAtEnd int
 }
 

@@ -69,8 +69,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 // drawnEpisode is an episode with the choices that have made it.
 type drawnEpisode struct {
 	*episode
-	choices []int // their indexes
-	calm    int64 // when the test ended all faults; 0: it did not
+	choices []int // choices are indexes of record.choices.
+	calm    int64 // calm is when the test ended all faults, or 0.
 }
 
 // drawn records that the latest choices whose labels begin alike have made an episode.
@@ -104,7 +104,7 @@ func (r *record) addFaults() {
 			}
 		}
 		add := func(at int64, kind trace.Kind, text string) {
-			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // that of the event before it
+			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // It gets the step of the event before it.
 		}
 		began := epoch + int64(fault.At)
 		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) {

@@ -17,7 +17,7 @@ import (
 // It may be lost with its connection, it may stall while all other connections continue, or the goroutine that reads it
 // may be paused. Each client has a stream of choices for each kind of reply of a server.
 
-// impliedBy maps each kind of these faults to the kind of episode that includes it in some clusters; see impliesReplies.
+// impliedBy maps each of these kinds to the kind of episode that includes it in some clusters; see impliesReplies.
 var impliedBy = map[string]sim.FaultKind{
 	lostReply: sim.FaultCut, stalledReply: sim.FaultSlowLink, pausedReader: sim.FaultPause,
 }
@@ -48,8 +48,8 @@ func (d *disturbance) enablingKind(kind string) string {
 // replyFaults is the state of these faults. Connections are given by their numbers.
 type replyFaults struct {
 	stalls map[uint64]*stall
-	lost   map[uint64]*node      // the client, which has been told that the connection has ended
-	names  map[[2]*node][]string // of the replies from one node to another
+	lost   map[uint64]*node      // lost has the clients that were told that their connection has ended.
+	names  map[[2]*node][]string // names has the kinds of replies from one node to another.
 	all    []*overlay.Fault
 }
 
@@ -70,8 +70,8 @@ type reply struct {
 	frame
 	server, client *node
 	class          dbwire.ReplyClass
-	name           string // of its request: "COMMIT", "POST /orders"
-	shape          string // tells queries of one name apart, so that a rare one has its faults beside those that poll
+	name           string // name is that of its request, such as "COMMIT" or "POST /orders".
+	shape          string // shape tells queries of one name apart, so that polling does not hide a rare one.
 }
 
 // The ways in which a reply is lost, as the answers of a choice. 0 is that it arrives.
@@ -94,7 +94,7 @@ type odds struct {
 	// rarity is one in how many first replies of a kind it hits. It hits later ones less often, so that a test with
 	// thousands of requests still makes progress.
 	rarity   uint64
-	variants []uint32 // their weights
+	variants []uint32 // variants has the weight of each variant.
 }
 
 // whileDelayed is how much rarer faults are while a reply is stalled or its reader is paused: most bugs of such a delay
@@ -177,7 +177,7 @@ func (c *cluster) replyOf(conn *connection, f frame) reply {
 		c.replies.names[link] = append(names, r.name+r.shape)
 	case isKnown:
 		r.shape = ""
-	default: // they may be random
+	default: // There are too many kinds, which may be random.
 		r.name, r.shape = otherRequest, ""
 	}
 	return r
@@ -317,7 +317,7 @@ func (d *disturbance) stallReply(r reply, variant int) {
 	fault := d.addReplyFault(stalledReply, r.server, r.at, text)
 	if variant == untilSentAgain {
 		s.sentAgain = func(at int64) {
-			if at > r.at+int64(replyDelays[0]) { // otherwise it has not waited for the reply
+			if at > r.at+int64(replyDelays[0]) { // A client that sends sooner has not waited for the reply.
 				d.endAt(fault, at)
 			}
 		}
@@ -325,7 +325,7 @@ func (d *disturbance) stallReply(r reply, variant int) {
 	d.endAt(fault, r.at+int64(length))
 	d.undo[fault] = func() {
 		delete(d.undo, fault)
-		if d.replies.stalls[r.conn] != s { // its subtest has ended
+		if d.replies.stalls[r.conn] != s { // Its subtest has ended.
 			return
 		}
 		delete(d.replies.stalls, r.conn)

@@ -19,18 +19,18 @@ import (
 
 // Run is one run of a test with its cluster.
 type Run struct {
-	Test     overlay.Run    // the process of the test, which is the first node
-	Chooser  choice.Chooser // draws how long messages take
-	Programs *Programs      // that the test starts
-	Keep     string         // a folder for the disks of nodes as they are after a power cut; empty: they are not kept
-	Debugger Debugger       // nil: no node is debugged
-	Local    *LocalRun      // nil: the localhost of the test has no servers
+	Test     overlay.Run    // Test is the process of the test, which is the first node.
+	Chooser  choice.Chooser // Chooser draws latencies and faults.
+	Programs *Programs      // Programs builds the programs that the test starts.
+	Keep     string         // Keep, if set, is a folder that gets the disks of nodes after a power cut.
+	Debugger Debugger       // Debugger is nil unless a node is debugged.
+	Local    *LocalRun      // Local is nil unless the test has servers on localhost.
 	// JudgesLeaks says that a goroutine left by the test is a failure. If the test may be waiting for a node that has
 	// stopped with it, the result then counts none. The run that decides whether leaks are judged needs the true count.
 	JudgesLeaks bool
-	// Assertions knows the binaries that have some; nil: they are not judged.
+	// Assertions knows which binaries have assertions. If it is nil, they are not judged.
 	Assertions *assertions.Binaries
-	// Strategy returns that for the seed of a Chooser that has become another one; see cluster.nextStep.
+	// Strategy returns the strategy for the new seed when the Chooser changes its schedule; see cluster.nextStep.
 	Strategy func(seed uint64) overlay.Strategy
 	// Saw is called at the end with the events at which a fault could have been aimed. It may be nil.
 	Saw func([]Trigger)
@@ -38,8 +38,8 @@ type Run struct {
 
 const (
 	epoch          = shm.Epoch
-	processTime    = 24 * time.Hour         // a run ends by its own timeout
-	defaultMinimum = 500 * time.Microsecond // the latency of the network
+	processTime    = 24 * time.Hour         // A run ends by its own timeout before this.
+	defaultMinimum = 500 * time.Microsecond // This and defaultMaximum bound the latency of the network.
 	defaultMaximum = time.Millisecond
 	latencyLevels  = 16
 )
@@ -97,34 +97,34 @@ type cluster struct {
 	Run
 	network
 	ctx       context.Context
-	folder    string // for the files of its nodes
+	folder    string // folder has the files of the nodes.
 	deadline  time.Time
 	timedOut  bool
 	watchdog  watchdog
 	affinity  *affinity
-	now       int64   // virtual time, in ns since 1970
-	test      *node   // the first of the nodes
-	nodes     []*node // in the order in which they were added
+	now       int64   // now is the virtual time, in ns since 1970.
+	test      *node   // test is the first node.
+	nodes     []*node // nodes are in the order in which they were added.
 	byAddress map[uint64]*node
-	later     []event                  // by time
-	failed    bool                     // a node has broken an assertion, or has ended by itself
-	ended     *records.Node            // the latter; nil: none has
-	talks     map[uint64]*conversation // with tests, by their connections
-	results   []overlay.Result         // of all processes, in the order in which they ended
+	later     []event                  // later has the planned events, sorted by time.
+	failed    bool                     // failed says that a node has broken an assertion or ended by itself.
+	ended     *records.Node            // ended is the node that has ended by itself, or nil.
+	talks     map[uint64]*conversation // talks are the unfinished requests of the test, by connection.
+	results   []overlay.Result         // results are those of all processes, in the order of their ends.
 	asserted  []overlay.Assertion
 	step      uint64
-	follower  choice.Follower // the Chooser, if it is one
+	follower  choice.Follower // follower is the Chooser, if that follows the steps.
 	record    *record
 	err       error
-	lives     map[string]uint64 // how many processes the nodes of a name have had
-	finished  bool              // the test has ended, though its process may not have
-	cleared   int               // how many clusters the test has had before this one
+	lives     map[string]uint64 // lives counts the processes that the nodes of each name have had.
+	finished  bool              // finished says that the test has ended. Its process may still run.
+	cleared   int               // cleared counts the clusters that the test has had before this one.
 
-	disks     nodedisk.Options // of nodes that are added later
+	disks     nodedisk.Options // disks applies to the nodes that are added later.
 	disturbed *disturbance
 	injected  bool                      // injected says that a disturbance has begun a fault.
 	calming   []*conversation           // calming are the calls of Calm that wait for a graceful restart.
-	streams   map[string]*choice.Stream // of the choices about faults
+	streams   map[string]*choice.Stream // streams has the choices about faults, by kind and label.
 	faults    []*overlay.Fault
 	guests    guests
 	triggers  triggers
@@ -143,7 +143,7 @@ func (c *cluster) passed() time.Duration { return time.Duration(c.now - epoch) }
 type event struct {
 	at     int64
 	do     func()
-	socket *socket // whose timeout it is, or nil
+	socket *socket // socket is set if the event is its timeout.
 }
 
 // after calls do when some time has passed, and no node runs.
@@ -182,7 +182,7 @@ func (c *cluster) play() {
 }
 
 func (c *cluster) doNextEvent() {
-	c.affinity.unpin() // it may build or start a program
+	c.affinity.unpin() // The event may build or start a program.
 	e := c.later[0]
 	c.later, c.now = c.later[1:], max(c.now, e.at)
 	e.do()
@@ -201,7 +201,7 @@ func (c *cluster) first() int64 {
 // node could arrive. A message takes at least the latency, so a response to the node's own message takes twice as long.
 // No node runs beyond the next event of the host.
 func (c *cluster) window(next int64) {
-	first, second := int64(never), int64(never) // the two earliest moments at which a node is due
+	first, second := int64(never), int64(never) // These are the two earliest moments at which a node is due.
 	for _, n := range c.nodes {
 		due := n.due()
 		first, second = min(first, due), min(second, max(first, due))
@@ -211,7 +211,7 @@ func (c *cluster) window(next int64) {
 	for _, n := range c.nodes {
 		due, others := n.due(), first
 		if due == first {
-			others = min(second, first+latency) // it may wake one itself
+			others = min(second, first+latency) // The node may wake another one itself.
 		}
 		n.until = min(next, others+latency)
 		if due < n.until {
@@ -308,7 +308,7 @@ func addLearned(all *overlay.Result, r overlay.Result) {
 	}
 }
 
-// fail ends the run: it is the fault of this machine, or of how the command was called.
+// fail ends the run with an error of the host or of its settings, which is no failure of the test.
 func (c *cluster) fail(err error) {
 	if c.err == nil && err != nil {
 		c.err = fmt.Errorf("cluster: %w", err)

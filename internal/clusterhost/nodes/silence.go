@@ -47,7 +47,7 @@ func (c *cluster) isTestStuck(first, next int64) bool {
 
 // endStuckTest makes the runtime of the test report a deadlock. at is when something would happen next in the cluster.
 func (c *cluster) endStuckTest(at int64) {
-	if c.silence.explanation == "" {
+	if c.silence.explanation == "" && !c.hasSecondModel() { // Older failures keep their message and their key.
 		c.silence.explanation = c.explainSilence(at)
 	}
 	c.test.process.memory.Value.Stuck = 1
@@ -64,8 +64,6 @@ func (c *cluster) explainSilence(at int64) string {
 	switch {
 	case at == never:
 		return fmt.Sprintf("the test waits for %s, and no node has a timer or a message left", awaited)
-	case c.hasSecondModel():
-		return fmt.Sprintf("the test has waited for %s for %v of virtual time", awaited, minSilence)
 	case at-c.test.ran > int64(maxSilence):
 		return fmt.Sprintf("the test waits for %s, and nothing reaches it within the limit of %d days\n%s",
 			awaited, maxSilence/(24*time.Hour), remedy)

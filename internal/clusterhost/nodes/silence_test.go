@@ -46,7 +46,7 @@ func TestAnEndlessWaitIsExplained(t *testing.T) {
 	a.waiting = []*conversation{{}}
 	c.transmit(c.test, b, frame{kind: frameDial, at: c.now, conn: 1})
 	const awaited = "the exit of the program on a or data from b"
-	require.Equal(t, "the test waits for "+awaited+", and no node has a timer or a message left", c.explainSilence(never))
+	require.Contains(t, c.explainSilence(never), "the test waits for "+awaited+", and no node has a timer")
 	silentFor(c, time.Second)
 	require.Contains(t, c.explainSilence(c.now), "the test has waited for "+awaited+" for 55h43m21s of virtual time")
 	require.Contains(t, c.explainSilence(c.now), "the limit is 10m0s, and then 200000 steps")

@@ -40,13 +40,23 @@ func (j judge) goroutines(dump string) []goroutine {
 	for _, text := range strings.Split("\n"+program.WithoutInternals(dump), "\ngoroutine ")[1:] {
 		stack, _, _ := strings.Cut(text, "\n\n")
 		state := header.FindStringSubmatch(stack)
-		if frame, ok := j.programFrame(framesOf(stack, stackFrame)); ok && state != nil {
+		if frame, ok := j.waitingFrame(framesOf(stack, stackFrame)); ok && state != nil {
 			all = append(all, goroutine{
 				gotest.ShortFunction(frame.Function), j.position(frame), state[1], "goroutine " + strings.TrimSpace(stack),
 			})
 		}
 	}
 	return all
+}
+
+// waitingFrame returns the frame at which a goroutine is reported. If the test of a cluster is stuck in package
+// sim/cluster, for example in Run, that is the call in the test.
+func (j judge) waitingFrame(stack []records.Frame) (_ records.Frame, ok bool) {
+	inFramework := func(frame records.Frame) bool { return InFramework(frame.Function, frame.File) }
+	if frame, ok := j.programFrame(slices.DeleteFunc(slices.Clone(stack), inFramework)); ok && j.run.Stuck != "" {
+		return frame, true
+	}
+	return j.programFrame(stack)
 }
 
 // maxWaiting is how many places a deadlock names.

@@ -94,3 +94,5 @@ func awaitNotification(t *testing.T, wait string) {
 
 func TestLongWait(t *testing.T)    { awaitNotification(t, "5h") }
 func TestEndlessWait(t *testing.T) { awaitNotification(t, "0") }
+
+func TestProgramThatNeverExits(t *testing.T) { cluster.New(t).StartFunc("a", server, "exit").Wait() }
