@@ -80,7 +80,8 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	}
 	t.Cluster = first.OwnCluster
 	second, err := t.Run(ctx, Options{})
-	switch b.Took = second.Took; { // the first run may have built programs
+	b.Took = second.Took // the first run may have built programs
+	switch {
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case second.TimedOut:

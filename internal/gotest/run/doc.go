@@ -1,5 +1,12 @@
-// Package run runs one Go test under one schedule. A Test has the settings that all of its runs share, Options those of
-// a single run, and the Result has the verdict. Scenario offers the same to package explore, for a search or a replay.
+// Package run runs one Go test under one schedule.
+//
+//	Test      the settings that all runs of a test share, with the limits in its Profile
+//	Options   the settings of a single run
+//	Result    what the process has done, with its verdict
+//	Baseline  what the runs without delays show: whether the test can be searched, and with which limits
+//
+// Test.Scenario offers a test to package explore, for a search, a replay or shrinking. The package keeps no state
+// between runs, apart from the Plans of a search.
 //
 //simvet:outside it runs programs
 package run

@@ -24,7 +24,8 @@ func TestFailureFilesKeepTheirModel(t *testing.T) {
 }
 
 func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {
-	now := explore.Outcome{Config: serverSettings([]overlay.Guest{{Node: "cache", Program: "Redis", Version: "7.0.15"}})}
+	guests := []overlay.Guest{{Node: "cache", Program: "Redis", Version: "7.0.15"}}
+	now := explore.Outcome{Config: serverSettings(guests)}
 	require.Empty(t, ChangedServers(explore.File{Config: map[string]string{"server cache": "Redis 7.0.15"}}, now))
 	require.Equal(t,
 		"node cache runs Redis 7.0.15, but the failure was recorded with \"Valkey 9.1.0\": the replay may differ\n",

@@ -158,7 +158,8 @@ func (s Campaign) share(tests []Searched) *sharing {
 		shared.tests = append(shared.tests, contender{
 			Progress: test.Before, alone: test.Alone, sensitive: test.Sensitive, took: test.Took,
 		})
-		shared.seen = append(shared.seen, seen{g, cmp.Or(t.Plans, &run.Plans{}), map[uint64]running{}, map[uint64]int{}})
+		plans := cmp.Or(t.Plans, &run.Plans{})
+		shared.seen = append(shared.seen, seen{g, plans, map[uint64]running{}, map[uint64]int{}})
 	}
 	return shared
 }

@@ -13,14 +13,14 @@ type Coverage struct {
 // Coverage returns how much of the tests was searched.
 func (r Result) Coverage() Coverage {
 	var c Coverage
-	for _, t := range r.Tests {
-		switch runs := t.Runs + t.Earlier; {
-		case t.Skipped:
+	for _, s := range r.Tests {
+		switch runs := s.Runs + s.Earlier; {
+		case s.Skipped:
 			c.Not++
 			c.Skipped++
-		case t.Reason != "":
+		case s.Reason != "":
 			c.Not++
-		case runs >= enoughRuns, t.Alone: // a single schedule is known when the test has been examined
+		case runs >= enoughRuns, s.Alone: // a single schedule is known when the test has been examined
 			c.Searched++
 		case runs == 0:
 			c.Not++

@@ -92,13 +92,13 @@ func (r Result) setStatuses() {
 			failed[f.Package+"."+top] = true
 		}
 	}
-	for i, t := range r.Tests {
-		switch top, _, _ := strings.Cut(t.Test, "/"); {
-		case failed[t.Package+"."+top]:
+	for i, s := range r.Tests {
+		switch top, _, _ := strings.Cut(s.Test, "/"); {
+		case failed[s.Package+"."+top]:
 			r.Tests[i].Status = HasFailed
-		case t.Skipped:
+		case s.Skipped:
 			r.Tests[i].Status = WasSkipped
-		case t.Reason != "" || t.Runs+t.Earlier == 0 && !t.Alone:
+		case s.Reason != "" || s.Runs+s.Earlier == 0 && !s.Alone:
 			r.Tests[i].Status = CouldNotRun
 		default:
 			r.Tests[i].Status = WasSearched
@@ -108,7 +108,8 @@ func (r Result) setStatuses() {
 
 // Failed reports whether anything failed, known failures included, but not those that are accepted.
 func (r Result) Failed() bool {
-	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, func(f explain.Finding) bool { return f.Accepted == "" })
+	counts := func(f explain.Finding) bool { return f.Accepted == "" }
+	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, counts)
 }
 
 // Runs returns the number of runs of all tests.

@@ -120,7 +120,9 @@ func ends() map[string]end {
 		"error, then a crash of the program": {with(failing(wrong), dump(panicDump)), crash, "got 2"},
 		"error, then a crash of the test":    {with(failing(wrong), dump(ownPanicDump)), check, "then: panic at"},
 		"error, then a deadlock":             {with(failing(wrong), dump(deadlockDump)), check, "then: deadlock at"},
-		"invariant":                          {failing(records.Entry{Kind: records.Broken, Name: "one", Text: "two"}, wrong), "one", "two"},
+		"invariant": {
+			failing(records.Entry{Kind: records.Broken, Name: "one", Text: "two"}, wrong), "one", "two",
+		},
 		"assertion": {with(passed, func(r *overlay.Result) {
 			r.Assertions = []overlay.Assertion{{Kind: "Always", Name: "sorted"}}
 		}), "sorted", "Always is false"},

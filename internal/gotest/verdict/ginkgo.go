@@ -31,7 +31,9 @@ func (j judge) ginkgoFailure(check records.Entry) (_ *explore.Failure, ok bool) 
 	var stack []records.Frame
 	for _, entry := range j.log.All(records.Recovered) {
 		by := func(function *regexp.Regexp) bool {
-			return slices.ContainsFunc(entry.Stack, func(f records.Frame) bool { return function.MatchString(f.Function) })
+			return slices.ContainsFunc(entry.Stack, func(f records.Frame) bool {
+				return function.MatchString(f.Function)
+			})
 		}
 		if !by(ginkgoSkips) {
 			stack = entry.Stack

@@ -42,7 +42,8 @@ func (j judge) goroutines(dump string) []goroutine {
 		state := header.FindStringSubmatch(stack)
 		if frame, ok := j.waitingFrame(framesOf(stack, stackFrame)); ok && state != nil {
 			all = append(all, goroutine{
-				gotest.ShortFunction(frame.Function), j.position(frame), state[1], "goroutine " + strings.TrimSpace(stack),
+				gotest.ShortFunction(frame.Function), j.position(frame), state[1],
+				"goroutine " + strings.TrimSpace(stack),
 			})
 		}
 	}

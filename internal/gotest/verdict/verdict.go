@@ -89,7 +89,8 @@ func (j judge) failed(rules Rules) bool {
 
 // describe finds the failure of a run that has one.
 func (j judge) describe(v *Verdict) {
-	if v.Failure = j.brokenInvariant(); v.Failure != nil {
+	v.Failure = j.brokenInvariant()
+	if v.Failure != nil {
 		return
 	}
 	if node := j.log.Node; node != nil {
