@@ -50,6 +50,7 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 		"TestNoWriteAfterFaults": "a write succeeds after the faults",
 		"TestNoDelivery":         "a dequeue returns an element",
 		"TestNoResponse":         "it is linearizable: nothing was checked",
+		"TestNoRecord":           "the empty store fails",
 	} {
 		require.Contains(t, failures[name], key, "%s\n%s", name, out)
 	}

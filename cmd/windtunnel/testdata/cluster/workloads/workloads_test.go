@@ -230,6 +230,8 @@ func TestNoDelivery(t *testing.T) {
 	})
 }
 
+func TestNoRecord(t *testing.T) { cluster.Store(t, "./silent") }
+
 func TestNoResponse(t *testing.T) {
 	c := cluster.New(t)
 	history := c.NewHistory()
