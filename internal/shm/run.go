@@ -36,6 +36,7 @@ type Run struct {
 
 	FirstShortReads [MaxShortReads]ShortRead
 	Records         Records
+	Operations      Operations
 }
 
 // Schedule is what the host writes before the process starts.
@@ -64,6 +65,7 @@ const (
 	FlagOutside                 // allow connections to other machines
 	FlagFirstModel              // see overlay.Run.FirstModel
 	FlagSecondModel             // see overlay.Run.SecondModel
+	FlagOperations              // log operations
 )
 
 // Results is what the process writes while it runs.

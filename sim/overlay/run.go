@@ -86,6 +86,8 @@ type Run struct {
 	// Module is the folder of the module under test, for Result.Visits. Empty: they are not recorded.
 	Module string
 	Blocks int // the length of Result.Covered
+	// Operations fills in Result.Operations and Result.Stacks. It needs an empty Module.
+	Operations bool
 
 	Describe bool          // fill in Result.Events, and Taken.Function and Taken.Stack
 	Outside  bool          // allow connections to real servers, also from child processes and C code
@@ -140,6 +142,10 @@ type Result struct {
 	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type belongs to
 	// the windtunnel command, and may change.
 	Visits []shm.Visit
+	// Operations is what the goroutines did around the first delay and at the end, in the order in which it took place.
+	// Stacks has the Function and Stack for each number in it. Both belong to the windtunnel command, too.
+	Operations []shm.Operation
+	Stacks     map[uint32]Taken
 	// Records has what the process has reported about its tests and its end. Its type belongs to the windtunnel
 	// command, too.
 	Records records.Log
@@ -291,6 +297,9 @@ func (r Run) share(memory *os.File) error {
 	if r.Describe {
 		s.Flags |= shm.FlagDescribe
 	}
+	if r.Operations {
+		s.Flags |= shm.FlagOperations
+	}
 	if r.Outside {
 		s.Flags |= shm.FlagOutside
 	}
@@ -363,6 +372,9 @@ func (r Run) readShared(memory *os.File) (Result, error) {
 		result.ShortReads = append(result.ShortReads, ShortRead{int(read.Got), int(read.Whole), stack})
 	}
 	result.Records, err = records.Read(memory, int64(unsafe.Offsetof(run.Records)))
+	if err == nil && r.Operations {
+		err = readOperations(memory, &result)
+	}
 	return result, err
 }
 

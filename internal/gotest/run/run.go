@@ -20,9 +20,11 @@ import (
 type Options struct {
 	// Chooser makes the run's choices. It must have a choice.Schedule. Nil makes the default choices.
 	Chooser  choice.Chooser
-	Describe bool   // record stacks, events and the trace of a cluster
-	Play     Play   // the programs that ops.Check plays instead of generated ones
-	Keep     string // a folder for the disks of nodes as their latest power cuts leave them
+	Describe bool // record stacks, events and the trace of a cluster
+	// Operations adds the log of operations to a described run, unless the test has nodes.
+	Operations bool
+	Play       Play   // the programs that ops.Check plays instead of generated ones
+	Keep       string // a folder for the disks of nodes as their latest power cuts leave them
 
 	schedule *choice.Schedule // replaces that of the Chooser
 	mutated  bool             // it continues a run that has had no drawn delay until a timer fires
@@ -68,6 +70,10 @@ func (t Test) runProcess(ctx context.Context, p overlay.Run, o Options) (Result,
 	t.Cover.Add(r.Covered)
 	hideFramework(r.Events)
 	hideFramework(r.Delays)
+	for number, point := range r.Stacks {
+		point.Stack = slices.DeleteFunc(point.Stack, inFramework)
+		r.Stacks[number] = point
+	}
 	r.Verdict = verdict.Of(t.Package, r.Result, verdict.Rules{Leaks: t.EndsAll, Programs: t.Programs})
 	return r, nil
 }
@@ -87,7 +93,7 @@ func (t Test) process(o Options) overlay.Run {
 		DelaySeed: schedule.Seed, Strategy: t.strategy(schedule.Seed),
 		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Blocks: t.Cover.Len(),
 		FirstModel: t.model == firstModel, SecondModel: t.model == secondModel,
-		Describe: o.Describe, Prepare: o.prepare,
+		Describe: o.Describe, Operations: o.Operations, Prepare: o.prepare,
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(o.Chooser)
 	if o.Play.Test != "" {
@@ -143,6 +149,7 @@ func (t Test) startAlone(ctx context.Context, run overlay.Run) (overlay.Result, 
 
 // startNodes runs the test as the first node of a network.
 func (t Test) startNodes(ctx context.Context, p overlay.Run, o Options, local *nodes.LocalRun) (r Result, err error) {
+	p.Operations = false
 	r.Result, err = nodes.Run{
 		Test: p, Chooser: o.Chooser, Programs: t.NodePrograms, Keep: o.Keep, Assertions: t.Assertions,
 		Strategy: clusterStrategy, Debugger: o.debugger, Local: local, JudgesLeaks: t.EndsAll,
@@ -154,8 +161,8 @@ func (t Test) startNodes(ctx context.Context, p overlay.Run, o Options, local *n
 // hideFramework removes windtunnel's own functions from stacks: a report names the line of the test that calls them.
 func hideFramework(points []overlay.Taken) {
 	for i := range points {
-		points[i].Stack = slices.DeleteFunc(points[i].Stack, func(frame overlay.Frame) bool {
-			return verdict.InFramework(frame.Function, frame.File)
-		})
+		points[i].Stack = slices.DeleteFunc(points[i].Stack, inFramework)
 	}
 }
+
+func inFramework(frame overlay.Frame) bool { return verdict.InFramework(frame.Function, frame.File) }

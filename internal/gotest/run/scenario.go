@@ -65,7 +65,7 @@ func (t Test) outcome(r Result, withTrace bool) explore.Outcome {
 // Describe repeats a run with its choices, and describes it.
 func (t Test) Describe(ctx context.Context, choices explore.Choices) (account.Account, error) {
 	chooser := choice.NewRecorder(choice.NewReplayer(choices, nil))
-	r, err := t.Run(ctx, Options{Chooser: chooser, Describe: true})
+	r, err := t.Run(ctx, Options{Chooser: chooser, Describe: true, Operations: true})
 	if err != nil {
 		return account.Account{}, err
 	}

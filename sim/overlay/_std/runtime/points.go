@@ -120,10 +120,18 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 	}
 	if kind != 0 {
 		seededTake(gp, b, gp.seeded.points, kind)
+		if seededLogs() {
+			frame := getfp()
+			systemstack(func() { seededLogPoint(gp, shm.IsDelayed, frame, object, access, cases) })
+		}
 	}
 	if seededGivesWay(gp, b, kind) {
 		seeded.preempted = gp.seeded.id
 		mcall(gosched_m)
+	}
+	if seededLogs() && !gp.seeded.exempt {
+		frame := getfp()
+		systemstack(func() { seededLogPoint(gp, shm.Performs, frame, object, access, cases) })
 	}
 	if run.ModuleLen != 0 && !gp.seeded.exempt {
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.

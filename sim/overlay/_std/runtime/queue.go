@@ -26,6 +26,8 @@ func seededEnqueue(gp *g) {
 		seeded.preempted = 0
 	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 {
 		systemstack(func() { seededWake(gp) })
+	} else if seededLogs() {
+		systemstack(func() { seededLogWake(gp) })
 	}
 	if gp.seeded.rank != 0 && seededUsed() >= seededMaxRanked {
 		gp.seeded.rank = 0
@@ -84,6 +86,7 @@ func seededDequeue() *g {
 	if b == nil {
 		return nil
 	}
+	seededLogBlock()
 	if seeded.collecting == nil {
 		seededNotice()
 	}
@@ -108,6 +111,9 @@ func seededDequeue() *g {
 		return seededExhaust(b)
 	}
 	gp := seededPick(b)
+	if seededLogs() {
+		seededLogRun(gp)
+	}
 	run.Steps++
 	run.Virtual = uint64(b.now - b.seeded.began)
 	id, points := uint64(gp.seeded.id), uint64(gp.seeded.points)

@@ -1,0 +1,53 @@
+package shm
+
+// The limits of the log of operations.
+const (
+	MaxOperations = 1 << 17 // The size of each of the two rings.
+	MaxStacks     = 8 << 20 // bytes
+	MaxObjects    = 4       // Later cases of a select statement are not recorded.
+)
+
+// Operations is the log from which a report tells what the goroutines of a run did. A long run keeps the entries around
+// its first delay, and the last ones.
+type Operations struct {
+	OperationCounts
+	// Early is a ring that gets the entries until half a ring after the first delay. Late is a ring for the others.
+	Early, Late [MaxOperations]Operation
+	// Stacks has each distinct stack once, in the format of Point.Text and followed by a zero byte.
+	Stacks [MaxStacks]byte
+}
+
+// OperationCounts says how much of Operations is used.
+type OperationCounts struct {
+	Total    uint64 // The number of entries, including those that were overwritten.
+	EarlyEnd uint64 // The number of the first entry that goes to Late. It is 0 until a goroutine is delayed.
+	StackLen uint64 // bytes
+}
+
+// Operation is an entry of the log.
+type Operation struct {
+	Goroutine, Point uint32
+	Stack            uint32 // One more than its offset in Operations.Stacks, or 0 if the entry has no stack.
+	Waker            uint32 // For IsWoken, the goroutine that is the cause, or 0 for a timer.
+	Action           Action
+	Access           Access
+	Closed           bool // The operation is on a single channel, which is closed.
+	Panicking        bool // The goroutine runs the deferred calls of a panic.
+	// Case is what a select statement has chosen: n for its n-th send, -n for its n-th receive, and 0 for its default.
+	Case    int32
+	At      uint64             // ns of virtual time
+	Objects [MaxObjects]uint64 // The addresses of its lock, atomic or channels. Unused ones are 0.
+}
+
+// Action says what a goroutine does in an Operation.
+type Action uint8
+
+// The actions. Only the first three have a stack.
+const (
+	Performs  Action = iota // It executes the operation of a point.
+	IsDelayed               // It is delayed at a point, which it performs later.
+	Blocks                  // It begins to wait.
+	IsWoken                 // It is started, or its wait ends.
+	Runs                    // It is picked to run.
+	Selects                 // Its select statement has chosen a case.
+)

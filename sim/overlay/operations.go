@@ -1,0 +1,63 @@
+package overlay
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// readOperations adds the log of operations to a result. Delays get the stacks of the log, which are seldom cut.
+func readOperations(memory *os.File, result *Result) error {
+	var run *shm.Run
+	var counts [1]shm.OperationCounts
+	base := unsafe.Offsetof(run.Operations)
+	if err := readAt(memory, base, counts[:]); err != nil {
+		return err
+	}
+	c := counts[0]
+	inEarly := c.Total
+	if c.EarlyEnd != 0 {
+		inEarly = min(c.Total, c.EarlyEnd)
+	}
+	early, earlyErr := readRing(memory, base+unsafe.Offsetof(run.Operations.Early), inEarly)
+	late, lateErr := readRing(memory, base+unsafe.Offsetof(run.Operations.Late), c.Total-inEarly)
+	text := make([]byte, min(c.StackLen, shm.MaxStacks))
+	if err := errors.Join(
+		earlyErr, lateErr, readAt(memory, base+unsafe.Offsetof(run.Operations.Stacks), text),
+	); err != nil {
+		return err
+	}
+	result.Operations, result.Stacks = slices.Concat(early, late), map[uint32]Taken{}
+	number := uint32(1)
+	for stack := range strings.SplitSeq(string(text), "\x00") {
+		lines := strings.Split(stack, "\n")
+		result.Stacks[number] = Taken{Function: lines[0], Stack: parseStack(lines[1:])}
+		number += uint32(len(stack)) + 1
+	}
+	stackOf := map[Delay]uint32{}
+	for _, o := range result.Operations {
+		if o.Action == shm.IsDelayed {
+			stackOf[Delay{Goroutine: o.Goroutine, Point: o.Point}] = o.Stack
+		}
+	}
+	for i, d := range result.Delays {
+		if stack := stackOf[Delay{Goroutine: d.Goroutine, Point: d.Point}]; stack != 0 {
+			result.Delays[i].Stack, result.Delays[i].Cut = slices.Clone(result.Stacks[stack].Stack), false
+		}
+	}
+	return nil
+}
+
+// readRing returns what is left of the entries that were written to a ring, the oldest first.
+func readRing(memory *os.File, offset uintptr, written uint64) ([]shm.Operation, error) {
+	ring := make([]shm.Operation, min(written, shm.MaxOperations))
+	if err := readAt(memory, offset, ring); err != nil || written <= shm.MaxOperations {
+		return ring, err
+	}
+	oldest := written % shm.MaxOperations
+	return slices.Concat(ring[oldest:], ring[:oldest]), nil
+}
