@@ -121,7 +121,7 @@ func (p planted) requireFound(t *testing.T, out string) {
 		var found struct {
 			Type string `json:"type"`
 			Kind string `json:"kind"`
-			Held []account.Held
+			Held []account.Delay
 		}
 		require.NoError(t, json.Unmarshal([]byte(line), &found), line)
 		if found.Type != "failure" || found.Kind != p.kind.String() {

@@ -3,12 +3,16 @@ package overlay
 import (
 	"errors"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
+
+// typeArguments matches those of the function at the beginning of a line, which a traceback leaves out.
+var typeArguments = regexp.MustCompile(`(?m)^([^\t\n[]*)\[[^\t\n]*\]`)
 
 // readOperations adds the log of operations to a result. Delays get the stacks of the log, which are seldom cut.
 func readOperations(memory *os.File, result *Result) error {
@@ -34,7 +38,7 @@ func readOperations(memory *os.File, result *Result) error {
 	result.Operations, result.Stacks = slices.Concat(early, late), map[uint32]Taken{}
 	number := uint32(1)
 	for stack := range strings.SplitSeq(string(text), "\x00") {
-		lines := strings.Split(stack, "\n")
+		lines := strings.Split(typeArguments.ReplaceAllString(stack, "$1[...]"), "\n")
 		result.Stacks[number] = Taken{Function: lines[0], Stack: parseStack(lines[1:])}
 		number += uint32(len(stack)) + 1
 	}

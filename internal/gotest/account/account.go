@@ -2,7 +2,6 @@ package account
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -13,43 +12,40 @@ import (
 
 // Account describes a failing run by lines of the program's source.
 type Account struct {
-	Held []Held
+	Delays []Delay
 	// Machines has what went wrong on the nodes of a cluster.
 	Machines []MachineFault
-	Steps    []Step   // where goroutines synchronised, from the first delay
-	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
+	Steps    []Step // These operations race, or lead to the failure.
+	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Compare sets them.
+	Rivals  []Rival
+	Passing *Passing // It is nil until Compare is called.
+	Notes   []string // They say what the test wanted from outside: "refused tcp 192.0.2.1:80".
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
 	Log, LastLines Log
-	Statements     *Statements // to its databases; nil: there are none
+	Statements     *Statements // It is nil if the test has no databases.
 	Conditions
 	verdict.Details
 
-	Run overlay.Result // from which all this follows
+	Run overlay.Result // All this follows from it.
+
+	narrator narrator
+	failure  *explore.Failure
 }
 
-// MaxHeld is the largest number of delays that a report lists. More have not been reduced to those that matter.
-const MaxHeld = 12
-
-// Held is a goroutine that is delayed.
-type Held struct {
-	Goroutine string `json:"goroutine"` // the function that it runs
-	When      string `json:"when"`      // relative to the line: before or after; from: it is started there
-	gotest.Place
-	Operation string `json:"operation,omitempty"` // of the standard library, that the line calls: "sync.(*Mutex).Lock"
-	// Timers reports that timers fire meanwhile. Otherwise the goroutine continues when no other can run.
-	Timers bool          `json:"timers"`
-	Stall  time.Duration `json:"-"` // for how long they fire at most
-	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
-	Deadline bool `json:"deadline,omitempty"`
+// Rival is an operation that overtakes a delayed goroutine.
+type Rival struct {
+	overlay.Taken
+	Pass int // Goroutines had passed its line so often before.
 }
 
-// Step is a line at which a goroutine synchronised with others.
-type Step struct {
-	Goroutine string
-	gotest.Place
-	Held bool
+// Passing describes a run that passes, and differs from the failing one only in its delays.
+type Passing struct {
+	// Delays make the test pass. There are none unless the failing run has none.
+	Delays []Delay
+	Steps  []Step        // These are the racing operations in the order of this run.
+	Took   time.Duration // This is the virtual time until the test has ended.
 }
 
 // narrator describes the runs of one test.
@@ -61,7 +57,7 @@ type narrator struct {
 // Of describes a run of a test that had overlay.Run.Describe set.
 func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Account {
 	t := narrator{p, test}
-	a := t.account(r)
+	a := t.account(r, v.Failure)
 	a.Details = v.Details
 	if r.Nodes == 0 {
 		return a
@@ -75,52 +71,51 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Acco
 	return a
 }
 
-func (t narrator) account(r overlay.Result) Account {
-	a := Account{Notes: r.Notes, Run: r}
-	names, source := t.goroutines(r), gotest.Source{}
-	type point struct{ goroutine, number uint32 }
-	held, first, slow := map[point]bool{}, r.Virtual, false
-	a.Machines, a.Conditions = t.machineFaults(r, source), t.conditions(r, source)
-	for _, d := range r.Delays {
-		held[point{d.Goroutine, d.Point}] = true
-		first, slow = min(first, d.At), slow || d.Point == 0
-		operation, at := t.Package.CallSite(d.Stack)
-		h := Held{Goroutine: names[d.Goroutine], When: "before"}
-		if d.Point != 0 {
-			h.Stall, h.Deadline = delayLength(d), d.Kind == overlay.Deadline
-		}
-		h.Timers = h.Stall > 0
-		switch {
-		case d.Point == 0:
-			h.When = "from"
-		case DelayedAfter(d, operation), operation == "" && source.StartsGoroutine(at.File, at.Line):
-			h.When = "after"
-		}
-		h.Place, h.Operation = t.Package.Place(source, operation, at), operation
-		a.Held = append(a.Held, h)
-	}
-	for _, e := range r.Events {
-		isHeld := held[point{e.Goroutine, e.Point}]
-		operation, at := t.Package.CallSite(e.Stack)
-		if e.At < first || at.File == "" || strings.HasPrefix(operation, "testing.") {
-			continue
-		}
-		step := Step{Goroutine: names[e.Goroutine], Place: t.Package.Place(source, operation, at), Held: isHeld}
-		if n := len(a.Steps); n > 0 && a.Steps[n-1].Goroutine == step.Goroutine && a.Steps[n-1].Place == step.Place {
-			a.Steps[n-1].Held = a.Steps[n-1].Held || isHeld
-			continue
-		}
-		a.Steps = append(a.Steps, step)
-	}
-	if at := slices.IndexFunc(a.Steps, func(s Step) bool { return s.Held }); at > 0 && !slow {
-		a.Steps = a.Steps[at:]
+func (t narrator) account(r overlay.Result, f *explore.Failure) Account {
+	a := Account{Notes: r.Notes, Run: r, narrator: t, failure: f}
+	story := t.storyteller(r)
+	a.Machines, a.Conditions = t.machineFaults(r, story.source), t.conditions(r, story.source)
+	a.Delays = story.delays(r)
+	if len(r.Delays) > 0 {
+		failing := t.timeline(r)
+		a.Steps = story.failingSteps(failing, nil, racesOf(r.Delays, failing, nil), f)
 	}
 	return a
 }
 
-// DelayedAfter reports whether a goroutine was delayed after an operation of the standard library, not before: after it
-// has unlocked a mutex, or sent data.
-func DelayedAfter(d overlay.Taken, operation string) bool {
-	return operation == "sync.(*Mutex).Unlock" ||
-		slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == "net.memorySent" })
+// Compare describes the race by the difference from a passing run. Only one of the two runs may have delays.
+func (a *Account) Compare(r overlay.Result) {
+	story := a.narrator.storyteller(a.Run, r)
+	failing, passing := story.timeline(a.Run), story.timeline(r)
+	races := slices.Concat(racesOf(a.Run.Delays, failing, passing), racesOf(r.Delays, passing, failing))
+	a.Steps = story.failingSteps(failing, passing, races, a.failure)
+	a.Passing = &Passing{Delays: story.delays(r), Steps: story.passingSteps(passing, races), Took: verdict.Duration(r)}
+	for _, race := range races {
+		with := a.Run
+		if race.with.timeline == passing {
+			with = r
+		}
+		for _, point := range race.overtaking() {
+			a.Rivals = append(a.Rivals, Rival{point, story.passOf(with, point)})
+		}
+	}
+}
+
+// storyteller returns a storyteller that has the same names for the goroutines of several runs.
+func (t narrator) storyteller(runs ...overlay.Result) storyteller {
+	var points []overlay.Taken
+	for _, r := range runs {
+		operations, stacks := operationsOf(r)
+		seen := map[pointID]bool{}
+		for _, o := range operations {
+			if id := (pointID{o.Goroutine, o.Stack}); o.Stack != 0 && !seen[id] {
+				seen[id] = true
+				point := stacks[o.Stack]
+				point.Goroutine, point.Point = o.Goroutine, max(o.Point, 1)
+				points = append(points, point)
+			}
+		}
+		points = append(points, r.Delays...)
+	}
+	return storyteller{t, t.namesOf(points), gotest.Source{}}
 }

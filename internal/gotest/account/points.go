@@ -51,9 +51,13 @@ func (t narrator) pointText(point overlay.Taken) (text string, ok bool) {
 // as sync.(*WaitGroup).Go, it is the function that this one has called: for a subtest, that of its code. Later ones of
 // a name have a number.
 func (t narrator) goroutines(r overlay.Result) map[uint32]string {
+	return t.namesOf(slices.Concat(r.Events, r.Delays))
+}
+
+func (t narrator) namesOf(points []overlay.Taken) map[uint32]string {
 	started, called, node := map[uint32]string{}, map[uint32]string{}, map[uint32]string{}
 	var order []uint32
-	for _, point := range slices.Concat(r.Events, r.Delays) {
+	for _, point := range points {
 		if _, known := started[point.Goroutine]; !known {
 			order = append(order, point.Goroutine)
 			started[point.Goroutine], node[point.Goroutine] = point.Function, point.Node
@@ -93,7 +97,7 @@ func (t narrator) goroutines(r overlay.Result) map[uint32]string {
 	return names
 }
 
-// describe says where a goroutine is held back, and for how long.
+// describe says where a goroutine is delayed, and for how long.
 func (t narrator) describe(d overlay.Taken) string {
 	_, started := t.Package.CallSite(d.Stack)
 	switch {

@@ -149,7 +149,7 @@ func disruptionsOf(r overlay.Result) (hits []disruption) {
 		}
 	}
 	for _, delay := range r.Delays {
-		if len(r.Delays) <= MaxHeld && delay.Point != 0 {
+		if len(r.Delays) <= MaxDelays && delay.Point != 0 {
 			hits = append(hits, disruption{cmp.Or(delay.Node, testNode), delay.At})
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -17,25 +16,44 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Confirmation is a test that was run by plain go test, with a real sleep where a goroutine was held back.
+// Confirmation is the result of plain go test, with a real sleep where a goroutine was delayed.
 type Confirmation struct {
 	Places []Slept `json:"places"`
+	OneCPU bool    `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
 	Runs   int     `json:"runs"`
-	Failed int     `json:"failed"` // runs that failed in the same way
+	Failed int     `json:"failed"` // So many runs have failed in the same way.
 }
 
 // Slept is a place with a sleep.
 type Slept struct {
 	gotest.Place
 	Milliseconds int64 `json:"sleep_ms"`
+	// The passes through the line are numbered from 1. Those from FirstPass to LastPass sleep.
+	FirstPass int `json:"first_pass"`
+	LastPass  int `json:"last_pass"`
+}
+
+// String returns the place, and the passes that sleep unless they are the first ones.
+func (s Slept) String() string {
+	switch {
+	case s.FirstPass == s.LastPass:
+		return fmt.Sprintf("%s (pass %d only)", s.Place, s.FirstPass)
+	case s.FirstPass > 1:
+		return fmt.Sprintf("%s (passes %d to %d)", s.Place, s.FirstPass, s.LastPass)
+	}
+	return s.Place.String()
 }
 
 // String describes the result as a sentence.
 func (c Confirmation) String() string {
-	text := fmt.Sprintf("plain go test, with %s: ", sleeps(c.Places))
+	text := "plain go test, with " + sleeps(c.Places)
 	if len(c.Places) == 0 {
-		text = "plain go test, as it is: "
+		text = "plain go test, as it is"
 	}
+	if c.OneCPU {
+		text += ", at GOMAXPROCS=1"
+	}
+	text += ": "
 	switch c.Failed {
 	case 0:
 		return text + fmt.Sprintf("none of %d runs fails in this way", c.Runs)
@@ -66,22 +84,28 @@ func sleeps(places []Slept) string {
 // confirmed reports whether at least half of the runs fail.
 func (c Confirmation) confirmed() bool { return c.Failed > 0 && 2*c.Failed >= c.Runs }
 
+// always reports whether there were runs, and all of them fail.
+func (c Confirmation) always() bool { return c.Failed > 0 && c.Failed == c.Runs }
+
 const (
-	nativeSleep   = 20 * time.Millisecond
-	nativeRuns    = 20
-	nativeTries   = 3                // of a set of pauses that may be enough
-	nativeTimeout = 5 * time.Second  // of one run, and what the test sleeps by itself
-	nativeFor     = 10 * time.Second // of all runs; those that have begun are finished
-	// maxSleeps is how often a place sleeps: a loop would otherwise take for ever.
-	maxSleeps = 20
-	maxPlaces = 20 // at which goroutines are held back
+	nativeSleep = 20 * time.Millisecond
+	nativeRuns  = 20
+	// nativeTries is the number of runs that judge an attempt. They end early when two have passed.
+	nativeTries = 4
+	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
+	nativeTimeout = 5 * time.Second
+	// nativeFor is the time for all attempts, and again for the final runs. A run that has begun is finished.
+	nativeFor = 10 * time.Second
+	// maxWait is the longest time that a failing run may wait. It allows for a test's usual timeout of 30 s.
+	maxWait = 35 * time.Second
+	// maxPlaces is the largest number of delays that are tried.
+	maxPlaces = 20
 )
 
 var errNoPlace = errors.New("a goroutine is delayed where no sleep can be inserted")
 
-// Confirm inserts the delays of a failing run into a copy of the source, and runs the test without the seeded
-// scheduler. If they are not enough, it imposes the whole order of the run by more sleeps, and removes those that are
-// not needed. It returns an error if a delay has no place in the source, if that does not compile, or if this system
+// Confirm inserts the delays of a failing run into a copy of the source as sleeps, and runs the test without the seeded
+// scheduler. It returns an error if a delay has no place in the source, if that does not compile, or if this system
 // cannot keep the test away from real servers.
 func (x Explainer) Confirm(
 	ctx context.Context, t run.Test, a account.Account, cause *explore.Failure,
@@ -94,33 +118,73 @@ func (x Explainer) Confirm(
 		return Confirmation{}, err
 	}
 	defer os.RemoveAll(folder)
+	var more map[string][]byte
+	leaks := a.Run.Passed && verdict.SymptomOf(cause) == verdict.Leak
+	if leaks {
+		if more, err = leakFile(t.Package); err != nil {
+			return Confirmation{}, err
+		}
+	}
 	pauses := pausesOf(t.Package, a)
-	built, err := x.buildNative(ctx, t.Package, folder, pauses, nil)
-	if err != nil && ctx.Err() == nil { // one of the pauses that may not be needed does not compile
-		pauses = ofDelays(pauses)
-		built, err = x.buildNative(ctx, t.Package, folder, pauses, nil)
+	built, err := x.buildNative(ctx, t.Package, folder, pauses, more)
+	if err != nil && ctx.Err() == nil {
+		pauses = portable(t.Package, pauses)
+		built, err = x.buildNative(ctx, t.Package, folder, pauses, more)
 	}
 	if err != nil {
 		return Confirmation{}, err
 	}
-	t.Timeout = nativeTimeout + 2*verdict.Duration(a.Run)
-	until := time.Now().Add(nativeFor) // for tries; the last runs have as long again
-	try := func(pauses []pause, runs int) Confirmation {
-		c, last := Confirmation{Places: sleeping(pauses)}, until
-		if runs == nativeRuns {
-			last = time.Now().Add(nativeFor)
-		}
-		for c.Runs < runs && ctx.Err() == nil && (c.Runs == 0 || time.Now().Before(last)) {
-			c.Runs++
-			if built.run(ctx, t, environment(pauses)).Shows(t.Package, cause) {
-				c.Failed++
-			} else if runs < nativeRuns {
-				break // a try succeeds if all runs fail
-			}
-		}
-		return c
+	built.reportsLeaks = leaks
+	r := plainRunner{
+		fails: func(tried attempt) bool {
+			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
+			return built.run(ctx, t, tried.environment()).Shows(t.Package, cause, a.Run.Output)
+		},
+		until: time.Now().Add(nativeFor),
 	}
-	return confirm(pauses, try), ctx.Err()
+	return confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) }), ctx.Err()
+}
+
+// plainRunner runs the attempts of one confirmation within its time.
+type plainRunner struct {
+	fails func(attempt) bool // It runs the test once.
+	until time.Time          // No attempt begins later, except for the final runs.
+	first *Confirmation      // This is the result of the first attempt, if that has used up the time by itself.
+	tried int
+}
+
+// try runs an attempt up to some times. With nativeRuns, these are the final runs.
+func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation {
+	c, until := Confirmation{Places: sleeping(a.pauses), OneCPU: a.oneCPU}, r.until
+	if runs == nativeRuns {
+		if r.first != nil {
+			return *r.first
+		}
+		until = time.Now().Add(nativeFor)
+	}
+	for c.Runs < runs && ctx.Err() == nil && time.Now().Before(until) && (runs == nativeRuns || c.Runs-c.Failed < 2) {
+		c.Runs++
+		if r.fails(a) {
+			c.Failed++
+		}
+	}
+	if r.tried++; r.tried == 1 && time.Now().After(until) {
+		r.first = &c
+	}
+	return c
+}
+
+// waitOf returns for how long a test waits in real time before it shows a failure. One that hangs has done so if it
+// outlasts the passing run, however long its timers go on in the simulation.
+func waitOf(a account.Account, cause *explore.Failure) time.Duration {
+	if s := verdict.SymptomOf(cause); s != verdict.Deadlock && s != verdict.OutOfSteps || a.Passing == nil {
+		return verdict.Duration(a.Run)
+	}
+	wait := a.Passing.Took
+	for _, d := range a.Run.Delays {
+		wait += longStall(d)
+	}
+	return wait
 }
 
 // cannotConfirm returns why plain go test cannot show a failure, or nil.
@@ -128,69 +192,18 @@ func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error 
 	switch {
 	case t.With != nil:
 		return errors.New("its simulated servers need `windtunnel test`")
-	case a.Run.Passed && verdict.SymptomOf(cause) == verdict.Leak:
-		return errors.New("it does not report goroutines that are left")
 	case a.Run.Nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
-	case verdict.Duration(a.Run) > nativeFor && !t.Programs: // programs have virtual time there, too
-		return fmt.Errorf("it waits for %v, in real time", verdict.Duration(a.Run).Round(time.Second))
+	case waitOf(a, cause) > maxWait && !t.Programs: // Programs have virtual time there, too.
+		return fmt.Errorf("it waits for %v, in real time", waitOf(a, cause).Round(time.Second))
 	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
 		return errors.New("it cannot split a write")
 	case len(a.Run.Delays) == 0 && !a.Began.IsZero():
 		return errors.New("it cannot set the time of day")
 	case cause.Invariant:
 		return errors.New("assertions fail only under `windtunnel test`")
-	case t.Package.Cached:
-		return errors.New("the go command changes no package in the module cache")
 	case len(a.Run.Delays) > maxPlaces:
 		return fmt.Errorf("goroutines are delayed at %d places, more than %d", len(a.Run.Delays), maxPlaces)
 	}
 	return cannotIsolate(t)
-}
-
-// confirm looks for few pauses with which most runs fail: those of the delays, or else those that are needed of all.
-// try runs the test some times.
-func confirm(pauses []pause, try func(pauses []pause, runs int) Confirmation) Confirmation {
-	turns := slices.IndexFunc(pauses, func(p pause) bool { return p.turn > 0 })
-	if turns < 0 {
-		return try(pauses, nativeRuns)
-	}
-	delays, needed := slices.Clone(pauses), map[int]bool{}
-	for i := turns; i < len(pauses); i++ {
-		delays[i].length, needed[i] = 0, true
-	}
-	first := try(delays, nativeTries)
-	if first.Failed == first.Runs {
-		return try(delays, nativeRuns)
-	}
-	if ordered := try(scheduled(pauses, needed), nativeTries); ordered.Failed < ordered.Runs {
-		return try(delays, nativeRuns)
-	}
-	for size := (len(needed) + 1) / 2; size > 0; size /= 2 {
-		for end := len(pauses); end > turns; end -= size { // the last ones matter least
-			fewer := maps.Clone(needed)
-			for i := max(end-size, turns); i < end; i++ {
-				delete(fewer, i)
-			}
-			if len(fewer) == 0 || len(fewer) == len(needed) {
-				continue
-			}
-			if tried := try(scheduled(pauses, fewer), nativeTries); tried.Failed == tried.Runs {
-				needed = fewer
-			}
-		}
-	}
-	return try(scheduled(pauses, needed), nativeRuns)
-}
-
-// sleeping returns the places of pauses that take time, each once.
-func sleeping(pauses []pause) []Slept {
-	var places []Slept
-	for _, p := range pauses {
-		known := slices.ContainsFunc(places, func(s Slept) bool { return s.Place == p.place })
-		if p.length > 0 && !known {
-			places = append(places, Slept{p.place, p.length.Milliseconds()})
-		}
-	}
-	return places
 }

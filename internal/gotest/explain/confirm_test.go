@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -53,6 +54,17 @@ func h(n *atomic.Int32, s *server) {
 	}
 	return s.Send(1)
 }
+
+func i(c chan int) {
+	go func() {
+		defer close(c)
+	}()
+}
+
+func j(stop func(), m *sync.Mutex) {
+	defer stop()
+	defer m.Unlock()
+}
 `
 
 func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
@@ -62,18 +74,20 @@ func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
 		method string
 		want   string // the line, with SLEEP for the call
 	}{
-		"before an operation":           {6, before, "", "SLEEP; m.Lock()"},
-		"after an unlock":               {7, after, "", "m.Unlock(); SLEEP"},
-		"after the start of another":    {8, before, "", "go f(m, c); SLEEP"},
-		"at the beginning of a started": {9, inGoroutine, "", "go func() {SLEEP; "},
-		"inside of a select":            {14, before, "", "SLEEP; c <- 2"},
-		"before a return":               {17, before, "", "SLEEP; return"},
-		"after a call that returns":     {32, after, "Send", "defer SLEEP; return s.Send(1)"},
-		"between two operations":        {27, before, "Store", "n.Store(LATE(n.Load() + 1))"},
-		"before a case that sends":      {30, before, "", "SLEEP; select {"},
-		"before a started method":       {28, inGoroutine, "", "go func() { SLEEP; s.Start() }()"},
-		"after a deferred unlock":       {24, after, "Unlock", "defer SLEEP; defer m.Unlock()"},
-		"before a deferred lock":        {24, before, "Lock", "defer n.Lock(); defer SLEEP"},
+		"before an operation":            {6, before, "", "SLEEP; m.Lock()"},
+		"after an unlock":                {7, after, "", "m.Unlock(); SLEEP"},
+		"after the start of another":     {8, before, "", "go f(m, c); SLEEP"},
+		"at the beginning of a started":  {9, inGoroutine, "", "go func() {SLEEP; "},
+		"inside of a select":             {14, before, "", "SLEEP; c <- 2"},
+		"before a return":                {17, before, "", "SLEEP; return"},
+		"after a call that returns":      {32, after, "Send", "defer SLEEP; return s.Send(1)"},
+		"between two operations":         {27, before, "Store", "n.Store(LATE(n.Load() + 1))"},
+		"before a case that sends":       {30, before, "", "SLEEP; select {"},
+		"before a started method":        {28, inGoroutine, "", "go func() { SLEEP; s.Start() }()"},
+		"after a deferred unlock":        {24, after, "Unlock", "defer SLEEP; defer m.Unlock()"},
+		"at the end of a literal":        {38, before, "", "defer close(c); defer SLEEP"},
+		"after an unknown deferred call": {44, after, "func1", "defer SLEEP; defer stop()"},
+		"before a deferred lock":         {24, before, "Lock", "defer n.Lock(); defer SLEEP"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			changed, err := sleep{line: c.line, where: c.where, method: c.method}.insert([]byte(source))
@@ -83,7 +97,7 @@ func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
 			mark := regexp.MustCompile(`windtunnel(Sleep|Late)0`)
 			lines := strings.Split(string(changed), "\n")
 			line := lines[slices.IndexFunc(lines, mark.MatchString)]
-			if c.method == "" && c.line != 30 {
+			if c.method == "" && c.line < 30 {
 				require.Equal(t, line, lines[c.line-1])
 			}
 			line = strings.ReplaceAll(strings.Trim(line, "\t"), "windtunnelSleep0()", "SLEEP")
@@ -120,7 +134,7 @@ func TestSleepsOfOnePackageHaveDifferentCounters(t *testing.T) {
 }
 
 func TestNoSleepForWhatHappensWhenAFunctionReturns(t *testing.T) {
-	for line, where := range map[int]position{16: before, 17: after, 8: inGoroutine, 400: before} {
+	for line, where := range map[int]position{17: after, 8: inGoroutine, 400: before} {
 		_, err := sleep{line: line, where: where}.insert([]byte(source))
 		require.ErrorIs(t, err, errNoPlace, "line %d", line)
 	}
@@ -132,7 +146,7 @@ func TestFailuresThatAreNotReducedAreNotTriedNatively(t *testing.T) {
 	require.EqualError(t, err, "goroutines are delayed at 21 places, more than 20")
 }
 
-// A reader was held back at one line. In the failing run it had begun before the writer, and it removed what the writer
+// A reader was delayed at one line. In the failing run it had begun before the writer, and it removed what the writer
 // had stored: in plain Go, both need a sleep.
 func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 	module := t.TempDir()
@@ -156,8 +170,67 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 	require.Equal(t, "a sleep of 20ms at cache.go:52", sleeps(sleeping(scheduled(pauses, map[int]bool{3: true}))))
 }
 
+func TestSleepsSurroundThePassOfTheDelay(t *testing.T) {
+	at := gotest.Place{File: "a.go", Line: 1}
+	for want, p := range map[string]pause{
+		"a.go:1":                     {pass: 19, length: nativeSleep},
+		"a.go:1 (passes 491 to 510)": {pass: 500, length: nativeSleep},
+		"a.go:1 (pass 4 only)":       {pass: 3, length: nativeSleep, once: true},
+		"a.go:1 (pass 3 only)":       {pass: 2, length: 10 * time.Second},
+	} {
+		p.place = at
+		require.Equal(t, want, sleeping([]pause{p})[0].String())
+	}
+}
+
+func TestOtherAttemptsFollowOneThatPasses(t *testing.T) {
+	delay := pause{place: gotest.Place{File: "a.go", Line: 1}, length: nativeSleep}
+	rival := pause{place: gotest.Place{File: "a.go", Line: 2}, rival: true}
+	for want, c := range map[string]struct {
+		pause pause
+		fails func(attempt) bool
+	}{
+		"with a sleep of 20ms at a.go:1 (pass 1 only):": {delay, func(a attempt) bool { return a.pauses[0].once }},
+		"with a sleep of 200ms at a.go:1:":              {delay, func(a attempt) bool { return a.pauses[0].length == longSleep }},
+		"with a sleep of 20ms at a.go:2:":               {rival, func(a attempt) bool { return a.pauses[0].length > 0 }},
+		"as it is, at GOMAXPROCS=1:":                    {rival, func(a attempt) bool { return a.oneCPU }},
+	} {
+		r := plainRunner{fails: c.fails, until: time.Now().Add(time.Hour)}
+		got := confirm([]pause{c.pause}, func(a attempt, runs int) Confirmation { return r.try(t.Context(), a, runs) })
+		require.Contains(t, got.String(), want)
+		require.True(t, got.always(), want)
+	}
+}
+
+func TestSleepMovesToTheFirstOperationOfAGoroutineWithArguments(t *testing.T) {
+	module := t.TempDir()
+	file := filepath.Join(module, "a.go")
+	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
+	a := described(module, overlay.Result{
+		Delays: []overlay.Taken{point(2, 0, 1, "", file, 8)},
+		Events: []overlay.Taken{point(2, 1, 0, "sync.(*Mutex).Lock", file, 6)},
+	})
+	require.Equal(t, "a sleep of 20ms at a.go:6", sleeps(sleeping(pausesOf(inModule(module), a))))
+}
+
+func TestHangIsConfirmedHoweverLongItsTimersRun(t *testing.T) {
+	a := account.Account{Run: overlay.Result{Virtual: time.Hour}, Passing: &account.Passing{Took: time.Second}}
+	require.Equal(t, time.Second, waitOf(a, &explore.Failure{Kind: string(verdict.OutOfSteps)}))
+	require.Equal(t, time.Hour, waitOf(a, &explore.Failure{}))
+}
+
+func TestCopyOfAModuleWithoutGoModGetsOne(t *testing.T) {
+	p := gotest.Package{ModuleCache: t.TempDir()}
+	from, to := filepath.Join(p.ModuleCache, "example.com", "!old@v1.0.0"), t.TempDir()
+	require.NoError(t, os.MkdirAll(from, 0o700))
+	path, err := copyModule(p, from, to)
+	require.NoError(t, err)
+	require.Equal(t, "example.com/Old", path)
+	require.FileExists(t, filepath.Join(to, "go.mod"))
+}
+
 func TestOnlyNeededPausesAreShown(t *testing.T) {
-	at := func(line, turn int) pause { // in turn 0, a goroutine was held back
+	at := func(line, turn int) pause { // in turn 0, a goroutine was delayed
 		p := pause{place: gotest.Place{File: "a.go", Line: line}, turn: turn, at: overlay.Taken{}}
 		p.at.Goroutine = uint32(line)
 		if turn == 0 {
@@ -195,8 +268,8 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 			"plain go test, as it is: all of 20 runs fail in the same way",
 		},
 	} {
-		got := confirm(c.pauses, func(pauses []pause, runs int) Confirmation {
-			tried := Confirmation{Places: sleeping(pauses), Runs: runs}
+		got := confirm(c.pauses, func(a attempt, runs int) Confirmation {
+			tried := Confirmation{Places: sleeping(a.pauses), Runs: runs}
 			ms := map[int]int64{}
 			for _, p := range tried.Places {
 				ms[p.Line] = p.Milliseconds
@@ -211,33 +284,33 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 }
 
 func TestTheClearestExplanationIsShown(t *testing.T) {
-	held := func(lines ...int) account.Account {
+	delayedAt := func(lines ...int) account.Account {
 		a := account.Account{}
 		for _, line := range lines {
-			h := account.Held{}
+			h := account.Delay{}
 			if line > 0 {
 				h.Place = gotest.Place{File: "a.go", Line: line}
 			}
-			a.Held = append(a.Held, h)
+			a.Delays = append(a.Delays, h)
 		}
 		return a
 	}
 	fails := func(failed int) *Confirmation { return &Confirmation{Runs: 20, Failed: failed} }
 	order := []Explanation{ // each is clearer than the next one
-		{Account: held(1), Native: fails(19)},
-		{Account: held(1), Native: fails(12)},
-		{Account: held(1, 2), Native: fails(20)},
-		{Account: held(1, 2, 3, 4), Native: fails(20)},
-		{Account: held(1, 0), Native: fails(20)},
-		{Account: held(1), Native: fails(0)},
-		{Account: held(0, 1, 2, 3, 4, 5, 6), Native: fails(0)},
+		{Account: delayedAt(1), Native: fails(19)},
+		{Account: delayedAt(1), Native: fails(12)},
+		{Account: delayedAt(1, 2), Native: fails(20)},
+		{Account: delayedAt(1, 2, 3, 4), Native: fails(20)},
+		{Account: delayedAt(1, 0), Native: fails(20)},
+		{Account: delayedAt(1), Native: fails(0)},
+		{Account: delayedAt(0, 1, 2, 3, 4, 5, 6), Native: fails(0)},
 	}
 	for i := range order[1:] {
 		require.True(t, order[i].clearer(order[i+1]), "%d", i)
 		require.False(t, order[i+1].clearer(order[i]), "%d", i)
 		require.Equal(t, i < 3, order[i].clear(), "%d", i)
 	}
-	require.True(t, Explanation{Account: held(1)}.clear(), "plain go test cannot show leaks, for example")
+	require.True(t, Explanation{Account: delayedAt(1)}.clear(), "plain go test cannot run clusters, for example")
 }
 
 func TestPinpointingEndsInTime(t *testing.T) {

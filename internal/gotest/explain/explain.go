@@ -15,18 +15,18 @@ import (
 // Explainer reduces failures to the delays that matter, and runs them by plain go test.
 type Explainer struct {
 	Overlay  overlay.Overlay
-	Flags    []string // of go test, for the build
+	Flags    []string // These flags of go test are for the build.
 	Parallel int
 }
 
 // Explanation is a failure that was reduced.
 type Explanation struct {
-	Test    run.Test // it plays a single program if the failure is that of one
+	Test    run.Test // It plays a single program if the failure is that of one.
 	Cause   *explore.Failure
 	File    explore.File
 	Account account.Account
-	Native  *Confirmation // nil if plain go test was not tried
-	// NotTried says why.
+	Native  *Confirmation // It is nil if plain go test was not tried.
+	// NotTried says why it was not.
 	NotTried error
 }
 
@@ -88,19 +88,24 @@ func (x Explainer) reduce(
 	if t.MaxSteps != full.MaxSteps {
 		s.test = full
 		var same bool
-		if e.File, same = s.with(ctx, e.File, e.File.Choices); !same { // it only takes long
+		if e.File, same = s.with(ctx, e.File, e.File.Choices); !same { // The test only takes long.
 			e.File = found.File
 		}
 	}
-	e.Account, e.NotTried = t.Describe(ctx, e.File.Choices)
-	if e.NotTried == nil && e.Account.Program == nil { // a program becomes a test of its own
+	return x.complete(ctx, t, e), nil
+}
+
+// complete describes a reduced failure, and tries it with plain go test.
+func (x Explainer) complete(ctx context.Context, t run.Test, e Explanation) Explanation {
+	e.Account, e.NotTried = Describe(ctx, t, e.Cause, e.File.Choices)
+	if e.NotTried == nil && e.Account.Program == nil { // A program becomes a test of its own.
 		var native Confirmation
 		native, e.NotTried = x.Confirm(ctx, t, e.Account, e.Cause)
 		if e.NotTried == nil {
 			e.Native = &native
 		}
 	}
-	return e, nil
+	return e
 }
 
 // again records the run of a seed.
@@ -116,7 +121,7 @@ func again(ctx context.Context, t run.Test, seed uint64) (explore.Found, bool) {
 
 // clear reports whether an explanation needs no better one.
 func (e Explanation) clear() bool {
-	return e.unknown() == 0 && len(e.Account.Held) <= 2 && (e.Native == nil || e.Native.confirmed())
+	return e.unknown() == 0 && len(e.Account.Delays) <= 2 && (e.Native == nil || e.Native.confirmed())
 }
 
 // clearer reports whether an explanation says more than another: plain Go confirms it, all its lines are known, and it
@@ -136,14 +141,14 @@ func (e Explanation) flaws() []int {
 	} else if e.NotTried != nil {
 		unconfirmed = 1
 	}
-	return []int{unconfirmed, min(e.unknown(), 1), len(e.Account.Held), passed}
+	return []int{unconfirmed, min(e.unknown(), 1), len(e.Account.Delays), passed}
 }
 
 // unknown returns the number of delays whose line is not known.
 func (e Explanation) unknown() int {
 	unknown := 0
-	for _, h := range e.Account.Held {
-		if h.File == "" {
+	for _, d := range e.Account.Delays {
+		if d.File == "" {
 			unknown++
 		}
 	}

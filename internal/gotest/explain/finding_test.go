@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,49 +31,75 @@ func point(goroutine, number uint32, kind overlay.Kind, operation, file string, 
 func TestReportShowsTheLinesOfTheProgram(t *testing.T) {
 	module := t.TempDir()
 	file := filepath.Join(module, "queue.go")
-	text := "package queue\n\tm.Lock()\n\tm.Unlock()\n\tgo work()\n\tc <- 1\n"
+	text := "func worker() {\n\tm.Lock()\n\tm.Unlock()\n\tc <- 1\n}\n"
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	a := described(module, overlay.Result{
-		Delays: []overlay.Taken{
-			point(1, 2, overlay.Yield, "sync.(*Mutex).Unlock", file, 3), point(2, 1, overlay.MaxStall, "", file, 5),
-			point(1, 3, overlay.Yield, "", file, 4),
-		},
+		Delays: []overlay.Taken{point(1, 2, overlay.MaxStall, "sync.(*Mutex).Unlock", file, 3)},
 		Events: []overlay.Taken{
-			point(1, 1, 0, "sync.(*Mutex).Lock", file, 2), // before the first delay
-			point(1, 2, 0, "sync.(*Mutex).Unlock", file, 3),
-			point(2, 1, 0, "", file, 5), point(2, 2, 0, "", file, 5), // a line once
+			point(1, 1, 0, "sync.(*Mutex).Lock", file, 2), point(1, 2, 0, "sync.(*Mutex).Unlock", file, 3),
+			point(2, 1, 0, "", file, 4), point(2, 2, 0, "", file, 4), // A line is shown once.
 			point(1, 3, 0, "", file, 4),
 		},
 	})
 	finding := Finding{
 		Package: "example.com/m/queue", Test: "TestX", Kind: WrongResult, Key: "queue_test.go:9",
-		Message: "got 1\nwant 2", Times: 3, Runs: 100, Held: a.Held, Steps: a.Steps,
-		Replay: "windtunnel test --replay x.json",
-		Native: &Confirmation{Places: []Slept{{a.Held[0].Place, 20}}, Runs: 20, Failed: 12},
+		Message: "got 1\nwant 2", Times: 3, Runs: 100, Replay: "windtunnel test --replay x.json",
+		Native: &Confirmation{Places: []Slept{{a.Delays[0].Place, 20, 1, 20}}, Runs: 20, Failed: 12},
 	}
+	finding.Describe(a)
 	require.Equal(t, `--- FAIL: example.com/m/queue.TestX: wrong result, in 3 of 100 runs
 queue_test.go:9
   got 1
   want 2
-it fails when goroutines are delayed at 3 places:
-  worker    after queue.go:3   m.Unlock()  until no other can run
-  worker#2  before queue.go:5  c <- 1      while timers fire, for at most 5ms
-  worker    after queue.go:4   go work()   until no other can run
-what happens then:
-  worker    queue.go:3  m.Unlock()  (delayed)
-  worker#2  queue.go:5  c <- 1      (delayed)
-  worker    queue.go:4  go work()   (delayed)
+it fails when a goroutine is delayed:
+  worker  after queue.go:3  m.Unlock()  while timers fire, for at most 5ms
+    the line is in the product, in worker
+         1  func worker() {
+         2    m.Lock()
+    >    3    m.Unlock()
+         4    c <- 1
+         5  }
+what happens:
+  worker    queue.go:2  m.Lock()
+  worker    queue.go:3  m.Unlock()  (DELAYED after it)
+  worker#2  queue.go:4  c <- 1
+  worker    queue.go:4  c <- 1
 plain go test, with a sleep of 20ms at queue.go:3: 12 of 20 runs fail in the same way
 replay: windtunnel test --replay x.json
 `, finding.Text())
 }
 
-func TestFailuresWithManyDelaysShowTheirLastSteps(t *testing.T) {
-	finding := Finding{Held: make([]account.Held, account.MaxHeld+1)}
-	for range 100 {
-		finding.Steps = append(finding.Steps, account.Step{Goroutine: "worker", Held: true})
+func TestCrashIsOfTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
+	calledFrom := func(file string) account.Delay {
+		return account.Delay{Origin: account.Dependency, Callers: []gotest.Place{{File: file}}}
 	}
-	require.Equal(t, maxSteps/2, strings.Count(finding.Text(), "(delayed)"))
+	for want, delays := range map[Kind][]account.Delay{
+		Crash:     {{Origin: account.Product}, calledFrom("a.go")},
+		TestCrash: {{Origin: account.Test}, calledFrom("a_test.go")},
+	} {
+		for _, d := range delays {
+			f := Finding{Kind: TestCrash}
+			f.Describe(account.Account{Delays: []account.Delay{d}})
+			require.Equal(t, want, f.Kind, d)
+		}
+	}
+}
+
+func TestFindingsWithTheSameDelayAreShownTogether(t *testing.T) {
+	at := func(test string, line int, accepted string) Finding {
+		delay := account.Delay{When: "before", Place: gotest.Place{File: "a.go", Line: line}}
+		return Finding{Test: test, Accepted: accepted, Delays: []account.Delay{delay}, Replay: test + ".json"}
+	}
+	grouped := Group([]Finding{at("A", 1, ""), at("B", 2, ""), at("C", 1, "harmless"), at("D", 1, ""), at("E", 1, "")})
+	var order []string
+	for _, f := range grouped {
+		order = append(order, fmt.Sprint(f.Test, f.Group))
+	}
+	require.Equal(t, []string{"A1", "D1", "E1", "B0", "C0"}, order)
+	text := Report(grouped)
+	require.Equal(t, 1, strings.Count(text, "before a.go:1"))
+	require.Equal(t, 1, strings.Count(text, "the same delay"))
+	require.Contains(t, text, "\n  replay: E.json\n")
 }
 
 // described returns the account of a run in a module.

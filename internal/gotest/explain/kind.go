@@ -12,7 +12,7 @@ import (
 type Kind int
 
 // The kinds of failures. A crash or a race in a test's own code comes late: it is a fault of the test, or follows from
-// another one.
+// another one. Finding.Describe turns a TestCrash into a Crash if a delay in the product causes it.
 const (
 	Crash Kind = iota
 	Race

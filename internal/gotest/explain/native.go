@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +26,10 @@ import (
 // native is a test binary without the seeded scheduler, in which places can sleep.
 type native struct {
 	binary string
-	copies map[string]string // copies of modules that were changed, with the folder of the original
+	// copies has the folder of the original for each copy of a module that was changed.
+	copies map[string]string
+	// reportsLeaks says that the binary has the test of leakFile.
+	reportsLeaks bool
 }
 
 // buildNative builds the tests of the package with pauses and more source files. What it needs for that is in folder.
@@ -38,6 +42,11 @@ func (x Explainer) buildNative(
 		return n, err
 	}
 	maps.Copy(changed, more)
+	if p.Cached {
+		if p, changed, err = n.moveOutOfCache(p, folder, changed); err != nil {
+			return n, err
+		}
+	}
 	replace, err := replaceModules(p, folder, changed, n.copies)
 	if err != nil {
 		return n, err
@@ -49,6 +58,26 @@ func (x Explainer) buildNative(
 	return n, plain.Build(ctx, p.Folder, ".", n.binary, x.Flags...)
 }
 
+// moveOutOfCache copies the module of a package that is in the module cache, where the go command accepts no change. It
+// returns the package and the changed files with their paths in the copy.
+func (n native) moveOutOfCache(
+	p gotest.Package, folder string, changed map[string][]byte,
+) (gotest.Package, map[string][]byte, error) {
+	copied, moved := filepath.Join(folder, "main"), map[string][]byte{}
+	if _, err := copyModule(p, p.Module, copied); err != nil {
+		return p, nil, err
+	}
+	for file, text := range changed {
+		if below, ok := strings.CutPrefix(file, p.Module+string(filepath.Separator)); ok {
+			file = filepath.Join(copied, below)
+		}
+		moved[file] = text
+	}
+	n.copies[copied] = p.Module
+	p.Module, p.Folder = copied, filepath.Join(copied, strings.TrimPrefix(p.Folder, p.Module))
+	return p, moved, nil
+}
+
 // replaceModules returns changed files that the go command accepts. It refuses those in the module cache: instead, the
 // go.mod of the package's module gets a replacement by a copy of the other module, which has the changes.
 func replaceModules(p gotest.Package, folder string, changed map[string][]byte, copies map[string]string) (
@@ -56,7 +85,8 @@ func replaceModules(p gotest.Package, folder string, changed map[string][]byte, 
 ) {
 	accepted := map[string][]byte{}
 	var replacements strings.Builder
-	for file, text := range changed {
+	for _, file := range slices.Sorted(maps.Keys(changed)) {
+		text := changed[file]
 		original, ok := cachedModule(p, file)
 		if !ok {
 			accepted[file] = text
@@ -70,7 +100,7 @@ func replaceModules(p gotest.Package, folder string, changed map[string][]byte, 
 		}
 		if copied == "" {
 			copied = filepath.Join(folder, fmt.Sprintf("module%d", len(copies)))
-			path, err := copyModule(original, copied)
+			path, err := copyModule(p, original, copied)
 			if err != nil {
 				return nil, err
 			}
@@ -81,7 +111,7 @@ func replaceModules(p gotest.Package, folder string, changed map[string][]byte, 
 			return nil, err
 		}
 	}
-	if len(copies) == 0 {
+	if replacements.Len() == 0 {
 		return accepted, nil
 	}
 	list := filepath.Join(p.Module, "go.mod")
@@ -114,7 +144,7 @@ func cachedModule(p gotest.Package, file string) (folder string, ok bool) {
 const maxModule = 100 << 20
 
 // copyModule copies a module from the module cache, so that it can be changed, and returns its path.
-func copyModule(from, to string) (path string, err error) {
+func copyModule(p gotest.Package, from, to string) (path string, err error) {
 	size := int64(0)
 	err = filepath.WalkDir(from, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -138,8 +168,9 @@ func copyModule(from, to string) (path string, err error) {
 		return "", err
 	}
 	text, err := os.ReadFile(filepath.Join(to, "go.mod"))
-	if err != nil {
-		return "", fmt.Errorf("the module of %s has no go.mod", filepath.Base(from))
+	if err != nil { // A replacement needs a go.mod, which old modules lack.
+		path = pathInCache(p, from)
+		return path, os.WriteFile(filepath.Join(to, "go.mod"), []byte("module "+path+"\n"), 0o600)
 	}
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) >= 2 && words[0] == "module" {
@@ -147,6 +178,15 @@ func copyModule(from, to string) (path string, err error) {
 		}
 	}
 	return "", fmt.Errorf("the go.mod of %s names no module", filepath.Base(from))
+}
+
+// escapedLetter matches a capital letter of a module's path, as the names of the module cache have it.
+var escapedLetter = regexp.MustCompile(`![a-z]`)
+
+// pathInCache returns the path of the module in a folder of the module cache.
+func pathInCache(p gotest.Package, folder string) string {
+	escaped, _, _ := strings.Cut(filepath.ToSlash(strings.TrimPrefix(folder, p.ModuleCache))[1:], "@")
+	return escapedLetter.ReplaceAllStringFunc(escaped, func(letter string) string { return strings.ToUpper(letter[1:]) })
 }
 
 // writeChanged writes changed files beside the list of what they replace.
@@ -171,20 +211,21 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	limited, cancel := context.WithTimeout(ctx, t.Timeout)
 	defer cancel()
 	args := append([]string{"-test.run", t.Pattern(), "-test.timeout", "0"}, t.Args...)
+	if n.reportsLeaks { // The last value of a flag counts.
+		args = append(args, "-test.run", t.Pattern()+"|^"+leakTest+"$", "-test.parallel", "16")
+	}
 	command := exec.CommandContext(limited, n.binary, args...)
 	command.Dir = t.Package.Folder
 	command.Env = slices.Concat(os.Environ(), env, []string{program.ReportVariable + "=1"})
 	command.WaitDelay = time.Second
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
-	if runIsolated(t, command) == nil {
-		return verdict.PlainRun{Passed: true}
-	}
+	passed := runIsolated(t, command) == nil
 	text := output.Bytes()
-	for copied, original := range n.copies { // a failure is known by its place
+	for copied, original := range n.copies { // A failure is known by its place.
 		text = bytes.ReplaceAll(text, []byte(copied), []byte(original))
 	}
-	return verdict.PlainRun{Output: string(text), TimedOut: limited.Err() != nil}
+	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: !passed && limited.Err() != nil}
 }
 
 // PassesPlainly reports whether a test passes a run of plain go test, as it is.

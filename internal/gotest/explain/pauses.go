@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -13,38 +12,119 @@ import (
 
 // pause is a place at which a goroutine can sleep, so that plain Go runs the goroutines in the order of a failing run.
 type pause struct {
-	at     overlay.Taken
-	where  position
-	place  gotest.Place
-	turn   int           // of the goroutine, from 1; 0: the failing run has held it back there
-	length time.Duration // 0: it does not sleep
+	at    overlay.Taken
+	where position
+	place gotest.Place
+	// turn counts the changes of the running goroutine from 1. It is 0 for the pause of a delay, and for a rival.
+	turn int
+	// rival reports that the operation overtakes a delayed goroutine; see account.Rival.
+	rival  bool
+	length time.Duration // It does not sleep if this is 0.
+	pass   int           // In the failing run, goroutines had passed the line so often before the delay.
+	once   bool          // Only that pass sleeps.
+	// simple keeps the sleep out of expressions, which needs no type parameters.
+	simple bool
 }
 
-// maxPauses is the number of pauses up to which the whole order is imposed.
-const maxPauses = 12
+// These limits keep a pause in a loop from taking for ever.
+const (
+	maxSleeps   = 20
+	maxSleeping = 2 * time.Second
+)
+
+// passes returns how many passes through the line do not sleep, and how many then do. They surround that of the delay,
+// because plain Go need not count the same.
+func (p pause) passes() (skip, times int) {
+	times = int(min(maxSleeps, max(1, maxSleeping/max(p.length, 1))))
+	switch {
+	case p.once:
+		return p.pass, 1
+	case p.pass < times:
+		return 0, times
+	}
+	return p.pass - times/2, times
+}
+
+// The whole order is imposed by at most maxPauses pauses, among the first maxTurns turns of goroutines.
+const (
+	maxPauses = 12
+	maxTurns  = 200
+)
+
+// maxRivals is the number of rivals that get a pause.
+const maxRivals = 4
 
 // pausesOf returns a pause for each delay of a failing run, and then one for each later change to another goroutine. A
 // delay needs no other pauses if the goroutines otherwise run as they do in plain Go. In the failing run, a goroutine
-// runs until it waits, while plain Go runs all at once: with all pauses, each change has its time.
+// runs until it waits, while plain Go runs all at once: with all pauses, each change has its time. The pauses for rivals
+// come last.
 func pausesOf(pkg gotest.Package, a account.Account) []pause {
 	var all []pause
+	points := account.Points(a.Run)
 	for i, d := range a.Run.Delays {
-		operation, _ := pkg.CallSite(d.Stack)
-		p := pause{at: d, where: before, place: a.Held[i].Place, length: max(nativeSleep, longStall(d))}
-		switch {
+		p := pause{at: d, place: a.Delays[i].Place, length: max(nativeSleep, longStall(d)), pass: a.Delays[i].Pass}
+		switch operation, _ := pkg.CallSite(d.Stack); {
 		case d.Point == 0:
-			p.where = inGoroutine
+			p.where, p.pass = inGoroutine, 0
 		case account.DelayedAfter(d, operation):
 			p.where = after
 		}
-		all = append(all, p)
+		all = append(all, placed(pkg, p, points))
 	}
-	for _, p := range changes(pkg, a, all) {
-		if _, err := withPauses(pkg, []pause{p}); err == nil { // the others may do where no sleep can be
-			all = append(all, p)
+	optional := changes(pkg, points, all)
+	for _, rival := range a.Rivals[:min(len(a.Rivals), maxRivals)] {
+		optional = append(optional, placed(pkg, pause{rival: true, pass: rival.Pass}.movedTo(pkg, rival.Taken), nil))
+	}
+	return append(all, slices.DeleteFunc(optional, func(p pause) bool { return !p.fits(pkg) })...)
+}
+
+// fits reports whether the source has a place for the pause.
+func (p pause) fits(pkg gotest.Package) bool {
+	_, err := withPauses(pkg, []pause{p})
+	return err == nil
+}
+
+// movedTo returns the pause before another point.
+func (p pause) movedTo(pkg gotest.Package, point overlay.Taken) pause {
+	operation, at := pkg.CallSite(point.Stack)
+	p.at, p.where, p.place = point, before, pkg.Place(gotest.Source{}, operation, at)
+	return p
+}
+
+// placed returns a pause that fits, if there is one: p itself, one before the next operation of its goroutine, or one
+// before a call that leads to its line.
+func placed(pkg gotest.Package, p pause, points []overlay.Taken) pause {
+	candidates := []pause{p}
+	next := slices.IndexFunc(points, func(point overlay.Taken) bool {
+		_, at := pkg.CallSite(point.Stack)
+		return point.Goroutine == p.at.Goroutine && point.Point > p.at.Point && at.File != ""
+	})
+	if next >= 0 {
+		moved := p.movedTo(pkg, points[next])
+		moved.pass = 0
+		candidates = append(candidates, moved)
+	}
+	for i := 1; i < len(p.at.Stack) && p.where == before; i++ {
+		caller := p.at
+		caller.Stack = caller.Stack[i:]
+		candidates = append(candidates, p.movedTo(pkg, caller))
+	}
+	return candidates[max(0, slices.IndexFunc(candidates, func(c pause) bool { return c.fits(pkg) }))]
+}
+
+// portable returns pauses for a second build, after the first has failed. It keeps only those that are needed, makes
+// them simple, and moves those in a dependency to the line of the module that calls it.
+func portable(pkg gotest.Package, pauses []pause) []pause {
+	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
+	for i, p := range pauses {
+		_, at := pkg.CallSite(p.at.Stack)
+		if own := account.OwnFrame(pkg, p.at.Stack); own >= 0 && p.at.Stack[own] != at {
+			p.at.Stack = p.at.Stack[own:]
+			pauses[i] = p.movedTo(pkg, p.at)
 		}
+		pauses[i].simple = true
 	}
-	return all
+	return pauses
 }
 
 // longStall returns how long a delay lasts that has to outlast a sleep or a timeout of the test, or 0.
@@ -58,32 +138,37 @@ func longStall(d overlay.Taken) time.Duration {
 	return d.Kind.Stall()
 }
 
-// ofDelays returns the pauses at which the failing run has held a goroutine back.
+// ofDelays returns the pauses at which the failing run has delayed a goroutine.
 func ofDelays(pauses []pause) []pause {
-	return slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
+	return slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 || p.rival })
 }
 
 // changes returns a pause before the first operation of each turn of a goroutine, from the first delay on.
-func changes(pkg gotest.Package, a account.Account, held []pause) []pause {
+func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause {
+	// The first delay follows the previous point of its goroutine. If there is none, it precedes all that matters.
+	begin := len(points)
+	for _, d := range delays {
+		begin = min(begin, 1+slices.IndexFunc(points, func(e overlay.Taken) bool {
+			return e.Goroutine == d.at.Goroutine && e.Point+1 == d.at.Point
+		}))
+	}
 	var all []pause
-	source, latest, turn := gotest.Source{}, uint32(0), -1
-	for _, e := range executed(a) {
-		operation, at := pkg.CallSite(e.Stack)
-		if at.File == "" || e.Goroutine == latest {
+	latest, turn := uint32(0), -1
+	for _, e := range points[begin:] {
+		if _, at := pkg.CallSite(e.Stack); at.File == "" || e.Goroutine == latest {
 			continue
 		}
 		latest = e.Goroutine
-		turn++
-		p := pause{at: e, place: pkg.Place(source, operation, at), turn: turn}
-		if i := slices.IndexFunc(held, func(h pause) bool { return h.at.Delay == e.Delay }); i >= 0 {
-			p.where = held[i].where
-		}
-		known := slices.ContainsFunc(all, func(other pause) bool { return other.place == p.place })
-		if turn > 0 && !known {
-			all = append(all, p)
-		}
-		if len(all) == maxPauses {
+		if turn++; turn == maxTurns || len(all) == maxPauses {
 			break
+		}
+		p := pause{turn: turn}.movedTo(pkg, e)
+		same := func(d pause) bool { return d.at.Goroutine == e.Goroutine && d.at.Point == e.Point }
+		if i := slices.IndexFunc(delays, same); i >= 0 {
+			p.where, p.pass = delays[i].where, delays[i].pass
+		}
+		if turn > 0 && !slices.ContainsFunc(all, func(other pause) bool { return other.place == p.place }) {
+			all = append(all, p)
 		}
 	}
 	return all
@@ -92,7 +177,7 @@ func changes(pkg gotest.Package, a account.Account, held []pause) []pause {
 // scheduled returns the pauses with lengths for which the turns of the selected ones follow each other.
 func scheduled(pauses []pause, selected map[int]bool) []pause {
 	all := slices.Clone(pauses)
-	now, ends := time.Duration(0), map[uint32]time.Duration{} // of the latest pause of each goroutine
+	now, ends := time.Duration(0), map[uint32]time.Duration{} // These are the ends of the goroutines' pauses.
 	for i := range all {
 		all[i].length = 0
 		if !selected[i] {
@@ -103,39 +188,6 @@ func scheduled(pauses []pause, selected map[int]bool) []pause {
 		all[i].length, ends[goroutine] = now-ends[goroutine], now
 	}
 	return all
-}
-
-// executed returns the operations of a failing run from its first delay on, in the order in which they took place: one
-// before which a goroutine was held back follows what the others did meanwhile.
-func executed(a account.Account) []overlay.Taken {
-	delayOf := func(e overlay.Taken) int {
-		return slices.IndexFunc(a.Run.Delays, func(d overlay.Taken) bool {
-			return d.Goroutine == e.Goroutine && (d.Point == e.Point || d.Point == 0 && e.Point == 1)
-		})
-	}
-	begin := slices.IndexFunc(a.Run.Events, func(e overlay.Taken) bool { return delayOf(e) >= 0 })
-	if begin < 0 {
-		return nil
-	}
-	var order []overlay.Taken
-	waiting := map[uint32]overlay.Taken{} // held back, by goroutine
-	for _, e := range a.Run.Events[begin:] {
-		if held, ok := waiting[e.Goroutine]; ok {
-			order = append(order, held)
-			delete(waiting, e.Goroutine)
-		}
-		if i := delayOf(e); i >= 0 && a.Run.Delays[i].Point != 0 {
-			waiting[e.Goroutine] = a.Run.Delays[i]
-			continue
-		}
-		order = append(order, e)
-	}
-	for _, d := range a.Run.Delays { // they have done nothing else
-		if held, ok := waiting[d.Goroutine]; ok && held.Point == d.Point {
-			order = append(order, held)
-		}
-	}
-	return order
 }
 
 // withPauses returns the source files in which goroutines pause. The pause number i sleeps for as long as its variable
@@ -153,19 +205,10 @@ func withPauses(pkg gotest.Package, pauses []pause) (changed map[string][]byte, 
 				return nil, err
 			}
 		}
-		inserted := sleep{at.Line, p.where, gotest.Method(operation), i}
+		inserted := sleep{at.Line, p.where, gotest.Method(operation), i, p.simple}
 		if changed[at.File], err = inserted.insert(text); err != nil {
 			return nil, err
 		}
 	}
 	return changed, nil
-}
-
-// environment returns the variables that set the lengths of pauses.
-func environment(pauses []pause) []string {
-	var env []string
-	for i, p := range pauses {
-		env = append(env, fmt.Sprintf("%s%d=%d", sleepVariable, i, p.length.Milliseconds()))
-	}
-	return env
 }

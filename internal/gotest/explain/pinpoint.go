@@ -11,20 +11,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// The number of points at which pinpoint tries to hold a goroutine back: one that was held back at all of its points,
-// and one that was held back in a test's own code.
+// The number of points at which pinpoint tries to delay a goroutine: one that was delayed at all of its points,
+// and one that was delayed in a test's own code.
 const (
 	maxPinpointed = 64
 	maxNeighbors  = 12
 )
 
-// pinpoint returns a failure in which each goroutine is held back at a single line, instead of at all of them, and at
+// pinpoint returns a failure in which each goroutine is delayed at a single line, instead of at all of them, and at
 // one of the program instead of the test, where that is enough.
 func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File {
 	given := file.Choices
-	for _, key := range slices.Sorted(maps.Keys(given)) { // each turn changes the file, so their order matters
+	for _, key := range slices.Sorted(maps.Keys(given)) { // Each turn changes the file, so their order matters.
 		if s.late(ctx) {
-			return file // a run may take long, and a failure that is not reduced has thousands of choices
+			return file // A run may take long, and a failure that is not reduced has thousands of choices.
 		}
 		delay, ok := gotest.DelayOf(key, given[key])
 		if !ok {
@@ -51,8 +51,8 @@ func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File 
 	return file
 }
 
-// alternatives returns the points at which a goroutine could be held back instead, the best ones first. There are none
-// for a goroutine that is held back at one line of the program.
+// alternatives returns the points at which a goroutine could be delayed instead, the best ones first. There are none
+// for a goroutine that is delayed at one line of the program.
 func (s shrinker) alternatives(ctx context.Context, choices explore.Choices, delay overlay.Delay) []uint32 {
 	var points, ofProgram []uint32
 	for _, e := range slices.Backward(s.pointsOf(ctx, choices)) {

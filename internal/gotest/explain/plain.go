@@ -78,7 +78,7 @@ func (x Explainer) WritePlain(
 		if p, err = x.runPlain(ctx, t, source, finding.Kind, ofDelays(pausesOf(t.Package, a))); err != nil {
 			return PlainTest{}, fmt.Errorf("it does not fail by chance, and %w", err)
 		}
-		for _, h := range a.Held {
+		for _, h := range a.Delays {
 			p.Sleeps = append(p.Sleeps, h.Place)
 		}
 	}
@@ -97,7 +97,7 @@ func (p PlainTest) comment(source plaintest.Source, a account.Account) string {
 		b.WriteString(".")
 	} else {
 		fmt.Fprintf(&b, " with time.Sleep(%d * time.Millisecond) inserted:\n", nativeSleep.Milliseconds())
-		for _, h := range a.Held {
+		for _, h := range a.Delays {
 			fmt.Fprintf(&b, "\n\t%s %s  %s", h.When, h.Place, h.Text)
 		}
 		b.WriteString("\n")
@@ -147,7 +147,7 @@ func (x Explainer) runPlain(
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
 		command := exec.CommandContext(ctx, built.binary, "-test.run", "^"+source.Name+"$",
 			"-test.timeout", plainTimeout.String())
-		command.Dir, command.Env = t.Package.Folder, append(os.Environ(), environment(pauses)...)
+		command.Dir, command.Env = t.Package.Folder, append(os.Environ(), attempt{pauses: pauses}.environment()...)
 		command.WaitDelay = time.Second
 		var output bytes.Buffer
 		command.Stdout, command.Stderr = &output, &output

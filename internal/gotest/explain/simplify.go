@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -17,7 +18,7 @@ import (
 type shrinker struct {
 	test  run.Test
 	cause *explore.Failure
-	until time.Time // no run begins later
+	until time.Time // No run begins later.
 }
 
 func (s shrinker) late(ctx context.Context) bool {
@@ -28,7 +29,7 @@ func (s shrinker) late(ctx context.Context) bool {
 const maxPaired = 12
 
 // simplify returns a failure with one or two of the delays, if that is enough. Shrinking cannot find it if several
-// delays must be removed at a time: one holds the first goroutine back, and the others do so with all that would
+// delays must be removed at a time: one delays the first goroutine, and the others do so with all that would
 // overtake it.
 func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File {
 	for _, some := range fewer(file.Choices) {
@@ -57,13 +58,17 @@ func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File 
 // enough where the run needs two, for example because they only let the goroutines change places.
 func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore.Choices {
 	var sets []explore.Choices
+	base := explore.Choices{}
+	if !s.test.Cluster { // The single delay may also replace the faults of a cluster.
+		base = withoutDelays(choices)
+	}
 	for _, e := range slices.Backward(s.pointsOf(ctx, choices)) {
 		_, at := s.test.Package.CallSite(e.Stack)
 		if at.File == "" || gotest.IsTestFile(at.File) {
 			continue
 		}
 		delay := overlay.Delay{Goroutine: e.Goroutine, Point: e.Point, Kind: overlay.Yield}
-		sets = append(sets, explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)})
+		sets = append(sets, withDelay(base, delay))
 		if len(sets) == maxPinpointed {
 			break
 		}
@@ -73,11 +78,11 @@ func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore
 
 // pointsOf returns the points of a run with some choices.
 func (s shrinker) pointsOf(ctx context.Context, choices explore.Choices) []overlay.Taken {
-	result, err := s.test.Run(ctx, run.Options{Chooser: choice.NewReplayer(choices, nil), Describe: true})
+	result, err := logged(ctx, s.test, choices)
 	if err != nil {
 		return nil
 	}
-	return result.Events
+	return account.PointsBeforeFailure(result.Result)
 }
 
 // fewer returns each of the choices alone, and then each two of them.
@@ -101,11 +106,19 @@ func fewer(all explore.Choices) []explore.Choices {
 
 // with returns the failure with other choices, if the test still fails in the same way.
 func (s shrinker) with(ctx context.Context, file explore.File, choices explore.Choices) (explore.File, bool) {
+	changed, _, ok := s.replay(ctx, file, choices)
+	return changed, ok
+}
+
+// replay is with, and also returns the failure of the new run.
+func (s shrinker) replay(
+	ctx context.Context, file explore.File, choices explore.Choices,
+) (explore.File, *explore.Failure, bool) {
 	outcome := s.test.Scenario(ctx).Body(choice.NewReplayer(choices, nil), true)
 	if !outcome.Failure.Same(s.cause) {
-		return file, false
+		return file, nil, false
 	}
 	changed := explore.NewFile(file.Scenario, file.Strategy, file.Seed, outcome, choices)
 	changed.ShrunkFrom = file.ShrunkFrom
-	return changed, true
+	return changed, outcome.Failure, true
 }

@@ -9,12 +9,13 @@ import (
 	"slices"
 )
 
-// sleep is a call to insert into a source file, where a goroutine was held back.
+// sleep is a call to insert into a source file, where a goroutine was delayed.
 type sleep struct {
 	line   int
 	where  position
-	method string // that the line called: "Unlock"; empty for an operation of the language, such as a send
-	number int    // different for each sleep of a package, because it names a variable
+	method string // The line calls it: "Unlock". It is empty for an operation of the language, such as a send.
+	number int    // It is different for each sleep of a package, because it names a variable.
+	simple bool   // It stays out of expressions.
 }
 
 // position says where a sleep goes, relative to the statement at a line.
@@ -33,7 +34,8 @@ type statements struct {
 	function  *ast.BlockStmt // the body around the line
 }
 
-// sleepVariable begins the names of the variables in the environment that have the lengths of sleeps, in milliseconds.
+// sleepVariable begins the names of the variables in the environment that control sleeps. Each has three numbers:
+// the length in milliseconds, how many passes do not sleep, and how many then do.
 const sleepVariable = "WINDTUNNEL_SLEEP_"
 
 // sleepFunction is what an inserted call calls; %[1]d is the number of the sleep. It takes real time also in a test
@@ -43,17 +45,23 @@ const sleepFunction = `
 var windtunnelSleeps%[1]d windtunnelAtomic.Int64
 
 func windtunnelSleep%[1]d() {
-	length, milliseconds := int64(0), ""
-	if windtunnelSleeps%[1]d.Add(1) <= %[2]d {
-		milliseconds, _ = windtunnelSyscall.Getenv("%[3]s%[1]d")
+	setting, _ := windtunnelSyscall.Getenv("%[2]s%[1]d")
+	numbers, n := [3]int64{}, 0
+	for _, digit := range setting {
+		if digit == ' ' {
+			n++
+		} else {
+			numbers[n] = numbers[n]*10 + int64(digit-'0')
+		}
 	}
-	for _, digit := range milliseconds {
-		length = length*10 + int64(digit-'0')
+	length, skip, times := numbers[0], numbers[1], numbers[2]
+	if length == 0 {
+		return
 	}
-	if length > 0 {
-		_ = windtunnelSyscall.Nanosleep(&windtunnelSyscall.Timespec{
-			Sec: length / 1000, Nsec: length %% 1000 * 1000000,
-		}, nil)
+	if pass := windtunnelSleeps%[1]d.Add(1); pass > skip && pass <= skip+times {
+		left := windtunnelSyscall.NsecToTimespec(length * 1000000)
+		for windtunnelSyscall.Nanosleep(&left, &left) == windtunnelSyscall.EINTR {
+		}
 	}
 }
 `
@@ -88,7 +96,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 		done = at
 	}
 	changed.Write(text[done:])
-	fmt.Fprintf(&changed, sleepFunction, s.number, maxSleeps, sleepVariable)
+	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable)
 	late := fmt.Sprintf("windtunnelLate%d", s.number)
 	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // modules for Go before 1.18 have no type parameters
 		fmt.Fprintf(&changed, "\nfunc %s[T any](value T) T {\n\twindtunnelSleep%d()\n\treturn value\n}\n",
@@ -119,6 +127,9 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 		case *ast.FuncLit:
 			if covers(n.Body) {
 				found.function = n.Body
+				if files.Position(n.Pos()).Line < s.line { // At its closing brace, it calls what it has deferred.
+					found.innermost = nil
+				}
 			}
 			if files.Position(n.Pos()).Line == s.line {
 				found.literal = n
@@ -140,16 +151,13 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 func (s sleep) place(at statements) []insertion {
 	call := fmt.Sprintf("windtunnelSleep%d()", s.number)
 	_, returns := at.innermost.(*ast.ReturnStmt)
-	if at.innermost == nil || returns { // here functions call what they have deferred
-		if deferred := s.deferred(at.function); deferred != nil {
-			if s.where == after { // deferred calls run in reverse order
-				return []insertion{{deferred.Pos(), "defer " + call + "; "}}
-			}
-			return []insertion{{deferred.End(), "; defer " + call}}
+	if deferred := s.deferred(at); deferred != nil {
+		if s.where == after { // Deferred calls run in reverse order.
+			return []insertion{{deferred.Pos(), "defer " + call + "; "}}
 		}
+		return []insertion{{deferred.End(), "; defer " + call}}
 	}
 	started, starts := at.innermost.(*ast.GoStmt)
-	_, defers := at.innermost.(*ast.DeferStmt)
 	switch {
 	case at.innermost == nil:
 		return nil
@@ -157,7 +165,7 @@ func (s sleep) place(at statements) []insertion {
 		return []insertion{{at.literal.Body.Lbrace + 1, call + "; "}}
 	case s.where == inGoroutine && starts && len(started.Call.Args) == 0:
 		return []insertion{{started.Call.Pos(), "func() { " + call + "; "}, {started.Call.End(), " }()"}}
-	case s.where == inGoroutine, defers:
+	case s.where == inGoroutine:
 		return nil
 	case returns && s.where == after && len(s.calls(at.innermost)) == 0:
 		return nil
@@ -166,7 +174,10 @@ func (s sleep) place(at statements) []insertion {
 	case s.where == after, starts:
 		return []insertion{{at.innermost.End(), "; " + call}}
 	}
-	if argument := s.argument(at.innermost); argument != nil {
+	if body := loopBody(at.innermost); body != nil { // The line also runs after each iteration.
+		return []insertion{{at.innermost.Pos(), call + "; "}, {body.Rbrace, "; " + call + " "}}
+	}
+	if argument := s.argument(at.innermost); argument != nil && !s.simple {
 		return []insertion{{argument.Pos(), fmt.Sprintf("windtunnelLate%d(", s.number)}, {argument.End(), ")"}}
 	}
 	return []insertion{{at.innermost.Pos(), call + "; "}}
@@ -187,7 +198,7 @@ func (s sleep) calls(statement ast.Stmt) []*ast.CallExpr {
 }
 
 // argument returns the last argument of the only call of the method in a statement, if it calls something itself, as in
-// n.Store(n.Load() + 1): there the goroutine was held back between the two.
+// n.Store(n.Load() + 1): there the goroutine was delayed between the two.
 func (s sleep) argument(statement ast.Stmt) ast.Expr {
 	calls := s.calls(statement)
 	if len(calls) != 1 || len(calls[0].Args) == 0 || calls[0].Ellipsis.IsValid() {
@@ -209,25 +220,45 @@ func (s sleep) argument(statement ast.Stmt) ast.Expr {
 	return last
 }
 
-// deferred returns the only statement of a function that defers a call of the method.
-func (s sleep) deferred(function *ast.BlockStmt) *ast.DeferStmt {
-	if function == nil || s.method == "" {
+// loopBody returns the body of a statement that is a loop, or nil.
+func loopBody(statement ast.Stmt) *ast.BlockStmt {
+	switch loop := statement.(type) {
+	case *ast.ForStmt:
+		return loop.Body
+	case *ast.RangeStmt:
+		return loop.Body
+	}
+	return nil
+}
+
+// deferred returns the defer statement whose call the line runs when its function returns, or nil. That is the only one
+// that calls the method. At the end of a function, where nothing else can synchronise, it is otherwise the one whose
+// call runs first, or last for a sleep after the operation.
+func (s sleep) deferred(at statements) *ast.DeferStmt {
+	_, returns := at.innermost.(*ast.ReturnStmt)
+	if at.function == nil || s.where == inGoroutine || at.innermost != nil && (!returns || len(s.calls(at.innermost)) > 0) {
 		return nil
 	}
-	var found []*ast.DeferStmt
-	ast.Inspect(function, func(n ast.Node) bool {
-		if _, other := n.(*ast.FuncLit); other {
-			return false
-		}
+	var all, calling []*ast.DeferStmt
+	ast.Inspect(at.function, func(n ast.Node) bool {
 		if statement, ok := n.(*ast.DeferStmt); ok {
-			if called, ok := statement.Call.Fun.(*ast.SelectorExpr); ok && called.Sel.Name == s.method {
-				found = append(found, statement)
+			all = append(all, statement)
+			called, ok := statement.Call.Fun.(*ast.SelectorExpr)
+			builtin, isName := statement.Call.Fun.(*ast.Ident)
+			if ok && called.Sel.Name == s.method || isName && builtin.Name == "close" && s.method == "" && !returns {
+				calling = append(calling, statement)
 			}
 		}
-		return true
+		_, other := n.(*ast.FuncLit)
+		return !other
 	})
-	if len(found) != 1 {
+	switch {
+	case len(calling) == 1:
+		return calling[0]
+	case len(all) == 0 || returns:
 		return nil
+	case s.where == after:
+		return all[0]
 	}
-	return found[0]
+	return all[len(all)-1]
 }

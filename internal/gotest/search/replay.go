@@ -78,8 +78,8 @@ func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 
 // debug runs a failing test in the debugger.
 func (s *Engine) debug(test run.Test, choices explore.Choices, finding explain.Finding, flags []string) error {
-	if len(finding.Held) > 0 && finding.Held[0].Line > 0 {
-		at := finding.Held[0].Place
+	if len(finding.Delays) > 0 && finding.Delays[0].Line > 0 {
+		at := finding.Delays[0].Place
 		s.printf("\nto stop where it is delayed: break %s:%d, then continue\n", at.File, at.Line)
 	}
 	ignored := make(chan os.Signal, 1)
@@ -212,7 +212,7 @@ func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, a
 func (s *Engine) replayed(test run.Test, r findings.Replayed) explain.Finding {
 	f := s.finding(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, s.replayCommand(r.Path)
-	if a, err := test.Describe(s.ctx, r.Choices); err == nil {
+	if a, err := explain.Describe(s.ctx, test, r.Outcome.Failure, r.Choices); err == nil {
 		describe(&f, a, r.Choices)
 		if r.Verdict != explore.Identical { // which choices matter is not known any more
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0

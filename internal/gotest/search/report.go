@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // foundFailure is a failure of the search before it is reduced.
@@ -109,27 +110,19 @@ func (s *Engine) reportAll(reports []explore.Report) {
 	slices.SortFunc(s.result.Findings, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	for _, f := range s.result.Findings {
-		s.printf("\n%s", f.Text())
-	}
 	until := time.Now().Add(s.For * 2 / 3)
-	var last []explain.Finding
+	var reduced []explain.Finding
+	var delays []overlay.Taken // Each of these explains a failure by itself.
 	for i, f := range found {
 		if len(found) > 1 && s.ctx.Err() == nil {
 			fmt.Fprintf(s.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
-		finding := s.report(f, time.Until(until)/time.Duration(len(found)-i))
-		if finding.Kind == explain.Timing {
-			last = append(last, finding) // only the reduced failure shows that it is one
-			continue
-		}
-		s.result.Findings = append(s.result.Findings, finding)
-		s.printf("\n%s", finding.Text())
+		reduced = append(reduced, s.report(f, time.Until(until)/time.Duration(len(found)-i), &delays))
 	}
-	for _, finding := range last {
-		s.result.Findings = append(s.result.Findings, finding)
-		s.printf("\n%s", finding.Text())
-	}
+	// Only a reduced failure shows its final kind.
+	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
+	s.result.Findings = explain.Group(append(s.result.Findings, reduced...))
+	s.printf("%s", explain.Report(s.result.Findings))
 	s.list()
 }
 
@@ -142,8 +135,12 @@ func (s *Engine) list() {
 		return
 	}
 	s.printf("\n%s:\n", campaign.Plural(len(s.result.Findings), "failure"))
-	for _, f := range s.result.Findings {
-		s.printf("  %-22s  %s.%s: %s\n", f.Kind, f.Package, f.Test, f.Key)
+	for i, f := range s.result.Findings {
+		same := ""
+		if i > 0 && f.Group != 0 && f.Group == s.result.Findings[i-1].Group {
+			same = " (same delay)"
+		}
+		s.printf("  %-22s  %s.%s: %s%s\n", f.Kind, f.Package, f.Test, f.Key, same)
 	}
 }
 
@@ -151,8 +148,12 @@ func (s *Engine) explainer() explain.Explainer {
 	return explain.Explainer{Overlay: s.overlay, Flags: s.flags(), Parallel: s.Parallel}
 }
 
-// report reduces a failure within a time, writes its file and tries it with plain go test.
-func (s *Engine) report(found *foundFailure, limit time.Duration) explain.Finding {
+// reuseGrace is how far the share of a failure may be overdrawn before the delays of others are not tried either.
+const reuseGrace = 5 * time.Second
+
+// report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
+// that explain earlier failures, and adds that of this one.
+func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]overlay.Taken) explain.Finding {
 	test, cause := s.tests[found.scenario], found.Outcome.Failure
 	f := s.finding(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
@@ -160,10 +161,12 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) explain.Findin
 		f.Replay = s.repeatCommand(test, found.Found)
 		return f
 	}
-	e := explain.Explanation{Test: test, Cause: cause, File: found.File}
-	limit = min(limit, s.Shrink)
-	reduced := limit > 0 && s.ctx.Err() == nil
-	if reduced {
+	var e explain.Explanation
+	var reduced bool
+	if s.Shrink > 0 && limit > -reuseGrace {
+		e, reduced = s.explainer().Reuse(s.ctx, test, found.Found, *delays)
+	}
+	if limit = min(limit, s.Shrink); !reduced && limit > 0 && s.ctx.Err() == nil {
 		var err error
 		others := s.failing.others(found.scenario, found.Found)
 		e, err = s.explainer().Explain(s.ctx, test, found.Found, others, limit)
@@ -178,6 +181,9 @@ func (s *Engine) report(found *foundFailure, limit time.Duration) explain.Findin
 		f.Remark = "not shrunk to the delays that matter: " + s.whyNotReduced()
 	} else { // only a reduced failure shows that it depends on timing
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
+		if delay, ok := e.SingleDelay(); ok {
+			*delays = append(*delays, delay)
+		}
 	}
 	if explain.NeedsLongDelays(e.Cause, e.File.Choices) {
 		f.Kind = explain.Timing
@@ -250,7 +256,7 @@ func (s *Engine) unreduced(test run.Test, found explore.Found) explain.Explanati
 	if e.NotTried == nil {
 		e.NotTried = errors.New(s.whyNotReduced())
 	}
-	e.Account.Held = slices.DeleteFunc(e.Account.Held, func(h account.Held) bool { return h.File == "" })
+	e.Account.Delays = slices.DeleteFunc(e.Account.Delays, func(d account.Delay) bool { return d.File == "" })
 	return e
 }
 

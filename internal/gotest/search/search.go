@@ -24,7 +24,8 @@ func (s *Engine) problem(err error) {
 // finding returns what is known of a failure without another run.
 func (s *Engine) finding(test run.Test, cause *explore.Failure, choices explore.Choices) explain.Finding {
 	return explain.Finding{
-		Package: test.Package.Path, Test: test.Name, Kind: explain.KindOf(cause, choices), Key: cause.Key,
+		Package: test.Package.Path, Module: test.Package.Module, Test: test.Name,
+		Kind: explain.KindOf(cause, choices), Key: cause.Key,
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack,
 	}
 }

@@ -1,0 +1,87 @@
+package account
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// MaxDelays is the largest number of delays that a report lists. More have not been reduced to those that matter.
+const MaxDelays = 12
+
+// Delay describes where a goroutine is delayed.
+type Delay struct {
+	Goroutine string `json:"goroutine"` // It is named after the function that it runs.
+	// When is "before" or "after" the line, or "from" for a goroutine that is started there and delayed everywhere.
+	When string `json:"when"`
+	gotest.Place
+	Origin   Origin `json:"origin,omitempty"`
+	Function string `json:"function,omitempty"` // This function has the line.
+	// Callers has the lines of the module that lead to the line, innermost first.
+	Callers []gotest.Place `json:"callers,omitempty"`
+	// Operation is the function of the standard library that the line calls: "sync.(*Mutex).Lock".
+	Operation string `json:"operation,omitempty"`
+	// Timers reports that timers fire meanwhile, for at most Stall. Otherwise the goroutine continues when no other can
+	// run.
+	Timers bool          `json:"timers"`
+	Stall  time.Duration `json:"-"`
+	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
+	Deadline bool `json:"deadline,omitempty"`
+
+	Excerpt []string `json:"-"` // These are the numbered lines around the line.
+	Pass    int      `json:"-"` // Goroutines had passed the line so often before.
+}
+
+// InProduct reports whether the delay is in the product, or in a dependency that the test does not call by itself.
+func (d Delay) InProduct() bool {
+	return d.Origin == Product ||
+		d.Origin == Dependency && (len(d.Callers) == 0 || !gotest.IsTestFile(d.Callers[0].File))
+}
+
+// maxCallers is the number of callers that a delay names.
+const maxCallers = 3
+
+// delays describes the delays of a run.
+func (t storyteller) delays(r overlay.Result) (delays []Delay) {
+	for _, taken := range r.Delays {
+		operation, at := t.Package.CallSite(taken.Stack)
+		d := Delay{
+			Goroutine: t.names[taken.Goroutine], When: "before", Place: t.Package.Place(t.source, operation, at),
+			Origin: OriginOf(t.Package, at.File), Function: functionName(at.Function), Operation: operation,
+		}
+		if taken.Point == 0 {
+			d.When = "from"
+		} else {
+			d.Stall, d.Deadline = delayLength(taken), taken.Kind == overlay.Deadline
+			d.Timers = d.Stall > 0
+			if t.delayedAfter(taken) {
+				d.When = "after"
+			}
+		}
+		for _, caller := range taken.Stack[slices.Index(taken.Stack, at)+1:] {
+			if origin := OriginOf(t.Package, caller.File); (origin == Product || origin == Test) && len(d.Callers) < maxCallers {
+				d.Callers = append(d.Callers, t.Package.Place(t.source, "", caller))
+			}
+		}
+		if len(r.Delays) <= MaxDelays {
+			d.Excerpt, d.Pass = excerpt(at), t.passOf(r, taken)
+		}
+		delays = append(delays, d)
+	}
+	return delays
+}
+
+// delayedAfter reports whether the point follows its operation, including a go statement.
+func (t storyteller) delayedAfter(point overlay.Taken) bool {
+	operation, at := t.Package.CallSite(point.Stack)
+	return DelayedAfter(point, operation) || operation == "" && t.source.StartsGoroutine(at.File, at.Line)
+}
+
+// DelayedAfter reports whether a goroutine was delayed after an operation of the standard library, not before: after it
+// has unlocked a mutex, or sent data.
+func DelayedAfter(d overlay.Taken, operation string) bool {
+	return operation == "sync.(*Mutex).Unlock" ||
+		slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == "net.memorySent" })
+}

@@ -1,0 +1,85 @@
+package account
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Points returns the points of a described run in the order in which their operations took place. They share their
+// stacks, which must not be changed.
+func Points(r overlay.Result) []overlay.Taken {
+	operations, stacks := operationsOf(r)
+	var points []overlay.Taken
+	for _, o := range operations {
+		if o.Action == shm.Performs {
+			point := stacks[o.Stack]
+			point.Goroutine, point.Point = o.Goroutine, o.Point
+			points = append(points, point)
+		}
+	}
+	return points
+}
+
+// PointsBeforeFailure is Points without those that follow the first failed check.
+func PointsBeforeFailure(r overlay.Result) []overlay.Taken {
+	points := Points(r)
+	if at := slices.IndexFunc(points, func(p overlay.Taken) bool { return failsCheck(p.Stack) }); at >= 0 {
+		return points[:at]
+	}
+	return points
+}
+
+// failsCheck reports whether a stack is that of a check that fails.
+func failsCheck(stack []overlay.Frame) bool {
+	return slices.ContainsFunc(stack, func(f overlay.Frame) bool { return f.Function == "testing.(*common).Fail" })
+}
+
+// pointID identifies a point in all runs of a test.
+type pointID struct{ goroutine, number uint32 }
+
+// operationsOf returns the log of a run with its stacks. A run with nodes has no log, so its events stand in for it.
+// They have no objects, and a delayed operation is assumed to take place just before the next one of its goroutine.
+func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) {
+	if len(r.Operations) > 0 {
+		return r.Operations, r.Stacks
+	}
+	delayed := map[pointID]bool{}
+	for _, d := range r.Delays {
+		delayed[pointID{d.Goroutine, d.Point}] = true
+	}
+	var operations, pending []shm.Operation
+	stacks := map[uint32]overlay.Taken{}
+	for i, e := range r.Events {
+		o := shm.Operation{Goroutine: e.Goroutine, Point: e.Point, Stack: uint32(i + 1)}
+		stacks[o.Stack] = e
+		if at := slices.IndexFunc(pending, func(p shm.Operation) bool { return p.Goroutine == o.Goroutine }); at >= 0 {
+			operations = append(operations, pending[at])
+			pending = slices.Delete(pending, at, at+1)
+		}
+		if delayed[pointID{e.Goroutine, e.Point}] {
+			pending = append(pending, o)
+			o.Action = shm.IsDelayed
+		}
+		operations = append(operations, o)
+	}
+	return append(operations, pending...), stacks
+}
+
+// passOf returns how often any goroutine had reached the operation of a point before, at the same line.
+func (t narrator) passOf(r overlay.Result, point overlay.Taken) int {
+	operations, stacks := operationsOf(r)
+	depth := 1 + slices.IndexFunc(point.Stack, func(f overlay.Frame) bool { return !t.Package.Standard(f.File) })
+	passes := 0
+	for _, o := range operations {
+		if o.Goroutine == point.Goroutine && o.Point >= point.Point {
+			break
+		}
+		stack := stacks[o.Stack].Stack
+		if o.Action == shm.Performs && len(stack) >= depth && slices.Equal(stack[:depth], point.Stack[:depth]) {
+			passes++
+		}
+	}
+	return passes
+}

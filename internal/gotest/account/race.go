@@ -1,0 +1,145 @@
+package account
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// These limits say how much of a race a report has.
+const (
+	maxBefore = 2 // It shows so many lines of the delayed goroutine before the delay.
+	maxAfter  = 4 // It shows so many after the delay.
+	maxNear   = 8 // Rivals are sought for so many lines after the delay, and a third as many before it.
+	maxRivals = 4
+)
+
+// A race is the order of operations that one delay changes. A rival is an operation of another goroutine that overtakes
+// the delayed one, on an object that the latter uses close to the delay.
+type race struct {
+	goroutine uint32
+	// with is the run that has the delay, and without one that lacks it. The timeline of the latter may be nil.
+	with, without view
+	rivals        []int // These are indexes of events in with, the closest to the delay first.
+}
+
+// view is a run with the index of the event at which the goroutine of a race reaches the point of the delay.
+type view struct {
+	*timeline
+	at int
+}
+
+// racesOf returns the races of the delays of a run, unless they are too many to have been reduced. without may be nil.
+func racesOf(delays []overlay.Taken, with, without *timeline) (races []race) {
+	if len(delays) > MaxDelays {
+		return nil
+	}
+	for _, d := range delays {
+		if r, ok := raceOf(d.Delay, with, without); ok {
+			races = append(races, r)
+		}
+	}
+	return races
+}
+
+// raceOf finds the rivals of a delay. It is not ok if the timeline does not have the delay.
+func raceOf(d overlay.Delay, with, without *timeline) (r race, ok bool) {
+	r = race{goroutine: d.Goroutine, with: view{with, with.find(d)}}
+	if r.with.at < 0 {
+		return r, false
+	}
+	if without != nil {
+		at := without.find(d)
+		if at >= 0 && (d.Point == 0 || without.events[at].line() == with.events[r.with.at].line()) {
+			r.without = view{without, at}
+		}
+	}
+	distance := r.with.conflicts(r.with.next(r.with.at))
+	// The goroutine may never continue, or may take another path. Then only the other run shows what it would have used.
+	if r.without.timeline != nil {
+		for key, n := range r.without.conflicts(len(without.events)) {
+			if known, ok := distance[key]; !ok || n < known {
+				distance[key] = n
+			}
+		}
+	}
+	seen := map[line]bool{}
+	for i, end := r.with.at+1, with.next(r.with.at); i < end; i++ {
+		if e := with.events[i]; distance[e.key()] > 0 && !seen[e.line()] {
+			seen[e.line()] = true
+			r.rivals = append(r.rivals, i)
+		}
+	}
+	slices.SortStableFunc(r.rivals, func(a, b int) int {
+		return distance[with.events[a].key()] - distance[with.events[b].key()]
+	})
+	r.rivals = r.rivals[:min(len(r.rivals), maxRivals)]
+	return r, true
+}
+
+// eventKey identifies the events of a goroutine at a line, in all runs.
+type eventKey struct {
+	goroutine uint32
+	line      line
+}
+
+func (e event) key() eventKey { return eventKey{e.goroutine, e.line()} }
+
+// conflicts returns the events of other goroutines, between the delay and an index, that share an object with a line
+// near the delay. The values grow with the distance of that line, and begin at 1.
+func (v view) conflicts(end int) map[eventKey]int {
+	own := v.events[v.at]
+	after, before := v.around(own.goroutine, v.at, 1, maxNear), v.around(own.goroutine, v.at-1, -1, maxNear)
+	near := []event{own}
+	for i := range maxNear { // Only the later lines change places with a rival, so the earlier ones count less.
+		if i < len(after) {
+			near = append(near, v.events[after[i]])
+		}
+		if i%3 == 1 && i/3 < len(before) {
+			near = append(near, v.events[before[i/3]])
+		}
+	}
+	distance := map[eventKey]int{}
+	for _, e := range v.events[v.at+1 : end] {
+		if e.goroutine == own.goroutine || e.phase != performed || e.unlocks() || distance[e.key()] > 0 {
+			continue
+		}
+		if n := slices.IndexFunc(near, e.conflicts); n >= 0 {
+			distance[e.key()] = n + 1
+			if e.origin == Dependency { // It is often the polling loop of a library.
+				distance[e.key()] += len(near)
+			}
+		}
+	}
+	return distance
+}
+
+// rivalsIn returns the indexes of the rivals in one of the two runs. A rival may be missing in that without the delay.
+func (r race) rivalsIn(v view) (indexes []int) {
+	if v == r.with {
+		return r.rivals
+	}
+	for _, rival := range r.rivals {
+		key := r.with.events[rival].key()
+		if i := slices.IndexFunc(v.events[v.at:], func(e event) bool { return e.key() == key }); i >= 0 {
+			indexes = append(indexes, v.at+i)
+		}
+	}
+	return indexes
+}
+
+// overtaking returns the points that overtake the delayed goroutine in their order: the rivals, or the first ones of
+// the module if there are none.
+func (r race) overtaking() (points []overlay.Taken) {
+	s := newSelection(r.with.timeline, r.with.next(r.with.at))
+	s.add(maxRivals, r.rivals...)
+	if len(r.rivals) == 0 {
+		s.addUnseen(maxRivals, map[line]bool{}, r.with.at, 1)
+	}
+	for _, i := range s.indexes() {
+		point := s.stacks[s.events[i].stack]
+		point.Goroutine, point.Point = s.events[i].goroutine, s.events[i].point
+		points = append(points, point)
+	}
+	return points
+}

@@ -1,0 +1,134 @@
+package account
+
+import (
+	"maps"
+	"slices"
+)
+
+// These limits say how many events a report shows.
+const (
+	maxSteps  = 20 // Only the delays and their rivals can exceed it.
+	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
+	maxNew    = 4  // It shows so many lines that the passing run never reaches.
+	maxWaits  = 4  // It shows so many waits that never end.
+	maxEnding = 3  // It shows so many of the last lines of the goroutine that fails.
+)
+
+// selection chooses the events of a run that a report shows.
+type selection struct {
+	*timeline
+	end    int // Later events follow the failure.
+	chosen map[int]bool
+	rivals map[int]bool // These events overtake a delayed goroutine.
+}
+
+func newSelection(l *timeline, end int) *selection {
+	return &selection{timeline: l, end: end, chosen: map[int]bool{}, rivals: map[int]bool{}}
+}
+
+// add chooses events until there are limit in all.
+func (s *selection) add(limit int, indexes ...int) {
+	for _, i := range indexes {
+		if i >= 0 && i < s.end && len(s.chosen) < limit {
+			s.chosen[i] = true
+		}
+	}
+}
+
+// indexes returns the chosen events in their order.
+func (s *selection) indexes() []int { return slices.Sorted(maps.Keys(s.chosen)) }
+
+// addRace chooses the operations whose order the delay changes. v is the view of the selection's run.
+func (s *selection) addRace(r race, v view) {
+	rivals := r.rivalsIn(v)
+	s.add(len(s.events), v.at)
+	s.add(len(s.events), rivals...)
+	s.add(len(s.events), s.around(r.goroutine, v.at, 1, 2)...)
+	if v == r.with {
+		for _, i := range rivals {
+			s.rivals[i] = true
+		}
+	}
+}
+
+// addContext chooses what the goroutines of a race do just before and after their racing operations.
+func (s *selection) addContext(r race, v view) {
+	s.add(maxSteps, s.around(r.goroutine, v.at-1, -1, maxBefore)...)
+	s.add(maxSteps, s.around(r.goroutine, v.at, 1, maxAfter)...)
+	for _, i := range r.rivalsIn(v) {
+		s.add(maxSteps, s.around(s.events[i].goroutine, i, 1, 2)...)
+	}
+}
+
+// addEnding chooses the last lines of the goroutine that fails, and what others did last with the same objects.
+func (s *selection) addEnding(goroutine uint32, n int) {
+	for k, i := range s.around(goroutine, s.end-1, -1, n) {
+		s.add(maxSteps, i)
+		if k < 2 {
+			s.add(maxSteps, s.influence(i))
+		}
+	}
+}
+
+// influence returns the event of another goroutine that has woken an event, or has used its object last, or -1.
+func (s *selection) influence(at int) int {
+	e := s.events[at]
+	if e.phase == resumed {
+		return e.cause
+	}
+	for i, other := range slices.Backward(s.events[:at]) {
+		if other.goroutine != e.goroutine && other.phase != delayed && !other.unlocks() && other.conflicts(e) {
+			return i
+		}
+	}
+	return -1
+}
+
+// addWaits chooses the waits that never end, except those that the passing run has, too. passing may be nil.
+func (s *selection) addWaits(passing *timeline) {
+	seen, waits := map[line]bool{}, 0
+	for _, i := range slices.Backward(slices.Sorted(maps.Values(s.last))) {
+		e := s.events[i]
+		if !e.blocks || seen[e.line()] || waits == maxWaits {
+			continue
+		}
+		if passing != nil {
+			if usual := passing.latest(e.goroutine); usual != nil && usual.blocks && usual.line() == e.line() {
+				continue
+			}
+		}
+		seen[e.line()] = true
+		waits++
+		s.add(maxSteps, i, s.influence(i))
+	}
+}
+
+// addNew chooses the first lines of the module after an index that the passing run never reaches.
+func (s *selection) addNew(from int, passing *timeline) {
+	seen := map[line]bool{}
+	for _, e := range passing.events {
+		seen[e.line()] = true
+	}
+	s.addUnseen(min(maxSteps, len(s.chosen)+maxNew), seen, from, 1)
+}
+
+// fill chooses further lines of the module if there are few, from an index on in a direction. The race may be one on
+// plain memory, which no operation shows.
+func (s *selection) fill(from, step int) {
+	seen := map[line]bool{}
+	for i := range s.chosen {
+		if step < 0 || s.events[i].goroutine != s.events[from].goroutine { // Another goroutine may race at the same line.
+			seen[s.events[i].line()] = true
+		}
+	}
+	s.addUnseen(fewSteps, seen, from, step)
+}
+
+func (s *selection) addUnseen(limit int, seen map[line]bool, from, step int) {
+	for i := from; i >= 0 && i < s.end && len(s.chosen) < limit; i += step {
+		if e := s.events[i]; !seen[e.line()] && !e.unlocks() && e.origin != Dependency && e.phase != delayed {
+			seen[e.line()] = true
+			s.add(limit, i)
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package account
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Origin says whose code a line is.
+type Origin string
+
+// The origins. That of a line of the standard library is empty.
+const (
+	Product    Origin = "product" // The line is in the module under test, but not in a test file.
+	Dependency Origin = "dependency"
+	Test       Origin = "test"
+)
+
+// OriginOf returns the origin of a file.
+func OriginOf(p gotest.Package, file string) Origin {
+	below, inModule := strings.CutPrefix(file, p.Module+string(filepath.Separator))
+	switch {
+	case file == "", p.Standard(file):
+		return ""
+	case gotest.IsTestFile(file):
+		return Test
+	case inModule && !strings.HasPrefix(below, "vendor/"):
+		return Product
+	}
+	return Dependency
+}
+
+// OwnFrame returns the index of the innermost frame in the module under test, or -1.
+func OwnFrame(p gotest.Package, stack []overlay.Frame) int {
+	return slices.IndexFunc(stack, func(f overlay.Frame) bool {
+		origin := OriginOf(p, f.File)
+		return origin == Product || origin == Test
+	})
+}
+
+// site is the line by which a report names an operation: the innermost one of the module, or else of a dependency.
+type site struct {
+	overlay.Frame
+	origin Origin
+	// called is the function that the line calls, or empty for an operation of the language.
+	called string
+	// primitive is the function of the standard library that synchronises, or empty for an operation of the language.
+	primitive string
+	// indirect reports that a dependency is between the line and the primitive.
+	indirect bool
+	// fails reports that the operation is part of a failed check.
+	fails bool
+	// incidental reports that the operation only guards the test's log or a sync.Pool, which decides no race.
+	incidental bool
+}
+
+func (t narrator) siteOf(stack []overlay.Frame) *site {
+	s := &site{}
+	var innermost overlay.Frame
+	s.primitive, innermost = t.Package.CallSite(stack)
+	s.Frame, s.called = innermost, s.primitive
+	if own := OwnFrame(t.Package, stack); own > 0 {
+		s.Frame, s.called = stack[own], gotest.ShortFunction(stack[own-1].Function)
+	}
+	s.origin, s.indirect = OriginOf(t.Package, s.File), s.Frame != innermost
+	s.fails = failsCheck(stack)
+	s.incidental = strings.HasPrefix(s.primitive, "testing.") ||
+		slices.ContainsFunc(stack, func(f overlay.Frame) bool { return strings.HasPrefix(f.Function, "sync.(*Pool)") })
+	return s
+}
+
+// line identifies the site among those of all runs.
+type line struct {
+	file   string
+	number int
+}
+
+func (s *site) line() line { return line{s.File, s.Line} }
+
+// unlocks reports whether the operation releases a lock. The line that has taken the lock says more.
+func (s *site) unlocks() bool { return !s.indirect && strings.HasSuffix(s.primitive, "Unlock") }
+
+// onlyReads reports whether the call leaves its object as it is for others, although it locks or counts inside.
+func (s *site) onlyReads() bool {
+	cancels := strings.Contains(s.primitive, ".func")
+	return strings.HasSuffix(s.primitive, ".RLock") || strings.HasSuffix(s.primitive, ".RUnlock") ||
+		strings.HasSuffix(s.primitive, ".Load") || strings.HasPrefix(s.primitive, "context.") && !cancels
+}
+
+// functionName returns the name of a function without its package: "Pool.Close" for "a/b.(*Pool[...]).Close".
+func functionName(function string) string {
+	_, name, _ := strings.Cut(gotest.ShortFunction(withoutTypeArguments(function)), ".")
+	return withoutReceiverMarks(name)
+}
+
+func withoutReceiverMarks(name string) string {
+	return strings.NewReplacer("(*", "", ")", "").Replace(withoutTypeArguments(name))
+}
+
+func withoutTypeArguments(function string) string { return strings.ReplaceAll(function, "[...]", "") }

@@ -1,0 +1,220 @@
+package account
+
+import (
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Step is a line of "what happens" in a report.
+type Step struct {
+	Goroutine string
+	gotest.Place
+	Notes []string // They say in which function the line is, and what happens there: "woken by worker".
+}
+
+// storyteller turns the chosen events of a failing run, and of a passing one, into steps.
+type storyteller struct {
+	narrator
+	names  map[uint32]string
+	source gotest.Source
+}
+
+// failingSteps returns the steps that lead to a failure. passing may be nil.
+func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore.Failure) []Step {
+	goroutine, end := l.failure(f)
+	s := newSelection(l, end)
+	viewOf := func(r race) view {
+		if r.with.timeline == l {
+			return r.with
+		}
+		return r.without
+	}
+	races = slices.DeleteFunc(slices.Clone(races), func(r race) bool { return viewOf(r).timeline == nil })
+	first := end
+	for _, r := range races {
+		s.addRace(r, viewOf(r))
+		first = min(first, viewOf(r).at)
+	}
+	if goroutine != 0 {
+		s.addEnding(goroutine, maxEnding)
+	} else {
+		s.addWaits(passing)
+	}
+	if passing != nil {
+		s.addNew(first, passing)
+	}
+	for _, r := range races {
+		s.addContext(r, viewOf(r))
+	}
+	if len(races) > 0 && len(races[0].rivals) == 0 {
+		s.fill(first, 1)
+	}
+	if goroutine == 0 && (f == nil || verdict.SymptomOf(f) != verdict.Deadlock && verdict.SymptomOf(f) != verdict.Leak) {
+		s.fill(end-1, -1)
+	}
+	steps := t.steps(s, goroutine == 0)
+	if goroutine == 0 {
+		return steps
+	}
+	last := Step{Goroutine: t.names[goroutine], Place: t.placeOf(f)}
+	if n := len(steps) - 1; n >= 0 && steps[n].Goroutine == last.Goroutine && steps[n].Place == last.Place {
+		steps, last = steps[:n], steps[n]
+	}
+	last.Notes = append(last.Notes, "FAILS")
+	return append(steps, last)
+}
+
+// passingSteps returns the racing operations in the order in which the test passes.
+func (t storyteller) passingSteps(l *timeline, races []race) []Step {
+	s := newSelection(l, len(l.events))
+	for _, r := range races {
+		for _, v := range []view{r.with, r.without} {
+			if v.timeline == l {
+				s.addRace(r, v)
+				s.add(maxSteps, s.around(r.goroutine, v.at, 1, maxAfter-1)...)
+				if v == r.with && len(r.rivals) == 0 {
+					s.fill(v.at, 1)
+				}
+			}
+		}
+	}
+	if len(s.chosen) < 2 {
+		return nil
+	}
+	return t.steps(s, false)
+}
+
+// failure returns the goroutine that fails, and the number of events before that. The goroutine is 0 if the failure is
+// not that of a single one, or if that is not known.
+func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
+	end = len(l.events)
+	if f == nil || f.Invariant || l.running == 0 {
+		return 0, end
+	}
+	switch verdict.SymptomOf(f) {
+	case "", verdict.LostSlot:
+		if l.failed != 0 {
+			return l.failed, l.failedAt
+		}
+	case verdict.Panics, verdict.FatalError, verdict.Exits:
+		for i := end - 1; i >= 0; i-- { // The deferred calls of a panic follow from it.
+			if e := l.events[i]; e.goroutine == l.running {
+				if !e.panicking {
+					break
+				}
+				end = i
+			}
+		}
+		return l.running, end
+	}
+	return 0, end
+}
+
+// placeOf returns the line of a failure, if its key has one.
+func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
+	file, number, _ := findings.Position(f)
+	place := gotest.Place{File: file}
+	place.Line, _ = strconv.Atoi(number) // It is 0 without a position.
+	for _, folder := range []string{t.Package.Module, t.Package.ModuleCache, ""} {
+		if place.Text == "" && file != "" {
+			place.Text = t.Package.Place(t.source, "", overlay.Frame{File: filepath.Join(folder, file), Line: place.Line}).Text
+		}
+	}
+	return place
+}
+
+// steps describes the chosen events. stuck says that the waits at the end of the run belong to the failure.
+func (t storyteller) steps(s *selection, stuck bool) []Step {
+	var steps []Step
+	for _, i := range s.indexes() {
+		e := s.events[i]
+		if e.phase == performed && s.repeatsDelay(i) && t.delayedAfter(s.stacks[e.stack]) {
+			continue // The operation has preceded its delay.
+		}
+		step := Step{Goroutine: t.names[e.goroutine], Place: t.placeOfEvent(e)}
+		if function := functionName(e.Function); !t.isObvious(function, step.Goroutine) {
+			step.Notes = append(step.Notes, "in "+function)
+		}
+		if e.indirect && e.phase != resumed {
+			step.Notes = append(step.Notes, libraryOperation(e))
+		}
+		if e.phase == resumed {
+			step.Notes = append(step.Notes, t.wokenBy(e))
+		}
+		if s.rivals[i] {
+			step.Notes = append(step.Notes, "OVERTAKES")
+		}
+		switch {
+		case e.phase == delayed && e.point == 0:
+			step.Notes = append(step.Notes, "started here, and DELAYED")
+		case e.phase == delayed && t.delayedAfter(s.stacks[e.stack]):
+			step.Notes = append(step.Notes, "DELAYED after it")
+		case e.phase == delayed:
+			step.Notes = append(step.Notes, "DELAYED before it")
+		case stuck && s.waitsForever(i):
+			step.Notes = append(step.Notes, "STILL WAITS at the end")
+		case e.blocks:
+			step.Notes = append(step.Notes, "waits")
+		case e.closed:
+			step.Notes = append(step.Notes, "the channel is closed")
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// isObvious reports whether a step need not name its function, because that is the test, or the one after which its
+// goroutine is named.
+func (t storyteller) isObvious(function, goroutine string) bool {
+	outer, _, _ := strings.Cut(function, ".func")
+	name, _, _ := strings.Cut(withoutReceiverMarks(goroutine), "#")
+	return function == "" || outer == t.Name || strings.HasSuffix("."+name, "."+function)
+}
+
+// libraryOperation says by which operation the library that a line calls synchronises.
+func libraryOperation(e event) string {
+	operation := "a channel operation"
+	if e.primitive != "" {
+		operation = withoutTypeArguments(e.primitive)
+	}
+	return operation + " below " + withoutTypeArguments(e.called)
+}
+
+func (t storyteller) wokenBy(e event) string {
+	if name := t.names[e.waker]; name != "" {
+		return "woken by " + name
+	}
+	if e.waker == 0 {
+		return "woken by a timer"
+	}
+	return "woken"
+}
+
+// placeOfEvent returns the line of an event. For a select statement it is the chosen case, or has all cases as its text.
+func (t storyteller) placeOfEvent(e event) gotest.Place {
+	place := t.Package.Place(t.source, e.called, e.Frame)
+	if e.called != "" || !strings.HasPrefix(place.Text, "select") {
+		return place
+	}
+	cases := selectCases(e.File, e.Line)
+	var texts []string
+	for _, c := range cases {
+		of := t.Package.Place(t.source, "", overlay.Frame{File: e.File, Line: c.line})
+		if e.selected && c.number == e.chosen {
+			return of
+		}
+		texts = append(texts, strings.TrimSuffix(strings.TrimPrefix(of.Text, "case "), ":"))
+	}
+	if len(texts) > 0 {
+		place.Text = "select { " + strings.Join(texts, " | ") + " }"
+	}
+	return place
+}

@@ -1,0 +1,132 @@
+package explain
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// An attempt is one way to bring about the order of a failing run in plain Go.
+type attempt struct {
+	pauses []pause
+	oneCPU bool // With GOMAXPROCS=1, goroutines take turns much as they do in the simulation.
+}
+
+// environment returns the variables that make a test binary follow the attempt.
+func (a attempt) environment() []string {
+	var env []string
+	for i, p := range a.pauses {
+		skip, times := p.passes()
+		env = append(env, fmt.Sprintf("%s%d=%d %d %d", sleepVariable, i, p.length.Milliseconds(), skip, times))
+	}
+	if a.oneCPU {
+		env = append(env, "GOMAXPROCS=1")
+	}
+	return env
+}
+
+// sleepsFor returns for how long the pauses can sleep in all.
+func (a attempt) sleepsFor() (sum time.Duration) {
+	for _, p := range a.pauses {
+		_, times := p.passes()
+		sum += p.length * time.Duration(times)
+	}
+	return sum
+}
+
+// longSleep outlasts the short sleeps and polling intervals of most tests.
+const longSleep = 200 * time.Millisecond
+
+// attempts returns the ways to use the pauses of the delays and rivals, the simplest first.
+func attempts(pauses []pause) []attempt {
+	// changed returns the pauses with a change to those that sleep.
+	changed := func(pauses []pause, change func(*pause)) []pause {
+		pauses = slices.Clone(pauses)
+		for i := range pauses {
+			if pauses[i].length > 0 {
+				change(&pauses[i])
+			}
+		}
+		return pauses
+	}
+	// If all goroutines sleep at a line, none overtakes another.
+	once := func(p *pause) { p.once = true }
+	all, delays := []attempt{{pauses: pauses}}, len(sleeping(pauses)) > 0
+	if delays {
+		all = append(all, attempt{pauses: changed(pauses, once)})
+	}
+	// A rival has to arrive while the delayed goroutine sleeps, and in plain Go it may come too early. If the failure
+	// needs no delay, the rival has to come too late.
+	for i := range pauses {
+		if pauses[i].rival {
+			late := changed(pauses, func(p *pause) { p.length += nativeSleep })
+			late[i].length = nativeSleep
+			all = append(all, attempt{pauses: late}, attempt{pauses: changed(late, once)})
+		}
+	}
+	all = append(all, attempt{pauses, true})
+	if !delays {
+		return all
+	}
+	longer := changed(pauses, func(p *pause) { p.length = max(p.length, longSleep) })
+	return append(all, attempt{changed(pauses, once), true}, attempt{pauses: longer})
+}
+
+// confirm looks for a simple attempt in which most runs fail, and returns its result. The last resort is to impose the
+// whole order of the failing run. try runs the test up to some times.
+func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirmation {
+	best, mostFailed := attempt{pauses: pauses}, 0
+	for _, a := range attempts(pauses) {
+		tried := try(a, nativeTries)
+		if tried.always() {
+			return try(a, nativeRuns)
+		}
+		if tried.Failed > mostFailed {
+			best, mostFailed = a, tried.Failed
+		}
+	}
+	turns := map[int]bool{}
+	for i, p := range pauses {
+		if p.turn > 0 {
+			turns[i] = true
+		}
+	}
+	fails := func(selected map[int]bool) bool {
+		return try(attempt{pauses: scheduled(pauses, selected)}, nativeTries).always()
+	}
+	if len(turns) > 0 && fails(turns) {
+		best = attempt{pauses: scheduled(pauses, fewestTurns(turns, fails))}
+	}
+	return try(best, nativeRuns)
+}
+
+// fewestTurns removes pauses from a selection with which the test fails, as long as it still does.
+func fewestTurns(needed map[int]bool, fails func(selected map[int]bool) bool) map[int]bool {
+	all := slices.Sorted(maps.Keys(needed))
+	for size := (len(all) + 1) / 2; size > 0; size /= 2 {
+		for end := len(all); end > 0; end -= size { // The last ones matter least.
+			fewer := maps.Clone(needed)
+			for _, i := range all[max(end-size, 0):end] {
+				delete(fewer, i)
+			}
+			if len(fewer) > 0 && len(fewer) < len(needed) && fails(fewer) {
+				needed = fewer
+			}
+		}
+	}
+	return needed
+}
+
+// sleeping returns the places of pauses that take time, each once.
+func sleeping(pauses []pause) []Slept {
+	var places []Slept
+	for _, p := range pauses {
+		known := slices.ContainsFunc(places, func(s Slept) bool { return s.Place == p.place })
+		if p.length > 0 && !known {
+			skip, times := p.passes()
+			places = append(places, Slept{p.place, p.length.Milliseconds(), skip + 1, skip + times})
+		}
+	}
+	return places
+}

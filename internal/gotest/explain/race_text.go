@@ -1,0 +1,92 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+)
+
+// maxExcerpts is the number of delays up to which a report shows the source around each.
+const maxExcerpts = 3
+
+// race writes the delays that decide whether the test fails, and the racing operations in both orders.
+func (f Finding) race(b *strings.Builder) {
+	switch {
+	case len(f.Delays) > account.MaxDelays:
+		fmt.Fprintf(b, "goroutines were delayed at %d places; few of them matter\n", len(f.Delays))
+	case len(f.Delays) == 1:
+		writeDelays(b, "it fails when a goroutine is delayed:", f.Delays)
+	case len(f.Delays) > 1:
+		writeDelays(b, fmt.Sprintf("it fails when goroutines are delayed at %d places:", len(f.Delays)), f.Delays)
+	case f.File != "" && f.Usual():
+		b.WriteString("no goroutine has to be delayed for it\n")
+	}
+	if len(f.PassesWith) > 0 {
+		writeDelays(b, "it passes when a goroutine is delayed:", f.PassesWith)
+	}
+	writeSteps(b, "what happens:", f.Steps)
+	writeSteps(b, "the order in which it passes:", f.PassingSteps)
+}
+
+func writeDelays(b *strings.Builder, title string, delays []account.Delay) {
+	fmt.Fprintln(b, title)
+	var shown []string
+	for _, d := range delays {
+		fmt.Fprintf(b, "  %s  %s %s  %s  %s\n", d.Goroutine, d.When, d.Place, d.Text, duration(d))
+		if d.File == "" || slices.Contains(shown, d.String()) {
+			continue
+		}
+		shown = append(shown, d.String())
+		fmt.Fprintf(b, "    the line is in %s, in %s", origin(d.Origin), d.Function)
+		separator := ", called from "
+		for _, caller := range d.Callers {
+			fmt.Fprintf(b, "%s%s", separator, caller)
+			separator = ", from "
+		}
+		b.WriteString("\n")
+		if len(delays) <= maxExcerpts {
+			for _, line := range d.Excerpt {
+				fmt.Fprintf(b, "    %s\n", line)
+			}
+		}
+	}
+}
+
+// duration says for how long a goroutine is delayed.
+func duration(d account.Delay) string {
+	switch {
+	case d.When == "from":
+		return "runs only while no other can"
+	case d.Deadline:
+		return account.UntilDeadline(d.Stall)
+	case d.Timers:
+		return fmt.Sprintf("while timers fire, for at most %v", d.Stall)
+	}
+	return "until no other can run"
+}
+
+func origin(o account.Origin) string {
+	if o == account.Dependency {
+		return "a dependency"
+	}
+	return "the " + string(o)
+}
+
+func writeSteps(b *strings.Builder, title string, steps []account.Step) {
+	if len(steps) == 0 {
+		return
+	}
+	fmt.Fprintln(b, title)
+	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	for _, s := range steps {
+		text := strings.ReplaceAll(s.Text, "\t", " ")
+		if len(s.Notes) > 0 {
+			text += "  (" + strings.Join(s.Notes, "; ") + ")"
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\n", s.Goroutine, s.Place, strings.TrimSpace(text))
+	}
+	table.Flush()
+}

@@ -1,0 +1,71 @@
+package explain
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// These limits bound the attempt to explain a failure by the delay of another one.
+const (
+	maxReused = 12
+	reuseFor  = 2 * time.Second
+)
+
+// Reuse explains a failure without shrinking it, if the single delay of an earlier explanation causes it, too. The
+// earlier ones may be of other tests.
+func (x Explainer) Reuse(
+	ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken,
+) (_ Explanation, ok bool) {
+	base := withoutDelays(found.File.Choices)
+	if len(earlier) == 0 || len(base) == len(found.File.Choices) || t.Programs || t.Cluster || t.With != nil {
+		return Explanation{}, false
+	}
+	s := shrinker{t, found.Outcome.Failure, time.Now().Add(reuseFor)}
+	undelayed, err := logged(ctx, t, base)
+	if err != nil || undelayed.Failure != nil {
+		return Explanation{}, false
+	}
+	for _, d := range atSameLines(t, account.Points(undelayed.Result), earlier) {
+		if s.late(ctx) {
+			break
+		}
+		if file, cause, ok := s.replay(ctx, found.File, withDelay(base, d)); ok {
+			file.ShrunkFrom = max(file.ShrunkFrom, len(found.File.Choices))
+			return x.complete(ctx, t, Explanation{Test: t, Cause: cause, File: file}), true
+		}
+	}
+	return Explanation{}, false
+}
+
+// SingleDelay returns the delay of an explanation for Reuse. It is not ok unless there is exactly one, at one line.
+func (e Explanation) SingleDelay() (_ overlay.Taken, ok bool) {
+	if delays := e.Account.Run.Delays; len(delays) == 1 && delays[0].Point != 0 && e.unknown() == 0 {
+		return delays[0], true
+	}
+	return overlay.Taken{}, false
+}
+
+// atSameLines returns delays for the points that are at the lines of earlier delays. If there are too many, it keeps
+// the first and the last ones.
+func atSameLines(t run.Test, points, earlier []overlay.Taken) (delays []overlay.Delay) {
+	for _, point := range points {
+		operation, at := t.Package.CallSite(point.Stack)
+		same := slices.IndexFunc(earlier, func(d overlay.Taken) bool {
+			otherOperation, other := t.Package.CallSite(d.Stack)
+			return other == at && otherOperation == operation
+		})
+		if same >= 0 {
+			delays = append(delays, overlay.Delay{Goroutine: point.Goroutine, Point: point.Point, Kind: earlier[same].Kind})
+		}
+	}
+	if len(delays) > maxReused {
+		return slices.Delete(delays, maxReused/2, len(delays)-maxReused/2)
+	}
+	return delays
+}
