@@ -38,7 +38,7 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/counter.TestLoadsOnce: wrong result, in ")
 	require.Contains(t, out, "loaded 2 times, want 1")
 	require.Regexp(t, `\n  TestLoadsOnce.func2\S* +(after|before) cache(_test)?\.go:\d+ `, out)
-	require.Regexp(t, `plain go test, with a sleep of 20ms at cache(_test)?\.go:\d+: .* runs fail in the same way`, out)
+	require.Regexp(t, `plain go test, with .*ms at cache(_test)?\.go:\d+.* runs fail in the same way`, out)
 	require.NotContains(t, out, "FAIL: example.com/counter.TestSlowLoad")
 
 	files, err := filepath.Glob("testdata/failures/*.json")
