@@ -1,7 +1,9 @@
 package overlay
 
 import (
+	"encoding/binary"
 	"errors"
+	"io"
 	"os"
 	"regexp"
 	"slices"
@@ -13,6 +15,16 @@ import (
 
 // typeArguments matches those of the function at the beginning of a line, which a traceback leaves out.
 var typeArguments = regexp.MustCompile(`(?m)^([^\t\n[]*)\[[^\t\n]*\]`)
+
+// shareOperations makes a run without given delays keep its first operations, where other runs may have their delays.
+func (r Run) shareOperations(memory *os.File) error {
+	if !r.Operations || len(r.Delays) > 0 {
+		return nil
+	}
+	var run *shm.Run
+	counts := shm.OperationCounts{EarlyEnd: shm.MaxOperations}
+	return binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.Operations))), binary.NativeEndian, counts)
+}
 
 // readOperations adds the log of operations to a result. Delays get the stacks of the log, which are seldom cut.
 func readOperations(memory *os.File, result *Result) error {

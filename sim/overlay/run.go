@@ -323,6 +323,7 @@ func (r Run) share(memory *os.File) error {
 	}
 	var run *shm.Run
 	return errors.Join(
+		r.shareOperations(memory),
 		binary.Write(io.NewOffsetWriter(memory, 0), binary.NativeEndian, s),
 		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.GivenDelays))), binary.NativeEndian, given),
 		binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.Module))), binary.NativeEndian, module),

@@ -16,10 +16,14 @@ type Account struct {
 	// Machines has what went wrong on the nodes of a cluster.
 	Machines []MachineFault
 	Steps    []Step // These operations race, or lead to the failure.
-	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Compare sets them.
-	Rivals  []Rival
-	Passing *Passing // It is nil until Compare is called.
-	Notes   []string // They say what the test wanted from outside: "refused tcp 192.0.2.1:80".
+	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
+	// run, they are those of the failing goroutine that may have come too late.
+	Rivals []Rival
+	// Suspects are, in a run without delays, the operations of other goroutines on which the last ones of the failing
+	// goroutine depend. A delay at one of them is likely to make the test pass.
+	Suspects []overlay.Taken
+	Passing  *Passing // It is nil until Compare is called.
+	Notes    []string // They say what the test wanted from outside: "refused tcp 192.0.2.1:80".
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
@@ -44,8 +48,10 @@ type Rival struct {
 type Passing struct {
 	// Delays make the test pass. There are none unless the failing run has none.
 	Delays []Delay
-	Steps  []Step        // These are the racing operations in the order of this run.
-	Took   time.Duration // This is the virtual time until the test has ended.
+	Steps  []Step // These are the racing operations in the order of this run.
+	// Subtest names the subtest that has failed first and passes now, if others still fail.
+	Subtest string
+	Took    time.Duration // This is the virtual time until the test has ended.
 }
 
 // narrator describes the runs of one test.
@@ -76,9 +82,19 @@ func (t narrator) account(r overlay.Result, f *explore.Failure) Account {
 	story := t.storyteller(r)
 	a.Machines, a.Conditions = t.machineFaults(r, story.source), t.conditions(r, story.source)
 	a.Delays = story.delays(r)
-	if len(r.Delays) > 0 {
-		failing := t.timeline(r)
+	failing := t.timeline(r)
+	goroutine, end := failing.failure(f)
+	if len(r.Delays) > 0 || goroutine != 0 && a.Usual() {
 		a.Steps = story.failingSteps(failing, nil, racesOf(r.Delays, failing, nil), f)
+	}
+	if len(r.Delays) == 0 && goroutine != 0 {
+		s := newSelection(failing, end)
+		for _, i := range s.around(goroutine, end-1, -1, maxNear) {
+			if other := s.influence(i); other >= 0 {
+				a.Suspects = append(a.Suspects, s.pointOf(other))
+				a.Rivals = append(a.Rivals, Rival{s.pointOf(i), t.passOf(r, s.pointOf(i))})
+			}
+		}
 	}
 	return a
 }
@@ -90,6 +106,7 @@ func (a *Account) Compare(r overlay.Result) {
 	races := slices.Concat(racesOf(a.Run.Delays, failing, passing), racesOf(r.Delays, passing, failing))
 	a.Steps = story.failingSteps(failing, passing, races, a.failure)
 	a.Passing = &Passing{Delays: story.delays(r), Steps: story.passingSteps(passing, races), Took: verdict.Duration(r)}
+	a.Rivals = nil
 	for _, race := range races {
 		with := a.Run
 		if race.with.timeline == passing {

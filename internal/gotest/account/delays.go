@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -20,7 +22,7 @@ type Delay struct {
 	Origin   Origin `json:"origin,omitempty"`
 	Function string `json:"function,omitempty"` // This function has the line.
 	// Callers has the lines of the module that lead to the line, innermost first.
-	Callers []gotest.Place `json:"callers,omitempty"`
+	Callers []Caller `json:"callers,omitempty"`
 	// Operation is the function of the standard library that the line calls: "sync.(*Mutex).Lock".
 	Operation string `json:"operation,omitempty"`
 	// Timers reports that timers fire meanwhile, for at most Stall. Otherwise the goroutine continues when no other can
@@ -32,6 +34,14 @@ type Delay struct {
 
 	Excerpt []string `json:"-"` // These are the numbered lines around the line.
 	Pass    int      `json:"-"` // Goroutines had passed the line so often before.
+	// Lasted is the virtual time that has passed during the delay. Beside goroutines that poll, it can be long.
+	Lasted time.Duration `json:"-"`
+}
+
+// Caller is a line of a stack.
+type Caller struct {
+	gotest.Place
+	Function string `json:"function"`
 }
 
 // InProduct reports whether the delay is in the product, or in a dependency that the test does not call by itself.
@@ -61,16 +71,27 @@ func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 			}
 		}
 		for _, caller := range taken.Stack[slices.Index(taken.Stack, at)+1:] {
-			if origin := OriginOf(t.Package, caller.File); (origin == Product || origin == Test) && len(d.Callers) < maxCallers {
-				d.Callers = append(d.Callers, t.Package.Place(t.source, "", caller))
+			if OriginOf(t.Package, caller.File).inModule() && len(d.Callers) < maxCallers {
+				d.Callers = append(d.Callers, Caller{t.Package.Place(t.source, "", caller), functionName(caller.Function)})
 			}
 		}
 		if len(r.Delays) <= MaxDelays {
-			d.Excerpt, d.Pass = excerpt(at), t.passOf(r, taken)
+			d.Excerpt, d.Pass, d.Lasted = excerpt(at), t.passOf(r, taken), lasted(r, taken)
 		}
 		delays = append(delays, d)
 	}
 	return delays
+}
+
+// lasted returns the virtual time from a delay until its goroutine continues, or until the test has ended.
+func lasted(r overlay.Result, d overlay.Taken) time.Duration {
+	end := verdict.Duration(r)
+	if at := slices.IndexFunc(r.Operations, func(o shm.Operation) bool {
+		return o.Action == shm.Performs && o.Goroutine == d.Goroutine && o.Point >= d.Point
+	}); at >= 0 {
+		end = min(end, time.Duration(r.Operations[at].At))
+	}
+	return max(0, end-d.At)
 }
 
 // delayedAfter reports whether the point follows its operation, including a go statement.

@@ -31,6 +31,16 @@ func PointsBeforeFailure(r overlay.Result) []overlay.Taken {
 	return points
 }
 
+// FailingGoroutines returns the goroutines of a run with a log that have failed a check, in the order of their failures.
+func FailingGoroutines(r overlay.Result) (goroutines []uint32) {
+	for _, point := range Points(r) {
+		if !slices.Contains(goroutines, point.Goroutine) && failsCheck(point.Stack) {
+			goroutines = append(goroutines, point.Goroutine)
+		}
+	}
+	return goroutines
+}
+
 // failsCheck reports whether a stack is that of a check that fails.
 func failsCheck(stack []overlay.Frame) bool {
 	return slices.ContainsFunc(stack, func(f overlay.Frame) bool { return f.Function == "testing.(*common).Fail" })

@@ -137,9 +137,7 @@ func (r race) overtaking() (points []overlay.Taken) {
 		s.addUnseen(maxRivals, map[line]bool{}, r.with.at, 1)
 	}
 	for _, i := range s.indexes() {
-		point := s.stacks[s.events[i].stack]
-		point.Goroutine, point.Point = s.events[i].goroutine, s.events[i].point
-		points = append(points, point)
+		points = append(points, s.pointOf(i))
 	}
 	return points
 }

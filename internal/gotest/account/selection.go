@@ -10,7 +10,7 @@ const (
 	maxSteps  = 20 // Only the delays and their rivals can exceed it.
 	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
 	maxNew    = 4  // It shows so many lines that the passing run never reaches.
-	maxWaits  = 4  // It shows so many waits that never end.
+	maxWaits  = 6  // It shows so many waits that never end.
 	maxEnding = 3  // It shows so many of the last lines of the goroutine that fails.
 )
 
@@ -84,12 +84,13 @@ func (s *selection) influence(at int) int {
 	return -1
 }
 
-// addWaits chooses the waits that never end, except those that the passing run has, too. passing may be nil.
-func (s *selection) addWaits(passing *timeline) {
+// addWaits chooses the waits that begin before an index and never end, except those that the passing run has, too.
+// passing may be nil.
+func (s *selection) addWaits(passing *timeline, before int) {
 	seen, waits := map[line]bool{}, 0
 	for _, i := range slices.Backward(slices.Sorted(maps.Values(s.last))) {
 		e := s.events[i]
-		if !e.blocks || seen[e.line()] || waits == maxWaits {
+		if !e.blocks || i >= before || seen[e.line()] || waits == maxWaits {
 			continue
 		}
 		if passing != nil {

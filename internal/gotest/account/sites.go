@@ -19,6 +19,8 @@ const (
 	Test       Origin = "test"
 )
 
+func (o Origin) inModule() bool { return o == Product || o == Test }
+
 // OriginOf returns the origin of a file.
 func OriginOf(p gotest.Package, file string) Origin {
 	below, inModule := strings.CutPrefix(file, p.Module+string(filepath.Separator))
@@ -35,16 +37,15 @@ func OriginOf(p gotest.Package, file string) Origin {
 
 // OwnFrame returns the index of the innermost frame in the module under test, or -1.
 func OwnFrame(p gotest.Package, stack []overlay.Frame) int {
-	return slices.IndexFunc(stack, func(f overlay.Frame) bool {
-		origin := OriginOf(p, f.File)
-		return origin == Product || origin == Test
-	})
+	return slices.IndexFunc(stack, func(f overlay.Frame) bool { return OriginOf(p, f.File).inModule() })
 }
 
 // site is the line by which a report names an operation: the innermost one of the module, or else of a dependency.
 type site struct {
 	overlay.Frame
 	origin Origin
+	// caller is the line of the product that calls the function of the site, if there is one.
+	caller overlay.Frame
 	// called is the function that the line calls, or empty for an operation of the language.
 	called string
 	// primitive is the function of the standard library that synchronises, or empty for an operation of the language.
@@ -66,6 +67,9 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 		s.Frame, s.called = stack[own], gotest.ShortFunction(stack[own-1].Function)
 	}
 	s.origin, s.indirect = OriginOf(t.Package, s.File), s.Frame != innermost
+	if at := slices.Index(stack, s.Frame) + 1; at > 0 && at < len(stack) && OriginOf(t.Package, stack[at].File) == Product {
+		s.caller = stack[at]
+	}
 	s.fails = failsCheck(stack)
 	s.incidental = strings.HasPrefix(s.primitive, "testing.") ||
 		slices.ContainsFunc(stack, func(f overlay.Frame) bool { return strings.HasPrefix(f.Function, "sync.(*Pool)") })

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -43,10 +44,15 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 		s.addRace(r, viewOf(r))
 		first = min(first, viewOf(r).at)
 	}
+	stuckBefore := 0
 	if goroutine != 0 {
 		s.addEnding(goroutine, maxEnding)
 	} else {
-		s.addWaits(passing)
+		stuckBefore = end
+		if f != nil && verdict.SymptomOf(f) == verdict.OutOfSteps { // Goroutines that still wake up near its end only poll.
+			stuckBefore -= end / 4
+		}
+		s.addWaits(passing, stuckBefore)
 	}
 	if passing != nil {
 		s.addNew(first, passing)
@@ -60,7 +66,7 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 	if goroutine == 0 && (f == nil || verdict.SymptomOf(f) != verdict.Deadlock && verdict.SymptomOf(f) != verdict.Leak) {
 		s.fill(end-1, -1)
 	}
-	steps := t.steps(s, goroutine == 0)
+	steps := t.steps(s, stuckBefore)
 	if goroutine == 0 {
 		return steps
 	}
@@ -89,7 +95,7 @@ func (t storyteller) passingSteps(l *timeline, races []race) []Step {
 	if len(s.chosen) < 2 {
 		return nil
 	}
-	return t.steps(s, false)
+	return t.steps(s, 0)
 }
 
 // failure returns the goroutine that fails, and the number of events before that. The goroutine is 0 if the failure is
@@ -131,44 +137,58 @@ func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	return place
 }
 
-// steps describes the chosen events. stuck says that the waits at the end of the run belong to the failure.
-func (t storyteller) steps(s *selection, stuck bool) []Step {
+// steps describes the chosen events. Waits that begin before stuckBefore and never end belong to the failure.
+func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 	var steps []Step
+	replaceable := false
 	for _, i := range s.indexes() {
 		e := s.events[i]
 		if e.phase == performed && s.repeatsDelay(i) && t.delayedAfter(s.stacks[e.stack]) {
 			continue // The operation has preceded its delay.
 		}
-		step := Step{Goroutine: t.names[e.goroutine], Place: t.placeOfEvent(e)}
-		if function := functionName(e.Function); !t.isObvious(function, step.Goroutine) {
-			step.Notes = append(step.Notes, "in "+function)
+		step := Step{t.names[e.goroutine], t.placeOfEvent(e), t.notes(s, i, i < stuckBefore)}
+		// A line that goes on to wait, or to another operation, is shown once.
+		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place {
+			steps = steps[:n]
 		}
-		if e.indirect && e.phase != resumed {
-			step.Notes = append(step.Notes, libraryOperation(e))
-		}
-		if e.phase == resumed {
-			step.Notes = append(step.Notes, t.wokenBy(e))
-		}
-		if s.rivals[i] {
-			step.Notes = append(step.Notes, "OVERTAKES")
-		}
-		switch {
-		case e.phase == delayed && e.point == 0:
-			step.Notes = append(step.Notes, "started here, and DELAYED")
-		case e.phase == delayed && t.delayedAfter(s.stacks[e.stack]):
-			step.Notes = append(step.Notes, "DELAYED after it")
-		case e.phase == delayed:
-			step.Notes = append(step.Notes, "DELAYED before it")
-		case stuck && s.waitsForever(i):
-			step.Notes = append(step.Notes, "STILL WAITS at the end")
-		case e.blocks:
-			step.Notes = append(step.Notes, "waits")
-		case e.closed:
-			step.Notes = append(step.Notes, "the channel is closed")
-		}
-		steps = append(steps, step)
+		steps, replaceable = append(steps, step), e.phase == performed && !s.rivals[i]
 	}
 	return steps
+}
+
+// notes says where an event is, and what happens in it. stuck says that a wait that never ends is worth a note.
+func (t storyteller) notes(s *selection, at int, stuck bool) (notes []string) {
+	e := s.events[at]
+	if function := functionName(e.Function); !t.isObvious(function, t.names[e.goroutine]) {
+		if e.caller.File != "" { // The function may be a mere accessor, or the program's own kind of lock.
+			function += fmt.Sprintf(", from %s:%d", filepath.Base(e.caller.File), e.caller.Line)
+		}
+		notes = append(notes, "in "+function)
+	}
+	switch {
+	case e.phase == resumed:
+		notes = append(notes, t.wokenBy(e))
+	case e.indirect:
+		notes = append(notes, libraryOperation(e))
+	}
+	if s.rivals[at] {
+		notes = append(notes, "OVERTAKES")
+	}
+	switch {
+	case e.phase == delayed && e.point == 0:
+		notes = append(notes, "started here, and DELAYED")
+	case e.phase == delayed && t.delayedAfter(s.stacks[e.stack]):
+		notes = append(notes, "DELAYED after it")
+	case e.phase == delayed:
+		notes = append(notes, "DELAYED before it")
+	case stuck && s.waitsForever(at):
+		notes = append(notes, "STILL WAITS at the end")
+	case e.blocks:
+		notes = append(notes, "waits")
+	case e.closed:
+		notes = append(notes, "the channel is closed")
+	}
+	return notes
 }
 
 // isObvious reports whether a step need not name its function, because that is the test, or the one after which its

@@ -10,16 +10,16 @@ import (
 // event is what a goroutine does at one line without an interruption. A library call may have many operations.
 type event struct {
 	*site
-	goroutine uint32
-	point     uint32 // This is the number of its last point.
-	stack     uint32
-	uses      []use
-	phase     phase
-	blocks    bool  // The goroutine waits at its end.
-	closed    bool  // Its channel is closed.
-	panicking bool  // It is a deferred call of a panic.
-	selected  bool  // A select statement has ended, with the case chosen.
-	chosen    int32 // See shm.Operation.Case.
+	goroutine    uint32
+	first, point uint32 // These are the numbers of its first and last points.
+	stack        uint32
+	uses         []use
+	phase        phase
+	blocks       bool  // The goroutine waits at its end.
+	closed       bool  // Its channel is closed.
+	panicking    bool  // It is a deferred call of a panic.
+	selected     bool  // A select statement has ended, with the case chosen.
+	chosen       int32 // See shm.Operation.Case.
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of its
 	// event, or -1.
 	waker uint32
@@ -148,7 +148,7 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	continues := e != nil && l.last[o.Goroutine] == len(l.events)-1 && e.line() == s.line() && e.phase != delayed &&
 		!e.blocks && o.Action != shm.IsDelayed && (e.phase == performed || e.called != "")
 	if !continues {
-		l.add(event{site: s, goroutine: o.Goroutine, stack: o.Stack, panicking: o.Panicking, cause: -1})
+		l.add(event{site: s, goroutine: o.Goroutine, first: o.Point, stack: o.Stack, panicking: o.Panicking, cause: -1})
 		e = l.latest(o.Goroutine)
 	}
 	if o.Action == shm.IsDelayed {
@@ -215,6 +215,13 @@ func (l *timeline) repeatsDelay(at int) bool {
 // find returns the index of the event with which a goroutine reaches the point of a delay, or -1.
 func (l *timeline) find(d overlay.Delay) int {
 	return slices.IndexFunc(l.events, func(e event) bool { return e.goroutine == d.Goroutine && e.point >= d.Point })
+}
+
+// pointOf returns the first point of an event.
+func (l *timeline) pointOf(at int) overlay.Taken {
+	point := l.stacks[l.events[at].stack]
+	point.Goroutine, point.Point = l.events[at].goroutine, l.events[at].first
+	return point
 }
 
 // waitsForever reports whether an event is a wait that has not ended when the run does.

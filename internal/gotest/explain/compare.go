@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -30,13 +31,17 @@ func Describe(
 	if err != nil || a.Run.Nodes > 0 || t.Programs || len(a.Delays) > account.MaxDelays {
 		return a, err
 	}
-	passing, ok := withoutDelays(choices), len(a.Delays) > 0
-	if !ok && a.Usual() && verdict.SymptomOf(cause) != verdict.DataRace { // A data race names its two lines by itself.
-		passing, ok = findRemedy(ctx, t, a.Run, choices)
-	}
-	if ok {
-		if r, err := logged(ctx, t, passing); err == nil && r.Failure == nil {
+	switch {
+	case len(a.Delays) > 0:
+		if r, err := logged(ctx, t, withoutDelays(choices)); err == nil && r.Failure == nil {
 			a.Compare(r.Result)
+		}
+	case a.Usual() && verdict.SymptomOf(cause) != verdict.DataRace: // A data race names its two lines by itself.
+		if r, ok := findRemedy(ctx, t, a, choices); ok {
+			a.Compare(r.Result)
+			if r.Failure != nil {
+				a.Passing.Subtest = firstFailed(a.Run)
+			}
 		}
 	}
 	return a, nil
@@ -65,26 +70,38 @@ func withDelay(choices explore.Choices, d overlay.Delay) explore.Choices {
 	return more
 }
 
-// findRemedy returns the choices of a failing run without delays, with one delay that makes it pass.
-func findRemedy(
-	ctx context.Context, t run.Test, failed overlay.Result, choices explore.Choices,
-) (_ explore.Choices, ok bool) {
-	until := time.Now().Add(remedyFor)
-	for _, d := range remedies(t.Package, account.PointsBeforeFailure(failed)) {
+// findRemedy adds one delay to a failing run without any, and returns a run that passes with it. If several subtests
+// fail, each may need its own delay, so it is enough that the first of them passes.
+func findRemedy(ctx context.Context, t run.Test, a account.Account, choices explore.Choices) (_ run.Result, ok bool) {
+	until, subtest, failing := time.Now().Add(remedyFor), firstFailed(a.Run), account.FailingGoroutines(a.Run)
+	points := account.PointsBeforeFailure(a.Run)
+	slices.Reverse(points)
+	for _, d := range remedies(t.Package, slices.Concat(a.Suspects, points)) {
 		with := withDelay(choices, d)
 		r, err := t.Run(ctx, run.Options{Chooser: choice.NewReplayer(with, nil)})
-		if err == nil && r.Failure == nil && r.Records.Completed > 0 {
-			return with, true
+		passes := r.Failure == nil && r.Records.Completed > 0
+		moved := r.Failure != nil && verdict.IsWrongResult(r.Failure) && len(failing) > 1 && firstFailed(r.Result) != subtest
+		if err == nil && (passes || moved) {
+			if r, err = logged(ctx, t, with); err == nil &&
+				(passes || !slices.Contains(account.FailingGoroutines(r.Result), failing[0])) {
+				return r, true
+			}
 		}
 		if err != nil || time.Now().After(until) {
 			break
 		}
 	}
-	return nil, false
+	return run.Result{}, false
 }
 
-// remedies returns the delays that may make a failing run pass. They are at the last pass of each goroutine through
-// each line of the module, the closest to the failure first, and the shorter ones before the longer ones.
+// firstFailed returns the name of the test or subtest that fails first in a run.
+func firstFailed(r overlay.Result) string {
+	entry, _ := r.Records.First(records.Failed)
+	return entry.Name
+}
+
+// remedies returns the delays that may make a failing run pass. They are at the first of the points that each
+// goroutine has at each line of the module, in their order, and the shorter ones come before the longer ones.
 func remedies(p gotest.Package, points []overlay.Taken) []overlay.Delay {
 	type pass struct {
 		goroutine uint32
@@ -92,7 +109,7 @@ func remedies(p gotest.Package, points []overlay.Taken) []overlay.Delay {
 	}
 	var yields, stalls []overlay.Delay
 	seen := map[pass]bool{}
-	for _, point := range slices.Backward(points) {
+	for _, point := range points {
 		own := account.OwnFrame(p, point.Stack)
 		if own < 0 || seen[pass{point.Goroutine, point.Stack[own]}] || len(seen) == maxRemedies/2 {
 			continue

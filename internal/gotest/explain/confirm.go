@@ -54,10 +54,14 @@ func (c Confirmation) String() string {
 		text += ", at GOMAXPROCS=1"
 	}
 	text += ": "
-	switch c.Failed {
-	case 0:
+	switch {
+	case c.Runs == 1 && c.Failed == 1:
+		return text + "its only run fails in the same way"
+	case c.Runs == 1:
+		return text + "its only run does not fail in this way"
+	case c.Failed == 0:
 		return text + fmt.Sprintf("none of %d runs fails in this way", c.Runs)
-	case c.Runs:
+	case c.Failed == c.Runs:
 		return text + fmt.Sprintf("all of %d runs fail in the same way", c.Runs)
 	}
 	return text + fmt.Sprintf("%d of %d runs fail in the same way", c.Failed, c.Runs)
@@ -94,8 +98,10 @@ const (
 	nativeTries = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
 	nativeTimeout = 5 * time.Second
-	// nativeFor is the time for all attempts, and again for the final runs. A run that has begun is finished.
-	nativeFor = 10 * time.Second
+	// The attempts get a third of the failure's share of the time, within these bounds, and the final runs half of that.
+	// A run that has begun is finished.
+	minAttemptsFor = 2 * time.Second
+	maxAttemptsFor = 10 * time.Second
 	// maxWait is the longest time that a failing run may wait. It allows for a test's usual timeout of 30 s.
 	maxWait = 35 * time.Second
 	// maxPlaces is the largest number of delays that are tried.
@@ -140,14 +146,19 @@ func (x Explainer) Confirm(
 			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
 			return built.run(ctx, t, tried.environment()).Shows(t.Package, cause, a.Run.Output)
 		},
-		until: time.Now().Add(nativeFor),
+		limit: maxAttemptsFor,
 	}
+	if x.Share != 0 {
+		r.limit = min(max(x.Share/3, minAttemptsFor), maxAttemptsFor)
+	}
+	r.until = time.Now().Add(r.limit)
 	return confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) }), ctx.Err()
 }
 
 // plainRunner runs the attempts of one confirmation within its time.
 type plainRunner struct {
 	fails func(attempt) bool // It runs the test once.
+	limit time.Duration      // This is the time for all attempts.
 	until time.Time          // No attempt begins later, except for the final runs.
 	first *Confirmation      // This is the result of the first attempt, if that has used up the time by itself.
 	tried int
@@ -160,15 +171,18 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 		if r.first != nil {
 			return *r.first
 		}
-		until = time.Now().Add(nativeFor)
+		until = time.Now().Add(r.limit / 2)
 	}
-	for c.Runs < runs && ctx.Err() == nil && time.Now().Before(until) && (runs == nativeRuns || c.Runs-c.Failed < 2) {
+	for c.Runs < runs && ctx.Err() == nil && (runs == nativeRuns || c.Runs-c.Failed < 2) {
+		if time.Now().After(until) && (c.Runs > 0 || r.tried > 0 && runs != nativeRuns) {
+			break
+		}
 		c.Runs++
 		if r.fails(a) {
 			c.Failed++
 		}
 	}
-	if r.tried++; r.tried == 1 && time.Now().After(until) {
+	if r.tried++; r.tried == 1 && c.Runs < runs && time.Now().After(until) {
 		r.first = &c
 	}
 	return c

@@ -195,7 +195,7 @@ func TestOtherAttemptsFollowOneThatPasses(t *testing.T) {
 		"with a sleep of 20ms at a.go:2:":               {rival, func(a attempt) bool { return a.pauses[0].length > 0 }},
 		"as it is, at GOMAXPROCS=1:":                    {rival, func(a attempt) bool { return a.oneCPU }},
 	} {
-		r := plainRunner{fails: c.fails, until: time.Now().Add(time.Hour)}
+		r := plainRunner{fails: c.fails, limit: time.Hour, until: time.Now().Add(time.Hour)}
 		got := confirm([]pause{c.pause}, func(a attempt, runs int) Confirmation { return r.try(t.Context(), a, runs) })
 		require.Contains(t, got.String(), want)
 		require.True(t, got.always(), want)

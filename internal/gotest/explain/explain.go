@@ -17,6 +17,8 @@ type Explainer struct {
 	Overlay  overlay.Overlay
 	Flags    []string // These flags of go test are for the build.
 	Parallel int
+	// Share is the time that a failure may take. It shortens its confirmation, within bounds. Zero does not.
+	Share time.Duration
 }
 
 // Explanation is a failure that was reduced.

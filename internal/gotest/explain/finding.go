@@ -28,6 +28,8 @@ type Finding struct {
 	// Delays make the test fail. If it needs none, PassesWith has a delay that makes it pass, if one was found.
 	Delays     []account.Delay `json:"held,omitempty"`
 	PassesWith []account.Delay `json:"passes_with,omitempty"`
+	// PassingSubtest is set if PassesWith makes only this subtest pass, while others still fail.
+	PassingSubtest string `json:"passing_subtest,omitempty"`
 	// Group is the same positive number for the findings of a search that need a delay at the same lines.
 	Group int `json:"group,omitempty"`
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
@@ -62,7 +64,7 @@ func (f *Finding) Describe(a account.Account) {
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
 	f.Statements, f.Conditions = a.Statements, a.Conditions
 	if a.Passing != nil {
-		f.PassesWith, f.PassingSteps = a.Passing.Delays, a.Passing.Steps
+		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
 	}
 	// The product's race has only surfaced in the test's code.
 	if f.Kind == TestCrash && len(f.Delays) <= account.MaxDelays &&

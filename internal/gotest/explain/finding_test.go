@@ -71,7 +71,7 @@ replay: windtunnel test --replay x.json
 
 func TestCrashIsOfTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
 	calledFrom := func(file string) account.Delay {
-		return account.Delay{Origin: account.Dependency, Callers: []gotest.Place{{File: file}}}
+		return account.Delay{Origin: account.Dependency, Callers: []account.Caller{{Place: gotest.Place{File: file}}}}
 	}
 	for want, delays := range map[Kind][]account.Delay{
 		Crash:     {{Origin: account.Product}, calledFrom("a.go")},

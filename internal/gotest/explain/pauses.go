@@ -62,7 +62,7 @@ func pausesOf(pkg gotest.Package, a account.Account) []pause {
 	var all []pause
 	points := account.Points(a.Run)
 	for i, d := range a.Run.Delays {
-		p := pause{at: d, place: a.Delays[i].Place, length: max(nativeSleep, longStall(d)), pass: a.Delays[i].Pass}
+		p := pause{at: d, place: a.Delays[i].Place, length: sleepFor(d, a.Delays[i].Lasted), pass: a.Delays[i].Pass}
 		switch operation, _ := pkg.CallSite(d.Stack); {
 		case d.Point == 0:
 			p.where, p.pass = inGoroutine, 0
@@ -125,6 +125,14 @@ func portable(pkg gotest.Package, pauses []pause) []pause {
 		pauses[i].simple = true
 	}
 	return pauses
+}
+
+// sleepFor returns the length of the sleep for a delay that has lasted some virtual time.
+func sleepFor(d overlay.Taken, lasted time.Duration) time.Duration {
+	if long := longStall(d); long > 0 {
+		return max(nativeSleep, long)
+	}
+	return min(max(nativeSleep, (2*lasted).Round(nativeSleep)), maxSleeping/2)
 }
 
 // longStall returns how long a delay lasts that has to outlast a sleep or a timeout of the test, or 0.

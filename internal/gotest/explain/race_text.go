@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func (f Finding) race(b *strings.Builder) {
 		b.WriteString("no goroutine has to be delayed for it\n")
 	}
 	if len(f.PassesWith) > 0 {
-		writeDelays(b, "it passes when a goroutine is delayed:", f.PassesWith)
+		writeDelays(b, cmp.Or(f.PassingSubtest, "it")+" passes when a goroutine is delayed:", f.PassesWith)
 	}
 	writeSteps(b, "what happens:", f.Steps)
 	writeSteps(b, "the order in which it passes:", f.PassingSteps)
@@ -43,7 +44,7 @@ func writeDelays(b *strings.Builder, title string, delays []account.Delay) {
 		fmt.Fprintf(b, "    the line is in %s, in %s", origin(d.Origin), d.Function)
 		separator := ", called from "
 		for _, caller := range d.Callers {
-			fmt.Fprintf(b, "%s%s", separator, caller)
+			fmt.Fprintf(b, "%s%s at %s", separator, caller.Function, caller.Place)
 			separator = ", from "
 		}
 		b.WriteString("\n")

@@ -2,9 +2,11 @@ package explain
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -23,6 +25,12 @@ func (x Explainer) Reuse(
 	ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken,
 ) (_ Explanation, ok bool) {
 	base := withoutDelays(found.File.Choices)
+	// A longer delay than the failure has needed would give it another kind, such as "depends on timing".
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(d overlay.Taken) bool {
+		single, given := withDelay(nil, d.Delay), found.File.Choices
+		return needsTimers(single) && !needsTimers(given) || gotest.NeedsDeadline(single) && !gotest.NeedsDeadline(given) ||
+			gotest.NeedsLongDelay(single) && !gotest.NeedsLongDelay(given)
+	})
 	if len(earlier) == 0 || len(base) == len(found.File.Choices) || t.Programs || t.Cluster || t.With != nil {
 		return Explanation{}, false
 	}
@@ -35,10 +43,19 @@ func (x Explainer) Reuse(
 		if s.late(ctx) {
 			break
 		}
-		if file, cause, ok := s.replay(ctx, found.File, withDelay(base, d)); ok {
-			file.ShrunkFrom = max(file.ShrunkFrom, len(found.File.Choices))
-			return x.complete(ctx, t, Explanation{Test: t, Cause: cause, File: file}), true
+		file, cause, ok := s.replay(ctx, found.File, withDelay(base, d))
+		if !ok {
+			continue
 		}
+		for _, key := range slices.Sorted(maps.Keys(base)) { // The seed or the time of day may not matter.
+			fewer := maps.Clone(file.Choices)
+			delete(fewer, key)
+			if smaller, same, ok := s.replay(ctx, file, fewer); ok {
+				file, cause = smaller, same
+			}
+		}
+		file.ShrunkFrom = max(file.ShrunkFrom, len(found.File.Choices))
+		return x.complete(ctx, t, Explanation{Test: t, Cause: cause, File: file}), true
 	}
 	return Explanation{}, false
 }

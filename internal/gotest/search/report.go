@@ -149,7 +149,7 @@ func (s *Engine) explainer() explain.Explainer {
 }
 
 // reuseGrace is how far the share of a failure may be overdrawn before the delays of others are not tried either.
-const reuseGrace = 5 * time.Second
+const reuseGrace = 15 * time.Second
 
 // report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
 // that explain earlier failures, and adds that of this one.
@@ -163,13 +163,15 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	}
 	var e explain.Explanation
 	var reduced bool
+	explainer := s.explainer()
+	explainer.Share = max(limit, 1)
 	if s.Shrink > 0 && limit > -reuseGrace {
-		e, reduced = s.explainer().Reuse(s.ctx, test, found.Found, *delays)
+		e, reduced = explainer.Reuse(s.ctx, test, found.Found, *delays)
 	}
 	if limit = min(limit, s.Shrink); !reduced && limit > 0 && s.ctx.Err() == nil {
 		var err error
 		others := s.failing.others(found.scenario, found.Found)
-		e, err = s.explainer().Explain(s.ctx, test, found.Found, others, limit)
+		e, err = explainer.Explain(s.ctx, test, found.Found, others, limit)
 		if err != nil && s.ctx.Err() == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), s.repeatCommand(test, found.Found)
 			return f

@@ -1,0 +1,84 @@
+package account
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// script builds the log of a run.
+type script struct {
+	overlay.Result
+	points map[uint32]uint32
+}
+
+// lock adds a lock of an object, below lines of files. The innermost line comes first.
+func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines ...overlay.Frame) {
+	if s.points == nil {
+		s.points, s.Stacks = map[uint32]uint32{}, map[uint32]overlay.Taken{}
+	}
+	point := overlay.Taken{Delay: overlay.Delay{Goroutine: goroutine, Point: s.points[goroutine] + 1, Kind: overlay.Yield}}
+	point.Stack = append([]overlay.Frame{{Function: "sync.(*Mutex).Lock", File: "/go/src/sync/mutex.go"}}, lines...)
+	stack := uint32(lines[len(lines)-1].Line)
+	s.Stacks[stack] = point
+	s.Operations = append(s.Operations, shm.Operation{
+		Action: action, Goroutine: goroutine, Point: point.Point, Stack: stack, Objects: [4]uint64{object},
+	})
+	if action == shm.IsDelayed {
+		s.Delays = append(s.Delays, point)
+	} else {
+		s.points[goroutine]++
+	}
+}
+
+func own(function string, line int) overlay.Frame {
+	return overlay.Frame{Function: "example.com/m/queue." + function, File: "/m/queue/q.go", Line: line}
+}
+
+func listed(steps []Step) (lines []string) {
+	for _, s := range steps {
+		lines = append(lines, strings.TrimSpace(fmt.Sprint(s.Goroutine, " ", s.Line, " ", strings.Join(s.Notes, "; "))))
+	}
+	return lines
+}
+
+// The reader never continues in the failing run, so only the passing one shows which lock it would have taken.
+func TestRivalIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
+	const reader, poller, closer = 1, 2, 3
+	library := func(function string, line int) overlay.Frame {
+		return overlay.Frame{Function: "example.com/lib." + function, File: "/cache/lib@v1/lib.go", Line: line}
+	}
+	var failing, passing script
+	failing.lock(shm.IsDelayed, reader, 1, own("read", 10))
+	for i := range 20000 {
+		failing.lock(shm.Performs, poller, 7, library("poll", 100+i%3))
+		if i == 10000 {
+			failing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+		}
+	}
+	passing.lock(shm.Performs, reader, 1, own("read", 10))
+	passing.lock(shm.Performs, reader, 2, library("Get", 6), own("read", 11))
+	passing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+
+	a := sample().account(failing.Result, nil)
+	a.Compare(passing.Result)
+	require.Equal(t, []string{"read 10 DELAYED before it", "stop 30 sync.(*Mutex).Lock below lib.Close; OVERTAKES"},
+		listed(a.Steps))
+	require.Equal(t, []string{
+		"read 10", "read 11 sync.(*Mutex).Lock below lib.Get", "stop 30 sync.(*Mutex).Lock below lib.Close",
+	}, listed(a.Passing.Steps))
+}
+
+func TestOriginOfFiles(t *testing.T) {
+	for file, want := range map[string]Origin{
+		"/m/queue/q.go": Product, "/m/queue/q_test.go": Test, "/m/vendor/a/a.go": Dependency, "/m2/a.go": Dependency,
+		"/go/src/sync/mutex.go": "", "": "",
+	} {
+		require.Equal(t, want, OriginOf(sample().Package, file), file)
+	}
+}

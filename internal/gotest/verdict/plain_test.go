@@ -1,0 +1,37 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestPlainRunShowsOnlyTheSameFailure(t *testing.T) {
+	p := gotest.Package{Folder: "/m", Module: "/m", Library: "/go/src"}
+	silent, simulated := &explore.Failure{Key: "a_test.go:9"}, "--- FAIL: TestA (0.00s)\n    a_test.go:3: started\n"
+	leak := &explore.Failure{Kind: string(Leak), Key: "leak at a.go:4"}
+	race := &explore.Failure{Kind: string(DataRace), Key: "data race at a.go:8"}
+	left := func(line string) string {
+		return LeftMarker + "goroutine 7 [chan send]:\nm.f()\n\t/m/a.go:" + line + " +0x1\n"
+	}
+	accesses := raceWarning + "\nRead at 0x1 by goroutine 7:\n  m.g()\n      /m/a.go:2 +0x1\n\n" +
+		"Previous write at 0x1 by goroutine 8:\n  m.f()\n      /m/a.go:8 +0x1\n"
+	for name, c := range map[string]struct {
+		run   PlainRun
+		cause *explore.Failure
+		want  bool
+	}{
+		"no message":                  {PlainRun{Output: simulated}, silent, true},
+		"another check":               {PlainRun{Output: simulated + "    a_test.go:5: wrong\n"}, silent, false},
+		"another subtest":             {PlainRun{Output: simulated + "    --- FAIL: TestA/b (0.00s)\n"}, silent, false},
+		"a crash instead":             {PlainRun{Output: simulated + "panic: no\n"}, silent, false},
+		"the same leak":               {PlainRun{Passed: true, Output: left("4")}, leak, true},
+		"another leak":                {PlainRun{Passed: true, Output: left("5")}, leak, false},
+		"accesses in the other order": {PlainRun{Output: accesses}, race, true},
+	} {
+		require.Equal(t, c.want, c.run.Shows(p, c.cause, []byte(simulated)), name)
+	}
+}
