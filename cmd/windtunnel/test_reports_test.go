@@ -29,8 +29,8 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		"a leak is confirmed":                      confirmed + `\nreplay: .*TestLeaks`,
 		"the chosen case is shown":                 `case <-time.After.*woken by a timer`,
 		"a wait that never ends is shown":          `result <- 1  \(STILL WAITS`,
-		"a failure without a delay has its race": `it passes when a goroutine is delayed:\n.* before .*done.Load(?s:.*)` +
-			`done.Store\(true\)  \(OVERTAKES\)`,
+		"a failure without a delay has its race": `it passes when a goroutine is delayed:\n` +
+			`.* before .*done.Load(?s:.*)done.Store\(true\)  \(OVERTAKES\)`,
 	} {
 		require.Regexp(t, pattern, out, claim)
 	}

@@ -69,7 +69,7 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Acco
 		return a
 	}
 	a.Log = logOf(r.Trace)
-	if f := v.Failure; f != nil && a.Store == nil { // the messages of a store have the output that matters
+	if f := v.Failure; f != nil && a.Store == nil { // The messages of a store have the output that matters.
 		f = inTrace(r, v)
 		a.LastLines = a.Log.withoutStartup(r.Guests).tail(f.At, a.EndedNode)
 		a.Statements = t.statements(r, f)

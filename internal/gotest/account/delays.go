@@ -72,7 +72,8 @@ func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 		}
 		for _, caller := range taken.Stack[slices.Index(taken.Stack, at)+1:] {
 			if OriginOf(t.Package, caller.File).inModule() && len(d.Callers) < maxCallers {
-				d.Callers = append(d.Callers, Caller{t.Package.Place(t.source, "", caller), functionName(caller.Function)})
+				place := t.Package.Place(t.source, "", caller)
+				d.Callers = append(d.Callers, Caller{place, functionName(caller.Function)})
 			}
 		}
 		if len(r.Delays) <= MaxDelays {

@@ -1,5 +1,11 @@
 // Package account describes a run of a Go test for people: its delays and steps by lines of the source, and for a
 // cluster its faults, statements, output and trace. It runs nothing.
 //
+// The steps of a report come from the run's log of operations. A timeline merges these into events, one for each visit
+// of a goroutine to a line. A race finds the rivals of a delay: the events that overtake the delayed goroutine on its
+// objects. A selection adds what leads to the failure, and a storyteller puts the result into words.
+//
+// Not promised: that the steps include an access to plain memory, which no log has.
+//
 //simvet:outside it reads the source of other programs
 package account

@@ -14,12 +14,12 @@ import (
 type MachineFault struct {
 	Kind string        `json:"kind"`
 	Node string        `json:"node,omitempty"`
-	At   time.Duration `json:"at"` // virtual time since the test began
+	At   time.Duration `json:"at"` // This is the virtual time since the test began.
 	What string        `json:"what"`
 	gotest.Place
-	Lost []LostChange `json:"lost,omitempty"` // by a power cut, the latest ones last
+	Lost []LostChange `json:"lost,omitempty"` // A power cut has lost these changes, the latest ones last.
 
-	onGuest bool // the node runs an installed server, which does not use its disk
+	onGuest bool // The node runs an installed server, which does not use its disk.
 }
 
 // LostChange is a change of a disk that a power cut has taken, and the line of the program that made it.

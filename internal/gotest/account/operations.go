@@ -31,7 +31,7 @@ func PointsBeforeFailure(r overlay.Result) []overlay.Taken {
 	return points
 }
 
-// FailingGoroutines returns the goroutines of a run with a log that have failed a check, in the order of their failures.
+// FailingGoroutines returns the goroutines of a run with a log that have failed a check, in that order.
 func FailingGoroutines(r overlay.Result) (goroutines []uint32) {
 	for _, point := range Points(r) {
 		if !slices.Contains(goroutines, point.Goroutine) && failsCheck(point.Stack) {

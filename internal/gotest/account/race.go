@@ -55,7 +55,7 @@ func raceOf(d overlay.Delay, with, without *timeline) (r race, ok bool) {
 		}
 	}
 	distance := r.with.conflicts(r.with.next(r.with.at))
-	// The goroutine may never continue, or may take another path. Then only the other run shows what it would have used.
+	// The goroutine may never continue, or take another path. Then only the other run shows what it would have used.
 	if r.without.timeline != nil {
 		for key, n := range r.without.conflicts(len(without.events)) {
 			if known, ok := distance[key]; !ok || n < known {

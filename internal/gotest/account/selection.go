@@ -118,7 +118,8 @@ func (s *selection) addNew(from int, passing *timeline) {
 func (s *selection) fill(from, step int) {
 	seen := map[line]bool{}
 	for i := range s.chosen {
-		if step < 0 || s.events[i].goroutine != s.events[from].goroutine { // Another goroutine may race at the same line.
+		// Another goroutine may race at a line of the delayed one.
+		if step < 0 || s.events[i].goroutine != s.events[from].goroutine {
 			seen[s.events[i].line()] = true
 		}
 	}

@@ -67,7 +67,8 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 		s.Frame, s.called = stack[own], gotest.ShortFunction(stack[own-1].Function)
 	}
 	s.origin, s.indirect = OriginOf(t.Package, s.File), s.Frame != innermost
-	if at := slices.Index(stack, s.Frame) + 1; at > 0 && at < len(stack) && OriginOf(t.Package, stack[at].File) == Product {
+	at := slices.Index(stack, s.Frame) + 1
+	if at > 0 && at < len(stack) && OriginOf(t.Package, stack[at].File) == Product {
 		s.caller = stack[at]
 	}
 	s.fails = failsCheck(stack)

@@ -19,24 +19,24 @@ import (
 
 // Statements is what the databases of a cluster were asked, as far as it matters for a failure.
 type Statements struct {
-	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // that some of them seem to form
-	Shown   []Statement        `json:"shown"`             // by time
+	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // Some of them seem to form it.
+	Shown   []Statement        `json:"shown"`             // They are ordered by time.
 	Total   int                `json:"total"`
-	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself has logged or printed
+	TestLog []string           `json:"test_log,omitempty"` // These are the last lines of the test itself.
 }
 
 // Statement is an SQL statement or a Redis command.
 type Statement struct {
-	At     time.Duration `json:"at"`     // virtual time at which it has reached the server
-	Client string        `json:"client"` // the node; with the number of its connection if several are shown
+	At     time.Duration `json:"at"`     // It has reached the server at this virtual time.
+	Client string        `json:"client"` // It names the node, and its connection if several are shown.
 	Server string        `json:"server"`
 	Text   string        `json:"text"`
-	Result string        `json:"result,omitempty"` // empty: the server has not replied
-	Waited time.Duration `json:"waited,omitempty"` // for a lock, say
-	Lost   bool          `json:"lost,omitempty"`   // the reply has not reached the client
+	Result string        `json:"result,omitempty"` // It is empty if the server has not replied.
+	Waited time.Duration `json:"waited,omitempty"` // It has waited so long, for example for a lock.
+	Lost   bool          `json:"lost,omitempty"`   // The reply has not reached the client.
 	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
-	gotest.Place        // the innermost line of the module that has sent it
+	gotest.Place        // This innermost line of the module has sent it.
 }
 
 // statements selects those of a described run that has failed. It is nil if there are none.
@@ -59,7 +59,7 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 		result.Shown = append(result.Shown, statementsOf(tx, clients[tx], senders)...)
 	}
 	slices.SortStableFunc(result.Shown, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
-	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // a single transaction may be long
+	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // A single transaction may be long.
 	return result
 }
 
@@ -135,7 +135,8 @@ func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place
 	for _, g := range guests {
 		for _, s := range g.Traffic {
 			if own := slices.IndexFunc(s.Stack, isOwn); own >= 0 {
-				places[moment{s.Conn, s.At}] = gotest.Place{File: p.Relative(s.Stack[own].File), Line: s.Stack[own].Line}
+				at := s.Stack[own]
+				places[moment{s.Conn, s.At}] = gotest.Place{File: p.Relative(at.File), Line: at.Line}
 			}
 		}
 	}

@@ -44,12 +44,16 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 		s.addRace(r, viewOf(r))
 		first = min(first, viewOf(r).at)
 	}
+	var symptom verdict.Symptom
+	if f != nil {
+		symptom = verdict.SymptomOf(f)
+	}
 	stuckBefore := 0
 	if goroutine != 0 {
 		s.addEnding(goroutine, maxEnding)
 	} else {
 		stuckBefore = end
-		if f != nil && verdict.SymptomOf(f) == verdict.OutOfSteps { // Goroutines that still wake up near its end only poll.
+		if symptom == verdict.OutOfSteps { // Goroutines that still wake up near its end only poll.
 			stuckBefore -= end / 4
 		}
 		s.addWaits(passing, stuckBefore)
@@ -63,7 +67,7 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 	if len(races) > 0 && len(races[0].rivals) == 0 {
 		s.fill(first, 1)
 	}
-	if goroutine == 0 && (f == nil || verdict.SymptomOf(f) != verdict.Deadlock && verdict.SymptomOf(f) != verdict.Leak) {
+	if goroutine == 0 && symptom != verdict.Deadlock && symptom != verdict.Leak {
 		s.fill(end-1, -1)
 	}
 	steps := t.steps(s, stuckBefore)
@@ -131,7 +135,8 @@ func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	place.Line, _ = strconv.Atoi(number) // It is 0 without a position.
 	for _, folder := range []string{t.Package.Module, t.Package.ModuleCache, ""} {
 		if place.Text == "" && file != "" {
-			place.Text = t.Package.Place(t.source, "", overlay.Frame{File: filepath.Join(folder, file), Line: place.Line}).Text
+			at := overlay.Frame{File: filepath.Join(folder, file), Line: place.Line}
+			place.Text = t.Package.Place(t.source, "", at).Text
 		}
 	}
 	return place
@@ -147,7 +152,7 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 			continue // The operation has preceded its delay.
 		}
 		step := Step{t.names[e.goroutine], t.placeOfEvent(e), t.notes(s, i, i < stuckBefore)}
-		// A line that goes on to wait, or to another operation, is shown once.
+		// A line with several operations, or with a wait, is shown once.
 		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place {
 			steps = steps[:n]
 		}
@@ -218,7 +223,7 @@ func (t storyteller) wokenBy(e event) string {
 	return "woken"
 }
 
-// placeOfEvent returns the line of an event. For a select statement it is the chosen case, or has all cases as its text.
+// placeOfEvent returns the line of an event. For a select statement it is the chosen case, or lists all cases.
 func (t storyteller) placeOfEvent(e event) gotest.Place {
 	place := t.Package.Place(t.source, e.called, e.Frame)
 	if e.called != "" || !strings.HasPrefix(place.Text, "select") {

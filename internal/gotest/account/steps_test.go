@@ -22,7 +22,8 @@ func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines 
 	if s.points == nil {
 		s.points, s.Stacks = map[uint32]uint32{}, map[uint32]overlay.Taken{}
 	}
-	point := overlay.Taken{Delay: overlay.Delay{Goroutine: goroutine, Point: s.points[goroutine] + 1, Kind: overlay.Yield}}
+	var point overlay.Taken
+	point.Delay = overlay.Delay{Goroutine: goroutine, Point: s.points[goroutine] + 1, Kind: overlay.Yield}
 	point.Stack = append([]overlay.Frame{{Function: "sync.(*Mutex).Lock", File: "/go/src/sync/mutex.go"}}, lines...)
 	stack := uint32(lines[len(lines)-1].Line)
 	s.Stacks[stack] = point

@@ -20,8 +20,8 @@ type event struct {
 	panicking    bool  // It is a deferred call of a panic.
 	selected     bool  // A select statement has ended, with the case chosen.
 	chosen       int32 // See shm.Operation.Case.
-	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of its
-	// event, or -1.
+	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
+	// its event, or -1.
 	waker uint32
 	cause int
 }
@@ -47,7 +47,9 @@ const maxUses = 16
 // conflicts reports whether the order of two events can matter, because they share an object and not both only read it.
 func (e event) conflicts(other event) bool {
 	return slices.ContainsFunc(e.uses, func(a use) bool {
-		return slices.ContainsFunc(other.uses, func(b use) bool { return a.object == b.object && !(a.reads && b.reads) })
+		return slices.ContainsFunc(other.uses, func(b use) bool {
+			return a.object == b.object && (!a.reads || !b.reads)
+		})
 	})
 }
 
@@ -67,7 +69,8 @@ func (e *event) addUses(o shm.Operation, sent map[uint64]bool) {
 func sentOn(operations []shm.Operation) map[uint64]bool {
 	sent := map[uint64]bool{}
 	for _, o := range operations {
-		if o.Action == shm.Performs && o.Access == shm.Writes && o.Objects[1] == 0 || o.Action == shm.Selects && o.Case > 0 {
+		writes := o.Action == shm.Performs && o.Access == shm.Writes && o.Objects[1] == 0
+		if writes || o.Action == shm.Selects && o.Case > 0 {
 			sent[o.Objects[0]] = true
 		}
 	}

@@ -67,7 +67,7 @@ func (t narrator) traceCluster(o *explore.Outcome, r overlay.Result, names map[u
 	for _, point := range r.Events {
 		text, ok := t.pointText(point)
 		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}
-		if ok && (e.Lane != last.Lane || e.Text != last.Text || e.Step != last.Step) { // a line may have several
+		if ok && (e.Lane != last.Lane || e.Text != last.Text || e.Step != last.Step) {
 			events, last = append(events, e), e
 		}
 	}
@@ -105,7 +105,7 @@ func withFewerLogs(events []trace.Event) []trace.Event {
 // inOrder sorts the events of several nodes by time, and numbers them again. The windows of nodes overlap, so an event
 // gets the latest step so far. One that is not the end of a message has what its node received last as its cause.
 func inOrder(events []trace.Event) []trace.Event {
-	rank := func(e trace.Event) int { // a fault precedes what it does
+	rank := func(e trace.Event) int { // A fault precedes what it does.
 		if e.Kind == trace.Fault {
 			return 0
 		}
@@ -118,7 +118,7 @@ func inOrder(events []trace.Event) []trace.Event {
 	last := trace.Event{Step: 1}
 	for i := range events {
 		e := &events[i]
-		if e.Kind == trace.Log { // neither numbered nor hashed
+		if e.Kind == trace.Log { // It is neither numbered nor hashed.
 			e.ID, e.Step = 0, last.Step
 			continue
 		}

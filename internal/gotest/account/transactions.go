@@ -87,10 +87,10 @@ type disruption struct {
 
 // How much a transaction has to do with a failure, by reason. They add up.
 const (
-	scoreNamed    = 4 // it has a value that the failure's message has, too
-	scoreHit      = 3 // a disruption of its client or server falls into it, or is next after it
-	scoreTroubled = 2 // it has an error, or no reply
-	scoreRelated  = 1 // it shares a row or a value with one that has such a reason
+	scoreNamed    = 4 // It has a value that the failure's message has, too.
+	scoreHit      = 3 // A disruption of its client or server falls into it, or is next after it.
+	scoreTroubled = 2 // It has an error, or no reply.
+	scoreRelated  = 1 // It shares a row or a value with one that has such a reason.
 )
 
 // maxStatements is how many a report shows.
@@ -111,12 +111,12 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 		}
 	}
 	ranked := slices.Clone(all)
-	slices.Reverse(ranked) // of equal ones, the latest
+	slices.Reverse(ranked) // Among equal ones, the latest come first.
 	slices.SortStableFunc(ranked, func(a, b *dbwire.Transaction) int { return scores[b] - scores[a] })
 	if best.Kind != "" && highest >= min(scores[ranked[0]], scoreHit) {
 		return best
 	}
-	count := 0 // the anomaly may be harmless, so others are shown, too
+	count := 0 // The anomaly may be harmless, so others are shown, too.
 	for _, t := range ranked {
 		count += len(t.Statements)
 		unrelated := scores[t] == 0 && scores[ranked[0]] > 0 && len(all) > maxStatements

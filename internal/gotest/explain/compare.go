@@ -80,7 +80,8 @@ func findRemedy(ctx context.Context, t run.Test, a account.Account, choices expl
 		with := withDelay(choices, d)
 		r, err := t.Run(ctx, run.Options{Chooser: choice.NewReplayer(with, nil)})
 		passes := r.Failure == nil && r.Records.Completed > 0
-		moved := r.Failure != nil && verdict.IsWrongResult(r.Failure) && len(failing) > 1 && firstFailed(r.Result) != subtest
+		moved := r.Failure != nil && verdict.IsWrongResult(r.Failure) && len(failing) > 1 &&
+			firstFailed(r.Result) != subtest
 		if err == nil && (passes || moved) {
 			if r, err = logged(ctx, t, with); err == nil &&
 				(passes || !slices.Contains(account.FailingGoroutines(r.Result), failing[0])) {

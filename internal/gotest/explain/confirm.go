@@ -98,7 +98,7 @@ const (
 	nativeTries = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
 	nativeTimeout = 5 * time.Second
-	// The attempts get a third of the failure's share of the time, within these bounds, and the final runs half of that.
+	// The attempts get a third of the failure's time, within these bounds, and the final runs half of that.
 	// A run that has begun is finished.
 	minAttemptsFor = 2 * time.Second
 	maxAttemptsFor = 10 * time.Second
@@ -182,7 +182,8 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 			c.Failed++
 		}
 	}
-	if r.tried++; r.tried == 1 && c.Runs < runs && time.Now().After(until) {
+	r.tried++
+	if r.tried == 1 && c.Runs < runs && time.Now().After(until) {
 		r.first = &c
 	}
 	return c

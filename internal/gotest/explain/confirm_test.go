@@ -191,9 +191,11 @@ func TestOtherAttemptsFollowOneThatPasses(t *testing.T) {
 		fails func(attempt) bool
 	}{
 		"with a sleep of 20ms at a.go:1 (pass 1 only):": {delay, func(a attempt) bool { return a.pauses[0].once }},
-		"with a sleep of 200ms at a.go:1:":              {delay, func(a attempt) bool { return a.pauses[0].length == longSleep }},
-		"with a sleep of 20ms at a.go:2:":               {rival, func(a attempt) bool { return a.pauses[0].length > 0 }},
-		"as it is, at GOMAXPROCS=1:":                    {rival, func(a attempt) bool { return a.oneCPU }},
+		"with a sleep of 200ms at a.go:1:": {
+			delay, func(a attempt) bool { return a.pauses[0].length == longSleep },
+		},
+		"with a sleep of 20ms at a.go:2:": {rival, func(a attempt) bool { return a.pauses[0].length > 0 }},
+		"as it is, at GOMAXPROCS=1:":      {rival, func(a attempt) bool { return a.oneCPU }},
 	} {
 		r := plainRunner{fails: c.fails, limit: time.Hour, until: time.Now().Add(time.Hour)}
 		got := confirm([]pause{c.pause}, func(a attempt, runs int) Confirmation { return r.try(t.Context(), a, runs) })

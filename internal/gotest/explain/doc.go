@@ -1,5 +1,11 @@
 // Package explain turns a failing run of a Go test into a Finding. It reduces the run to the delays that matter, tries
 // them with plain go test, and writes the report.
 //
+// An Explanation is a reduced failure, which Describe compares with a run that passes. To confirm it, each delay
+// becomes a pause, which is a sleep in a copy of the source, and an attempt is one setting of all pauses. Group joins
+// the findings that need the same delay.
+//
+// Not promised: that plain Go shows every failure. Sleeps cannot impose every order.
+//
 //simvet:outside it builds and runs programs
 package explain

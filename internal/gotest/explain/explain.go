@@ -35,8 +35,8 @@ type Explanation struct {
 // maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.
 const maxExplained = 3
 
-// endlessSteps replaces run.SpareSteps while the failure of a test that does not end is reduced. A run takes a fraction of
-// the time then, but still outlasts several delays beside loops that poll.
+// endlessSteps replaces run.SpareSteps while the failure of a test that does not end is reduced. A run then takes a
+// fraction of the time, but still outlasts several delays beside loops that poll.
 const endlessSteps = 200_000
 
 // Explain reduces several runs with the same failure within a time, one after the other, and returns the clearest

@@ -16,14 +16,14 @@ type Kind int
 const (
 	Crash Kind = iota
 	Race
-	Broken // an assertion or an invariant
+	Broken // An assertion or an invariant is broken.
 	Deadlock
-	Leak // a goroutine that is still there when the test has ended, or a lost slot of a pool
+	Leak // A goroutine is still there when the test has ended, or a pool has lost a slot.
 	NoEnd
 	TestRace
 	TestCrash
 	WrongResult
-	Timing // it needs a goroutine that is late while timers fire
+	Timing // A goroutine has to be delayed while timers fire.
 )
 
 func (k Kind) String() string {
@@ -45,7 +45,7 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	s := verdict.SymptomOf(f)
 	crash := s == verdict.Panics || s == verdict.FatalError || s == verdict.CallPanics || s == verdict.ProcessCrashes
 	switch {
-	case NeedsLongDelays(f, choices): // correct code may have a shorter time limit
+	case NeedsLongDelays(f, choices): // Correct code may have a shorter time limit.
 		return Timing
 	case f.Blocked, s == verdict.OutOfSteps:
 		return NoEnd

@@ -186,7 +186,9 @@ var escapedLetter = regexp.MustCompile(`![a-z]`)
 // pathInCache returns the path of the module in a folder of the module cache.
 func pathInCache(p gotest.Package, folder string) string {
 	escaped, _, _ := strings.Cut(filepath.ToSlash(strings.TrimPrefix(folder, p.ModuleCache))[1:], "@")
-	return escapedLetter.ReplaceAllStringFunc(escaped, func(letter string) string { return strings.ToUpper(letter[1:]) })
+	return escapedLetter.ReplaceAllStringFunc(escaped, func(letter string) string {
+		return strings.ToUpper(letter[1:])
+	})
 }
 
 // writeChanged writes changed files beside the list of what they replace.

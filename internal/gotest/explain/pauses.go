@@ -56,8 +56,8 @@ const maxRivals = 4
 
 // pausesOf returns a pause for each delay of a failing run, and then one for each later change to another goroutine. A
 // delay needs no other pauses if the goroutines otherwise run as they do in plain Go. In the failing run, a goroutine
-// runs until it waits, while plain Go runs all at once: with all pauses, each change has its time. The pauses for rivals
-// come last.
+// runs until it waits, while plain Go runs all at once: with all pauses, each change has its time. The pauses for
+// rivals come last.
 func pausesOf(pkg gotest.Package, a account.Account) []pause {
 	var all []pause
 	points := account.Points(a.Run)
@@ -167,7 +167,8 @@ func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause
 			continue
 		}
 		latest = e.Goroutine
-		if turn++; turn == maxTurns || len(all) == maxPauses {
+		turn++
+		if turn == maxTurns || len(all) == maxPauses {
 			break
 		}
 		p := pause{turn: turn}.movedTo(pkg, e)

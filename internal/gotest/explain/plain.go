@@ -24,7 +24,7 @@ import (
 // PlainTest is a Go test that shows the failure of a program without package sim/ops.
 type PlainTest struct {
 	File   string         `json:"file"`
-	Sleeps []gotest.Place `json:"sleeps,omitempty"` // where a sleep must be inserted into the program
+	Sleeps []gotest.Place `json:"sleeps,omitempty"` // The program needs a sleep at these places.
 	Runs   int            `json:"runs"`
 	Failed int            `json:"failed"`
 }
@@ -50,8 +50,8 @@ const (
 	plainRuns = 10
 	// plainTries is the number of runs after which a test that never fails needs sleeps.
 	plainTries   = 2
-	plainFor     = 8 * time.Second  // of all runs
-	plainTimeout = 20 * time.Second // of one run
+	plainFor     = 8 * time.Second  // This is the time for all runs.
+	plainTimeout = 20 * time.Second // This is the time for one run.
 )
 
 // WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go test.
@@ -121,7 +121,7 @@ func specified(ctx context.Context, t run.Test, found program.Finding) (plaintes
 		if word != program.SpecifiedWord {
 			return nil
 		}
-		f.Specification = program.Specification{} // the last one has the most results
+		f.Specification = program.Specification{} // The last one has the most results.
 		return json.Unmarshal(value, &f.Specification)
 	})
 	return f, err

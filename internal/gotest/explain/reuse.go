@@ -28,7 +28,8 @@ func (x Explainer) Reuse(
 	// A longer delay than the failure has needed would give it another kind, such as "depends on timing".
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(d overlay.Taken) bool {
 		single, given := withDelay(nil, d.Delay), found.File.Choices
-		return needsTimers(single) && !needsTimers(given) || gotest.NeedsDeadline(single) && !gotest.NeedsDeadline(given) ||
+		return needsTimers(single) && !needsTimers(given) ||
+			gotest.NeedsDeadline(single) && !gotest.NeedsDeadline(given) ||
 			gotest.NeedsLongDelay(single) && !gotest.NeedsLongDelay(given)
 	})
 	if len(earlier) == 0 || len(base) == len(found.File.Choices) || t.Programs || t.Cluster || t.With != nil {
@@ -78,7 +79,8 @@ func atSameLines(t run.Test, points, earlier []overlay.Taken) (delays []overlay.
 			return other == at && otherOperation == operation
 		})
 		if same >= 0 {
-			delays = append(delays, overlay.Delay{Goroutine: point.Goroutine, Point: point.Point, Kind: earlier[same].Kind})
+			point.Kind = earlier[same].Kind
+			delays = append(delays, point.Delay)
 		}
 	}
 	if len(delays) > maxReused {

@@ -23,15 +23,15 @@ type position int
 
 const (
 	before      position = iota
-	after                // the delay was between this statement and the next
-	inGoroutine          // at the beginning of the function literal in the statement, which a new goroutine runs
+	after                // The delay was between this statement and the next.
+	inGoroutine          // The sleep begins the function that a new goroutine runs.
 )
 
 // statements is what a source file has at a line.
 type statements struct {
 	innermost ast.Stmt
-	literal   *ast.FuncLit   // begins there
-	function  *ast.BlockStmt // the body around the line
+	literal   *ast.FuncLit   // It begins at the line.
+	function  *ast.BlockStmt // This is the body around the line.
 }
 
 // sleepVariable begins the names of the variables in the environment that control sleeps. Each has three numbers:
@@ -83,7 +83,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 	if len(insertions) == 0 {
 		return nil, errNoPlace
 	}
-	if !bytes.Contains(text, []byte("windtunnelSyscall ")) { // imports follow the package clause on its line
+	if !bytes.Contains(text, []byte("windtunnelSyscall ")) { // Imports follow the package clause on its line.
 		imports := `; import windtunnelSyscall "syscall"; import windtunnelAtomic "sync/atomic"`
 		insertions = slices.Insert(insertions, 0, insertion{file.Name.End(), imports})
 	}
@@ -98,7 +98,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 	changed.Write(text[done:])
 	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable)
 	late := fmt.Sprintf("windtunnelLate%d", s.number)
-	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // modules for Go before 1.18 have no type parameters
+	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // Modules for Go before 1.18 have no type parameters.
 		fmt.Fprintf(&changed, "\nfunc %s[T any](value T) T {\n\twindtunnelSleep%d()\n\treturn value\n}\n",
 			late, s.number)
 	}
@@ -136,7 +136,7 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 			}
 		}
 		for _, statement := range list {
-			_, sends := statement.(*ast.CommClause) // nothing can precede the case of a select
+			_, sends := statement.(*ast.CommClause) // Nothing can precede the case of a select.
 			_, compares := statement.(*ast.CaseClause)
 			if covers(statement) && !sends && !compares {
 				found.innermost = statement
@@ -236,7 +236,8 @@ func loopBody(statement ast.Stmt) *ast.BlockStmt {
 // call runs first, or last for a sleep after the operation.
 func (s sleep) deferred(at statements) *ast.DeferStmt {
 	_, returns := at.innermost.(*ast.ReturnStmt)
-	if at.function == nil || s.where == inGoroutine || at.innermost != nil && (!returns || len(s.calls(at.innermost)) > 0) {
+	ends := at.innermost == nil || returns && len(s.calls(at.innermost)) == 0
+	if at.function == nil || s.where == inGoroutine || !ends {
 		return nil
 	}
 	var all, calling []*ast.DeferStmt

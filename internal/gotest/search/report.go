@@ -27,7 +27,7 @@ type foundFailure struct {
 	explore.Found
 	scenario string
 	runs     int
-	also     []string // other tests that fail in the same place of the program
+	also     []string // These other tests fail at the same place of the program.
 }
 
 // add adds a test that fails at the same place. The failure with the fewest steps is the one to report.
@@ -69,7 +69,7 @@ func (s *Engine) distinct(reports []explore.Report) []*foundFailure {
 	}
 	slices.SortStableFunc(all, func(a, b *foundFailure) int {
 		kindA, kindB := explain.KindOf(a.Outcome.Failure, nil), explain.KindOf(b.Outcome.Failure, nil)
-		switch { // runs without an end take long: the others are reduced first
+		switch { // Runs without an end take long: the others are reduced first.
 		case kindA == kindB:
 			return 0
 		case kindA == explain.NoEnd:
@@ -157,7 +157,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	test, cause := s.tests[found.scenario], found.Outcome.Failure
 	f := s.finding(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
-	if cause.Blocked { // its run was ended from outside: there is no file to replay
+	if cause.Blocked { // Its run was ended from outside: there is no file to replay.
 		f.Replay = s.repeatCommand(test, found.Found)
 		return f
 	}
@@ -168,7 +168,8 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	if s.Shrink > 0 && limit > -reuseGrace {
 		e, reduced = explainer.Reuse(s.ctx, test, found.Found, *delays)
 	}
-	if limit = min(limit, s.Shrink); !reduced && limit > 0 && s.ctx.Err() == nil {
+	limit = min(limit, s.Shrink)
+	if !reduced && limit > 0 && s.ctx.Err() == nil {
 		var err error
 		others := s.failing.others(found.scenario, found.Found)
 		e, err = explainer.Explain(s.ctx, test, found.Found, others, limit)
@@ -181,7 +182,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	if !reduced {
 		e = s.unreduced(test, found.Found)
 		f.Remark = "not shrunk to the delays that matter: " + s.whyNotReduced()
-	} else { // only a reduced failure shows that it depends on timing
+	} else { // Only a reduced failure shows that it depends on timing.
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 		if delay, ok := e.SingleDelay(); ok {
 			*delays = append(*delays, delay)
@@ -223,7 +224,7 @@ func (s *Engine) keepDisks(f *explain.Finding, e explain.Explanation) {
 		return
 	}
 	if err := os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o600); err != nil {
-		s.problem(err) // they may be large, and follow from the failure's file
+		s.problem(err) // They may be large, and follow from the failure's file.
 	}
 	f.Disks = shortPath(folder)
 }
@@ -253,7 +254,7 @@ func (s *Engine) writeCluster(f *explain.Finding, kept findings.Kept, a account.
 // unreduced describes a failing run as it was found.
 func (s *Engine) unreduced(test run.Test, found explore.Found) explain.Explanation {
 	e := explain.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
-	ctx := context.WithoutCancel(s.ctx) // after an interrupt, a single run still says what was found
+	ctx := context.WithoutCancel(s.ctx) // After an interrupt, a single run still says what was found.
 	e.Account, e.NotTried = test.Describe(ctx, found.File.Choices)
 	if e.NotTried == nil {
 		e.NotTried = errors.New(s.whyNotReduced())

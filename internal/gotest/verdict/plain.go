@@ -69,12 +69,14 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 		return Logged([]byte(output), strings.TrimPrefix(cause.Key, string(s)+" at "))
 	case s == Exits:
 		_, printed, _ := strings.Cut(cause.Message, "\n")
-		return !r.TimedOut && findings.Wording(gotest.LastLines(output, 1)) == findings.Wording(gotest.LastLines(printed, 1))
+		return !r.TimedOut &&
+			findings.Wording(gotest.LastLines(output, 1)) == findings.Wording(gotest.LastLines(printed, 1))
 	case s.crash():
 		dump, ok := dumpIn(output)
 		return ok && j.crash(dump).Same(cause)
 	}
-	if expected := gotest.WithoutColors(string(simulated)); SymptomOf(cause) == "" && !Logged([]byte(expected), cause.Key) {
+	expected := gotest.WithoutColors(string(simulated))
+	if SymptomOf(cause) == "" && !Logged([]byte(expected), cause.Key) {
 		return !r.TimedOut && failsSilently(output, expected)
 	}
 	return Logged([]byte(output), cause.Key)
@@ -86,7 +88,9 @@ func failsSilently(output, expected string) bool {
 	failed, logged := matches(failedTest, output), matches(loggedLine, expected)
 	return len(failed) > 0 && slices.Equal(failed, matches(failedTest, expected)) &&
 		dumpBegins.MatchString(output) == dumpBegins.MatchString(expected) &&
-		!slices.ContainsFunc(matches(loggedLine, output), func(line string) bool { return !slices.Contains(logged, line) })
+		!slices.ContainsFunc(matches(loggedLine, output), func(line string) bool {
+			return !slices.Contains(logged, line)
+		})
 }
 
 // matches returns what the first group of a pattern matches in a text, sorted.
