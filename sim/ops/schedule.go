@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"io"
 	"os"
 	"reflect"
 
@@ -16,8 +17,8 @@ func includeThisGoroutine() { records.Exempt(false) }
 
 // reporter returns where a process with some work reports its progress.
 func reporter(w program.Work) program.Reporter {
-	if w.Seeded {
-		return program.Reporter{Out: records.Program}
+	if w.Seeded { // a write to a file is a point, and failure files count on those of the reports
+		return program.Reporter{Out: io.MultiWriter(records.Program, os.Stdout)}
 	}
 	return program.Reporter{Out: os.Stdout}
 }

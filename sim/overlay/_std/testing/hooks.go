@@ -73,23 +73,26 @@ func seededAfter(t *T, others int) {
 	}
 	seededEnds(t)
 	seededEnd()
-	if runtime.NumGoroutine() > others {
-		left := seededStarted()
-		seededRecord(shm.EntryLeft, "", left)
-		fmt.Fprint(os.Stderr, "windtunnel: goroutines that the test has left behind:\n", left)
+	if runtime.NumGoroutine() <= others {
+		return
+	}
+	left := seededStarted()
+	seededRecord(shm.EntryLeft, "", strings.Join(left, ""))
+	fmt.Fprint(os.Stderr, "windtunnel: goroutines that the test has left behind:\n")
+	for _, stack := range left {
+		fmt.Fprint(os.Stderr, stack) // each write is a point, and so part of the hash that failure files keep
 	}
 }
 
 // seededStarted returns the stacks of the other goroutines that were started since the latest top-level test began.
-func seededStarted() string {
+func seededStarted() (stacks []string) {
 	text := make([]byte, 1<<20)
-	var stacks strings.Builder
 	for _, stack := range strings.Split(string(text[:runtime.Stack(text, true)]), "\n\n")[1:] {
 		if seededNumber(stack) > seededLast {
-			stacks.WriteString("\n" + strings.TrimSpace(stack) + "\n")
+			stacks = append(stacks, "\n"+strings.TrimSpace(stack)+"\n")
 		}
 	}
-	return stacks.String()
+	return stacks
 }
 
 // seededNumber returns the number of the goroutine whose stack begins with "goroutine 17 [running]:".

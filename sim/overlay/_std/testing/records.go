@@ -5,6 +5,7 @@ package testing
 
 import (
 	shm "internal/goos"
+	"strings"
 	_ "unsafe"
 )
 
@@ -63,7 +64,7 @@ func seededFails(c *common) {
 	seededReported.failed = true
 	seededRecord(shm.EntryFailed, c.name, c.seeded.logged)
 	if seededCalledBy("go.uber.org/goleak.") {
-		seededRecord(shm.EntryLeft, "", seededStarted())
+		seededRecord(shm.EntryLeft, "", strings.Join(seededStarted(), ""))
 	}
 }
 
