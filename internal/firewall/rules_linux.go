@@ -46,9 +46,12 @@ func (f *Firewall) handle(c call) {
 	c.proceed()
 }
 
-// recordBind notes the path of a Unix socket that is about to be created. If a file is there, the call is going to
-// fail, and the file may be the socket of a real server.
+// recordBind notes an alias of loopback, or the path of a Unix socket that is about to be created. If a file is there,
+// the call is going to fail, and the file may be the socket of a real server.
 func (f *Firewall) recordBind(c call, at address) {
+	if ip := at.ip.Addr(); ip.Is4() && ip.IsLoopback() && ip != netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
+		f.aliases.add(c.inode() + " " + ip.String())
+	}
 	if at.path == "" {
 		return
 	}
@@ -77,7 +80,7 @@ func (f *Firewall) check(c call, to address) syscall.Errno {
 	case to.name != "":
 		return f.checkOwners(nameOwners(readTable("unix"), to.name), "unix "+to.name)
 	}
-	return f.checkIP(c.protocol(), to.ip)
+	return f.checkIP(c.protocol(), c.inode(), to.ip)
 }
 
 func (f *Firewall) checkPath(c call, path string) syscall.Errno {
@@ -94,13 +97,16 @@ func (f *Firewall) checkPath(c call, path string) syscall.Errno {
 	return syscall.ECONNREFUSED
 }
 
-func (f *Firewall) checkIP(protocol string, to netip.AddrPort) syscall.Errno {
+func (f *Firewall) checkIP(protocol, inode string, to netip.AddrPort) syscall.Errno {
 	destination := protocol + " " + to.String()
 	if !to.Addr().IsLoopback() && !to.Addr().IsUnspecified() {
 		f.note(destination)
 		return syscall.ENETUNREACH
 	}
 	owners := portOwners(readTable(protocol)+readTable(protocol+"6"), protocol, to.Port())
+	if len(owners) == 0 && f.aliases[inode+" "+to.Addr().String()] {
+		return 0 // The overlay connects such a socket to itself, when a program asks for a connection's descriptor.
+	}
 	return f.checkOwners(owners, destination)
 }
 
