@@ -26,6 +26,13 @@ func TestGoroutinesAreDelayedAfterTheyHaveSent(t *testing.T) {
 	require.Equal(t, "before", sample().account(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 }
 
+func TestDelayAtTheEndOfACancellationFollowsIt(t *testing.T) {
+	for innermost, want := range map[string]bool{"sync.(*Mutex).Lock": false, "sync.(*Mutex).Unlock": true} {
+		d := overlay.Taken{Stack: []overlay.Frame{{Function: innermost}, {Function: "context.(*cancelCtx).cancel"}}}
+		require.Equal(t, want, DelayedAfter(d, "context.WithCancel.func1"), innermost)
+	}
+}
+
 func TestGoroutinesAreNamedAfterTheirCode(t *testing.T) {
 	ofTest := func(goroutine uint32, cut bool, functions ...string) overlay.Taken {
 		taken := overlay.Taken{

@@ -2,6 +2,7 @@ package account
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -102,8 +103,12 @@ func (t storyteller) delayedAfter(point overlay.Taken) bool {
 }
 
 // DelayedAfter reports whether a goroutine was delayed after an operation of the standard library, not before: after it
-// has unlocked a mutex, or sent data.
+// has unlocked a mutex, canceled a context, or sent data.
 func DelayedAfter(d overlay.Taken, operation string) bool {
-	return operation == "sync.(*Mutex).Unlock" ||
-		slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == "net.memorySent" })
+	calls := func(function string) bool {
+		return slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == function })
+	}
+	unlocks := calls("sync.(*Mutex).Unlock")
+	return unlocks && strings.HasSuffix(operation, "Mutex).Unlock") || calls("net.memorySent") ||
+		calls("context.(*cancelCtx).cancel") && (unlocks || calls("context.removeChild"))
 }

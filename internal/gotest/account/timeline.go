@@ -150,7 +150,7 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	e := l.latest(o.Goroutine)
 	continues := e != nil && l.last[o.Goroutine] == len(l.events)-1 && e.line() == s.line() && e.phase != delayed &&
 		!e.blocks && o.Action != shm.IsDelayed && (e.phase == performed || e.called != "")
-	if !continues {
+	if !continues || l.failed != 0 && l.failedAt == len(l.events) {
 		l.add(event{site: s, goroutine: o.Goroutine, first: o.Point, stack: o.Stack, panicking: o.Panicking, cause: -1})
 		e = l.latest(o.Goroutine)
 	}
