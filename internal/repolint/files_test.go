@@ -42,7 +42,8 @@ func unwanted(name string) string {
 		return "" // removed, but not yet committed
 	}
 	defer file.Close()
-	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > maxTracked {
+	isAPI := strings.HasPrefix(name, "testdata/released/") && strings.HasSuffix(name, ".api") // compressed already
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > maxTracked && !isAPI {
 		return "it is larger than 2 MiB"
 	}
 	start := make([]byte, 8)
