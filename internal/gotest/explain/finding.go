@@ -150,7 +150,7 @@ func (f Finding) reproduction(b *strings.Builder) {
 // withoutRunner returns a stack without the functions that run the test.
 func withoutRunner(stack string) string {
 	own, _, _ := strings.Cut(stack, "\ntesting.tRunner(")
-	return strings.Replace(own, "goroutine panic(", "panic(", 1)
+	return own
 }
 
 func indent(b *strings.Builder, text string) {

@@ -82,7 +82,10 @@ func writeSteps(b *strings.Builder, title string, steps []account.Step) {
 	}
 	fmt.Fprintln(b, title)
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	for _, s := range steps {
+	repeats := func(a, b account.Step) bool { // A call of a library may synchronise many times.
+		return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
+	}
+	for _, s := range slices.CompactFunc(slices.Clone(steps), repeats) {
 		text := strings.ReplaceAll(s.Text, "\t", " ")
 		if len(s.Notes) > 0 {
 			text += "  (" + strings.Join(s.Notes, "; ") + ")"

@@ -97,8 +97,8 @@ func (s *Engine) repeatable(reports []explore.Report) {
 	}
 }
 
-// reportAll prints the known failures and those that the search has found. It begins to reduce none after two thirds of
-// the time of the search: a minute of search then has its verdict within two.
+// reportAll prints the known failures and those that the search has found. These share two thirds of the time of the
+// search, to be reduced.
 func (s *Engine) reportAll(reports []explore.Report) {
 	s.repeatable(reports)
 	found := s.distinct(reports)
@@ -110,20 +110,30 @@ func (s *Engine) reportAll(reports []explore.Report) {
 	slices.SortFunc(s.result.Findings, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	until := time.Now().Add(s.For * 2 / 3)
+	began := time.Now()
 	var reduced []explain.Finding
 	var delays []overlay.Taken // Each of these explains a failure by itself.
 	for i, f := range found {
 		if len(found) > 1 && s.ctx.Err() == nil {
 			fmt.Fprintf(s.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
-		reduced = append(reduced, s.report(f, time.Until(until)/time.Duration(len(found)-i), &delays))
+		reduced = append(reduced, s.report(f, shareOf(s.For*2/3, time.Since(began), i, len(found)), &delays))
 	}
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
 	s.result.Findings = explain.Group(append(s.result.Findings, reduced...))
 	s.printf("%s", explain.Report(s.result.Findings))
 	s.list()
+}
+
+// shareOf returns the time for the next failure when some of all are done. A confirmation may overdraw the share of its
+// failure, as it needs a build. The later ones still get half of theirs, until the total time is spent twice.
+func shareOf(total, spent time.Duration, done, all int) time.Duration {
+	share := (total - spent) / time.Duration(all-done)
+	if spent < 2*total {
+		return max(share, total/time.Duration(2*all))
+	}
+	return share
 }
 
 // list prints the failures again, one a line, if there are several.

@@ -124,3 +124,9 @@ func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
 	require.Equal(t, []string{"TestB", "TestC"}, all[0].also)
 	require.Equal(t, 10, known.finding.Runs)
 }
+
+func TestASlowConfirmationLeavesTimeToShrinkOtherFailures(t *testing.T) {
+	require.Equal(t, 15*time.Second, shareOf(40*time.Second, 10*time.Second, 2, 4))
+	require.Equal(t, 5*time.Second, shareOf(40*time.Second, time.Minute, 2, 4))
+	require.Negative(t, shareOf(40*time.Second, 80*time.Second, 2, 4))
+}

@@ -56,7 +56,8 @@ func (j judge) crash(dump string) *explore.Failure {
 	cause, stacks, _ := strings.Cut(program.WithoutInternals(dump), "\ngoroutine ")
 	stack, _, _ := strings.Cut(stacks, "\n\n")
 	if at := strings.LastIndex(stack, "\npanic("); at >= 0 { // above it is what has recovered the panic
-		stack = stack[at+1:]
+		header, _, _ := strings.Cut(stack, "\n")
+		stack = header + stack[at:]
 	}
 	symptom := FatalError
 	if strings.HasPrefix(cause, "panic: ") {

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -40,24 +41,31 @@ func (j judge) goroutines(dump string) []goroutine {
 	for _, text := range strings.Split("\n"+program.WithoutInternals(dump), "\ngoroutine ")[1:] {
 		stack, _, _ := strings.Cut(text, "\n\n")
 		state := header.FindStringSubmatch(stack)
-		if frame, ok := j.waitingFrame(framesOf(stack, stackFrame)); ok && state != nil {
-			all = append(all, goroutine{
-				gotest.ShortFunction(frame.Function), j.position(frame), state[1],
-				"goroutine " + strings.TrimSpace(stack),
-			})
+		frames := framesOf(stack, stackFrame)
+		innermost, ok := j.programFrame(frames)
+		if !ok || state == nil {
+			continue
 		}
+		g := goroutine{
+			function: gotest.ShortFunction(innermost.Function), position: j.position(innermost),
+			state: state[1], stack: "goroutine " + strings.TrimSpace(stack),
+		}
+		if own := slices.IndexFunc(frames, j.inModule); own >= 0 && frames[own] != innermost && g.isTest() {
+			g.state += " in " + g.function // A dependency waits at one line for all of its callers.
+			g.function, g.position = gotest.ShortFunction(frames[own].Function), j.position(frames[own])
+		}
+		all = append(all, g)
 	}
 	return all
 }
 
-// waitingFrame returns the frame at which a goroutine is reported. If the test of a cluster is stuck in package
-// sim/cluster, for example in Run, that is the call in the test.
-func (j judge) waitingFrame(stack []records.Frame) (_ records.Frame, ok bool) {
-	inFramework := func(frame records.Frame) bool { return InFramework(frame.Function, frame.File) }
-	if frame, ok := j.programFrame(slices.DeleteFunc(slices.Clone(stack), inFramework)); ok && j.run.Stuck != "" {
-		return frame, true
-	}
-	return j.programFrame(stack)
+func (g goroutine) isTest() bool { return strings.Contains(g.stack, "testing.tRunner") }
+
+// inModule reports whether a frame is code of the module under test.
+func (j judge) inModule(f records.Frame) bool {
+	rest, below := strings.CutPrefix(f.File, j.pkg.Module+string(filepath.Separator))
+	return below && !j.released && !strings.HasPrefix(rest, "vendor/") && !j.pkg.Standard(f.File) &&
+		!InFramework(f.Function, f.File)
 }
 
 // maxWaiting is how many places a deadlock names.
@@ -71,7 +79,7 @@ func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
 	var places []string
 	times := map[string]int{}
 	for _, g := range j.goroutines(dump) {
-		if f.Stack == "" || strings.Contains(g.stack, "testing.tRunner") {
+		if f.Stack == "" || g.isTest() {
 			f.Function, f.Stack = g.function, g.stack
 			s.name(f, g.position)
 		}

@@ -56,11 +56,13 @@ type judge struct {
 	pkg gotest.Package
 	run overlay.Result
 	log records.Log
+	// released names a waiting test after the innermost line of a dependency, as released versions do.
+	released bool
 }
 
 // Of returns the verdict of a run of a test of a package.
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
-	j := judge{p, r, withReleasedLibraries(r)}
+	j := judge{pkg: p, run: r, log: withReleasedLibraries(r)}
 	v := Verdict{Skipped: skips(j.log), LeftAt: j.leftAt(), PlaysPrograms: playsPrograms(j.log)}
 	_, v.CheckFailed = j.failedCheck()
 	switch {
@@ -99,6 +101,11 @@ func (j judge) describe(v *Verdict) {
 		return
 	}
 	v.Failure, v.formerKeys = j.processFailure()
+	released := j
+	released.released = true
+	if end := released.end(); end != nil {
+		v.formerKeys = append(v.formerKeys, end.Key)
+	}
 	if found := j.programFailure(v.Failure); found != nil {
 		v.Program = found
 		return
@@ -130,7 +137,7 @@ func (j judge) processFailure() (f *explore.Failure, formerKeys []string) {
 		return end, nil
 	}
 	f.Message += "\nthen: " + end.Key + ": " + end.Message
-	return f, append(formerKeys, end.Key)
+	return f, formerKeys
 }
 
 // failedAt returns when the test has failed, on the clock of the run's events.
@@ -167,7 +174,8 @@ func (j judge) brokenInvariant() *explore.Failure {
 
 // nodeFailure describes a node that has exited unexpectedly, has crashed, or has had a data race.
 func (j judge) nodeFailure(node *records.Node) *explore.Failure {
-	own, name := judge{j.pkg, overlay.Result{Output: []byte(node.Output)}, node.Log}, "node "+node.Name
+	own := judge{pkg: j.pkg, run: overlay.Result{Output: []byte(node.Output)}, log: node.Log}
+	name := "node " + node.Name
 	ends := fmt.Sprintf("%s has ended by itself, exit code %d\n", name, node.Code)
 	var f *explore.Failure
 	switch {

@@ -147,3 +147,14 @@ func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {
 	r := failing(records.Entry{Kind: records.Skipped, Name: "TestX/a", Text: "x_test.go:3: no URL\n    set it\n"})
 	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queue, r, Rules{}).Skipped)
 }
+
+func TestATestThatWaitsInADependencyIsNamedAfterItsOwnLine(t *testing.T) {
+	r := failing()
+	r.Records.Deadlocked = true
+	r.Records.Dump = strings.Replace(deadlockDump, "/go/src/sync/mutex.go", "/modules/lock.go", 1)
+	v := Of(queue, r, Rules{})
+	require.Equal(t, "deadlock at queue/queue.go:50", v.Failure.Key)
+	require.Contains(t, v.Failure.Message, "queue/queue.go:50 (sync.Mutex.Lock in sync.(*Mutex).Lock)")
+	require.True(t, v.HadKey("deadlock at /modules/lock.go:46"), "files of released versions have that key")
+	require.False(t, v.HadKey("deadlock at queue/queue.go:7"))
+}
