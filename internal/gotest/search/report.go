@@ -117,13 +117,31 @@ func (s *Engine) reportAll(reports []explore.Report) {
 		if len(found) > 1 && s.ctx.Err() == nil {
 			fmt.Fprintf(s.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
-		reduced = append(reduced, s.report(f, shareOf(s.For*2/3, time.Since(began), i, len(found)), &delays))
+		reduced = s.addReduced(reduced, s.report(f, shareOf(s.For*2/3, time.Since(began), i, len(found)), &delays))
 	}
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
 	s.result.Findings = explain.Group(append(s.result.Findings, reduced...))
 	s.printf("%s", explain.Report(s.result.Findings))
 	s.list()
+}
+
+// addReduced adds a finding to those that have been reduced. Shrinking may end at another line of the same function, so
+// two failures of a test can turn out to be one.
+func (s *Engine) addReduced(all []explain.Finding, f explain.Finding) []explain.Finding {
+	at := slices.IndexFunc(all, func(other explain.Finding) bool {
+		return other.Package == f.Package && other.Test == f.Test && other.Key == f.Key
+	})
+	if at < 0 {
+		return append(all, f)
+	}
+	all[at].Times += f.Times
+	if f.File != "" && f.File != all[at].File {
+		if err := os.Remove(f.File); err != nil {
+			s.Warn(err)
+		}
+	}
+	return all
 }
 
 // shareOf returns the time for the next failure when some of all are done. A confirmation may overdraw the share of its

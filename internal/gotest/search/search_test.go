@@ -3,6 +3,8 @@ package search
 import (
 	"bytes"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -129,4 +132,20 @@ func TestASlowConfirmationLeavesTimeToShrinkOtherFailures(t *testing.T) {
 	require.Equal(t, 15*time.Second, shareOf(40*time.Second, 10*time.Second, 2, 4))
 	require.Equal(t, 5*time.Second, shareOf(40*time.Second, time.Minute, 2, 4))
 	require.Negative(t, shareOf(40*time.Second, 80*time.Second, 2, 4))
+}
+
+func TestFailuresThatShrinkToOneKeyAreOne(t *testing.T) {
+	s := New(t.Context(), Config{})
+	second := filepath.Join(t.TempDir(), "second.json")
+	require.NoError(t, os.WriteFile(second, nil, 0o600))
+	var all []explain.Finding
+	for _, f := range []explain.Finding{
+		{Test: "TestA", Key: "a", Times: 1, File: "first.json"}, {Test: "TestB", Key: "a", Times: 1},
+		{Test: "TestA", Key: "a", Times: 2, File: second},
+	} {
+		all = s.addReduced(all, f)
+	}
+	require.Len(t, all, 2)
+	require.Equal(t, 3, all[0].Times)
+	require.NoFileExists(t, second)
 }
