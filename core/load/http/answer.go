@@ -11,14 +11,10 @@ import (
 // Decoded returns the body without its compression: gzip, deflate, br or zstd. It returns nil if the body is not
 // whole, is compressed in another way, or is longer than MaxKept when decompressed.
 func (a *Answer) Decoded() []byte {
-	if !a.Whole {
-		return nil
+	if body, whole, _ := decompressed(a.Header, a.Body, a.Whole); whole {
+		return body
 	}
-	body, whole := decompressed(a.Header, a.Body)
-	if !whole {
-		return nil
-	}
-	return body
+	return nil
 }
 
 // header returns the first value of a header. Cookies, which have one header each, are joined as in the Cookie header

@@ -96,13 +96,15 @@ func (c *checks) judge(got *Answer) {
 	document := document{answer: got}
 	for i := range c.all {
 		k := &c.all[i]
-		if k.isMet(got, &document) {
+		switch met, err := k.isMet(got, &document); {
+		case err != nil:
+			got.Cause = "check: " + err.Error()
+		case met:
 			continue
-		}
-		got.Outcome = stats.Failed
-		if k.Kind != load.CheckStatus { // the status itself is the cause
+		case k.Kind != load.CheckStatus: // Otherwise the status itself is the cause.
 			got.Cause = k.failure
 		}
+		got.Outcome = stats.Failed
 		return
 	}
 }
@@ -123,29 +125,34 @@ func (k *condition) hasStatus(status int) bool {
 	})
 }
 
-func (k *condition) isMet(got *Answer, document *document) bool {
+func (k *condition) hasHeader(got *Answer) bool {
+	return slices.ContainsFunc(got.Header.Values(k.Name), func(value string) bool {
+		return strings.Contains(value, k.Want)
+	})
+}
+
+// isMet reports whether a response meets the condition. An error means that the check cannot be made.
+func (k *condition) isMet(got *Answer, document *document) (bool, error) {
 	switch k.Kind {
 	case load.CheckStatus:
-		return k.hasStatus(got.Status)
-	case load.CheckBody:
-		return bytes.Contains(document.text(), []byte(k.Want))
-	case load.CheckNoBody:
-		return !bytes.Contains(document.text(), []byte(k.Want))
-	case load.CheckNoJSON:
-		value, found := document.at(k.Name)
-		return !found || value.JSON && (value.Value == "null" || value.Value == "[]")
+		return k.hasStatus(got.Status), nil
+	case load.CheckBody, load.CheckNoBody:
+		text, err := document.text()
+		return bytes.Contains(text, []byte(k.Want)) == (k.Kind == load.CheckBody), err
 	case load.CheckMatches:
-		return k.pattern.Match(document.text())
+		text, err := document.text()
+		return k.pattern.Match(text), err
+	case load.CheckNoJSON:
+		value, found, err := document.at(k.Name)
+		return !found || value.JSON && (value.Value == "null" || value.Value == "[]"), err
 	case load.CheckJSON:
-		value, found := document.at(k.Name)
+		value, found, err := document.at(k.Name)
 		isNull := value.JSON && value.Value == "null"
-		return found && (value.Value == k.Want || k.Want == "" && !isNull)
+		return found && (value.Value == k.Want || k.Want == "" && !isNull), err
 	case load.CheckHeader:
-		return slices.ContainsFunc(got.Header.Values(k.Name), func(value string) bool {
-			return strings.Contains(value, k.Want)
-		})
+		return k.hasHeader(got), nil
 	case load.CheckTime:
-		return got.End.Sub(got.Planned) <= k.limit
+		return got.End.Sub(got.Planned) <= k.limit, nil
 	}
-	return true
+	return true, nil
 }

@@ -56,7 +56,7 @@ func TestAnAnswerMustMeetItsChecks(t *testing.T) {
 		{"/", load.Check{Kind: load.CheckJSON, Name: "/none"}, "check: the body has no /none"},
 		{"/", load.Check{Kind: load.CheckJSON, Name: "/user/id", Want: "8"},
 			`check: the body has no /user/id with "8"`},
-		{"/long", load.Check{Kind: load.CheckJSON, Name: "/user"}, "check: the body has no /user"},
+		{"/long", load.Check{Kind: load.CheckJSON, Name: "/user"}, "check: " + errLongBody.Error()},
 		{"/", load.Check{Kind: load.CheckNoBody, Want: "Bob"}, ""},
 		{"/gzip", load.Check{Kind: load.CheckNoBody, Want: "Ann"}, `check: the body contains "Ann"`},
 		{"/", load.Check{Kind: load.CheckNoJSON, Name: "/errors"}, ""},

@@ -16,13 +16,12 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// decompressed decodes a response's Content-Encoding. It returns nil for an unknown encoding, and only the first part
-// of a result that is longer than MaxKept.
-func decompressed(header http.Header, body []byte) (part []byte, whole bool) {
-	if header["Content-Encoding"] == nil {
-		return body, true
+// decompressed decodes the Content-Encoding of a body, or of its first part if it is not whole. It returns at most
+// MaxKept bytes, and whether they are all. It is not ok if the encoding is unknown, or the body does not have it.
+func decompressed(header http.Header, body []byte, whole bool) (part []byte, all, ok bool) {
+	if header["Content-Encoding"] == nil || len(body) == 0 { // The response to HEAD names an encoding, too.
+		return body, whole, true
 	}
-	whole = true
 	encodings := strings.Split(strings.Join(header.Values("Content-Encoding"), ","), ",")
 	for _, encoding := range slices.Backward(encodings) { // the last one was applied last
 		encoding = strings.ToLower(strings.TrimSpace(encoding))
@@ -31,15 +30,16 @@ func decompressed(header http.Header, body []byte) (part []byte, whole bool) {
 		}
 		reader, err := decompressor(encoding, bytes.NewReader(body))
 		if err != nil {
-			return nil, false
+			return nil, false, false
 		}
-		var all bool
-		if body, all, err = keepUpTo(MaxKept, reader); err != nil {
-			return nil, false
+		body, all, err = keepUpTo(MaxKept, reader)
+		endsWithPart := !whole && len(body) > 0 && errors.Is(err, io.ErrUnexpectedEOF)
+		if err != nil && !endsWithPart {
+			return nil, false, false
 		}
 		whole = whole && all
 	}
-	return body, whole
+	return body, whole, true
 }
 
 var errUnknownEncoding = errors.New("unknown content encoding")

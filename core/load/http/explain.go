@@ -35,7 +35,7 @@ func (c *checks) foresee(got *Answer) (outcome stats.Outcome, cause string) {
 	for i := range c.all {
 		k := &c.all[i]
 		isLate := k.Kind == load.CheckTime && got.begun.Sub(got.Planned) > k.limit
-		if isLate || k.Kind == load.CheckHeader && got.Header != nil && !k.isMet(got, nil) {
+		if isLate || k.Kind == load.CheckHeader && got.Header != nil && !k.hasHeader(got) {
 			return stats.Failed, k.failure
 		}
 	}
@@ -92,9 +92,9 @@ func Describe(request *http.Request, answer *http.Response, part []byte, whole b
 func contentOf(header http.Header, part []byte, whole bool) stats.Content {
 	out := stats.Content{Headers: lines(header), Cut: !whole}
 	if header.Get("Content-Encoding") != "" {
-		decoded, all := decompressed(header, part)
-		out.Cut = out.Cut || !all
-		if decoded != nil {
+		decoded, all, ok := decompressed(header, part, whole)
+		out.Cut = !all
+		if ok {
 			part = decoded
 		}
 	}

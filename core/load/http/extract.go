@@ -52,7 +52,7 @@ func (e *Extractor) NeedsHeader() bool {
 func (e *Extractor) From(got Answer) (found []load.Value) {
 	document := document{answer: &got}
 	for i := range e.wanted {
-		value, ok := e.wanted[i].from(&document)
+		value, ok, _ := e.wanted[i].from(&document) // WhyNot reports the error.
 		if ok && len(value.Value) <= load.MaxValue && utf8.ValidString(value.Value) {
 			found = append(found, value)
 		}
@@ -64,7 +64,10 @@ func (e *Extractor) From(got Answer) (found []load.Value) {
 func (e *Extractor) WhyNot(got Answer, name string) error {
 	for i := range e.wanted {
 		if w := &e.wanted[i]; w.Name == name {
-			if value, ok := w.from(&document{answer: &got}); ok {
+			switch value, ok, err := w.from(&document{answer: &got}); {
+			case err != nil:
+				return fmt.Errorf("no value for %q in a response with %d bytes: %w", name, len(got.Body), err)
+			case ok:
 				return fmt.Errorf("the value for %q has %d bytes: must be text of at most %d", name, len(value.Value),
 					load.MaxValue)
 			}
@@ -73,23 +76,26 @@ func (e *Extractor) WhyNot(got Answer, name string) error {
 	return fmt.Errorf("no value for %q in a response with %d bytes", name, len(got.Body))
 }
 
-// from returns the value in a response.
-func (w *extraction) from(document *document) (value load.Value, ok bool) {
+// from returns the value in a response. An error says why its body cannot be searched.
+func (w *extraction) from(document *document) (value load.Value, ok bool, err error) {
 	got := document.answer
+	var text []byte
 	switch {
 	case w.Header != "":
 		value.Value, ok = got.header(w.Header)
 	case w.Cookie != "":
 		value.Value, ok = got.cookie(w.Cookie)
 	case w.pattern != nil:
-		value.Value, ok = match(w.pattern, got.Decoded())
+		text, err = document.wholeText()
+		value.Value, ok = match(w.pattern, text)
 	case w.path != nil:
-		value, ok = first(w.path, got.Decoded())
+		text, err = document.wholeText()
+		value, ok = first(w.path, text)
 	default:
-		value, ok = document.at(w.Pointer)
+		value, ok, err = document.at(w.Pointer)
 	}
 	value.Name = w.Name
-	return value, ok
+	return value, ok && err == nil, err
 }
 
 // match returns the first group of a regular expression, or all that it matches if it has none.

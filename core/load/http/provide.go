@@ -80,39 +80,6 @@ func search(got Answer, wanted []load.Provide) []load.Value {
 	return extractor.From(got)
 }
 
-// document is a body, which is decompressed and validated as JSON on first use.
-type document struct {
-	answer       *Answer
-	decompressed bool
-	body         []byte // see text
-	json         []byte // the body if it is valid JSON, otherwise null; nil until it is needed
-}
-
-// text returns the body without its compression, up to MaxKept bytes. Of a body that was not kept whole, it returns the
-// part that was, unless that is compressed.
-func (d *document) text() []byte {
-	if !d.decompressed {
-		d.decompressed = true
-		if d.answer.Whole {
-			d.body, _ = decompressed(d.answer.Header, d.answer.Body)
-		} else if d.answer.Header.Get("Content-Encoding") == "" {
-			d.body = d.answer.Body
-		}
-	}
-	return d.body
-}
-
-// at returns the value at a JSON pointer (RFC 6901), without a name.
-func (d *document) at(pointer string) (value load.Value, ok bool) {
-	if d.json == nil {
-		d.json = d.text()
-		if !d.answer.Whole || !json.Valid(d.json) {
-			d.json = []byte("null")
-		}
-	}
-	return valueAt(d.json, pointer)
-}
-
 // valueOf returns a text as it is, and everything else in JSON. Numbers are as written.
 func valueOf(node any) load.Value {
 	if text, isText := node.(string); isText {
