@@ -3,6 +3,8 @@ package scenarios_test
 import (
 	"flag"
 	"maps"
+	"os"
+	"os/exec"
 	"slices"
 	"testing"
 
@@ -58,6 +60,16 @@ func TestMoreSeeds(t *testing.T) {
 				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds, TwinEvery: 64}, s.Play)
 			})
 		}
+	}
+}
+
+// The pattern also selects the other tests whose names begin with TestScenarios, and none of their subtests.
+func TestOneScenarioRunsByItsName(t *testing.T) {
+	self, err := os.Executable()
+	if assert.NoError(t, err) {
+		out, err := exec.CommandContext(t.Context(), self, "-test.run=TestScenarios/stale-level", "-test.v").CombinedOutput()
+		assert.NoError(t, err, "%s", out)
+		assert.Contains(t, string(out), "--- PASS: TestScenarios/stale-level")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -27,20 +28,19 @@ var overTCP = flag.String("tcp", "two-takers", "the scenario to play over TCP, o
 // durations, on this machine's clock, scheduler and loopback interface. Runs are perturbed, so that no two are
 // alike.
 func TestScenariosOverTCP(t *testing.T) {
+	selected := slices.DeleteFunc(scenarios.All(), func(s *scenarios.Scenario) bool {
+		return !s.OverTCP() || *overTCP != "all" && *overTCP != s.ID
+	})
+	require.NotEmpty(t, selected, "no scenario %q runs over TCP", *overTCP)
 	before := goleak.IgnoreCurrent()
-	played := 0
 	t.Run("group", func(t *testing.T) {
-		for _, s := range scenarios.All() {
-			if s.OverTCP() && (*overTCP == "all" || *overTCP == s.ID) {
-				played++
-				t.Run(s.ID, func(t *testing.T) {
-					t.Parallel()
-					playOverTCP(t, s)
-				})
-			}
+		for _, s := range selected {
+			t.Run(s.ID, func(t *testing.T) {
+				t.Parallel()
+				playOverTCP(t, s)
+			})
 		}
 	})
-	require.NotZero(t, played, "no scenario %q runs over TCP", *overTCP)
 	goleak.VerifyNone(t, before)
 }
 
