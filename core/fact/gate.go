@@ -39,6 +39,7 @@ type Planned struct {
 	Deadline   time.Duration // from the start of its load
 	ResultWait time.Duration
 	QueueWait  time.Duration // the longest
+	Window     time.Duration // the size of its windows
 }
 
 // AppendText implements core.Event.

@@ -48,7 +48,7 @@ func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	arrivals, _ := job.Planned(&spec)
 	t.env.Note(fact.Planned{
 		Job: d.ID, Arrivals: arrivals, Deadline: spec.Deadline, ResultWait: spec.ResultWait,
-		QueueWait: cmp.Or(spec.QueueWait, t.config.QueueWait),
+		QueueWait: cmp.Or(spec.QueueWait, t.config.QueueWait), Window: spec.Windows.Size,
 	})
 	for _, w := range spec.Workflows {
 		for _, on := range w.After {

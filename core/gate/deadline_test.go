@@ -34,6 +34,20 @@ func TestTheDeadlineCountsFromTheStart(t *testing.T) {
 	})
 }
 
+func TestADeadlineBeforeTheFirstReportIsExtendedOnce(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+			job := s.submit("k", func(spec *protocol.JobSpec) {
+				spec.Deadline, spec.Extensions, spec.Extension = time.Second, 2, 4*time.Second
+			}).Job
+			s.beat(8 * time.Second)
+			ended := s.status(job)
+			require.Equal(r, protocol.JobTimeout, ended.State)
+			require.Equal(r, 5*time.Second, ended.Deadline)
+		})
+	})
+}
+
 func TestTheWaitInTheQueueHasItsOwnLimit(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {

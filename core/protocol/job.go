@@ -26,7 +26,8 @@ type JobSpec struct {
 	LostWorkers LostPolicy // what happens to the load of a lost worker
 	ShareTarget bool       // it may use a target at the same time as other jobs that set this, too
 	// Extensions is how often the deadline may be extended while there is progress: 0 to MaxExtensions. The first
-	// extension is Extension long (0: 30 s), each further one half as long, but at least 1 s.
+	// extension is Extension long (0: 30 s), each further one half as long, but at least 1 s. A deadline that may come
+	// before the first window is reported gets its first extension without progress.
 	Extensions uint32
 	Extension  time.Duration
 	Stuck      time.Duration // until a workflow without due progress is given up; 0: the gate's default

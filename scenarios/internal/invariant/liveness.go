@@ -16,9 +16,9 @@ import (
 // extensions, + dead + grace + its result wait + 10 s, unless its gate is gone. That counts from the last start of its
 // load; a job that has to wait in the queue may do so for its queue wait. Every client that follows it
 // learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it learns
-// that the job is unknown. A deadline is extended only after progress. No attempt is forgotten (see attemptLiveness).
-// Each job ends as its scenario expects, and a node whose shutdown was requested stops in time. All this is about
-// durations, so nothing is checked over TCP.
+// that the job is unknown. A deadline is extended only after progress, if that can be reported in time. No attempt is
+// forgotten (see attemptLiveness). Each job ends as its scenario expects, and a node whose shutdown was requested stops
+// in time. All this is about durations, so nothing is checked over TCP.
 type liveness struct {
 	timing
 	silence  time.Duration // dead + grace
@@ -108,6 +108,7 @@ func (c *liveness) Observe(o check.Observation) error {
 		*c.jobs.get(f.Job) = running{
 			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
 			bound: drifted(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: drifted(f.QueueWait),
+			progress: f.Deadline < f.Window+c.attempts.audit.Gate.Heartbeat, // No report may arrive before such a deadline.
 		}
 	case fact.Restored:
 		j := c.jobs.get(f.Job)

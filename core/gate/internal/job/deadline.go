@@ -181,7 +181,7 @@ func (j *Job) extendAt() (at stats.Time, may bool) {
 func (j *Job) extend() (changed bool) {
 	at, may := j.extendAt()
 	applied := j.accounting.Totals.Counts().Planned()
-	if !may || j.now.Time < at || applied <= j.extended.applied {
+	if !may || j.now.Time < at || applied <= j.extended.applied && j.canShowProgress() {
 		return false
 	}
 	by := jobspec.Extension(j.spec.Extension, j.extended.granted)
@@ -193,8 +193,21 @@ func (j *Job) extend() (changed bool) {
 	return true
 }
 
-// hasWaited reports whether the job has waited in the queue for so long that managers may have an earlier deadline.
-func (j *Job) hasWaited() bool { return j.waited(j.now.Time) > j.config.Heartbeat }
+// canShowProgress reports whether progress would be known before the deadline. Workers report a window after its end, so
+// a deadline that is not much longer than a window gets its first extension without progress.
+func (j *Job) canShowProgress() bool {
+	return j.extended.granted > 0 || j.spec.Deadline >= j.spec.Windows.Size+j.config.Heartbeat
+}
+
+// maxDeadlineLag is how much earlier than the gate's the deadline of a manager may be, or a hundredth of a short
+// deadline. A dispatch that does not wait takes about that long, and is not worth a call that delays the load.
+const maxDeadlineLag = 50 * time.Millisecond
+
+// hasWaited reports whether the job has waited for so long, in the queue or for the split of another datacenter, that
+// managers must get its deadline again: they count from their dispatch.
+func (j *Job) hasWaited() bool {
+	return j.waited(j.now.Time) > min(maxDeadlineLag, j.spec.Deadline/100)
+}
 
 // remindManagers sends the deadline of a job that waits in the queue to the managers that have a part of it already:
 // they would give it up.
