@@ -152,7 +152,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 
 	_, folders = night(3, "", 1) // without the bugs
 	third := mergeShards(t, exitcode.Incomplete, out, folders)
-	require.Equal(t, 2, third.Count(shards.Gone))
+	require.Equal(t, 2, third.Count(shards.Gone)+third.Count(shards.Stale), "a fix may change the rest of the run")
 	require.Contains(t, third.Missing[0], "shards 2/4 to 4/4 are missing")
 }
 

@@ -27,7 +27,7 @@ func TestReplayExportsItsTrace(t *testing.T) {
 		"--export", "jsonl="+at("latest.jsonl"), "--export", "shiviz="+at("a,b.log"),
 		"--export", "porcupine="+at("history.html"))
 	require.Zero(t, code, "%s%s", out, problems)
-	require.Contains(t, out, explore.Gone.String())
+	require.Contains(t, out, "replayed: cannot tell")
 	require.Contains(t, out, "g1#0/nothing", "the recorded choice that no longer occurs is not named")
 
 	target, err := os.Readlink(at("latest.jsonl"))

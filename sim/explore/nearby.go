@@ -39,7 +39,7 @@ func (n Nearness) Replay(ctx context.Context, f File, body Body) (Answer, error)
 		return answer, nil
 	}
 	until := time.Now().Add(cmp.Or(n.For, defaultNearbyFor))
-	for next := range similarSchedules(f) {
+	for next := range similarSchedules(f, answer.unfit) {
 		if answer.Tried >= n.Runs || ctx.Err() != nil || time.Now().After(until) {
 			break
 		}
@@ -73,12 +73,13 @@ type similarSchedule struct {
 const maxSingleChanges = 64
 
 // similarSchedules yields schedules similar to the recorded one, the most similar first: with all choices, or those
-// of one stream, moved by some questions; without one of the choices; the original seed; and the recorded
-// choices with other seeds for all others. Each is created on demand, because it is as large as the failure.
-func similarSchedules(f File) iter.Seq[similarSchedule] {
-	all := []iter.Seq[similarSchedule]{allShifted(f), streamsShifted(f), withoutOne(f), reseeded(f)}
+// of one stream, moved by some questions; with other values of the draws that do not fit the file; without one of the
+// choices; the original seed; and the recorded choices with other seeds for all others. Each is created on demand,
+// because it is as large as the failure.
+func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
+	all := []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), streamsShifted(f), withoutOne(f), reseeded(f)}
 	if len(f.Choices) > maxSingleChanges {
-		all = []iter.Seq[similarSchedule]{allShifted(f), reseeded(f), streamsShifted(f), withoutOne(f)}
+		all = []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), reseeded(f), streamsShifted(f), withoutOne(f)}
 	}
 	return func(yield func(similarSchedule) bool) {
 		for _, some := range all {

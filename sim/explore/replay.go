@@ -21,7 +21,13 @@ type Answer struct {
 	// Nearby describes the schedule that failed, if the verdict is Nearby.
 	Nearby string
 	Tried  int // number of similar schedules that were tried
+
+	unfit []draw // The file lacks their settings, or has other values.
 }
+
+// Followed reports whether the replay has made all recorded choices, with the recorded settings. If not, the file is of
+// an earlier version or no longer fits the code, and the verdict Gone does not show that its failure was fixed.
+func (a Answer) Followed() bool { return len(a.NeverAsked)+len(a.OutOfRange)+len(a.unfit) == 0 }
 
 // Verdict says how a replay compares with the recorded run.
 type Verdict uint8
@@ -32,7 +38,7 @@ const (
 	SameFailure                 // the same failure with another trace: the code has changed, the bug is still there
 	Nearby                      // the recorded choices pass, but similar ones fail in the same way
 	OtherFailure                // it fails with another key, or was not judged in time
-	Gone                        // nothing failed
+	Gone                        // nothing failed; see Answer.Followed
 )
 
 func (v Verdict) String() string {
@@ -52,12 +58,13 @@ func Replay(f File, body Body) (Answer, error) {
 		return Answer{}, fmt.Errorf("replay: %w", err)
 	}
 	replayer := choice.NewReplayer(f.Choices, nil)
-	recorder := choice.NewRecorder(replayer)
+	draws := &drawWatcher{Replayer: replayer, file: f}
+	recorder := choice.NewRecorder(draws)
 	outcome := body(recorder, true)
 	outcome.Failure = failureOrUnjudged(outcome)
 	answer := Answer{
 		Outcome: outcome, Asked: recorder.Asked(), Choices: recorder.Answers(),
-		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(),
+		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(), unfit: draws.unfit(outcome.Config),
 	}
 	switch {
 	case outcome.Failure == nil:

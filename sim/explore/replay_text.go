@@ -8,8 +8,10 @@ import (
 // Explain describes the answer to a person who has just replayed f.
 func (a Answer) Explain(f File) string {
 	var b strings.Builder
-	b.WriteString("replayed: " + a.Verdict.String())
+	b.WriteString("replayed: " + a.Summary())
 	switch {
+	case a.Verdict == Gone && !a.Followed():
+		fmt.Fprintf(&b, "\n  the run and %d schedules next to it pass, but the bug may still exist: search again", a.Tried)
 	case a.Verdict == OtherFailure:
 		fmt.Fprintf(&b, " (recorded %q, now %q)", f.Failure.Key, a.Outcome.Failure.Key)
 	case a.Verdict == Nearby:
@@ -19,19 +21,36 @@ func (a Answer) Explain(f File) string {
 	}
 	writeKeys(&b, a.NeverAsked, f, "were never asked")
 	writeKeys(&b, a.OutOfRange, f, "now have fewer alternatives")
+	if len(a.unfit) > 0 {
+		var names []string
+		for _, d := range a.unfit[:min(len(a.unfit), maxListed)] {
+			names = append(names, d.setting)
+		}
+		fmt.Fprintf(&b, "\n  the file is of an earlier version, which lacked these settings or had other values: %q", names)
+	}
 	return b.String()
 }
+
+// Summary returns the verdict in a few words. It says "gone" only if the run has followed the file.
+func (a Answer) Summary() string {
+	if a.Verdict == Gone && !a.Followed() {
+		return "cannot tell: the file is of an earlier version, or no longer fits the code"
+	}
+	return a.Verdict.String()
+}
+
+// maxListed is the number of choices or settings that Explain names.
+const maxListed = 10
 
 // writeKeys writes the keys of choices, with their descriptions if the file has them.
 func writeKeys(b *strings.Builder, keys []string, f File, what string) {
 	if len(keys) == 0 {
 		return
 	}
-	const limit = 10
 	fmt.Fprintf(b, "\n  %d of %d recorded choices %s:", len(keys), len(f.Choices), what)
 	for i, key := range keys {
-		if i == limit {
-			fmt.Fprintf(b, "\n    and %d more", len(keys)-limit)
+		if i == maxListed {
+			fmt.Fprintf(b, "\n    and %d more", len(keys)-maxListed)
 			return
 		}
 		b.WriteString("\n    " + key)

@@ -114,7 +114,7 @@ func (s suite) replay(t *testing.T) {
 	answer, err := explore.Nearness{Runs: nearbyReplay, Progress: func(tried int) {
 		if tried == 0 || time.Since(lastProgress) > time.Second { // go test -v shows it immediately
 			lastProgress = time.Now()
-			fmt.Fprintf(t.Output(), "the failure is gone; %d of at most %d schedules next to it were tried\n",
+			fmt.Fprintf(t.Output(), "the replay passes; %d of at most %d schedules next to it were tried\n",
 				tried, nearbyReplay)
 		}
 	}}.Replay(ctx, file, s.scenarios[at].Body)

@@ -125,6 +125,8 @@ func TestReplayPartsLoudlyAfterAnEditThatMatters(t *testing.T) {
 
 	renamed := replayed(t, file, edits{renames: "pusher"})
 	assert.Equal(t, explore.Gone, renamed.Verdict)
+	assert.False(t, renamed.Followed())
+	assert.NotContains(t, renamed.Explain(file), "gone")
 	assert.Contains(t, renamed.Explain(file), "\n  1 of 1 recorded choices were never asked:\n"+
 		"    stall g1#0/push 2: +99ms g1/push is late by 100ms")
 }

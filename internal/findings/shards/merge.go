@@ -55,6 +55,9 @@ func (m Merge) Read() (*Merged, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i := range shards {
+		shards[i].nameAsMerged(previous.Findings)
+	}
 	accepted := map[string]string{}
 	for path, reason := range m.Accepted {
 		accepted[findings.Beside(filepath.Base(path), "")] = reason
@@ -173,7 +176,7 @@ func (m *Merged) writeFinding(f Finding) error {
 		}
 	}
 	switch f.Status {
-	case Gone: // if it returns, it is new again
+	case Gone, Stale: // if it returns, it is new again
 		return remove(path, issueEndings)
 	case Accepted:
 		return remove(path, []string{".txt"})

@@ -40,15 +40,18 @@ const (
 	Known    Status = "known"
 	Accepted Status = "accepted"
 	Gone     Status = "gone"
+	Stale    Status = "stale" // It was not seen, and cannot be replayed as recorded: the bug may still exist.
 )
 
-var statuses = []Status{New, Known, Accepted, Gone}
+var statuses = []Status{New, Known, Accepted, Stale, Gone}
 
 // Finding is one bug.
 type Finding struct {
 	ID     string `json:"id"` // names its files, and stays the same from merge to merge
 	Status Status `json:"status"`
 	Reason string `json:"reason,omitempty"` // for which its package or the merged folder accepts it
+	// WhyStale says why a Stale finding cannot be replayed.
+	WhyStale string `json:"why_stale,omitempty"`
 	// Since is the call that has found it first, or has shown that it is gone. The finding is new, or is listed as
 	// gone, as long as that call is part of the merge: so a merge can be repeated.
 	Since string `json:"since"`
@@ -106,7 +109,7 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 	}
 	for _, old := range previous.Findings {
 		if seen[old.ID] == nil {
-			m.addUnseen(old, passed[old.File])
+			m.addUnseen(old, passed[old.File], shards)
 		}
 	}
 	for id, same := range seen {
@@ -114,7 +117,7 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 	}
 	for i, f := range m.Findings {
 		m.Findings[i].Reason = cmp.Or(accepted[f.ID], f.Accepted)
-		if m.Findings[i].Reason != "" && f.Status != Gone {
+		if m.Findings[i].Reason != "" && !f.Status.ended() {
 			m.Findings[i].Status = Accepted
 		}
 	}
@@ -256,7 +259,7 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 		}
 		f.Seen = append(f.Seen, seen)
 	}
-	at := slices.IndexFunc(previous, func(old Finding) bool { return old.ID == id && old.Status != Gone })
+	at := slices.IndexFunc(previous, func(old Finding) bool { return old.ID == id && !old.Status.ended() })
 	if at >= 0 {
 		f.Since = previous[at].Since
 	}
@@ -268,15 +271,17 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 
 // addUnseen adds an earlier finding that no shard has met. It is gone only if there is evidence: its file has passed in
 // the call passedIn or, without a file, a complete search has run its scenario.
-func (m *Merged) addUnseen(f Finding, passedIn string) {
+func (m *Merged) addUnseen(f Finding, passedIn string, shards []shard) {
 	if f.File == "" && len(m.Missing) == 0 && m.Tally.Scenarios[f.Scenario].Runs > 0 {
 		passedIn = m.Calls[0].ID
 	}
 	f.Seen, f.Runs = nil, 0
-	switch {
-	case f.Status == Gone && !m.has(f.Since):
+	switch call, why := staleIn(shards, f); {
+	case f.Status.ended() && !m.has(f.Since):
 		return
-	case f.Status == Gone:
+	case f.Status.ended():
+	case why != "":
+		f.Status, f.Since, f.WhyStale = Stale, call, why
 	case passedIn != "":
 		f.Status, f.Since = Gone, passedIn
 	default:

@@ -69,6 +69,11 @@ type Record struct {
 	Passed   []string  `json:"passed,omitempty"` // names of files whose failure did not return in their replay
 	Tally    Tally     `json:"tally"`
 	Earlier  Tally     `json:"earlier"` // of the calls before, or of the merge in whose folder it has started
+
+	// Stale says, by the name of a file, why its replay shows nothing about its failure. It overrides Passed.
+	Stale map[string]string `json:"stale,omitempty"`
+	// Removed has the scenarios and tests of earlier findings that no longer exist.
+	Removed []string `json:"removed,omitempty"`
 }
 
 func (r *Record) validate() error {

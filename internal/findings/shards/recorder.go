@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -20,6 +21,7 @@ const saveEvery = 2 * time.Second
 type Recorder struct {
 	folder  string
 	started time.Time
+	earlier []string      // the scenarios that have had findings
 	changed chan struct{} // a failure should be saved at once
 	stop    chan struct{}
 	saving  sync.WaitGroup
@@ -39,12 +41,12 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 	if err != nil {
 		return nil, err
 	}
+	var merged Merged
+	if _, err := readRecord(folder, mergedFile, &merged); err != nil {
+		return nil, err
+	}
 	earlier := before.Earlier
 	if !searched {
-		var merged Merged
-		if _, err := readRecord(folder, mergedFile, &merged); err != nil {
-			return nil, err
-		}
 		earlier = sum(merged.Earlier, merged.Tally)
 	} else if before.Search != search || before.Shard != shard {
 		earlier.add(before.Tally)
@@ -52,6 +54,13 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 	r := &Recorder{
 		folder: folder, started: time.Now(), changed: make(chan struct{}, 1), stop: make(chan struct{}),
 		record: Record{Format: format, Call: Call{ID: rand.Text(), Search: search, Shard: shard}, Earlier: earlier},
+	}
+	r.earlier = slices.Clone(before.Removed)
+	for _, f := range before.Failures {
+		r.earlier = append(r.earlier, f.Scenario)
+	}
+	for _, f := range merged.Findings {
+		r.earlier = append(r.earlier, f.Scenario)
 	}
 	if err := r.Save(); err != nil {
 		return nil, err
@@ -175,9 +184,37 @@ func (r *Recorder) Forget(file string) {
 	})
 }
 
-// Passed records that the failure of a file did not return in its replay.
-func (r *Recorder) Passed(file string) {
-	r.update(func(record *Record) { record.Passed = append(record.Passed, file) })
+// Replayed records the replay of a file, unless it has had the failure again. That is evidence of a fix only if the run
+// has followed the file.
+func (r *Recorder) Replayed(replay findings.Replayed) {
+	file := filepath.Base(replay.Path)
+	switch {
+	case replay.Verdict != explore.Gone && replay.Verdict != explore.OtherFailure:
+	case replay.Followed():
+		r.update(func(record *Record) { record.Passed = append(record.Passed, file) })
+	default:
+		r.Stale(file, "its failure file is of an earlier version, or no longer fits the code")
+	}
+}
+
+// Stale records why the replay of a file shows nothing about its failure.
+func (r *Recorder) Stale(file, why string) {
+	r.update(func(record *Record) { put(&record.Stale, file, why) })
+}
+
+// FindRemoved records those scenarios and tests with earlier findings in the folder that no longer exist, and returns
+// them. In doubt, isRemoved must be false.
+func (r *Recorder) FindRemoved(isRemoved func(scenario string) bool) (removed []string) {
+	if r == nil {
+		return nil
+	}
+	for _, scenario := range slices.Compact(slices.Sorted(slices.Values(r.earlier))) {
+		if isRemoved(scenario) {
+			removed = append(removed, scenario)
+		}
+	}
+	r.update(func(record *Record) { record.Removed = removed })
+	return removed
 }
 
 // Finish saves the record for the last time, with the problems of the report and what it has not searched. done is

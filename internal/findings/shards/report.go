@@ -27,6 +27,8 @@ const (
 // where says where a finding was seen, in lines.
 func (f Finding) where() []string {
 	switch {
+	case f.Status == Stale:
+		return []string{f.WhyStale + "; no run has failed with it, but the bug may still exist"}
 	case f.Status == Gone && f.File == "":
 		return []string{"no run has failed with it"}
 	case f.Status == Gone:
@@ -78,8 +80,12 @@ func (m *Merged) totals() []string {
 	if earlier := m.Earlier.Runs(); earlier > 0 {
 		runs += fmt.Sprintf(", %d with earlier merges", m.Tally.Runs()+earlier)
 	}
-	return []string{runs, fmt.Sprintf("findings: %d new, %d known, %d accepted, %d gone",
-		m.Count(New), m.Count(Known), m.Count(Accepted), m.Count(Gone))}
+	counts := fmt.Sprintf("findings: %d new, %d known, %d accepted, %d gone",
+		m.Count(New), m.Count(Known), m.Count(Accepted), m.Count(Gone))
+	if stale := m.Count(Stale); stale > 0 {
+		counts += fmt.Sprintf(", %d stale", stale)
+	}
+	return []string{runs, counts}
 }
 
 // gaps returns what no run of this merge has covered.
@@ -164,6 +170,8 @@ func (m *Merged) Report() findings.Report {
 		switch f.Status {
 		case Gone:
 			c.Verdict, gone = findings.Passed, append(gone, f.title())
+		case Stale:
+			c.Verdict, c.Message = findings.Skipped, f.where()[0]
 		case Accepted:
 			c.Verdict = findings.Accepted
 		}

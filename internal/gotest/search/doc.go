@@ -8,6 +8,9 @@
 //	search.go    run the tests under many schedules, and account for each of them
 //	report.go    shrink each failure, write its files, and confirm it with plain go test
 //	record.go    keep counts and failures in the folder of a shard
+//	stale.go     record the failures whose tests are removed or skipped
+//
+// For a single test, again.go searches with the settings of its failure file.
 //
 // Package run runs a single test, and package explain explains a failure. Package findings handles failure files.
 //

@@ -111,6 +111,11 @@ func (s *Engine) searchAll(packages []string) error {
 		s.printf("no test can differ since %s\n", s.Changed)
 		return nil
 	}
+	return s.searchBuilt(s.replayKept)
+}
+
+// searchBuilt searches the packages that have been built. replayKept replays their own failure files.
+func (s *Engine) searchBuilt(replayKept func([]run.Test)) error {
 	all, err := s.listTests()
 	if err != nil {
 		s.reportSkipped()
@@ -119,13 +124,14 @@ func (s *Engine) searchAll(packages []string) error {
 	if err := s.useFolder(all); err != nil {
 		return err
 	}
+	s.recordRemoved(all)
 	if s.Shard.Count() > 1 {
 		own := shards.Share(s.Shard, all)
 		s.printf("shard %v: %d of %s\n", s.Shard, len(own), campaign.Plural(len(all), "test"))
 		all = own
 	}
 	s.recall()
-	s.replayKept(all)
+	replayKept(all)
 	s.replayFolder(all)
 	if err := s.searchTests(all); err != nil {
 		return err

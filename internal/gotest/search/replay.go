@@ -57,17 +57,10 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 
 // Recorded builds the test whose failure a file has, and returns both as run.Test.ForReplay does.
 func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
+	if err := s.prepareRecorded(file); err != nil {
+		return run.Test{}, file, err
+	}
 	path, name, _ := TestOf(file.Scenario)
-	s.Race, s.Changed = s.Race || verdict.IsRace(file), ""
-	if err := s.build([]string{path}); err != nil {
-		return run.Test{}, file, err
-	}
-	if problem := s.packages[0].Problem; problem != "" {
-		return run.Test{}, file, fmt.Errorf("%s: %s", path, problem)
-	}
-	if err := s.prepareRecordedServers(file, s.packages[0]); err != nil {
-		return run.Test{}, file, err
-	}
 	test := s.test(s.packages[0], name)
 	if names, err := test.List(s.ctx, test.Pattern()); err != nil || len(names) == 0 {
 		return test, file, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
@@ -170,11 +163,11 @@ func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, a
 	s.printf("%s", run.ChangedServers(kept.File, replayed.Outcome))
 	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
 	inFolder := filepath.Dir(kept.Path) == s.Folder
-	if inFolder && (failure.passes || replayed.Verdict == explore.OtherFailure) {
-		s.Recorder.Passed(filepath.Base(kept.Path))
+	if inFolder {
+		s.Recorder.Replayed(replayed)
 	}
 	if failure.passes {
-		s.printf("replayed %s: it passes now\n", shortPath(kept.Path))
+		s.printf("replayed %s: %s\n", shortPath(kept.Path), describePass(replayed))
 		if accepted == "" {
 			return
 		}

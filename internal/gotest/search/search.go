@@ -127,6 +127,7 @@ func (s *Engine) conclude() error {
 	s.printf("%s\n%s of %s in %v from base seed %d\n", checked, campaign.Plural(s.runs, "run"),
 		campaign.Plural(s.result.Searched(), "test"), s.result.Took.Round(time.Second), s.Base)
 	s.reportAll(s.reports)
+	s.recordSkipped()
 	s.recordAll()
 	if len(s.unchecked) > 0 {
 		return fmt.Errorf("%s with a cluster could not run, and go test skips such tests: %s",

@@ -140,19 +140,45 @@ func TestFindingsAreComparedWithTheLastMerge(t *testing.T) {
 		return merged
 	}
 	type want = map[string]shards.Status
-	first := next(exitcode.Failed, want{"twice": shards.New}, breaks("a", twice)).Findings[0]
-	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.New}, breaks("a", twice), breaks("b", lost))
+	const a, b = "stale-level", "two-takers" // These exist also in a night that does not search them.
+	first := next(exitcode.Failed, want{"twice": shards.New}, breaks(a, twice)).Findings[0]
+	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.New}, breaks(a, twice), breaks(b, lost))
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.Known}, breaks("other")) // nothing is replayed
-	reworded := breaks("a", "job %s was counted again")
-	merged := next(exitcode.Failed, want{"again": shards.Known, "<lost>": shards.Gone}, reworded, breaks("b"))
+	reworded := breaks(a, "job %s was counted again")
+	merged := next(exitcode.Failed, want{"again": shards.Known, "<lost>": shards.Gone}, reworded, fixed(breaks(b, lost)))
 	require.Equal(t, first.ID, merged.Findings[0].ID)
 	require.Equal(t, 60+120+60, merged.Earlier.Runs())
 
 	accepted := "format: 1\naccepted:\n  " + first.File + ": it is harmless\n"
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "accepted.yaml"), []byte(accepted), 0o600))
-	next(exitcode.OK, want{"again": shards.Accepted}, reworded, breaks("b"))
+	next(exitcode.OK, want{"again": shards.Accepted}, reworded, fixed(breaks(b, lost)))
 	require.Len(t, filesIn(t, folder, "*.json"), 1)
-	next(exitcode.Failed, want{"again": shards.Accepted, "<lost>": shards.New}, reworded, breaks("b", lost))
+	next(exitcode.Failed, want{"again": shards.Accepted, "<lost>": shards.New}, reworded, breaks(b, lost))
+	stale := next(exitcode.OK, want{"again": shards.Accepted, "<lost>": shards.Stale}, reworded, breaks(b)).Findings[1]
+	require.Contains(t, stale.WhyStale, "no longer fits")
+	next(exitcode.Failed, want{"again": shards.Accepted, "<lost>": shards.New}, reworded, breaks("old name", lost))
+	stale = next(exitcode.OK, want{"again": shards.Accepted, "<lost>": shards.Stale}, reworded).Findings[1]
+	require.Equal(t, "old name no longer exists", stale.WhyStale)
+	next(exitcode.OK, want{"again": shards.Accepted}, reworded)
+}
+
+// fixed returns a scenario that makes the same choices, and passes.
+func fixed(s explore.Scenario) explore.Scenario {
+	return explore.Scenario{Name: s.Name, Body: func(chooser choice.Chooser, keep bool) explore.Outcome {
+		o := s.Body(chooser, keep)
+		o.Failure = nil
+		return o
+	}}
+}
+
+func TestAShardThatKeepsItsFolderShowsThatAFindingIsGone(t *testing.T) {
+	m := MergeCommand{Out: t.TempDir()}
+	m.Folders = night(t, m.Out, 1, "1", breaks("a", twice))
+	own := m.Folders[0]
+	merge(t, m)
+	m.Folders = night(t, own, 2, "1", fixed(breaks("a", twice)))
+	_, out, merged := merge(t, m)
+	require.Equal(t, map[string]shards.Status{"twice": shards.Gone}, statuses(merged), out)
 }
 
 func TestAMergeIntoAnEmptyFolderKnowsWhatItsShardsStartedFrom(t *testing.T) {

@@ -3,12 +3,14 @@ package searchcmd
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -32,6 +34,12 @@ type simCause struct {
 
 // replayKept replays the failure files of --out. It returns an error for each that could not be replayed.
 func (s *simFailures) replayKept(scenarios []explore.Scenario) []error {
+	s.recorder.FindRemoved(func(name string) bool {
+		_, _, isTest := search.TestOf(name)
+		_, unknown := chosenScenarios([]string{name})
+		return !isTest && unknown != nil &&
+			!slices.ContainsFunc(scenarios, func(searched explore.Scenario) bool { return searched.Name == name })
+	})
 	files, unreadable := findings.Read(s.Out)
 	for _, scenario := range scenarios {
 		for _, kept := range files {
@@ -55,14 +63,13 @@ func (s *simFailures) replayKept(scenarios []explore.Scenario) []error {
 
 // addReplayed notes a kept failure that still exists, with its smallest file. One that fails in another way is new.
 func (s *simFailures) addReplayed(r findings.Replayed) {
-	fmt.Fprintf(s.c.Err, "replayed %s: %s\n", r.Path, r.Verdict)
-	if r.Verdict == explore.Gone || r.Verdict == explore.OtherFailure {
-		s.recorder.Passed(filepath.Base(r.Path))
-	} else {
-		s.record(r.File.Scenario, r.Failure(""), 0)
-	}
+	fmt.Fprintf(s.c.Err, "replayed %s: %s\n", r.Path, r.Summary())
+	s.recorder.Replayed(r)
 	if r.Verdict == explore.Gone {
 		return
+	}
+	if r.Verdict != explore.OtherFailure {
+		s.record(r.File.Scenario, r.Failure(""), 0)
 	}
 	cause, _ := s.causes.Add(r.File.Scenario, r.Outcome.Failure)
 	switch {

@@ -1,0 +1,60 @@
+package shards
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// ended reports whether a finding with this status is listed for the last time.
+func (s Status) ended() bool { return s == Gone || s == Stale }
+
+// staleIn returns a call that has found that a finding cannot be replayed as it was recorded any more, and why.
+func staleIn(shards []shard, f Finding) (call, why string) {
+	for _, s := range shards {
+		if slices.Contains(s.Removed, f.Scenario) {
+			return s.ID, f.Scenario + " no longer exists"
+		}
+		if why := s.Stale[f.File]; why != "" {
+			return s.ID, why
+		}
+	}
+	return "", ""
+}
+
+// nameAsMerged adds the names that the files which a shard has replayed have in the merged folder. A shard that keeps
+// its own folder from night to night has them under the names that it gave them.
+func (s *shard) nameAsMerged(previous []Finding) {
+	replayed := map[string]string{}
+	for name := range s.Stale {
+		replayed[runOf(filepath.Join(s.folder, name))] = name
+	}
+	for _, name := range s.Passed {
+		run := runOf(filepath.Join(s.folder, name))
+		replayed[run] = cmp.Or(replayed[run], name)
+	}
+	delete(replayed, "")
+	if len(replayed) == 0 {
+		return
+	}
+	for _, f := range previous {
+		switch name := replayed[runOf(f.source)]; {
+		case name == "":
+		case s.Stale[name] != "":
+			s.Stale[f.File] = s.Stale[name]
+		default:
+			s.Passed = append(s.Passed, f.File)
+		}
+	}
+}
+
+// runOf identifies the run in a failure file. It returns "" if the file cannot be read.
+func runOf(path string) string {
+	file, err := explore.ReadFile(path)
+	if err != nil {
+		return ""
+	}
+	return file.Scenario + " " + file.TraceHash + " " + file.Failure.Key
+}

@@ -1,0 +1,82 @@
+package explore
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// draw is the question by which a run has drawn a setting.
+type draw struct {
+	setting, key string
+	alternatives int
+}
+
+// drawWatcher notes the settings that a replay draws. A file has only the choices that were not 0, so only its settings
+// can show that the recorded run was not asked a question.
+type drawWatcher struct {
+	*choice.Replayer
+	file  File
+	draws []draw
+	// due is the number of draws that the recorded run would have made. It may have failed before the others.
+	due   int
+	began bool // The run has asked for more than its configuration.
+}
+
+var _ choice.Scheduled = (*drawWatcher)(nil) // A Go test runs in another process.
+
+// Choose implements choice.Chooser.
+func (w *drawWatcher) Choose(c choice.Choice) int {
+	switch {
+	case c.Kind == choice.Config:
+		stream, _, _ := choice.SplitKey(c.Key())
+		if setting, isDraw := strings.CutPrefix(stream, "config draw "); isDraw {
+			w.draws = append(w.draws, draw{setting, c.Key(), c.Alternatives})
+			if _, recorded := w.file.Config[setting]; recorded {
+				w.due = len(w.draws)
+			}
+		}
+	case !w.began:
+		w.began = true
+		if w.file.Failure.Step > 0 {
+			w.due = len(w.draws)
+		}
+	}
+	return w.Replayer.Choose(c)
+}
+
+// unfit returns the draws whose settings the file lacks, or has with another value than the run.
+func (w *drawWatcher) unfit(settings []Setting) (unfit []draw) {
+	for _, d := range w.draws[:w.due] {
+		recorded, isRecorded := w.file.Config[d.setting]
+		isShown := slices.ContainsFunc(settings, func(s Setting) bool { return s.Name == d.setting })
+		isAddress := strings.Contains(recorded, "0x") // It differs from build to build.
+		if isShown && (!isRecorded || !isAddress && !slices.Contains(settings, Setting{d.setting, recorded})) {
+			unfit = append(unfit, d)
+		}
+	}
+	return unfit
+}
+
+// redrawn yields the recorded choices with each other value of a draw: one of them may be what the recorded run had.
+func redrawn(f File, draws []draw) iter.Seq[similarSchedule] {
+	return func(yield func(similarSchedule) bool) {
+		for _, d := range draws {
+			for answer := range min(d.alternatives, maxSingleChanges/len(draws)+2) {
+				if answer == f.Choices[d.key] {
+					continue
+				}
+				choices := Choices{}
+				maps.Copy(choices, f.Choices)
+				choices[d.key] = answer
+				if !yield(replayOf(fmt.Sprintf("with value %d of the setting %q", answer+1, d.setting), choices)) {
+					return
+				}
+			}
+		}
+	}
+}

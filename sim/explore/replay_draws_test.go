@@ -1,0 +1,43 @@
+package explore_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestAFailureIsGoneOnlyIfTheRunHasItsSettings(t *testing.T) {
+	// version returns a program that fails with size 8, unless it is fixed or has drawn a lower rate.
+	version := func(fixed bool, rates, sizes []int) explore.Body {
+		return check.Scenario("s", func(r *check.Run) {
+			rate := 100
+			if rates != nil {
+				rate = check.Draw(r, "rate", rates...)
+			}
+			if check.Draw(r, "size", sizes...) == 8 && rate == 100 && !fixed {
+				r.Fatalf("too much")
+			}
+			check.Draw(r, "after the failure", 1, 2)
+		}).Body
+	}
+	sizes, rates, choices := []int{1, 8}, []int{10, 10, 10, 100}, explore.Choices{"config draw size 0": 1}
+	file := explore.NewFile("s", "random", 1, version(false, nil, sizes)(choice.NewReplayer(choices, nil), true), choices)
+	for _, c := range []struct {
+		body explore.Body
+		want string
+	}{
+		{version(true, nil, sizes), `^replayed: gone, `},
+		{version(false, rates, sizes), `^replayed: same failure, by other choices \(with value 4 of the setting "rate"\)`},
+		{version(true, rates, sizes), `(?s)^replayed: cannot tell: .* earlier version.*\["rate"\]$`},
+		{version(false, nil, []int{1, 4, 8}), `^replayed: same failure, by other choices \(with value 3 `},
+		{version(false, nil, []int{1, 4}), `(?s)^replayed: cannot tell: .*\["size"\]$`},
+	} {
+		answer, err := explore.ReplayNearby(t.Context(), file, c.body, 20)
+		require.NoError(t, err)
+		require.Regexp(t, c.want, answer.Explain(file))
+	}
+}
