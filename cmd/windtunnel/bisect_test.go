@@ -16,6 +16,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/bisect"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // repository is a git repository in the working directory.
@@ -60,16 +61,20 @@ func (r repository) run(args ...string) (code int, out string) {
 
 // Each commit has a script that gives the exit code of a search, by its number.
 func TestABisectionSaysHowSureItIs(t *testing.T) {
+	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/doubts.json"; `
 	scripts := map[rune]string{
-		'-': "exit 0", 'X': "exit 1", '?': "exit 125",
+		'-': "exit 0", 'X': `echo {} > "$1/doubts.json"; exit 1`, '?': "exit 125",
 		'l': `[ "$2" != 3 ]`, // git bisect misses it, and one of the later searches finds it
 		'r': `[ "$2" != 0 ]`, // only the replay fails
+		'o': other + "exit 0", 'O': other + "exit 1",
 	}
 	for history, want := range map[string]string{
 		"---XX": "first bad commit: \\w+ 3\nsure: 5 of 5 new searches fail there, and 0 of 5 before it; .* 0.4%\n",
 		"-lX":   "first bad commit: \\w+ 1\nnot sure: 0 of 5 ",
 		"-r":    "not sure: 0 of 5 .* 100.0%; use more --seeds",
 		"-?X":   "one of these introduced the failure:\n  \\w+ 2\n  \\w+ 1\n$",
+		"-oX":   "first bad commit: \\w+ 2\nnot sure: before it, it fails in another way \\(a.go:1\\)",
+		"ooO":   "first bad commit: \\w+ 2\nsure: ",
 		"XX":    "HEAD~1 has the failure, too",
 		"lX":    "0 has the failure, and is not newer than HEAD~1",
 		"--":    "HEAD does not have the failure",
@@ -125,6 +130,68 @@ func TestBisectNamesTheCommitThatBrokeAGoTest(t *testing.T) {
 	code, out = r.run("bisect", files[0], "HEAD", "HEAD~4")
 	require.Equal(t, exitcode.Usage, code, out)
 	require.Contains(t, out, "HEAD must be an ancestor of HEAD~4")
+}
+
+const countingTest = `package count
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+func TestCount(t *testing.T) {
+	defer func() { t.Log("stopped") }()
+	var n atomic.Int32
+	var wg sync.WaitGroup
+	for range 2 {
+		wg.Go(func() { n.Add(1) })
+	}
+	wg.Wait()
+	if n.Load() != 2 {
+		t.Errorf("counted %d", n.Load())
+	}
+}
+`
+
+// The file is of a released version, which took the last logged line for the failure.
+func TestBisectNamesTheCommitThatBrokeAGoTestDespiteARename(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	buggy := strings.Replace(countingTest, "n.Add(1)", "n.Store(n.Load() + 1)", 1)
+	r := newRepository(t)
+	r.commit("add a test", "go.mod", "module example.com/count\n\ngo 1.25\n", "a_test.go", countingTest)
+	r.commit("load and store", "a_test.go", buggy)
+	r.git("mv", "a_test.go", "b_test.go")
+	r.commit("rename the file")
+	released, err := explore.File{
+		Format: explore.FileFormat, Scenario: "example.com/count.TestCount", TraceHash: "0123456789abcdef",
+		Failure:  explore.FileFailure{Key: "b_test.go:10", Message: "stopped", At: "0s"},
+		Strategy: "random", Go: "go1.26", Arch: "linux/amd64", Seed: 1, Steps: 100,
+		Config: map[string]string{"machine model": "2"}, Choices: explore.Choices{},
+	}.Write(t.TempDir())
+	require.NoError(t, err)
+	code, out := r.run("bisect", released, "HEAD~2", "HEAD", "--seeds", "40", "--for", "10m")
+	require.Equal(t, exitcode.OK, code, out)
+	require.Regexp(t, `first bad commit: \w+ load and store\nsure: `, out)
+
+	r.commit("skip it", "b_test.go", strings.Replace(buggy, "\tdefer", "\tt.Skip()\n\tdefer", 1))
+	code, out = r.run("bisect", released, "HEAD~3", "HEAD")
+	require.Equal(t, exitcode.NotStarted, code, out)
+	require.Contains(t, out, "skip it: skipped: example.com/count.TestCount skips itself")
+}
+
+func TestBisectRunsNoSetupCommandOfAFile(t *testing.T) {
+	file, err := explore.File{
+		Format: explore.FileFormat, Scenario: "example.com/a.TestA", TraceHash: "0123456789abcdef",
+		Failure: explore.FileFailure{Key: "a_test.go:1", At: "0s"}, Strategy: "random", Go: "go1.26", Arch: "linux/amd64",
+		Config: map[string]string{"with": `{"servers": ["redis"], "setup": "true"}`}, Choices: explore.Choices{},
+	}.Write(t.TempDir())
+	require.NoError(t, err)
+	code, out := newRepository(t).run("bisect", file, "HEAD~1", "HEAD")
+	require.Equal(t, exitcode.Usage, code, out)
+	require.Contains(t, out, "add --with=redis --setup=true")
 }
 
 const simulatedTest = `package size

@@ -2,7 +2,6 @@ package bisect
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/recheck"
 )
 
 const (
@@ -39,6 +39,8 @@ type Result struct {
 	Commits []string // hash and subject; several if those between them could not be tested
 	Found   int      // searches of the commit that had the failure
 	Clean   int      // searches of a parent, none of which had it; the fewest of any parent
+	// Doubts are those of the parents that the commit does not have. It may only have changed how the bug shows.
+	Doubts recheck.Doubts
 }
 
 // Chance returns the probability that only searches of the commit have the failure if its parent is just as likely to
@@ -51,13 +53,17 @@ func (r Result) Chance() float64 {
 	return chance
 }
 
-// Sure reports whether the result is a single commit, and unlikely to be a coincidence.
-func (r Result) Sure() bool { return len(r.Commits) == 1 && r.Chance() <= maxChance }
+// Sure reports whether the result is a single commit, without doubts, and unlikely to be a coincidence.
+func (r Result) Sure() bool { return len(r.Commits) == 1 && r.Doubts.None() && r.Chance() <= maxChance }
 
 func (r Result) String() string {
 	if len(r.Commits) > 1 {
 		return "not sure: commits were skipped, and one of these introduced the failure:\n  " +
 			strings.Join(r.Commits, "\n  ") + "\n"
+	}
+	if !r.Doubts.None() {
+		return fmt.Sprintf("first bad commit: %s\nnot sure: before it, %v; the commit may only have changed how an older "+
+			"bug shows\n", r.Commits[0], r.Doubts)
 	}
 	verdict, advice := "sure", ""
 	if !r.Sure() {
@@ -86,11 +92,7 @@ func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 		return Result{}, err
 	}
 	defer os.RemoveAll(b.folder)
-	text, err := json.Marshal(b.Plan)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(b.folder, planFile), text, 0o600)
-	}
-	if err != nil {
+	if err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{})); err != nil {
 		return Result{}, err
 	}
 	b.tree = tree(filepath.Join(b.folder, treeFolder))
@@ -117,7 +119,7 @@ func (b Bisection) expect(ctx context.Context, commit, name string, want verdict
 	case err != nil || got == want:
 		return err
 	case got == untestable:
-		return fmt.Errorf("%s cannot be tested: name a commit that builds and has the test", name)
+		return fmt.Errorf("%s cannot be tested: name a commit that builds, runs the test, and seldom fails otherwise", name)
 	case got == fails:
 		return fmt.Errorf("%s has the failure, too: name an older commit", name)
 	}
@@ -139,11 +141,13 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 			return r, nil
 		}
 		first := 1 + round*confirmations // searches that have not run yet
-		if bad, r.Clean, err = b.searchParents(ctx, commits[0], first); err != nil {
+		var before searches
+		if bad, before, err = b.searchParents(ctx, commits[0], first); err != nil {
 			return Result{}, err
 		}
 		if bad == "" {
-			r.Found, _, err = b.search(ctx, commits[0], first)
+			at, err := b.search(ctx, commits[0], first)
+			r.Found, r.Clean, r.Doubts = at.found, before.clean, before.doubts.Without(at.doubts)
 			return r, err
 		}
 		if b.tree.isAncestor(ctx, bad, good) {
@@ -177,34 +181,47 @@ func (b Bisection) bisect(ctx context.Context, good, bad string) ([]string, erro
 	return b.tree.candidates(ctx)
 }
 
-// searchParents returns a parent of a commit that has the failure, or the fewest searches that one of them has passed.
-func (b Bisection) searchParents(ctx context.Context, commit string, first int) (failing string, clean int, err error) {
+// searches is what the confirmations of a commit have seen.
+type searches struct {
+	found, clean int
+	doubts       recheck.Doubts
+}
+
+// searchParents returns a parent of a commit that has the failure. If there is none, it returns the fewest clean
+// searches of any parent, and the doubts of all.
+func (b Bisection) searchParents(ctx context.Context, commit string, first int) (failing string, _ searches, _ error) {
 	parents, err := b.tree.git(ctx, "rev-parse", commit+"^@")
 	if err != nil {
-		return "", 0, err
+		return "", searches{}, err
 	}
-	clean = confirmations
+	all := searches{clean: confirmations}
 	for parent := range strings.FieldsSeq(parents) {
-		found, passed, err := b.search(ctx, parent, first)
-		if err != nil || found > 0 {
-			return parent, 0, err
+		one, err := b.search(ctx, parent, first)
+		if err != nil || one.found > 0 {
+			return parent, one, err
 		}
-		clean = min(clean, passed)
+		all.clean, all.doubts = min(all.clean, one.clean), all.doubts.Plus(one.doubts)
 	}
-	return "", clean, nil
+	return "", all, nil
 }
 
 // search runs the confirmations of a commit, from a number on.
-func (b Bisection) search(ctx context.Context, commit string, first int) (found, passed int, err error) {
+func (b Bisection) search(ctx context.Context, commit string, first int) (s searches, _ error) {
 	counts := map[verdict]int{}
 	for i := range confirmations {
 		got, err := b.try(ctx, commit, first+i)
+		var doubts recheck.Doubts
+		if err == nil {
+			err = load(b.folder, doubtsFile, &doubts)
+		}
 		if err != nil {
-			return 0, 0, err
+			return s, err
 		}
 		counts[got]++
+		s.doubts = s.doubts.Plus(doubts)
 	}
-	return counts[fails], counts[passes], nil
+	s.found, s.clean = counts[fails], counts[passes]
+	return s, nil
 }
 
 func (b Bisection) stepArgs(search int) []string {

@@ -5,7 +5,7 @@
 //
 //	bisect.go   decides which commits are tried, and reports the result
 //	git.go      the work tree
-//	trial.go    judges the commit that is checked out, in a process of its own
+//	trial.go    asks package recheck about the commit that is checked out, in a process of its own
 //
 //simvet:outside it runs git and the go command
 package bisect

@@ -9,7 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/bisect"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/recheck"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -21,12 +23,14 @@ type BisectCommand struct {
 	Seeds   int           `help:"Runs of each search." default:"200"`
 	For     time.Duration `help:"Time limit of each search of a Go test." default:"1m"`
 	Tags    string        `help:"Build tags, as for go test." placeholder:"TAGS"`
+	testServers
 }
 
 // Help returns what --help prints besides the flags.
 func (*BisectCommand) Help() string {
 	return "It runs git bisect in a temporary work tree. Each commit gets a replay, similar schedules and a search. " +
-		"Further searches of the named commit and its parents say how sure the result is.\n\n" +
+		"Further searches of the named commit and its parents say how sure the result is. A Go test gets the servers " +
+		"of its failure file, unless --with replaces them.\n\n" +
 		"Exit codes: 0 one commit is named, 2 wrong usage, 3 could not run, or GOOD or BAD is not what it should be, " +
 		"4 not sure, 130 interrupted.\n"
 }
@@ -68,9 +72,17 @@ func (b *BisectCommand) plan() (bisect.Plan, error) {
 		return bisect.Plan{}, err
 	}
 	// The searches must be independent of the run that is known to fail, and the same in every call.
-	plan := bisect.Plan{Failure: file, Tags: b.Tags, Seed: explore.SeedAt(^file.Seed, 1), Seeds: b.Seeds, For: b.For}
+	plan := bisect.Plan{Question: recheck.Question{
+		File: file, Tags: b.Tags, With: b.with(), Seed: explore.SeedAt(^file.Seed, 1), Seeds: b.Seeds, For: b.For,
+	}}
+	if err := b.validateServers(false); err != nil {
+		return plan, err
+	}
 	if _, _, ok := search.TestOf(file.Scenario); ok {
-		return plan, nil
+		return plan, b.checkRecordedServers(file)
+	}
+	if plan.With.IsSet() {
+		return plan, fmt.Errorf("--with is only for the failure of a Go test, and %s is of a simulation", b.Failure)
 	}
 	location, test := "github.com/windtunnel/windtunnel/scenarios", "TestScenarios/"+file.Scenario
 	if _, unknown := chosenScenarios([]string{file.Scenario}); unknown != nil {
@@ -81,6 +93,16 @@ func (b *BisectCommand) plan() (bisect.Plan, error) {
 	}
 	plan.Package, plan.Pattern = location, exactly(test)
 	return plan, nil
+}
+
+// checkRecordedServers returns an error if the servers of a failure cannot be used. Files travel between machines, so
+// only a flag can name a command.
+func (b *BisectCommand) checkRecordedServers(file explore.File) error {
+	recorded, err := run.WithOf(file)
+	if err == nil && recorded.Setup != "" && !b.with().IsSet() {
+		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, add%s", recorded.Flags())
+	}
+	return err
 }
 
 // BisectStepCommand is what git bisect run calls for BisectCommand.
