@@ -67,7 +67,8 @@ func TestMoreSeeds(t *testing.T) {
 func TestOneScenarioRunsByItsName(t *testing.T) {
 	self, err := os.Executable()
 	if assert.NoError(t, err) {
-		out, err := exec.CommandContext(t.Context(), self, "-test.run=TestScenarios/stale-level", "-test.v").CombinedOutput()
+		one := exec.CommandContext(t.Context(), self, "-test.run=TestScenarios/stale-level", "-test.v")
+		out, err := one.CombinedOutput()
 		assert.NoError(t, err, "%s", out)
 		assert.Contains(t, string(out), "--- PASS: TestScenarios/stale-level")
 	}

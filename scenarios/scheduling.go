@@ -165,9 +165,17 @@ func lateWorkerThenDependent() *Scenario {
 }
 
 func waitsWithASplit() *Scenario {
-	return waitsForADatacenter("waits-with-a-split",
-		"a job has cores in one datacenter, and waits for another for longer than its deadline",
-		3*time.Second, 3800*time.Millisecond)
+	return &Scenario{
+		ID: "waits-with-a-split", Family: "capacity and core allocation", InWorld: true, Usual: true,
+		Line: "a job has cores in one datacenter, and waits for another for longer than its deadline",
+		Shape: Shape{
+			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts,
+			Worker: afterWorker(shortWorkerTimeouts, shortResend), // a last entry that overtakes must be in time, too
+		},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a start waited for room"},
+		Body:       waitForADatacenter(3*time.Second, 3800*time.Millisecond),
+	}
 }
 
 // waitsAMoment draws the waits between the margin of the job's deadline and the heartbeat of the gate, and those just
@@ -177,30 +185,23 @@ func waitsAMoment() *Scenario {
 	for wait := 100 * time.Millisecond; wait <= 1200*time.Millisecond; wait += 100 * time.Millisecond {
 		waits = append(waits, wait)
 	}
-	return waitsForADatacenter("waits-a-moment",
-		"a job with a tight deadline has cores in one datacenter, and waits for another for about a heartbeat or less",
-		waits...)
+	sc := waitsWithASplit()
+	sc.ID, sc.Body = "waits-a-moment", waitForADatacenter(waits...)
+	sc.Line = "a job with a tight deadline has cores in one datacenter, and waits for another for about a heartbeat " +
+		"or less"
+	return sc
 }
 
-// waitsForADatacenter returns a scenario in which another job uses the second datacenter for one of the given times.
-func waitsForADatacenter(id, line string, waits ...time.Duration) *Scenario {
-	return &Scenario{
-		ID: id, Family: "capacity and core allocation", InWorld: true, Usual: true, Line: line,
-		Shape: Shape{
-			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts,
-			Worker: afterWorker(shortWorkerTimeouts, shortResend), // a last entry that overtakes must be in time, too
-		},
-		Invariants: []string{invariant.Liveness},
-		Sometimes:  []string{"a start waited for room"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				first := s.job("first", 10, check.Draw(s.Run, "it waits for", waits...))
-				first.Datacenters = first.Datacenters[1:]
-				second := s.job("second", 40, 100*time.Millisecond)
-				second.Deadline = 700 * time.Millisecond
-				s.mustComplete(env, c, []protocol.JobSpec{first, second})
-			})
-		},
+// waitForADatacenter returns a body in which another job uses the second datacenter for one of the given times.
+func waitForADatacenter(waits ...time.Duration) func(*Stage) {
+	return func(s *Stage) {
+		s.Client(0, func(env core.Env, c *client.Client) {
+			first := s.job("first", 10, check.Draw(s.Run, "it waits for", waits...))
+			first.Datacenters = first.Datacenters[1:]
+			second := s.job("second", 40, 100*time.Millisecond)
+			second.Deadline = 700 * time.Millisecond
+			s.mustComplete(env, c, []protocol.JobSpec{first, second})
+		})
 	}
 }
 

@@ -185,7 +185,8 @@ func TestBisectNamesTheCommitThatBrokeAGoTestDespiteARename(t *testing.T) {
 func TestBisectRunsNoSetupCommandOfAFile(t *testing.T) {
 	file, err := explore.File{
 		Format: explore.FileFormat, Scenario: "example.com/a.TestA", TraceHash: "0123456789abcdef",
-		Failure: explore.FileFailure{Key: "a_test.go:1", At: "0s"}, Strategy: "random", Go: "go1.26", Arch: "linux/amd64",
+		Failure:  explore.FileFailure{Key: "a_test.go:1", At: "0s"},
+		Strategy: "random", Go: "go1.26", Arch: "linux/amd64",
 		Config: map[string]string{"with": `{"servers": ["redis"], "setup": "true"}`}, Choices: explore.Choices{},
 	}.Write(t.TempDir())
 	require.NoError(t, err)

@@ -62,8 +62,8 @@ func (r Result) String() string {
 			strings.Join(r.Commits, "\n  ") + "\n"
 	}
 	if !r.Doubts.None() {
-		return fmt.Sprintf("first bad commit: %s\nnot sure: before it, %v; the commit may only have changed how an older "+
-			"bug shows\n", r.Commits[0], r.Doubts)
+		return fmt.Sprintf("first bad commit: %s\nnot sure: before it, %v; the commit may only have changed how "+
+			"an older bug shows\n", r.Commits[0], r.Doubts)
 	}
 	verdict, advice := "sure", ""
 	if !r.Sure() {
@@ -92,7 +92,8 @@ func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 		return Result{}, err
 	}
 	defer os.RemoveAll(b.folder)
-	if err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{})); err != nil {
+	err = errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{}))
+	if err != nil {
 		return Result{}, err
 	}
 	b.tree = tree(filepath.Join(b.folder, treeFolder))
@@ -119,7 +120,7 @@ func (b Bisection) expect(ctx context.Context, commit, name string, want verdict
 	case err != nil || got == want:
 		return err
 	case got == untestable:
-		return fmt.Errorf("%s cannot be tested: name a commit that builds, runs the test, and seldom fails otherwise", name)
+		return fmt.Errorf("%s cannot be tested: name a commit that builds, and whose test runs and mostly passes", name)
 	case got == fails:
 		return fmt.Errorf("%s has the failure, too: name an older commit", name)
 	}

@@ -62,5 +62,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 }
 
 func failureOf(f explain.Finding) explore.FileFailure {
-	return explore.FileFailure{Key: f.Key, Invariant: f.Kind == explain.Broken, Function: f.Function, Message: f.Message}
+	return explore.FileFailure{
+		Key: f.Key, Invariant: f.Kind == explain.Broken, Function: f.Function, Message: f.Message,
+	}
 }

@@ -79,7 +79,7 @@ const maxSingleChanges = 64
 func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
 	all := []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), streamsShifted(f), withoutOne(f), reseeded(f)}
 	if len(f.Choices) > maxSingleChanges {
-		all = []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), reseeded(f), streamsShifted(f), withoutOne(f)}
+		all = append(all[:2], reseeded(f), streamsShifted(f), withoutOne(f))
 	}
 	return func(yield func(similarSchedule) bool) {
 		for _, some := range all {

@@ -11,7 +11,7 @@ func (a Answer) Explain(f File) string {
 	b.WriteString("replayed: " + a.Summary())
 	switch {
 	case a.Verdict == Gone && !a.Followed():
-		fmt.Fprintf(&b, "\n  the run and %d schedules next to it pass, but the bug may still exist: search again", a.Tried)
+		fmt.Fprintf(&b, "\n  it passes, as do %d similar schedules, but the bug may still exist: search again", a.Tried)
 	case a.Verdict == OtherFailure:
 		fmt.Fprintf(&b, " (recorded %q, now %q)", f.Failure.Key, a.Outcome.Failure.Key)
 	case a.Verdict == Nearby:
@@ -26,7 +26,7 @@ func (a Answer) Explain(f File) string {
 		for _, d := range a.unfit[:min(len(a.unfit), maxListed)] {
 			names = append(names, d.setting)
 		}
-		fmt.Fprintf(&b, "\n  the file is of an earlier version, which lacked these settings or had other values: %q", names)
+		fmt.Fprintf(&b, "\n  the file lacks these settings, or has other values: %q", names)
 	}
 	return b.String()
 }

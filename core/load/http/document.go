@@ -11,7 +11,7 @@ import (
 // These are the reasons why a body can neither be checked nor provide a value.
 var (
 	errUndecodable = errors.New("the body cannot be decoded as its Content-Encoding says")
-	errLongBody     = errors.New("the body is too long to be read as a whole")
+	errLongBody    = errors.New("the body is too long to be read as a whole")
 	errNotJSON     = errors.New("the body is not JSON")
 )
 

@@ -44,7 +44,9 @@ func TestAnUndecodableBodyMeetsNoCheckAndProvidesNoValue(t *testing.T) {
 	for _, encoding := range []string{"gzip", "deflate", "br", "zstd", "compress", "identity, gzip"} {
 		responses = append(responses, response(encoding, []byte("NullPointerException at Cart.java:17"), true))
 	}
-	extractor, err := NewExtractor([]load.Provide{{Name: "all"}, {Name: "text", Pattern: ".*"}, {Name: "path", Path: "$"}})
+	extractor, err := NewExtractor([]load.Provide{
+		{Name: "all"}, {Name: "text", Pattern: ".*"}, {Name: "path", Path: "$"},
+	})
 	require.NoError(t, err)
 	for _, got := range responses {
 		for _, check := range []load.Check{

@@ -108,7 +108,7 @@ func (c *liveness) Observe(o check.Observation) error {
 		*c.jobs.get(f.Job) = running{
 			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
 			bound: drifted(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: drifted(f.QueueWait),
-			progress: f.Deadline < f.Window+c.attempts.audit.Gate.Heartbeat, // No report may arrive before such a deadline.
+			progress: f.Deadline < f.Window+c.attempts.audit.Gate.Heartbeat, // No report may arrive in time.
 		}
 	case fact.Restored:
 		j := c.jobs.get(f.Job)

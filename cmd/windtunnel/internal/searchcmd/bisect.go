@@ -100,7 +100,8 @@ func (b *BisectCommand) plan() (bisect.Plan, error) {
 func (b *BisectCommand) checkRecordedServers(file explore.File) error {
 	recorded, err := run.WithOf(file)
 	if err == nil && recorded.Setup != "" && !b.with().IsSet() {
-		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, add%s", recorded.Flags())
+		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, add%s",
+			recorded.Flags())
 	}
 	return err
 }

@@ -145,7 +145,8 @@ func TestFindingsAreComparedWithTheLastMerge(t *testing.T) {
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.New}, breaks(a, twice), breaks(b, lost))
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.Known}, breaks("other")) // nothing is replayed
 	reworded := breaks(a, "job %s was counted again")
-	merged := next(exitcode.Failed, want{"again": shards.Known, "<lost>": shards.Gone}, reworded, fixed(breaks(b, lost)))
+	repaired := fixed(breaks(b, lost))
+	merged := next(exitcode.Failed, want{"again": shards.Known, "<lost>": shards.Gone}, reworded, repaired)
 	require.Equal(t, first.ID, merged.Findings[0].ID)
 	require.Equal(t, 60+120+60, merged.Earlier.Runs())
 

@@ -193,8 +193,8 @@ func (j *Job) extend() (changed bool) {
 	return true
 }
 
-// canShowProgress reports whether progress would be known before the deadline. Workers report a window after its end, so
-// a deadline that is not much longer than a window gets its first extension without progress.
+// canShowProgress reports whether progress would be known before the deadline. Workers report a window after its end,
+// so a deadline that is not much longer than a window gets its first extension without progress.
 func (j *Job) canShowProgress() bool {
 	return j.extended.granted > 0 || j.spec.Deadline >= j.spec.Windows.Size+j.config.Heartbeat
 }
