@@ -15,10 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// maxOtherFailures is how often the search of a simulation starts again after another failure has ended it.
-const maxOtherFailures = 10
+// maxAttempts is how often the search of a simulation starts at most. Each failure ends it.
+const maxAttempts = 10
 
-// searchSimulation searches with package simtest, in the version of the commit.
+// searchSimulation searches with package simtest, in the version of the code. Without a replay it continues after the
+// failure, so that answers about two versions can be compared by their other failures.
 func (q Question) searchSimulation(ctx context.Context, scratch string, a *Answer) error {
 	folders, err := goCommand(ctx, "list", "-tags="+q.Tags, "-f={{.Dir}}\n{{.Module.Dir}}", q.Package)
 	if err != nil {
@@ -29,7 +30,7 @@ func (q Question) searchSimulation(ctx context.Context, scratch string, a *Answe
 		return fmt.Errorf("package %s is not in this repository", q.Package)
 	}
 	kept := filepath.Join(folder, "testdata", "failures")
-	for attempt := 0; a.Found == nil && a.Clean < q.Seeds && a.Failed < maxOtherFailures; attempt++ {
+	for attempt, left := 0, q.Seeds; left > 0 && attempt < maxAttempts && (a.Found == nil || !q.Replay); attempt++ {
 		// A kept failure that returns would prevent the search.
 		err = errors.Join(os.RemoveAll(kept), os.RemoveAll(filepath.Join(module, "testdata", "failures")))
 		if err == nil && q.Replay && attempt == 0 {
@@ -38,10 +39,11 @@ func (q Question) searchSimulation(ctx context.Context, scratch string, a *Answe
 		if err != nil {
 			return err
 		}
-		runs, failure, err := q.check(ctx, filepath.Join(scratch, fmt.Sprint(attempt)), attempt, q.Seeds-a.Clean)
+		runs, failure, err := q.check(ctx, filepath.Join(scratch, fmt.Sprint(attempt)), attempt, left)
 		if err != nil {
 			return err
 		}
+		left -= runs
 		switch {
 		case failure.Key == "" && runs == 0:
 			return fmt.Errorf("%s has had no run", q.File.Scenario)
