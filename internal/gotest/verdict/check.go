@@ -105,5 +105,8 @@ func (j judge) position(f records.Frame) string {
 	return j.pkg.Relative(f.File) + ":" + strconv.Itoa(f.Line)
 }
 
-// printed returns the output of the process, for a message.
-func (j judge) printed() string { return gotest.WithoutColors(string(j.run.Output)) }
+// printed returns the output of the process for a message, without the stacks of the goroutines that are left.
+func (j judge) printed() string {
+	const leftBehind = "windtunnel: goroutines that the test has left behind:\n"
+	return gotest.WithoutColors(strings.Replace(string(j.run.Output), leftBehind+j.left(), "", 1))
+}
