@@ -29,6 +29,10 @@ const (
 	Broken       Kind = shm.EntryBroken       // the name is that of an invariant, and the text says how it is broken
 	Store        Kind = shm.EntryStore        // the text is a control.StoreFailure
 	Program      Kind = shm.EntryProgram      // the text is a report of a program.Reporter
+
+	// Held says that the check of a cluster with this name has held; the text is the name of its method. The patched
+	// packages do not know this kind, so its number is far from theirs.
+	Held Kind = 1 << 16
 )
 
 // Entry is one fact.

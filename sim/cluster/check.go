@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -57,7 +59,34 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
 		c.t.FailNow()
 	}
+	if len(s.Outcome.Unknown) == 0 && slices.ContainsFunc(s.Outcome.Judged, hasResponse) {
+		recordHeld("Linearizable", name)
+	}
 	c.requireResponse(name, h)
+}
+
+func hasResponse(j explore.Judged) bool {
+	return slices.ContainsFunc(j.Operations, func(op trace.Operation) bool { return op.Ending == trace.Returned })
+}
+
+// heldChecks has the checks that this process has recorded. Further ones are not counted. It is an array without a
+// lock, because recording must not change the schedule, and a search runs one goroutine at a time.
+var heldChecks [1024]struct{ method, name string }
+
+// recordHeld tells the search that a check has held, once in a run.
+//
+//go:norace
+func recordHeld(method, name string) {
+	for i := range heldChecks {
+		switch check := &heldChecks[i]; {
+		case check.method == "":
+			check.method, check.name = method, name
+			records.Held.Send(name, method)
+			return
+		case check.method == method && check.name == name:
+			return
+		}
+	}
 }
 
 // undecided counts a run in which a check has no verdict.
@@ -80,6 +109,7 @@ func (c *Cluster) Always(name string, holds func() error) {
 				c.broken(name, err.Error())
 				return
 			}
+			recordHeld("Always", name)
 			select {
 			case <-c.t.Context().Done():
 				return
@@ -96,6 +126,7 @@ func (c *Cluster) Eventually(name string, within time.Duration, holds func() err
 	for deadline := time.Now().Add(within); ; time.Sleep(min(pollInterval, time.Until(deadline))) {
 		err := holds()
 		if err == nil {
+			recordHeld("Eventually", name)
 			return
 		}
 		if !time.Now().Before(deadline) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -44,7 +45,9 @@ func TestAssertionsAreFoundInTheSource(t *testing.T) {
 	require.Equal(t, []Declared{
 		{always, "a", false, "a.go", 8},
 		{reachable, `"b" + name`, true, "a.go", 9},
+		{unreachable, "need not run", false, "a.go", 10},
 		{sometimes, "c", false, "a.go", 11},
+		{alwaysOrUnreachable, "need not run", false, "a.go", 13},
 	}, declaredIn("a.go", []byte(`package a
 import (
 	"github.com/stretchr/testify/assert"
@@ -60,6 +63,35 @@ func f() {
 	AlwaysOrUnreachable(x, "need not run", nil)
 	assert.Always(x, "of another package")
 }`)))
+}
+
+func TestChecksOfClustersAreCountedAndFoundInTheSource(t *testing.T) {
+	declared := declaredIn("a.go", []byte(`package a
+import (
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+func f() {
+	c.Always("one leader", holds)
+	s.c.Eventually("it recovers", time.Minute, holds)
+	c.Eventually(computed, time.Minute, holds)
+	check.Always("of a World", holds)
+	r.Linearizable("of a World, too", model, h, 0)
+}`))
+	var tally Tally
+	run := overlay.Result{Records: records.Log{Entries: []records.Entry{
+		{Kind: records.Held, Name: "one leader", Text: "Always"}, {Kind: records.Broken, Name: "one leader"},
+	}}}
+	tally.Add(OfRun(run, true))
+	tally.Add(OfRun(run, false))
+	tally.Add([]overlay.Assertion{{Kind: always, Name: "x", File: "b.go"}, {Kind: always, Name: "x", Held: true}})
+	demanded, others := Split(tally.Counts(declared))
+	require.Equal(t, []Count{{Kind: always, Name: "x", File: "b.go", Ran: true, Held: 1, Failed: 1}}, demanded)
+	require.Equal(t, []Count{
+		{Kind: "cluster.Eventually", Name: "it recovers", File: "a.go", Line: 8},
+		{Kind: "cluster.Always", Name: "one leader", File: "a.go", Line: 7, Ran: true, Held: 2},
+		{Kind: brokenKind, Name: "one leader", Ran: true, Failed: 1},
+	}, others)
 }
 
 func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {

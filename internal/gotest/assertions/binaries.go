@@ -18,6 +18,8 @@ import (
 type Binaries struct {
 	mu    sync.Mutex
 	known map[string][]library // by path
+	// clusters has the binaries with package sim/cluster, by path.
+	clusters map[string]bool
 }
 
 // linked returns the libraries of which a binary has a function.
@@ -38,9 +40,9 @@ func (b *Binaries) linked(binary string) ([]library, error) {
 		return !bytes.Contains(table, []byte("\x00"+l.path+"."))
 	})
 	if b.known == nil {
-		b.known = map[string][]library{}
+		b.known, b.clusters = map[string][]library{}, map[string]bool{}
 	}
-	b.known[binary] = linked
+	b.known[binary], b.clusters[binary] = linked, bytes.Contains(table, []byte("\x00"+clusterPath+"."))
 	return linked, nil
 }
 
@@ -70,7 +72,7 @@ func (b *Binaries) Declared(others ...string) ([]Declared, error) {
 	defer b.mu.Unlock()
 	files := map[string]bool{}
 	for binary, linked := range b.known {
-		if len(linked) == 0 {
+		if len(linked) == 0 && !b.clusters[binary] {
 			continue
 		}
 		lines, err := lineTable(binary)

@@ -19,7 +19,10 @@ const (
 )
 
 // Broken reports whether a report fails its run.
-func Broken(a overlay.Assertion) bool { return !a.Held && a.Kind != sometimes && a.Kind != reachable }
+func Broken(a overlay.Assertion) bool { return !a.Held && CanFail(a.Kind) }
+
+// CanFail reports whether an assertion of a kind fails a run in which it is false.
+func CanFail(kind string) bool { return kind != sometimes && kind != reachable }
 
 // demanded reports whether assertions of a kind must hold in some run.
 func demanded(kind string) bool { return kind == always || kind == sometimes || kind == reachable }

@@ -11,7 +11,7 @@ import (
 	"strconv"
 )
 
-// Declared is an assertion in the source that must hold in some run.
+// Declared is an assertion in the source, or a check of a cluster.
 type Declared struct {
 	Kind     string
 	Name     string
@@ -22,7 +22,8 @@ type Declared struct {
 
 // declaredIn returns the assertions of a source file.
 func declaredIn(name string, text []byte) []Declared {
-	if !slices.ContainsFunc(libraries, func(l library) bool { return bytes.Contains(text, []byte(l.path)) }) {
+	if !slices.ContainsFunc(libraries, func(l library) bool { return bytes.Contains(text, []byte(l.path)) }) &&
+		!bytes.Contains(text, []byte(clusterPath)) {
 		return nil
 	}
 	positions := token.NewFileSet()
@@ -37,9 +38,14 @@ func declaredIn(name string, text []byte) []Declared {
 		if !ok {
 			continue
 		}
+		if d, ok := declaredCheck(file, call); ok {
+			d.File, d.Line = name, positions.Position(call.Lparen).Line
+			all = append(all, d)
+			continue
+		}
 		qualifier, function := called(call.Fun)
 		library, ok := imported[qualifier]
-		if !ok || !demanded(kindOf(function)) || len(call.Args) < library.fromEnd {
+		if !ok || kindOf(function) == "" || len(call.Args) < library.fromEnd {
 			continue
 		}
 		argument := call.Args[len(call.Args)-library.fromEnd]

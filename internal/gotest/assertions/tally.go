@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// Count says in how many runs an assertion held that must do so in some.
+// Count says in how many runs an assertion, or a check of a cluster, has held.
 type Count struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
@@ -19,6 +20,48 @@ type Count struct {
 	Line int    `json:"line"`
 	Ran  bool   `json:"ran"`  // in some run
 	Held int    `json:"held"` // runs
+	// Failed is the number of runs that it has failed. A run is reported under its first failure only.
+	Failed int `json:"failed,omitempty"`
+}
+
+// Demanded reports whether the assertion must hold in some run.
+func (c Count) Demanded() bool { return demanded(c.Kind) }
+
+// Forbidden reports whether no run may come to the assertion.
+func (c Count) Forbidden() bool { return c.Kind == unreachable }
+
+// Undecided returns the name of a check if c counts the runs in which that had no verdict.
+func (c Count) Undecided() (check string, ok bool) {
+	check, ok = strings.CutPrefix(c.Name, undecidedPrefix)
+	return check, ok && c.Kind == reachable
+}
+
+// undecidedPrefix begins the name of the state that package sim/cluster reaches when a check has no verdict.
+const undecidedPrefix = "undecided: "
+
+// CountUndecided returns the count of one run in which a check had no verdict.
+func CountUndecided(check string) Count {
+	return Count{Kind: reachable, Name: undecidedPrefix + check, Ran: true, Held: 1}
+}
+
+// StandsFor reports whether c has not run, and one of the others has at its position. The name of c is then the
+// expression from which that of the other was computed.
+func (c Count) StandsFor(others []Count) bool {
+	return !c.Ran && c.File != "" && slices.ContainsFunc(others, func(other Count) bool {
+		return other.Ran && other.Kind == c.Kind && other.File == c.File && other.Line == c.Line
+	})
+}
+
+// Split separates the assertions that must hold in some run from the others.
+func Split(counts []Count) (demanded, others []Count) {
+	for _, c := range counts {
+		if c.Demanded() {
+			demanded = append(demanded, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return demanded, others
 }
 
 // identity is what makes calls one assertion.
@@ -36,11 +79,8 @@ func (t *Tally) Add(reports []overlay.Assertion) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.Runs++
-	held := map[identity]bool{}
+	held, failed := map[identity]bool{}, map[identity]bool{}
 	for _, a := range reports {
-		if !demanded(a.Kind) {
-			continue
-		}
 		id := identity{a.Kind, a.Name}
 		if t.counts == nil {
 			t.counts = map[identity]*Count{}
@@ -51,6 +91,10 @@ func (t *Tally) Add(reports []overlay.Assertion) {
 		if a.Held && !held[id] {
 			held[id] = true
 			t.counts[id].Held++
+		}
+		if Broken(a) && !failed[id] {
+			failed[id] = true
+			t.counts[id].Failed++
 		}
 	}
 }
@@ -65,7 +109,11 @@ func (t *Tally) Counts(declared []Declared) []Count {
 	}
 	ran := slices.Collect(maps.Values(all))
 	for _, d := range declared {
-		_, known := all[identity{d.Kind, d.Name}]
+		count, known := all[identity{d.Kind, d.Name}]
+		if known && count.File == "" { // A check of a cluster does not report its position.
+			count.File, count.Line = d.File, d.Line
+			all[identity{d.Kind, d.Name}] = count
+		}
 		if known || d.Computed && slices.ContainsFunc(ran, func(c Count) bool {
 			return c.File == d.File && c.Line == d.Line
 		}) {
@@ -82,6 +130,7 @@ func (t *Tally) Counts(declared []Declared) []Count {
 // must reach. It is empty if there are none.
 func Describe(counts []Count, runs int) string {
 	report, demands := explore.Report{Scenario: "assertions", Runs: runs}, explore.Demands{}
+	counts, _ = Split(counts)
 	for _, c := range counts {
 		state := c.Name
 		switch {

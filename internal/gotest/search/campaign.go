@@ -232,7 +232,7 @@ func (s *sharing) saw(test int, scheduleSeed uint64, r run.Result) {
 	s.ended.Broadcast()
 	t.active--
 	t.Runs++
-	s.tally.Add(r.Assertions)
+	s.tally.Add(assertions.OfRun(r.Result, r.Failure != nil))
 	seen.orders[r.Order]++
 	switch seen.orders[r.Order] {
 	case 1:

@@ -26,7 +26,7 @@ type Result struct {
 	Tests    []Searchable
 	Findings []explain.Finding
 	Problems []error // a kept file that could not be replayed, a run without a result: the search has failed
-	// Assertions has those of the programs that must hold in some run.
+	// Assertions has those of the programs, and the checks of clusters.
 	Assertions []assertions.Count
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
@@ -164,7 +164,8 @@ func JSON(out io.Writer, r Result) error {
 			return err
 		}
 	}
-	for _, a := range r.Assertions {
+	demanded, _ := assertions.Split(r.Assertions)
+	for _, a := range demanded {
 		if err := encoder.Encode(struct {
 			Type string `json:"type"`
 			assertions.Count
