@@ -108,3 +108,22 @@ func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 	require.Regexp(t, `when it was decided .*\n  \+2\.\d+s  before \d+ of 20, after 20  `+
 		`step \d+, a/race.func1\S*: is delayed`, out)
 }
+
+func TestChecksOfAClusterAreInTheTriageReport(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run power plays it")
+	}
+	enterModule(t, "testdata/checks")
+	code, out := testCommandLine(t, "test", ".", "--run", "Holds|Always", "--seed", "1", "--seeds", "1", "--for", "20m",
+		"--shrink", "0", "--out", "out")
+	require.Equal(t, exitcode.Failed, code, out)
+	page, err := os.ReadFile("out/report.html")
+	require.NoError(t, err)
+	for _, row := range []string{
+		`>held</span></td>\s+<td>time passes <small>cluster.Eventually, checks_test.go:\d+<`,
+		`>failed</span></td>\s+<td>it answers <`,
+		`>never reached</span></td>\s+<td>it &#34;ends&#34; <`,
+	} {
+		require.Regexp(t, row, string(page))
+	}
+}

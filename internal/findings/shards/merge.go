@@ -64,6 +64,7 @@ func (m Merge) Read() (*Merged, error) {
 	}
 	merged := combine(shards, failures, previous, accepted)
 	merged.Missing, merged.folder = append(merged.Missing, unreadable...), m.Out
+	merged.addHistory(previous)
 	return &merged, nil
 }
 
@@ -148,7 +149,7 @@ func (m Merge) Write(merged *Merged) error {
 		}
 	}
 	// What is damaged in one shard's corpus or profile must not cost the findings of all.
-	failed := errors.Join(mergeCorpora(m.Out, m.sorted()), mergeProfiles(m.Out, m.sorted()),
+	failed := errors.Join(mergeCorpora(m.Out, m.sorted()), merged.mergeProfiles(m.sorted()),
 		outfile.Fill(merged.Page(), merged.html))
 	text, err := encode(merged)
 	if err == nil {

@@ -6,18 +6,25 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
 // Merged is the result of a merge.
 type Merged struct {
-	Format int    `json:"format"`
-	Number int    `json:"number"` // counts the merges of a folder; a repeated one keeps its number
-	Calls  []Call `json:"calls"`
+	Format         int    `json:"format"`
+	FormatRevision int    `json:"revision,omitempty"`
+	Number         int    `json:"number"` // counts the merges of a folder; a repeated one keeps its number
+	Calls          []Call `json:"calls"`
 	// Missing describes the shards that have not finished, and the folders that could not be read.
 	Missing  []string  `json:"missing,omitempty"`
 	Findings []Finding `json:"findings,omitempty"`
 	Tally    Tally     `json:"tally"`
 	Earlier  Tally     `json:"earlier"` // of the merges before
+	// Nights sums up each merge of the folder. The last one is this.
+	Nights []triage.Night `json:"nights,omitempty"`
+	// Code is the code coverage of each package, the lowest first.
+	Code []triage.Package `json:"code_coverage,omitempty"`
 
 	folder string
 }
@@ -58,8 +65,10 @@ type Finding struct {
 	// Failure is the simplest of its failures, with the runs of all.
 	Failure
 	Seen []Sighting `json:"seen,omitempty"` // empty if no shard of this merge has met it
+	History
 
 	source string // the path of its failure file before the merge
+	seenBy string // the call that has its simplest failure
 }
 
 // Sighting says where a finding was seen.
@@ -234,7 +243,7 @@ func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 // addSeen adds the finding of some failures, of which the first is the simplest.
 func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 	f := Finding{ID: id, Status: Known, Since: same[0].call.ID, Failure: same[0].Failure, source: same[0].path}
-	f.Runs, f.Also, f.File = 0, nil, ""
+	f.Runs, f.Also, f.File, f.seenBy = 0, nil, "", same[0].call.ID
 	if f.source != "" {
 		f.File = id + ".json"
 	}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 
 	"golang.org/x/tools/cover"
 
+	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
@@ -24,18 +26,43 @@ type block struct {
 	cover.ProfileBlock
 }
 
-// mergeProfiles writes the sum of the shards' coverage profiles. A shard without one adds nothing.
-func mergeProfiles(out string, folders []string) error {
+// profile is a coverage profile.
+type profile struct {
+	mode   string
+	counts map[block]int
+}
+
+// mergeProfiles writes the sum of the shards' coverage profiles, and adds it to the merge.
+func (m *Merged) mergeProfiles(folders []string) error {
+	p, failed := sumProfiles(folders)
+	if len(p.counts) == 0 {
+		return failed
+	}
+	m.setCode(p.packages())
+	return errors.Join(failed, outfile.Write(filepath.Join(m.folder, summedProfileFile), p.encode()))
+}
+
+// setCode sets the code coverage of the merge, and of its night.
+func (m *Merged) setCode(packages []triage.Package) {
+	var all triage.Fraction
+	for _, p := range packages {
+		all.Count, all.Total = all.Count+p.Statements.Count, all.Total+p.Statements.Total
+	}
+	m.Code, m.Nights[len(m.Nights)-1].Statements = packages, all
+}
+
+// sumProfiles returns the sum of the profiles of shards that can be read. A shard without one adds nothing.
+func sumProfiles(folders []string) (profile, error) {
 	var failed error
 	counts, mode := map[block]int{}, ""
 	for _, folder := range folders {
-		path := filepath.Join(folder, profileFile)
+		file := filepath.Join(folder, profileFile)
 		if !IsFolder(folder) {
 			continue
 		}
-		profiles, err := cover.ParseProfiles(path)
+		profiles, err := cover.ParseProfiles(file)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			failed = errors.Join(failed, fmt.Errorf("coverage profile %s: %w", path, err))
+			failed = errors.Join(failed, fmt.Errorf("coverage profile %s: %w", file, err))
 		}
 		for _, p := range profiles {
 			if mode != "set" { // a sum with such a profile cannot be counts
@@ -48,19 +75,37 @@ func mergeProfiles(out string, folders []string) error {
 			}
 		}
 	}
-	if len(counts) == 0 {
-		return failed
+	return profile{mode, counts}, failed
+}
+
+// packages returns the coverage of each package, the lowest first.
+func (p profile) packages() (all []triage.Package) {
+	statements := map[string]triage.Fraction{}
+	for b, count := range p.counts {
+		sum := statements[path.Dir(b.file)]
+		sum.Count, sum.Total = sum.Count+b.NumStmt*rank(count > 0), sum.Total+b.NumStmt
+		statements[path.Dir(b.file)] = sum
 	}
-	text := bytes.NewBufferString("mode: " + mode + "\n")
-	for _, b := range slices.SortedFunc(maps.Keys(counts), compareBlocks) {
-		count := counts[b]
-		if mode == "set" {
+	for name, sum := range statements {
+		all = append(all, triage.Package{Path: name, Statements: sum})
+	}
+	slices.SortFunc(all, func(a, b triage.Package) int {
+		return cmp.Or(cmp.Compare(a.Statements.Value(), b.Statements.Value()), cmp.Compare(a.Path, b.Path))
+	})
+	return all
+}
+
+func (p profile) encode() []byte {
+	text := bytes.NewBufferString("mode: " + p.mode + "\n")
+	for _, b := range slices.SortedFunc(maps.Keys(p.counts), compareBlocks) {
+		count := p.counts[b]
+		if p.mode == "set" {
 			count = min(count, 1)
 		}
 		fmt.Fprintf(text, "%s:%d.%d,%d.%d %d %d\n",
 			b.file, b.StartLine, b.StartCol, b.EndLine, b.EndCol, b.NumStmt, count)
 	}
-	return errors.Join(failed, outfile.Write(filepath.Join(out, summedProfileFile), text.Bytes()))
+	return text.Bytes()
 }
 
 // summedProfileFile differs from profileFile: a shard that starts in a copy of the merged folder must not pass on the

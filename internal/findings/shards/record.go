@@ -9,18 +9,25 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
-// format is the version of both records. Readers ignore fields that they do not know, so new ones need no new version.
+// format is the version of all records. Readers ignore fields that they do not know, so new ones need only a revision.
 const format = 1
+
+// revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
+// the history of a folder. A record without a revision is of the first.
+const revision = 2
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (
 	recordFolder = "record"
 	searchFile   = "search.json"
 	mergedFile   = "merged.json"
+	singleFile   = "single.json"
 )
 
 // maxRecordBytes limits the size of a record that is read.
@@ -46,6 +53,12 @@ type Call struct {
 	Seconds  float64  `json:"seconds"`
 	Error    string   `json:"error,omitempty"`    // why it could not run
 	Problems []string `json:"problems,omitempty"` // what has prevented a verdict
+
+	Started         time.Time `json:"started,omitzero"`
+	triage.Revision           // of the code that it has searched
+	CPUSeconds      float64   `json:"cpu_seconds,omitempty"` // with builds, and with the processes of its runs
+	// LateFeatures counts the features that were new to a test after its first triage.EarlyRuns runs.
+	LateFeatures *int `json:"late_features,omitempty"`
 }
 
 // Failure is a failure that a shard has found, or whose file it has replayed.
@@ -55,6 +68,7 @@ type Failure struct {
 	Also     []string `json:"also,omitempty"` // other scenarios that had it
 	Runs     int      `json:"runs"`           // that failed with it
 	Message  string   `json:"message"`
+	Summary  string   `json:"summary,omitempty"`  // the cause in a few lines
 	Report   string   `json:"report"`             // for people, without the command that replays File
 	File     string   `json:"file,omitempty"`     // its name in the folder; empty if there is none
 	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
@@ -63,7 +77,8 @@ type Failure struct {
 
 // Record is the latest call in the folder of a shard.
 type Record struct {
-	Format int `json:"format"`
+	Format         int `json:"format"`
+	FormatRevision int `json:"revision,omitempty"`
 	Call
 	Failures []Failure `json:"failures,omitempty"`
 	Passed   []string  `json:"passed,omitempty"` // names of files whose failure did not return in their replay

@@ -4,13 +4,16 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"math/bits"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -26,6 +29,8 @@ type Recorder struct {
 	stop    chan struct{}
 	saving  sync.WaitGroup
 	writing sync.Mutex // keeps an older record from replacing a newer one
+
+	cpuBefore time.Duration // what this process had used when the call began
 
 	mu              sync.Mutex // guards what follows
 	record          Record
@@ -62,11 +67,20 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 	for _, f := range merged.Findings {
 		r.earlier = append(r.earlier, f.Scenario)
 	}
-	if err := r.Save(); err != nil {
+	if err := r.start(); err != nil {
 		return nil, err
 	}
 	r.saving.Go(r.saveOften)
 	return r, nil
+}
+
+// start notes when and on which code the call begins. It removes the HTML report of an earlier search or merge, which
+// would pass for that of this call if it were killed.
+func (r *Recorder) start() error {
+	r.cpuBefore = cpuTime()
+	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)
+	r.record.Revision = searchedRevision(r.record.Command)
+	return errors.Join(remove(filepath.Join(r.folder, pageFile), []string{""}), r.Save())
 }
 
 func (r *Recorder) saveOften() {
@@ -99,6 +113,7 @@ func (r *Recorder) Save() error {
 	}
 	r.mu.Lock()
 	r.record.Seconds = time.Since(r.started).Round(time.Millisecond).Seconds()
+	r.record.CPUSeconds = (cpuTime() - r.cpuBefore).Round(time.Millisecond).Seconds()
 	text, err := encode(&r.record)
 	r.mu.Unlock()
 	if err == nil {
@@ -132,20 +147,33 @@ func (r *Recorder) Add(t Tally) { r.update(func(record *Record) { record.Tally.a
 func (r *Recorder) CountAssertions(counts []assertions.Count) {
 	r.update(func(record *Record) {
 		if !r.finalAssertions {
-			record.Tally.Assertions = counts
+			record.Tally.Assertions, record.Tally.Checks = assertions.Split(counts)
 		}
 	})
 }
 
 // SetAssertions sets the final counts of the assertions, which include those that never ran.
 func (r *Recorder) SetAssertions(counts []assertions.Count) {
-	r.update(func(record *Record) { record.Tally.Assertions, r.finalAssertions = slices.Clone(counts), true })
+	r.update(func(record *Record) {
+		record.Tally.Assertions, record.Tally.Checks = assertions.Split(counts)
+		r.finalAssertions = true
+	})
+}
+
+// SetNovelty records when the runs had new features.
+func (r *Recorder) SetNovelty(novelty guide.Novelty) {
+	late := 0
+	for _, features := range novelty.New[min(bits.Len(triage.EarlyRuns), len(novelty.New)):] {
+		late += features
+	}
+	r.update(func(record *Record) { record.LateFeatures = &late })
 }
 
 // Saw counts a run.
 func (r *Recorder) Saw(ran explore.Ran) {
 	r.update(func(record *Record) {
 		record.Tally.addCounts(ran.Scenario, CountsOf(ran.Outcome))
+		record.Tally.addChecks(ran.Outcome)
 		for _, branch := range ran.Outcome.Rare {
 			put(&record.Tally.Rare, branch.Point, record.Tally.Rare[branch.Point]+branch.Taken)
 		}
@@ -218,7 +246,8 @@ func (r *Recorder) FindRemoved(isRemoved func(scenario string) bool) (removed []
 }
 
 // Finish saves the record for the last time, with the problems of the report and what it has not searched. done is
-// false after an interrupt; failed is why the search could not run. It returns the counts of all calls.
+// false after an interrupt; failed is why the search could not run. It returns the counts of all calls. A search
+// without shards also gets its HTML report.
 func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tally, error) {
 	if r == nil {
 		return Tally{}, nil
@@ -238,5 +267,8 @@ func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tall
 		}
 	}
 	err := r.Save()
+	if err == nil && r.record.Shard.Count() == 1 {
+		err = writeSinglePage(shard{r.record, r.folder}, r.started)
+	}
 	return sum(r.record.Earlier, r.record.Tally), err
 }

@@ -2,13 +2,9 @@ package shards
 
 import (
 	"cmp"
-	_ "embed"
 	"fmt"
-	"html/template"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -197,34 +193,4 @@ func (m *Merged) Report() findings.Report {
 		}
 	}
 	return report
-}
-
-// Page returns the path of the HTML report.
-func (m *Merged) Page() string { return filepath.Join(m.folder, "report.html") }
-
-//go:embed report.html
-var pageTemplate string
-
-// pageFinding is a finding on the HTML report.
-type pageFinding struct {
-	Finding
-	Title, Note, Text string
-	Diagram           bool
-}
-
-func (m *Merged) html(out io.Writer) error {
-	var listed []pageFinding
-	for _, f := range m.Findings {
-		_, missing := os.Stat(filepath.Join(m.folder, f.ID+".html"))
-		listed = append(listed, pageFinding{f, f.title(), f.note(), m.describe(f), missing == nil})
-	}
-	page, err := template.New("report").Parse(pageTemplate)
-	if err != nil {
-		return err
-	}
-	return page.Execute(out, struct {
-		Totals, Incomplete, Gaps []string
-		Findings                 []pageFinding
-		Scenarios                map[string]Counts
-	}{m.totals(), m.incomplete(), m.gaps(), listed, m.Tally.Scenarios})
 }

@@ -105,7 +105,7 @@ func TestCountsAddUpOverCallsButARepeatedCallCountsOnce(t *testing.T) {
 			Reached: []explore.Count{{Name: "led", Times: 2}},
 			Faults:  []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
 		}})
-		r.SetAssertions([]assertions.Count{{Name: "full", Ran: base == 1, Held: 1}})
+		r.SetAssertions([]assertions.Count{{Kind: "Reachable", Name: "full", Ran: base == 1, Held: 1}})
 		total, err := r.Finish(findings.Report{}, true, nil)
 		require.NoError(t, err)
 		return total
@@ -116,7 +116,7 @@ func TestCountsAddUpOverCallsButARepeatedCallCountsOnce(t *testing.T) {
 		Scenarios: map[string]Counts{
 			"a": {Runs: 2, States: map[string]uint64{"led": 4}, Faults: map[string]Fault{"cut": {6, 2}}},
 		},
-		Assertions: []assertions.Count{{Name: "full", Ran: true, Held: 2}},
+		Assertions: []assertions.Count{{Kind: "Reachable", Name: "full", Ran: true, Held: 2}},
 	}, call(2))
 }
 

@@ -11,9 +11,13 @@ import (
 // Tally is what runs have covered. Tallies add up over shards and over calls. Something that should have happened and
 // did not is there with the count 0.
 type Tally struct {
-	Scenarios  map[string]Counts  `json:"scenarios,omitempty"` // or tests
-	Rare       map[string]uint64  `json:"rare,omitempty"`      // runs that took each rare branch
-	Assertions []assertions.Count `json:"assertions,omitempty"`
+	Scenarios  map[string]Counts  `json:"scenarios,omitempty"`  // or tests
+	Rare       map[string]uint64  `json:"rare,omitempty"`       // runs that took each rare branch
+	Assertions []assertions.Count `json:"assertions,omitempty"` // that must hold in some run
+	// Checks has the other assertions, the checks of clusters, and the conditions that must eventually hold.
+	Checks []assertions.Count `json:"checks,omitempty"`
+	// Invariants has the scenarios that aim at each invariant, sorted.
+	Invariants map[string][]string `json:"invariants,omitempty"`
 }
 
 // Counts is what the runs of one scenario or test have covered.
@@ -79,16 +83,68 @@ func (t *Tally) add(more Tally) {
 		put(&t.Rare, point, t.Rare[point]+taken)
 	}
 	for _, a := range more.Assertions {
-		at, found := slices.BinarySearchFunc(t.Assertions, a, func(a, b assertions.Count) int {
-			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
-		})
-		if !found {
-			t.Assertions = slices.Insert(t.Assertions, at, a)
-			continue
-		}
-		a.Ran, a.Held = a.Ran || t.Assertions[at].Ran, a.Held+t.Assertions[at].Held
-		t.Assertions[at] = a
+		addAssertion(&t.Assertions, a)
 	}
+	for _, c := range more.Checks {
+		addAssertion(&t.Checks, c)
+	}
+	for name, scenarios := range more.Invariants {
+		all := slices.Concat(t.Invariants[name], scenarios)
+		slices.Sort(all)
+		put(&t.Invariants, name, slices.Compact(all))
+	}
+}
+
+// addAssertion adds a count to a list that is sorted by name and kind.
+func addAssertion(list *[]assertions.Count, a assertions.Count) {
+	at, found := slices.BinarySearchFunc(*list, a, func(a, b assertions.Count) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
+	if !found {
+		*list = slices.Insert(*list, at, a)
+		return
+	}
+	old := (*list)[at]
+	a.Ran, a.Held, a.Failed = a.Ran || old.Ran, a.Held+old.Held, a.Failed+old.Failed
+	if a.File == "" {
+		a.File, a.Line = old.File, old.Line
+	}
+	(*list)[at] = a
+}
+
+// addChecks counts the conditions of a run that must eventually hold, and its checks without a verdict.
+func (t *Tally) addChecks(o explore.Outcome) {
+	for _, e := range o.Eventually {
+		addAssertion(&t.Checks, assertions.Count{Kind: "Eventually", Name: e.Name, Ran: true, Held: rank(e.Held > 0)})
+	}
+	for _, name := range o.Unknown {
+		addAssertion(&t.Checks, assertions.CountUndecided(name))
+	}
+}
+
+// A goal is something that some run should reach: a state or a fault of a scenario, a rare branch or an assertion.
+type goal struct{ kind, scenario, name string }
+
+// goals returns whether each goal was reached.
+func (t *Tally) goals() map[goal]bool {
+	all := map[goal]bool{}
+	for scenario, c := range t.Scenarios {
+		for state, times := range c.States {
+			all[goal{"state", scenario, state}] = times > 0
+		}
+		for kind, f := range c.Faults {
+			all[goal{"fault", scenario, kind}] = f.Effective > 0
+		}
+	}
+	for point, taken := range t.Rare {
+		all[goal{kind: "rare branch", name: point}] = taken > 0
+	}
+	for _, a := range t.Assertions {
+		if _, undecided := a.Undecided(); !undecided {
+			all[goal{kind: a.Kind, name: a.Name}] = a.Held > 0
+		}
+	}
+	return all
 }
 
 func (t *Tally) addCounts(scenario string, more Counts) {

@@ -101,6 +101,24 @@ func (f Finding) Text() string {
 	return b.String()
 }
 
+// Summary returns what has failed, and the faults and delays that it needs.
+func (f Finding) Summary() string {
+	const maxLines = 8
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s\n", f.Kind, f.Key)
+	lines := strings.SplitN(strings.TrimSpace(f.Message), "\n", maxLines+1)
+	if len(lines) > maxLines {
+		lines[maxLines] = "..."
+	}
+	indent(&b, strings.Join(lines, "\n"))
+	if f.Accepted == "" { // An accepted failure is not explained.
+		f.machines(&b)
+		f.Conditions.Print(&b)
+		f.delays(&b)
+	}
+	return b.String()
+}
+
 // heading writes the test, the kind and the key.
 func (f Finding) heading(b *strings.Builder) {
 	status := "FAIL"

@@ -15,6 +15,13 @@ const maxExcerpts = 3
 
 // race writes the delays that decide whether the test fails, and the racing operations in both orders.
 func (f Finding) race(b *strings.Builder) {
+	f.delays(b)
+	writeSteps(b, "what happens:", f.Steps)
+	writeSteps(b, "the order in which it passes:", f.PassingSteps)
+}
+
+// delays writes the delays that decide whether the test fails.
+func (f Finding) delays(b *strings.Builder) {
 	switch {
 	case len(f.Delays) > account.MaxDelays:
 		fmt.Fprintf(b, "goroutines were delayed at %d places; few of them matter\n", len(f.Delays))
@@ -28,8 +35,6 @@ func (f Finding) race(b *strings.Builder) {
 	if len(f.PassesWith) > 0 {
 		writeDelays(b, cmp.Or(f.PassingSubtest, "it")+" passes when a goroutine is delayed:", f.PassesWith)
 	}
-	writeSteps(b, "what happens:", f.Steps)
-	writeSteps(b, "the order in which it passes:", f.PassingSteps)
 }
 
 func writeDelays(b *strings.Builder, title string, delays []account.Delay) {

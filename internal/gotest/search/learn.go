@@ -71,6 +71,7 @@ func (s *Engine) useFolder(all []run.Test) error {
 // reportLearned adds novelty and code coverage to the result, and prints them if they were asked for.
 func (s *Engine) reportLearned() {
 	s.result.Novelty = s.knowledge.Novelty()
+	s.Recorder.SetNovelty(s.result.Novelty)
 	if s.UntilQuiet > 0 || s.Cover {
 		s.printf("%v\n", s.result.Novelty)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -61,7 +62,7 @@ func (s *Engine) record(f explain.Finding) {
 			f.Replay, f.Page = "", ""
 		}
 	}
-	recorded.Report = f.Text()
+	recorded.Summary, recorded.Report = f.Summary(), f.Text()
 	s.Recorder.Found(recorded)
 }
 
@@ -74,7 +75,21 @@ func (s *Engine) inFolder(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return file.Write(s.Folder)
+	copied, err := file.Write(s.Folder)
+	if err != nil {
+		return "", err
+	}
+	diagram, err := os.ReadFile(findings.Beside(path, ".html"))
+	if errors.Is(err, os.ErrNotExist) {
+		return copied, nil
+	}
+	if err == nil {
+		err = outfile.Write(findings.Beside(copied, ".html"), diagram)
+	}
+	if err != nil {
+		s.Warn(err) // The finding counts without its diagram.
+	}
+	return copied, nil
 }
 
 // recordEarly records a failure as it was found, so that a search that is killed does not lose it.

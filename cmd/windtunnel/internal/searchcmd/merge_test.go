@@ -114,7 +114,7 @@ func TestOneBugIsOneFindingAndTwoAreTwo(t *testing.T) {
 	require.Len(t, filesIn(t, m.Out, "*.txt"), 2)
 	require.Contains(t, textOf(t, "", m.JUnit), `tests="3" failures="2" errors="0"`)
 	require.Contains(t, textOf(t, "", m.Summary), "### once: job j1 was &lt;lost> (new, ")
-	require.Contains(t, textOf(t, m.Out, "report.html"), "was &lt;lost&gt;</summary>")
+	require.Contains(t, textOf(t, m.Out, "report.html"), "was &lt;lost&gt;</span>")
 
 	record := textOf(t, m.Out, "record/merged.json")
 	m.Folders = []string{m.Folders[2], m.Folders[0], m.Folders[1], m.Folders[0] + "/"}

@@ -39,7 +39,7 @@ type SimCommand struct {
 	Parallel  int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	StopEarly bool          `help:"Stop at the first new failure."`
 	Shard     shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
-	Out       string        `help:"Directory for failure files, corpus and counts." default:"out" placeholder:"DIR"`
+	Out       string        `help:"Directory for report.html, failures and corpus." default:"out" placeholder:"DIR"`
 	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
 	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
 	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
@@ -93,6 +93,22 @@ func demandsOf(sc *scenarios.Scenario) explore.Demands {
 	return d
 }
 
+// aimedInvariants returns all invariants, each with those of the searched scenarios that aim at it.
+func aimedInvariants(searched []explore.Scenario) map[string][]string {
+	aims := map[string][]string{}
+	for _, name := range scenarios.InvariantNames() {
+		aims[name] = nil
+	}
+	for _, sc := range scenarios.All() {
+		if slices.ContainsFunc(searched, func(s explore.Scenario) bool { return s.Name == sc.ID }) {
+			for _, name := range sc.Invariants {
+				aims[name] = append(aims[name], sc.ID)
+			}
+		}
+	}
+	return aims
+}
+
 // search returns the campaign that the flags describe.
 func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, error) {
 	strategy, err := explore.StrategyNamed(s.Strategy)
@@ -141,6 +157,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	recorder.OnSave(corpus.Save)
 	recorder.OnSave(coverage.Save)
 	recorder.Add(shards.Demanded(demands, scenarios.RareBranches()))
+	recorder.Add(shards.Tally{Invariants: aimedInvariants(search.Scenarios)})
 	search.Base = s.Shard.Base(search.Base)
 	if !s.JSON {
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
@@ -169,6 +186,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 			corpus.Keep(report.Scenario, report.Guidance.Kept)
 		}
 	}
+	recorder.SetNovelty(quiet.Novelty())
 	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
 	unwritten = errors.Join(s.report(c, result), s.reportMeasures(c, quiet, coverage), unwritten)
 	switch {

@@ -97,7 +97,8 @@ func (s *simFailures) record(scenario string, f findings.Failure, runs int) {
 	if f.Path != "" {
 		recorded.File, f.Story.Replay = filepath.Base(f.Path), ""
 	}
-	recorded.Report = f.Story.Text()
+	const columns = 120
+	recorded.Summary, recorded.Report = f.Story.Summary(columns), f.Story.Text()
 	s.recorder.Found(recorded)
 }
 

@@ -176,7 +176,7 @@ func TestATaskThatBlocksNativelyIsReportedWithItsSeed(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, Strategy: "random"}
 	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
 	require.Regexp(t, `(?m)^run it again: windtunnel sim blocks --seed \d+ --seeds 1 --strategy random$`, p.String())
-	require.Empty(t, filesIn(t, s.Out, "*.*"))
+	require.Equal(t, []string{filepath.Join(s.Out, "report.html")}, filesIn(t, s.Out, "*.*"))
 }
 
 func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {

@@ -39,7 +39,7 @@ type TestCommand struct {
 	Parallel int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	Shrink   time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"20s"`
 	Shard    shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
-	Out      string        `help:"Directory for failure files, corpus and counts." placeholder:"DIR"`
+	Out      string        `help:"Directory for report.html, failures and corpus." placeholder:"DIR"`
 	Replay   string        `help:"Replay a failure file instead of searching." placeholder:"FILE"`
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`

@@ -1,0 +1,83 @@
+package shards
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
+)
+
+var (
+	inBrowser = flag.Bool("browser", false, "use the HTML report in Chromium")
+	largePage = flag.String("large-page", "", "with -browser: write the HTML report of 500 findings to this file")
+)
+
+// testdata/reader.html uses the report as a reader would, and says what it has seen. The server has no other file of
+// the merged folder, so the report must contain everything.
+func TestThePageWorksInABrowser(t *testing.T) {
+	if !*inBrowser {
+		t.Skip("it needs -browser")
+	}
+	chromium, found := browser.Find()
+	require.True(t, found, "-browser needs Chromium")
+	const markup = `</script></pre><b id="injected">&amp; "{{.}}"</b> <!--`
+	bugs := []sampleBug{{test: markup, key: "z " + markup, message: markup, invariant: true, until: 1, runs: 999}}
+	for i := range 499 {
+		bug := sampleBugs[1+i%2]
+		bug.key, bug.from, bug.runs = fmt.Sprintf("shop_test.go:%d", 1000+i), 1, 1+i
+		bugs = append(bugs, bug)
+	}
+	merged := mergeInto(t, t.TempDir(), sampleNight(t, 1, &Merged{}, bugs)[0])
+	page := pageText(t, merged.folder)
+	require.Less(t, len(page), 2<<20, "the diagrams share their scripts")
+	if *largePage != "" {
+		require.NoError(t, os.WriteFile(*largePage, []byte(page), 0o600))
+	}
+
+	seen, finished := make(chan string, 1), make(chan struct{})
+	routes := http.NewServeMux()
+	routes.HandleFunc("/reader", func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFile(w, r, filepath.Join("testdata", "reader.html"))
+	})
+	routes.HandleFunc("/report", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, page) })
+	routes.HandleFunc("/seen", func(_ http.ResponseWriter, r *http.Request) {
+		seen <- r.FormValue("text")
+		close(finished)
+	})
+	routes.HandleFunc("/wait", func(_ http.ResponseWriter, r *http.Request) { // The browser ends when this is loaded.
+		select {
+		case <-finished:
+		case <-r.Context().Done():
+		}
+	})
+	server := httptest.NewServer(routes)
+	defer server.Close()
+	_, err := chromium.Text(t.Context(), server.URL+"/reader", 5*time.Minute)
+	require.NoError(t, err)
+	require.Len(t, seen, 1, "the reader has not finished")
+	require.Equal(t, `verdict: Failed
+missing: shard 2/2 is missing (test ./..., base seed 1)
+results: failed, never reached, never reached, held so far, held so far
+at first: 50
+accepted: 249
+all: 500
+filtered: 1
+cause: `+markup+`
+diagram: `+markup+`
+commands: replay, bisect
+injected: false
+highest rate: 100 %
+linked: true
+too wide at 1200: false
+too wide at 360: false
+`, <-seen)
+}

@@ -1,0 +1,84 @@
+package shards
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/outfile"
+)
+
+// single is the last search without shards in a folder, as a merge of that one record. Its findings keep the names
+// that the search has given to their files.
+type single struct{ Merged }
+
+func (s *single) validate() error {
+	for _, f := range s.Findings {
+		if !isName(f.ID) || f.File != "" && !isName(f.File) {
+			return fmt.Errorf("finding %q with file %q: must be names of files", f.ID, f.File)
+		}
+	}
+	return nil
+}
+
+// writeSinglePage writes the HTML report of a search without shards, and the record with which the next search in its
+// folder is compared.
+func writeSinglePage(s shard, started time.Time) error {
+	previous, err := previousSingle(s.folder)
+	if err != nil {
+		return err
+	}
+	failures, damaged := s.candidates()
+	m := combine([]shard{s}, failures, previous, nil)
+	m.Missing, m.folder = append(m.Missing, damaged...), s.folder
+	m.addHistory(previous)
+	for i, f := range m.Findings {
+		if f.source != "" {
+			m.Findings[i].File = filepath.Base(f.source)
+		}
+	}
+	var failed error
+	const timestampResolution = 2 * time.Second
+	if info, err := os.Stat(filepath.Join(s.folder, profileFile)); err == nil &&
+		info.ModTime().After(started.Add(-timestampResolution)) { // An older profile is that of an earlier search.
+		var p profile
+		p, failed = sumProfiles([]string{s.folder})
+		m.setCode(p.packages())
+	}
+	text, err := encode(&m)
+	if err == nil {
+		err = writeRecord(s.folder, singleFile, text)
+	}
+	return errors.Join(failed, err, outfile.Fill(m.Page(), m.html))
+}
+
+// previousSingle returns the last search in a folder, or the merge in whose copy it has started if that is later.
+// Findings whose file somebody has removed are left out.
+func previousSingle(folder string) (Merged, error) {
+	var (
+		last   Merged
+		search single
+	)
+	if _, err := readRecord(folder, mergedFile, &last); err != nil {
+		return Merged{}, err
+	}
+	if _, err := readRecord(folder, singleFile, &search); err != nil {
+		return Merged{}, err
+	}
+	if search.Number > last.Number {
+		last = search.Merged
+	}
+	for i, f := range last.Findings {
+		if f.File != "" {
+			last.Findings[i].source = filepath.Join(folder, f.File)
+		}
+	}
+	last.Findings = slices.DeleteFunc(last.Findings, func(f Finding) bool {
+		_, err := os.Stat(f.source)
+		return f.File != "" && errors.Is(err, os.ErrNotExist)
+	})
+	return last, nil
+}

@@ -1,0 +1,148 @@
+package triage
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Page is what a report shows. All of its strings are plain text.
+type Page struct {
+	Searches   []string   // what was searched: the command, its selection and its base seed
+	Revisions  []Revision // those that the shards ran on
+	Shards     int        // that have a record
+	Missing    []string   // the shards that are missing, unreadable or unfinished
+	Problems   []string   // what else has prevented a verdict
+	Findings   []Finding
+	Properties []Property
+	Gaps       []string // what no run has covered
+	Packages   []Package
+	Tests      []Test
+	Nights     []Night // the oldest first; the last is that of this report, and must exist
+}
+
+// Revision is a state of a git work tree.
+type Revision struct {
+	Commit   string `json:"commit,omitempty"`   // empty if it is not known
+	Modified bool   `json:"modified,omitempty"` // tracked files differ from the commit
+}
+
+// Night sums up one merge or search.
+type Night struct {
+	Number   int       `json:"number"`
+	Started  time.Time `json:"started,omitzero"`
+	Revision           // zero if its shards ran on several
+	Runs     int       `json:"runs"`
+	// CPUSeconds is the sum over the shards, or 0 if one of them has not measured it.
+	CPUSeconds float64 `json:"cpu_seconds,omitempty"`
+	Incomplete bool    `json:"incomplete,omitempty"` // a shard is missing, or runs have no verdict
+
+	New      int `json:"new"`
+	Known    int `json:"known"`
+	Accepted int `json:"accepted"`
+	Stale    int `json:"stale,omitempty"`
+	Gone     int `json:"gone"`
+
+	Goals      Fraction `json:"goals"`      // states, kinds of faults, rare branches and assertions
+	Statements Fraction `json:"statements"` // zero without --cover
+	// FirstReached is the number of goals that no earlier night has reached.
+	FirstReached int `json:"first_reached"`
+	// LateFeatures is the number of features that were new to a test after its first EarlyRuns runs, summed over the
+	// shards. It is nil if they have not measured it.
+	LateFeatures *int `json:"late_features,omitempty"`
+}
+
+// EarlyRuns is the number of runs of a test in which new features are expected, also after many nights.
+const EarlyRuns = 63
+
+// Fraction is a part of a total.
+type Fraction struct {
+	Count int `json:"count"`
+	Total int `json:"total"`
+}
+
+// Package is the code coverage of a package.
+type Package struct {
+	Path       string   `json:"path"`
+	Statements Fraction `json:"statements"`
+}
+
+// Encounter is a night on which a finding was seen.
+type Encounter struct {
+	Night int       `json:"night"`
+	Time  time.Time `json:"time,omitzero"`
+	Revision
+	Rate Fraction `json:"rate"` // the runs that failed with it, of those of the tests that have it
+}
+
+// Finding is one bug.
+type Finding struct {
+	ID, Status  string
+	Title       string
+	Tests       []string
+	First, Last Encounter // zero if that is not recorded
+	Current     bool      // a shard of this night has seen it
+	Cause       string
+	Notes       []string // where it was seen, and why it is accepted
+	Report      string
+	File        string // the name of its failure file, beside the report; empty if it has none
+	DiagramPath string // where its diagram can be read, if it has one
+	DiagramName string // the name of that file beside the report
+	Commands    []Command
+}
+
+// Command is a shell command for a finding.
+type Command struct{ Name, Line, Note string }
+
+// Result is what the runs have shown about a property.
+type Result string
+
+// The results. Only Held is a pass.
+const (
+	Failed       Result = "failed"
+	NeverReached Result = "never reached"
+	Held         Result = "held"
+)
+
+var results = []Result{Failed, NeverReached, Held}
+
+// Property is an invariant or an assertion.
+type Property struct {
+	Name, Kind string
+	Position   string // FILE:LINE; empty if it is not known
+	Result     Result
+	Detail     string
+	Findings   []string // the IDs of those that break it
+}
+
+// Test is what the runs of a test or scenario have covered.
+type Test struct {
+	Name        string
+	Runs        int
+	States      Fraction
+	Faults      []string // for each kind, how often it took effect
+	NotSearched string
+}
+
+// Tonight returns the night of this report.
+func (p Page) Tonight() Night { return p.Nights[len(p.Nights)-1] }
+
+// Complete reports whether all shards have finished, and all of their runs have a verdict.
+func (p Page) Complete() bool { return len(p.Missing)+len(p.Problems) == 0 }
+
+// Count returns the number of properties with a result.
+func (p Page) Count(result Result) (n int) {
+	for _, property := range p.Properties {
+		if property.Result == result {
+			n++
+		}
+	}
+	return n
+}
+
+// SortedProperties returns the properties, with those that need attention first.
+func (p Page) SortedProperties() []Property {
+	return slices.SortedStableFunc(slices.Values(p.Properties), func(a, b Property) int {
+		return cmp.Or(slices.Index(results, a.Result)-slices.Index(results, b.Result), cmp.Compare(a.Name, b.Name))
+	})
+}

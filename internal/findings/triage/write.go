@@ -1,0 +1,45 @@
+package triage
+
+import (
+	"bufio"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+)
+
+var (
+	//go:embed assets/triage.html
+	pageTemplate string
+	//go:embed assets/triage.css
+	styles string
+	//go:embed assets/triage.js
+	script string
+)
+
+// Write writes the report. The same page always gives the same bytes.
+func (p Page) Write(out io.Writer) error {
+	t, err := template.New("triage").Funcs(template.FuncMap{
+		"number": number, "plural": plural, "clip": clip, "short": withoutPackagePath,
+	}).Parse(pageTemplate)
+	if err != nil {
+		return fmt.Errorf("triage report: %w", err)
+	}
+	packed, omitted := packDiagrams(p.Findings, maxPackedBytes)
+	newestFirst := slices.Clone(p.Nights)
+	slices.Reverse(newestFirst)
+	buffered := bufio.NewWriter(out)
+	err = t.Execute(buffered, struct {
+		Page
+		NewestFirst []Night
+		Diagrams    diagrams
+		Omitted     map[string]bool
+		Styles      template.CSS
+		Script      template.JS
+	}{p, newestFirst, packed, omitted, template.CSS(styles), template.JS(script)})
+	if err != nil {
+		return fmt.Errorf("triage report: %w", err)
+	}
+	return buffered.Flush()
+}
