@@ -4,8 +4,9 @@
 //	go run ./internal/pictures race.png   only those named
 //
 // The SVG files are drawn by the functions of diagrams.go. The PNG files are screenshots and need Chromium: race.png is
-// the HTML report of `windtunnel demo`, and report.png that of the sample result in the tests of the load test's
-// report. Every picture has an opaque background, so that it is legible on light and dark pages.
+// the HTML report of `windtunnel demo`, report.png that of the sample result in the tests of the load test's report,
+// and triage*.png that of the seven nights in the tests of package shards. Every picture has an opaque background, so
+// that it is legible on light and dark pages.
 //
 //simvet:outside a command on a real machine
 package main
@@ -29,7 +30,10 @@ func main() {
 }
 
 func run(ctx context.Context, names []string) error {
-	makers := map[string]func(context.Context) ([]byte, error){"race.png": racePicture, "report.png": reportPicture}
+	makers := map[string]func(context.Context) ([]byte, error){
+		"race.png": racePicture, "report.png": reportPicture, "triage.png": triagePicture,
+		"triage-nights.png": nightsPicture,
+	}
 	for name, svg := range diagrams() {
 		makers[name] = func(context.Context) ([]byte, error) { return svg, nil }
 	}

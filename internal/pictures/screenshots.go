@@ -43,18 +43,35 @@ func racePicture(ctx context.Context) ([]byte, error) {
 
 // reportPicture shows the top of the HTML report of a sample result.
 func reportPicture(ctx context.Context) ([]byte, error) {
+	return samplePicture(ctx, "./internal/loadtest/report", "^TestTheSamplePage",
+		frame{page: 1180, width: 1180, height: 816, zoom: 1.5})
+}
+
+// triagePicture shows the top of the triage report of seven nights.
+func triagePicture(ctx context.Context) ([]byte, error) {
+	return samplePicture(ctx, "./internal/findings/shards", "^TestSevenNights",
+		frame{page: 1280, width: 1280, height: 890, zoom: 1.25})
+}
+
+// nightsPicture shows the plots of that report.
+func nightsPicture(ctx context.Context) ([]byte, error) {
+	return samplePicture(ctx, "./internal/findings/shards", "^TestSevenNights",
+		frame{page: 1280, width: 1280, height: 320, zoom: 1.25, fragment: "nights"})
+}
+
+// samplePicture shows a part of the page that a test of a package writes with -sample-page.
+func samplePicture(ctx context.Context, pkg, pattern string, f frame) ([]byte, error) {
 	scratch, err := os.MkdirTemp("", "pictures")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(scratch)
 	page := filepath.Join(scratch, "report.html")
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", "./internal/loadtest/report", "-run=^TestTheSamplePage",
-		"-sample-page="+page)
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", pkg, "-run="+pattern, "-sample-page="+page)
 	if output, err := test.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, output)
 	}
-	return screenshot(ctx, page, frame{page: 1180, width: 1180, height: 816, zoom: 1.5})
+	return screenshot(ctx, page, f)
 }
 
 // frame is the top left part of a page that a screenshot shows, in CSS pixels.
@@ -62,6 +79,7 @@ type frame struct {
 	page          int // the width for which the page is laid out
 	width, height int
 	zoom          float64 // pixels of the picture for each CSS pixel
+	fragment      string  // the id of the element at the top; empty for the top of the page
 }
 
 // screenshot returns a part of an HTML file as a PNG with a border.
@@ -83,7 +101,7 @@ func screenshot(ctx context.Context, page string, f frame) ([]byte, error) {
 	text := fmt.Sprintf(`<!doctype html><body style="margin:0;zoom:%g">`+
 		`<div style="box-sizing:border-box;width:%dpx;height:%dpx;overflow:hidden;border:1px solid %s">`+
 		`<iframe style="border:0;width:%dpx;height:%[3]dpx" src="file://%[6]s"></iframe></div>`,
-		f.zoom, f.width, f.height, border, f.page, html.EscapeString(page))
+		f.zoom, f.width, f.height, border, f.page, html.EscapeString(page+"#"+f.fragment))
 	if err := os.WriteFile(framed, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
