@@ -1,5 +1,5 @@
 // Package findings is what happens to a failure after a search has found it. Package simtest, `windtunnel sim` and
-// `windtunnel test` all use it, in this order:
+// `windtunnel test` use it in this order, but the latter shrinks in package gotest/explain:
 //
 //	Read, Kept.Replay   replay the failure files that earlier searches have kept
 //	ByCause             keep one failure for each cause

@@ -19,15 +19,15 @@ import (
 
 // Package is a package with tests.
 type Package struct {
-	Path    string // import path
+	Path    string // Path is the import path.
 	Folder  string
-	Module  string // the folder of its module
-	Binary  string // of its tests; set by Build
-	Problem string // why its tests cannot be searched; empty if they can
+	Module  string // Module is the folder of its module.
+	Binary  string // Build sets it to the binary of the tests.
+	Problem string // Problem says why its tests cannot be searched, if they cannot.
 
-	ModulePath  string // the name of its module
-	Library     string // the folder of the standard library
-	ModuleCache string // the folder in which the go command keeps modules; nothing can be written there
+	ModulePath  string // ModulePath is the name of its module.
+	Library     string // Library is the folder of the standard library.
+	ModuleCache string // The go command keeps modules in this folder. Nothing can be written there.
 	Cached      bool   // the package is in the module cache
 
 	// OneAtATime is held during each run if the tests disturb each other, for example by files in their folder.
@@ -61,7 +61,7 @@ func Packages(
 		} else if err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
-		if listed.Dir == "" && listed.Error != nil { // a wrong pattern
+		if listed.Dir == "" && listed.Error != nil { // The pattern is wrong.
 			return nil, errors.New(strings.TrimSpace(listed.Error.Err))
 		}
 		p := Package{
@@ -117,7 +117,7 @@ func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, f
 // DebugFlags returns the flags of go test with which a debugger shows all variables of the module. The standard library
 // is not compiled again.
 func (p Package) DebugFlags() []string {
-	const off = "-N -l" // neither optimise nor inline
+	const off = "-N -l" // These flags turn optimisation and inlining off.
 	if p.ModulePath == "" {
 		return []string{"-gcflags=" + off}
 	}

@@ -11,7 +11,7 @@ import (
 
 // Place is a line of the program's source.
 type Place struct {
-	File string `json:"file"` // relative to the module
+	File string `json:"file"` // It is relative to the module.
 	Line int    `json:"line"`
 	Text string `json:"text,omitempty"`
 }

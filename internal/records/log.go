@@ -38,9 +38,9 @@ const (
 // Entry is one fact.
 type Entry struct {
 	Kind       Kind
-	At         time.Duration // virtual time since the run began
+	At         time.Duration // At is the virtual time since the run began.
 	Name, Text string
-	Stack      []Frame // of Failed, Skipped, Exit and Recovered; the innermost frame first
+	Stack      []Frame // Failed, Skipped, Exit and Recovered have one, the innermost frame first.
 }
 
 // Frame is a line of a stack.
@@ -56,8 +56,8 @@ type Log struct {
 	// Dump is what the runtime has printed when the process crashed: the cause, and the stacks of all goroutines.
 	Dump       string
 	Deadlocked bool    // it crashed because no goroutine could run
-	Race       []Frame // of the race detector's reports, in their order
-	Completed  int     // tests without subtests that have run to their end, and were not skipped
+	Race       []Frame // Race has the frames of the race detector's reports, in their order.
+	Completed  int     // This many tests without subtests have run to their end, unskipped.
 	OldLibrary bool    // its version of package sim/ops prints its reports
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
@@ -67,9 +67,9 @@ type Log struct {
 // Node is a node whose program has exited unexpectedly, has crashed, or has had a data race.
 type Node struct {
 	Name   string
-	Code   int           // the exit code; -1 if a signal has ended it
-	At     time.Duration // virtual time since the run began
-	Output string        // of its latest process
+	Code   int           // Code is the exit code, or -1 if a signal has ended the process.
+	At     time.Duration // At is the virtual time since the run began.
+	Output string        // Its latest process has printed this.
 	Log    Log
 }
 

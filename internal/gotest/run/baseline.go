@@ -32,15 +32,15 @@ const (
 // Baseline is what the runs of a test without delays show.
 type Baseline struct {
 	Obstacle Obstacle `json:"-"`
-	Problem  string   `json:"-"` // the obstacle in words
+	Problem  string   `json:"-"` // Problem describes the obstacle.
 	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
 	// data race, whose order it may never have, a broken assertion, which it ignores, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
 
-	Notes    []string      `json:"notes,omitempty"`    // what it wanted from outside: "refused tcp 192.0.2.1:80"
-	Took     time.Duration `json:"took_ns"`            // real time of a run
-	Points   uint64        `json:"points"`             // how often its goroutines synchronise
-	Steps    uint64        `json:"steps"`              // how often one was picked to run; 0 if no run has passed
+	Notes    []string      `json:"notes,omitempty"`    // Notes say what it wanted from outside.
+	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
+	Points   uint64        `json:"points"`             // Its goroutines synchronise this often.
+	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
 	Alone    bool          `json:"alone,omitempty"`    // it had neither another goroutine nor a pending timer
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops

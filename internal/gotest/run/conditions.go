@@ -31,7 +31,7 @@ var beginningWeights = []uint32{
 const (
 	day            = 24 * time.Hour
 	usualTimeOfDay = time.Duration(shm.Epoch) % day
-	timeVariants   = 1 << 20 // of each beginning
+	timeVariants   = 1 << 20 // Each beginning has this many.
 	// minDistance is the shortest time to a boundary. It is about as long as a test binary takes to reach its test.
 	minDistance = 64 * time.Microsecond
 )

@@ -13,7 +13,7 @@ import (
 // its failure is recorded and shrunk. It is safe for concurrent use.
 type Plans struct {
 	mu     sync.Mutex
-	bySeed map[uint64]guide.Plan // by the seed of their schedule; without those that are the blind run of the seed
+	bySeed map[uint64]guide.Plan // The key is the seed of the schedule. Blind runs have no entry.
 }
 
 // ScheduleSeed returns the seed of the schedule that a run of a campaign has.

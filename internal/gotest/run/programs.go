@@ -7,14 +7,14 @@ import "github.com/windtunnel/windtunnel/internal/program"
 // plays only this program, once.
 
 const (
-	programsOfRun = 8  // that a run of the search plays
-	runsOfProgram = 15 // in a run of the search
-	runsOfTry     = 40 // of each program of a Play
+	programsOfRun = 8  // A run of the search plays this many programs.
+	runsOfProgram = 15 // It runs each of them this often.
+	runsOfTry     = 40 // Each program of a Play runs this often.
 )
 
 // Play selects the programs of a run.
 type Play struct {
-	Test     string // the test or subtest that plays them; empty if the run generates its programs
+	Test     string // This test or subtest plays them. If it is empty, the run generates its programs.
 	Programs []string
 	Specify  bool // report what the first one does sequentially, instead of running it concurrently
 }

@@ -23,12 +23,12 @@ type Options struct {
 	Describe bool // record stacks, events and the trace of a cluster
 	// Operations adds the log of operations to a described run, unless the test has nodes.
 	Operations bool
-	Play       Play   // the programs that ops.Check plays instead of generated ones
-	Keep       string // a folder for the disks of nodes as their latest power cuts leave them
+	Play       Play   // ops.Check plays these programs instead of generated ones.
+	Keep       string // This folder gets the disks of nodes, as their latest power cuts leave them.
 
-	schedule *choice.Schedule // replaces that of the Chooser
+	schedule *choice.Schedule // It replaces the schedule of the Chooser.
 	mutated  bool             // it continues a run that has had no drawn delay until a timer fires
-	visits   bool             // record them for the planner
+	visits   bool             // The run records its visits, for the planner.
 	prepare  func(*exec.Cmd)  // see overlay.Run
 	debugger nodes.Debugger   // see nodes.Run
 }
@@ -37,9 +37,9 @@ type Options struct {
 type Result struct {
 	overlay.Result
 	verdict.Verdict
-	Triggers   []nodes.Trigger // the events of a cluster at which a fault could have been aimed
+	Triggers   []nodes.Trigger // A fault could have been aimed at these events of a cluster.
 	OwnCluster bool            // the test has started nodes by package sim/cluster
-	Took       time.Duration   // real time
+	Took       time.Duration   // Took is real time.
 }
 
 // Run runs the test once. The error means that there was no run, not that the test has failed.

@@ -13,23 +13,23 @@ import (
 type Test struct {
 	Package gotest.Package
 	Name    string     // "TestX", or "TestX/sub" with a pattern for its subtests
-	Args    []string   // for the test binary
+	Args    []string   // The test binary gets these arguments.
 	Outside bool       // connections to other machines are allowed
-	With    *Localhost // nil if it has no servers there
+	With    *Localhost // With is nil if the test has no servers on localhost.
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
 	Profile
 
-	NodePrograms *nodes.Programs      // builds the programs that it starts on nodes
-	Assertions   *assertions.Binaries // nil if the assertions of its programs are not judged
-	Cover        *cover.Counters      // gets the blocks that its runs reach; nil if its code has no counters
-	Plans        *Plans               // gets the plans of its search; if nil, they are forgotten when that ends
+	NodePrograms *nodes.Programs      // It builds the programs that the test starts on nodes.
+	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
+	Cover        *cover.Counters      // It gets the blocks that runs reach, and may be nil.
+	Plans        *Plans               // It keeps the plans of the search beyond its end, and may be nil.
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
 type Profile struct {
-	Timeout time.Duration // of real time
-	Points  uint64        // how often its goroutines synchronise in a run without delays
+	Timeout time.Duration // A run may take this much real time.
+	Points  uint64        // Its goroutines synchronise this often in a run without delays.
 	// MaxSteps is how often goroutines may be picked to run before the test counts as one that does not end; 0: no
 	// limit.
 	MaxSteps uint64

@@ -29,7 +29,7 @@ type With struct {
 	Setup   string   `json:"setup,omitempty"`
 	// Folder is where Setup runs. In a failure file it is relative to the package; empty: the working folder.
 	Folder  string   `json:"folder,omitempty"`
-	Disturb []string `json:"disturb,omitempty"` // keys of faultKinds
+	Disturb []string `json:"disturb,omitempty"` // These are keys of faultKinds.
 }
 
 // faultKinds has the faults that local servers can have, by the names of package sim/cluster.

@@ -18,13 +18,13 @@ import (
 // Campaign runs tests under many schedules. Tests with more to find get more time. The runs of a test, in their order,
 // follow from Base, LongDelays and the corpus.
 type Campaign struct {
-	Base       uint64 // seed
-	Seeds      int    // maximum number of runs of each test
+	Base       uint64 // Base is the base seed.
+	Seeds      int    // Each test gets at most this many runs.
 	For        time.Duration
-	Parallel   int        // 0: one run per core
+	Parallel   int        // If it is 0, there is one run per core.
 	LongDelays bool       // goroutines may be delayed for longer than overlay.MaxStall
 	UntilQuiet int        // a test ends after this many runs without anything new; 0: it does not
-	Knowledge  *Knowledge // has the corpus, and gets what is learned; nil: there is none
+	Knowledge  *Knowledge // It has the corpus, and gets what is learned. It may be nil.
 	// Each is called with every run when it ends, by one goroutine at a time.
 	Each func(explore.Ran)
 	// NewFailure is called with the first failure of every key of a test, never concurrently with Each.
@@ -35,21 +35,21 @@ type Campaign struct {
 // Searched is a test with what is known of it.
 type Searched struct {
 	Test      run.Test
-	Took      time.Duration // a run without delays
+	Took      time.Duration // A run without delays takes this long.
 	Alone     bool          // no other goroutine runs beside it
 	Sensitive bool          // the time of day or a short read may change its result
-	Before    Progress      // of earlier calls
+	Before    Progress      // Earlier calls have made this progress.
 }
 
 // Report is what a search has found of a test.
 type Report struct {
 	explore.Report
-	Progress Progress // of this search
+	Progress Progress // This search has made this progress.
 }
 
 // Knowledge is what a search learns. Its methods may be called while the search runs.
 type Knowledge struct {
-	Stored guide.Corpus // from which it starts
+	Stored guide.Corpus // The search starts from this corpus.
 
 	mu     sync.Mutex // also guards the sharing of the search
 	guides map[string]*guide.Guide
@@ -112,11 +112,11 @@ type sharing struct {
 	base       uint64
 	untilQuiet int
 	until      time.Time
-	parallel   int           // runs at a time
-	share      time.Duration // of each test
+	parallel   int           // This many runs take place at a time.
+	share      time.Duration // Each test gets this much time.
 
 	mu    *sync.Mutex
-	ended *sync.Cond // a run has
+	ended *sync.Cond // It is signalled when a run has ended.
 	tests []contender
 	seen  []seen
 	tally *assertions.Tally
@@ -126,8 +126,8 @@ type sharing struct {
 type seen struct {
 	guide   *guide.Guide
 	plans   *run.Plans
-	running map[uint64]running // by the seed of their schedule
-	orders  map[uint64]int     // number of runs
+	running map[uint64]running // The key is the seed of the schedule.
+	orders  map[uint64]int     // It counts the runs with each order.
 }
 
 // running is a run that has not ended.

@@ -21,62 +21,62 @@ import (
 
 // Config says what is searched, and for how long.
 type Config struct {
-	Pattern, Without string // as -run and -skip of go test
-	Changed          string // a git commit: only tests that may differ since then; empty: all
+	Pattern, Without string // They are the values of -run and -skip.
+	Changed          string // If it names a git commit, only tests that may differ since then are searched.
 	Tags             string
 	Race, Short      bool
 	Outside          bool   // connections to other machines are allowed
 	Leaks            bool   // goroutines that every run leaves behind are failures
-	Debug            bool   // build for a debugger
-	DebugNode        string // with Debug: the node that runs in it; empty: the test does
+	Debug            bool   // The tests are built for a debugger.
+	DebugNode        string // This node runs in the debugger instead of the test.
 
-	With run.With // the servers on localhost
+	With run.With // With has the servers on localhost.
 
-	Base     uint64 // seed
+	Base     uint64 // Base is the base seed.
 	Resume   bool   // continue where earlier searches have ended; otherwise Base decides all runs
 	For      time.Duration
-	Seeds    int           // maximum number of runs of each test
-	Parallel int           // 0: one run per core
-	Shrink   time.Duration // for each failure; 0: it stays as found
+	Seeds    int           // Each test gets at most this many runs.
+	Parallel int           // If it is 0, there is one run per core.
+	Shrink   time.Duration // Each failure is shrunk for this long. With 0, it stays as found.
 	Guidance
 
-	Shard    shards.Shard     // decides which of the tests are searched; Base is that of the shard
-	Folder   string           // for new failure files, absolute; empty: testdata/failures of each package
-	Recorder *shards.Recorder // of Folder; nil without one
+	Shard    shards.Shard     // It decides which tests are searched. Base is that of the shard.
+	Folder   string           // If it is set, new failure files go to this absolute path.
+	Recorder *shards.Recorder // It records the search in Folder, and is nil without one.
 
-	Out  io.Writer   // for results
-	Err  io.Writer   // for progress
-	Warn func(error) // for problems after which the search continues
+	Out  io.Writer   // Out gets the results.
+	Err  io.Writer   // Err gets the progress.
+	Warn func(error) // Warn gets the problems after which the search continues.
 }
 
 // Engine is one search, or one replay.
 type Engine struct {
 	Config
 	ctx          context.Context
-	folder       string // for binaries
+	folder       string // This temporary folder has the binaries.
 	overlay      overlay.Overlay
 	packages     []gotest.Package
-	tests        map[string]run.Test // by the name of their scenario
+	tests        map[string]run.Test // The key is the name of the scenario.
 	examined     map[string]run.Baseline
-	programs     *nodes.Programs // that tests start on nodes
+	programs     *nodes.Programs // Tests start these programs on nodes.
 	binaries     assertions.Binaries
 	tally        assertions.Tally
-	cache        string            // the folder for what calls share
-	memory       map[string]Memory // of earlier calls, by package
+	cache        string            // This folder has what calls share.
+	memory       map[string]Memory // It has what earlier calls know of each package.
 	known        findings.ByCause[knownFailure]
 	failing      failingRuns
-	reports      []explore.Report // of the tests that have been searched
-	runs         int              // of these reports
-	earlier      map[string]int   // the runs that earlier calls have given to each test
-	unchecked    []string         // tests that could not run, and that go test skips
-	began        time.Time        // of the time that For limits
-	built        time.Duration    // what the programs of nodes had taken by then
+	reports      []explore.Report // Each test that has been searched has a report.
+	runs         int              // The reports have this many runs.
+	earlier      map[string]int   // Earlier calls have given each test this many runs.
+	unchecked    []string         // These tests could not run, and go test skips them.
+	began        time.Time        // For counts from this moment.
+	built        time.Duration    // Building programs had taken this long by then.
 	triedPlainly int              // see maxPlain
-	early        []string         // failure files that were written before they were shrunk
+	early        []string         // These failure files were written before they were shrunk.
 	result       Result
 	learning
 
-	localhost *run.Localhost // nil without Config.With
+	localhost *run.Localhost // It is nil without Config.With.
 }
 
 // New returns an engine that stops early when ctx ends. Close it after use.
@@ -101,7 +101,7 @@ func (s *Engine) Search(packages []string) (Result, error) {
 }
 
 func (s *Engine) searchAll(packages []string) error {
-	if err := s.prepareServers(); err != nil { // before the build, which takes longer
+	if err := s.prepareServers(); err != nil { // This comes first, because the build takes longer.
 		return err
 	}
 	if err := s.build(packages); err != nil {

@@ -17,8 +17,8 @@ import (
 // candidate is a test that waits for its baseline.
 type candidate struct {
 	test     run.Test
-	baseline *run.Baseline // nil if it has had no run
-	limit    time.Duration // of its latest run
+	baseline *run.Baseline // It is nil if the test has had no run.
+	limit    time.Duration // Its latest run had this limit.
 }
 
 // slow reports whether the test has not ended within its limit. It may get a longer one.

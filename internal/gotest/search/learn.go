@@ -16,13 +16,13 @@ type Guidance struct {
 	LongDelays   bool   // goroutines may be delayed for longer than overlay.MaxStall
 	UntilQuiet   int    // a test ends after this many runs without anything new; 0: it does not
 	Cover        bool   // measure code coverage
-	CoverProfile string // the file for it; empty: none
+	CoverProfile string // If it is set, the coverage is written to this file.
 }
 
 // learning is what an Engine learns from its runs, besides failures.
 type learning struct {
 	knowledge Knowledge
-	counters  *cover.Counters // nil without Cover
+	counters  *cover.Counters // It is nil without Cover.
 }
 
 // instrument adds counters to the modules of the packages, if coverage is measured.

@@ -11,7 +11,7 @@ func (s *Engine) leftBehind(searched []Searched) {
 	if s.Leaks {
 		return
 	}
-	first, more := map[string]string{}, map[string]int{} // tests by place
+	first, more := map[string]string{}, map[string]int{} // They have the tests of each place.
 	var places []string
 	for _, test := range searched {
 		for _, place := range s.examined[test.Test.ScenarioName()].Left {

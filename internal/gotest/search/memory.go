@@ -18,7 +18,7 @@ import (
 // Memory is what earlier calls know of the tests of a package. It holds as long as the test binary is the same.
 type Memory struct {
 	Format int    `json:"format"`
-	Binary string `json:"binary"` // its hash
+	Binary string `json:"binary"` // Binary is the hash of the test binary.
 	// Alone says why the tests run one at a time; empty if they do not.
 	Alone string                `json:"alone,omitempty"`
 	Tests map[string]Remembered `json:"tests"`
@@ -55,7 +55,7 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	m.Binary = fmt.Sprintf("%x", digest.Sum(nil))
 	text, err := os.ReadFile(m.path)
 	if err != nil {
-		return m, nil // no earlier call, or none whose memory can be read
+		return m, nil // There was no earlier call, or its memory cannot be read.
 	}
 	earlier := Memory{path: m.path}
 	if json.Unmarshal(text, &earlier) != nil || earlier.Format != m.Format || earlier.Binary != m.Binary ||

@@ -96,7 +96,7 @@ func (s *Engine) debug(test run.Test, choices explore.Choices, finding explain.F
 // knownFailure is a failure whose file existed.
 type knownFailure struct {
 	finding explain.Finding
-	passes  bool // its replay does; it counts if the search finds it again
+	passes  bool // Its replay passes, so it counts only if the search finds it again.
 	// guessedKey is the key in its file if a released version has derived that from the output of the test.
 	guessedKey string
 }

@@ -22,16 +22,16 @@ import (
 // Result is a whole search.
 type Result struct {
 	Base     uint64
-	Took     time.Duration // real time of the search, without the build and the reports
+	Took     time.Duration // The search took this long, without the build and the reports.
 	Tests    []Searchable
 	Findings []explain.Finding
-	Problems []error // a kept file that could not be replayed, a run without a result: the search has failed
+	Problems []error // Each fails the search, such as a file that could not be replayed.
 	// Assertions has those of the programs, and the checks of clusters.
 	Assertions []assertions.Count
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
 	Novelty guide.Novelty
-	Cover   *cover.Summary // nil if code coverage was not measured
+	Cover   *cover.Summary // It is nil if code coverage was not measured.
 }
 
 // Status says how the search of a test has ended. Every test has one.
@@ -39,9 +39,9 @@ type Status string
 
 // The statuses.
 const (
-	WasSearched Status = "searched" // without a failure
+	WasSearched Status = "searched" // It has no failure.
 	HasFailed   Status = "failed"
-	WasSkipped  Status = "skipped" // by itself
+	WasSkipped  Status = "skipped" // It has skipped itself.
 	CouldNotRun Status = "could not run"
 )
 
@@ -51,11 +51,11 @@ type Searchable struct {
 	Test    string   `json:"test,omitempty"`
 	Status  Status   `json:"status"`
 	Runs    int      `json:"runs"`
-	Earlier int      `json:"earlier_runs,omitempty"` // of earlier calls, since the package has changed
+	Earlier int      `json:"earlier_runs,omitempty"` // Earlier calls have made these runs.
 	Alone   bool     `json:"one_schedule,omitempty"` // no other goroutine runs beside the test
-	Seconds float64  `json:"seconds,omitempty"`      // real time of a run without delays
-	Notes   []string `json:"notes,omitempty"`        // what it wanted from outside: "refused tcp 192.0.2.1:80"
-	Reason  string   `json:"reason,omitempty"`       // why it was not searched
+	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
+	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
+	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Faults has those of a cluster, by kind.

@@ -45,9 +45,9 @@ type contender struct {
 	alone     bool          // it has one schedule
 	sensitive bool          // see Searched
 	quiet     bool          // its runs no longer have anything new
-	took      time.Duration // a run without delays
-	begun     int           // runs of this search, with those that have not ended
-	active    int           // runs that have not ended
+	took      time.Duration // A run without delays takes this long.
+	begun     int           // This search has begun this many runs.
+	active    int           // This many of them have not ended.
 }
 
 // finished reports whether more runs of the test would show nothing.
@@ -71,7 +71,7 @@ func (c contender) wait() float64 {
 
 // budget is the time of a search, for all its parallel runs together.
 type budget struct {
-	share time.Duration // of each test
+	share time.Duration // Each test gets this much time.
 	left  time.Duration
 }
 

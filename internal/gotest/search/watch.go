@@ -16,7 +16,7 @@ type searchWatch struct {
 	search           *Engine
 	started, printed time.Time
 	runs, failed     int
-	noticed          map[string]bool // by package and key: many tests may fail in one place
+	noticed          map[string]bool // It is by package and key, because many tests may fail in one place.
 }
 
 // saw is called with each run.

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	noEnd       = "the test does not end" // the key of a run that was ended from outside
-	unknownKey  = "the test fails"        // the key of a failure without a line
+	noEnd       = "the test does not end" // A run that was ended from outside has this key.
+	unknownKey  = "the test fails"        // A failure without a line has this key.
 	raceWarning = "WARNING: DATA RACE"
 )
 

@@ -19,12 +19,12 @@ import (
 
 // Verdict is how a run has ended.
 type Verdict struct {
-	Failure *explore.Failure // nil if the run has passed
+	Failure *explore.Failure // Failure is nil if the run has passed.
 	Details
 	// CheckFailed reports that the test has called Error, Fatal or Fail, whatever else has happened.
 	CheckFailed   bool
-	Skipped       []Skip   // the test, or those of its subtests, that have skipped themselves
-	LeftAt        []string // where goroutines were left, each place once: "cache.(*Cache).clean at cache.go:12"
+	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
+	LeftAt        []string // LeftAt has each place at which goroutines were left.
 	PlaysPrograms bool     // the test has called ops.Check
 
 	formerKeys []string // see HadKey
@@ -40,12 +40,12 @@ type Details struct {
 // Skip is a test or subtest that has skipped itself.
 type Skip struct {
 	Test   string `json:"test"`
-	Reason string `json:"reason,omitempty"` // its latest message
+	Reason string `json:"reason,omitempty"` // Reason is the test's latest message.
 }
 
 // Rules say what counts as a failure of a test.
 type Rules struct {
-	Leaks bool // a goroutine that is left when the test has ended does
+	Leaks bool // A goroutine that is left when the test has ended is a failure.
 	// Programs says that the test plays programs of package sim/ops. They leave goroutines behind, and Check reports
 	// those that are a fault of the type, so a complaint of goleak does not count.
 	Programs bool
