@@ -184,7 +184,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 		}
 		g.call, g.clock[g.slot] = a, position
 		s.visits[v.Site]++
-		s.note(featureOf(siteFeature, uint64(v.Site)), a, a, overlay.Yield, siteArm)
+		s.note(featureOf(siteFeature, uint64(v.Site)), &a, &a, overlay.Yield, siteArm)
 	}
 	if v.Object == 0 {
 		return
@@ -192,7 +192,8 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	recent := s.recent[v.Object]
 	hot := s.visits[v.Site] > hotVisits && position%16 != 0
 	ofSite, oldest := 0, 0
-	for i, earlier := range slices.Backward(recent) {
+	for i := len(recent) - 1; i >= 0; i-- {
+		earlier := &recent[i] // This loop is the hottest of the host, so it copies nothing.
 		if earlier.Site == v.Site {
 			if earlier.position == a.position && earlier.Access == a.Access {
 				return // this call has had the object already
@@ -201,7 +202,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 		}
 		racing := earlier.Goroutine != v.Goroutine && g.clock[earlier.slot] < earlier.position
 		if racing && conflict(earlier.Access, v.Access) && (!hot || s.visits[earlier.Site] <= hotVisits) {
-			s.race(earlier, a, g)
+			s.race(earlier, &a, g)
 		}
 	}
 	if ofSite < maxRecentOfSite {
@@ -222,7 +223,7 @@ func (s *races) noteDeadline(a access, first bool) {
 	}
 	f := featureOf(deadlineFeature, site)
 	_, known := s.byFeature[f]
-	s.note(f, a, a, overlay.Deadline, deadlineArm)
+	s.note(f, &a, &a, overlay.Deadline, deadlineArm)
 	if first && !known {
 		s.found[s.byFeature[f]].weight *= firstStepWeight
 	}
@@ -236,7 +237,7 @@ func conflict(first, second shm.Access) bool {
 }
 
 // race notes two accesses that could have had the other order. g is the goroutine of the second.
-func (s *races) race(first, second access, g *goroutine) {
+func (s *races) race(first, second *access, g *goroutine) {
 	least := max(overlay.Yield, g.stall) // of two delayed goroutines, the one with the shorter delay continues first
 	if g.clock[timerSlot] > first.position && second.At > first.At {
 		least = max(least, stallFor(time.Duration(second.At-first.At)))
@@ -257,13 +258,13 @@ func (s *races) race(first, second access, g *goroutine) {
 const nearStall = overlay.MinStall + 3
 
 // note adds a place to the mutation of a feature.
-func (s *races) note(f Feature, first, second access, least overlay.Kind, a arm) {
+func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm) {
 	at, known := s.byFeature[f]
 	if !known {
 		at, s.byFeature[f] = len(s.found), len(s.found)
 		s.found = append(s.found, mutation{
-			feature: f, arm: a, weight: accessWeight(first, least, a),
-			longWeight: accessWeight(first, least, longArm) * unawaitedWeight,
+			feature: f, arm: a, weight: accessWeight(*first, least, a),
+			longWeight: accessWeight(*first, least, longArm) * unawaitedWeight,
 		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
 	}
