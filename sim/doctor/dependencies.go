@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/simvet"
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
 
 // maxDependencies is the maximum number of packages to examine besides those on the stack: loading one takes
@@ -30,9 +30,7 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 				continue
 			}
 			known[imported] = true
-			findings, err := simvet.Packages(simvet.Config{
-				Dir: caller.folder, Patterns: []string{imported}, Held: everything,
-			})
+			findings, err := vet.Everything(caller.folder, imported, false)
 			if err != nil || len(findings) == 0 {
 				continue // its source is not available, or it has no findings
 			}

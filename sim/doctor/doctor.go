@@ -7,7 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/simvet"
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -28,8 +28,8 @@ type Case struct {
 // Diagnosis explains why a seed has several traces.
 type Diagnosis struct {
 	Divergence explore.Divergence
-	// Cause is the likely cause; empty if only the position is known.
-	Cause simvet.Cause
+	// Cause is the likely cause, a simvet.Cause; empty if only the position is known.
+	Cause vet.Cause
 	// What is what the code uses there, such as "crypto/rand"; empty if only the Cause is known.
 	What string
 	// Place is the position in the code, as file:line: that of the cause if it was found, otherwise that of the
@@ -62,8 +62,8 @@ func (d *Diagnosis) setCause(near []suspect, foreign []foreignGoroutine) {
 		d.addEvidence("while it ran, a goroutine was there that is no task: started by %s at %s", g.function, g.place)
 	}
 	switch {
-	case len(foreign) > 0 && (len(near) == 0 || near[0].cause == simvet.Goroutine):
-		d.Cause = simvet.Goroutine // it was observed, not only found in the source
+	case len(foreign) > 0 && (len(near) == 0 || near[0].cause == vet.Goroutine):
+		d.Cause = vet.Goroutine // it was observed, not only found in the source
 		d.Place = foreign[0].place
 	case len(near) > 0:
 		d.Cause, d.Place, d.What = near[0].cause, near[0].place, near[0].what

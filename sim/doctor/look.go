@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/simvet"
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
 
 // suspect is a use of something that simvet bans, and its distance from the event.
 type suspect struct {
-	cause   simvet.Cause
+	cause   vet.Cause
 	place   string // file:line
 	what    string // what the code uses; empty if that is not known
 	message string
@@ -32,9 +32,7 @@ func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	var near []suspect
 	var sources []*source
 	for _, folder := range folders(stack) {
-		findings, err := simvet.Packages(simvet.Config{
-			Dir: folder, Patterns: []string{"."}, Tests: true, Held: everything,
-		})
+		findings, err := vet.Everything(folder, ".", true)
 		if err != nil && len(findings) == 0 {
 			continue // its source is not available, or has changed
 		}
@@ -46,10 +44,10 @@ func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	}
 	near = append(near, suspectsInDependencies(sources, stack)...)
 	near = slices.DeleteFunc(near, func(s suspect) bool {
-		return (s.cause == simvet.SharedState) != r.carriesOver()
+		return (s.cause == vet.SharedState) != r.carriesOver()
 	})
 	if len(near) == 0 && r.carriesOver() && len(stack) > 0 {
-		near = []suspect{{cause: simvet.SharedState, place: stack[0].Short,
+		near = []suspect{{cause: vet.SharedState, place: stack[0].Short,
 			message: "no package variable is used near: is it a variable around the body, or a cache?"}}
 	}
 	slices.SortStableFunc(near, func(a, b suspect) int {
@@ -227,7 +225,7 @@ func (f *function) leading(stack []check.Place) map[string]bool {
 
 // suspects returns the reachable lines that a finding concerns: its own line, or the uses of an import or
 // package variable.
-func (s *source) suspects(finding simvet.Finding, stack []check.Place) []suspect {
+func (s *source) suspects(finding vet.Finding, stack []check.Place) []suspect {
 	path := finding.Position.Filename
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(s.folder, path)
@@ -310,7 +308,3 @@ func shortPath(stack []check.Place, path string) string {
 	}
 	return path
 }
-
-// everything has simvet judge all files: a package that says that it does not run inside a World may still be called
-// from one.
-func everything(string, *ast.File) bool { return true }

@@ -5,14 +5,14 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/windtunnel/windtunnel/sim/simvet"
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
 
 // maxHints is the maximum number of mistakes that a test names.
 const maxHints = 5
 
 // mistakesHere examines the folder of the test once, although each scenario of a suite asks.
-var mistakesHere = sync.OnceValue(func() []simvet.Finding { return simvet.Quick(".") })
+var mistakesHere = sync.OnceValue(func() []vet.Finding { return vet.Quick(".") })
 
 // hint names what the tasks in the folder of the test do that no schedule decides: it may be why a run passes, fails or
 // cannot be repeated.

@@ -1,28 +1,17 @@
 package simvet
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"go/ast"
-	"go/token"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
-
-// A Finding is one violation that would make a run irreproducible.
-type Finding struct {
-	Position token.Position
-	Message  string // "what: use what instead: why"
-
-	violation violation
-}
-
-func (f Finding) String() string { return fmt.Sprintf("%s: %s", f.Position, f.Message) }
 
 // Config says what [Packages] checks.
 type Config struct {
@@ -58,21 +47,17 @@ func Packages(config Config) ([]Finding, error) {
 	if err != nil {
 		return nil, fmt.Errorf("simvet: load %s: %w", strings.Join(patterns, " "), err)
 	}
-	var findings []Finding
+	var compiled []vet.Package
 	var broken []error
 	for _, p := range loaded {
 		if len(p.Errors) > 0 { // the first error usually causes the others
 			broken = append(broken, fmt.Errorf("simvet: load %s: %w", p.PkgPath, p.Errors[0]))
 			continue
 		}
-		findings = append(findings, judge(p, config)...)
+		compiled = append(compiled, vet.Package{Fset: p.Fset, Files: p.Syntax, Types: p.Types, Info: p.TypesInfo})
 	}
-	slices.SortFunc(findings, func(a, b Finding) int {
-		return cmp.Or(strings.Compare(a.Position.Filename, b.Position.Filename),
-			cmp.Compare(a.Position.Offset, b.Position.Offset), strings.Compare(a.Message, b.Message))
-	})
-	// A package is loaded a second time for its tests, so findings may be duplicated.
-	return slices.Compact(findings), errors.Join(broken...)
+	selection := vet.Selection{Tests: config.Tests, TestTasks: config.TestTasks, Files: config.Held}
+	return vet.CheckAll(compiled, selection, config.Dir), errors.Join(broken...)
 }
 
 // loadPackages is packages.Load, but never returns nothing without an error. A go.mod that needs "go mod tidy" is
@@ -121,71 +106,4 @@ func moduleRoot(dir string) (string, bool) {
 		}
 	}
 	return "", false
-}
-
-func judge(p *packages.Package, config Config) []Finding {
-	files, reports := checkedFiles(p.Syntax)
-	if config.Held != nil {
-		files, reports = slices.Clone(p.Syntax), nil
-	}
-	files = slices.DeleteFunc(files, func(f *ast.File) bool {
-		return ast.IsGenerated(f) || !config.Tests && isTest(p.Fset, f) ||
-			config.Held != nil && !config.Held(p.PkgPath, f)
-	})
-	if len(files) > 0 {
-		v := &checker{fset: p.Fset, pkg: p.Types, info: p.TypesInfo}
-		reports = append(reports, v.vet(p.Syntax, files)...)
-	}
-	if config.TestTasks {
-		reports = append(reports, testTasks(p)...)
-	}
-	var findings []Finding
-	for _, r := range reports {
-		position := p.Fset.Position(r.pos)
-		position.Filename = relative(config.Dir, position.Filename)
-		findings = append(findings, r.finding(position))
-	}
-	return findings
-}
-
-func isTest(fset *token.FileSet, f *ast.File) bool {
-	return strings.HasSuffix(fset.File(f.FileStart).Name(), "_test.go")
-}
-
-// testTasks checks the tasks in the test files of a package. What they print belongs to the test.
-func testTasks(p *packages.Package) (reports []report) {
-	files, _ := checkedFiles(p.Syntax)
-	files = slices.DeleteFunc(files, func(f *ast.File) bool { return ast.IsGenerated(f) || !isTest(p.Fset, f) })
-	var tasks []*ast.BlockStmt
-	for _, f := range files {
-		tasks = append(tasks, quickFile{f, importNames(f)}.tasks()...)
-	}
-	if len(tasks) == 0 {
-		return nil
-	}
-	v := &checker{fset: p.Fset, pkg: p.Types, info: p.TypesInfo, uses: true}
-	for _, r := range v.vet(p.Syntax, files) {
-		inTask := slices.ContainsFunc(tasks, func(task *ast.BlockStmt) bool {
-			return task.Pos() <= r.pos && r.pos < task.End()
-		})
-		if inTask && r.why != reasonOutput {
-			reports = append(reports, r)
-		}
-	}
-	return reports
-}
-
-// relative returns the name of a file relative to dir if it is inside dir.
-func relative(dir, file string) string {
-	root, err := filepath.Abs(dir)
-	if err != nil {
-		return file
-	}
-	if root, err = filepath.EvalSymlinks(root); err != nil { // the go command resolves symbolic links
-		return file
-	}
-	if name, err := filepath.Rel(root, file); err == nil && filepath.IsLocal(name) {
-		return name
-	}
-	return file
 }

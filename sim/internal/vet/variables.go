@@ -1,4 +1,4 @@
-package simvet
+package vet
 
 import (
 	"go/ast"

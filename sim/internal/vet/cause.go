@@ -1,4 +1,4 @@
-package simvet
+package vet
 
 // A Cause is the source of nondeterminism that a rule prevents.
 type Cause string

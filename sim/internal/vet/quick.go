@@ -1,4 +1,4 @@
-package simvet
+package vet
 
 import (
 	"go/ast"
@@ -13,7 +13,7 @@ import (
 // Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World: native
 // timers, go statements and random numbers in functions that take a core.Env, and package variables that these
 // functions use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a
-// test can name the likely cause when something is odd. [Packages] finds much more.
+// test can name the likely cause when something is odd. [Check] finds much more.
 func Quick(folder string) []Finding {
 	paths, _ := filepath.Glob(filepath.Join(folder, "*.go")) // the pattern is valid
 	q := quick{fset: token.NewFileSet(), drawn: map[string]report{}, used: map[string]bool{}}
@@ -29,7 +29,7 @@ func Quick(folder string) []Finding {
 	for _, f := range files {
 		q.tasks(f)
 	}
-	for name, found := range q.drawn { //simvet:allow order: they are sorted below
+	for name, found := range q.drawn { // they are sorted below
 		if q.used[name] {
 			q.reports = append(q.reports, found)
 		}

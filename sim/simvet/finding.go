@@ -1,0 +1,35 @@
+package simvet
+
+import (
+	"go/ast"
+
+	"github.com/windtunnel/windtunnel/sim/internal/vet"
+)
+
+// A Finding is one violation that would make a run irreproducible. Its fields are Position, a token.Position, and
+// Message, which reads "what: use what instead: why". Its methods Cause, What and Declared classify it.
+type Finding = vet.Finding
+
+// A Cause is the source of nondeterminism that a rule prevents.
+type Cause = vet.Cause
+
+// The causes.
+const (
+	MapOrder    = vet.MapOrder
+	Goroutine   = vet.Goroutine
+	WallClock   = vet.WallClock
+	Randomness  = vet.Randomness
+	SharedState = vet.SharedState
+	Outside     = vet.Outside
+	Memory      = vet.Memory
+)
+
+// Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World: native
+// timers, go statements and random numbers in functions that take a core.Env, and package variables that these
+// functions use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a
+// test can name the likely cause when something is odd. [Packages] finds much more.
+func Quick(folder string) []Finding { return vet.Quick(folder) }
+
+// InWorld reports whether a comment above the package clause contains //simvet:world: the file runs inside a
+// World, although its package as a whole does not.
+func InWorld(file *ast.File) bool { return vet.InWorld(file) }
