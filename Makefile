@@ -17,7 +17,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers goker hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -117,11 +117,6 @@ stores: ## eleven embedded stores of others under power cuts; needs strace; ONLY
 
 servers: ## etcd, nats-server, nsqd and serf under power cuts and partitions; ONLY=etcd for some
 	cd benchmarks/clusters && go run . -only "$(ONLY)" servers
-
-goker: ## the kernels of GoBench: GOKER names a checkout of github.com/timmyyuan/gobench
-	@test -n "$(GOKER)" || { echo "usage: make goker GOKER=DIR, a checkout of github.com/timmyyuan/gobench"; exit 2; }
-	cd benchmarks && go run ./gotests -goker "$(abspath $(GOKER))" -only "$(ONLY)" -native
-	cd benchmarks && go run ./gotests -goker "$(abspath $(GOKER))" -only "$(ONLY)" -corrected
 
 hard: ## after how many runs hard bugs are found, from five base seeds; their corrected forms pass RUNS runs (1000)
 	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -bases 5 -seeds 300

@@ -3,9 +3,8 @@
 //	go run ./gotests                    the test suites of well-known modules, 20 runs of each test
 //	go run ./gotests -only yamux,raft   those whose module contains one of these texts
 //	go run ./gotests -table             the table of the results so far, without running anything
-//	go run ./gotests -goker DIR         the kernels in a checkout of github.com/timmyyuan/gobench
-//	go run ./gotests -goker DIR -corrected   those that corrected.txt corrects: any failure is a false alarm
-//	go run ./gotests -hard gotests/testdata/hard   after how many runs hard bugs are found; -corrected as above
+//	go run ./gotests -hard gotests/testdata/hard   after how many runs hard bugs are found
+//	go run ./gotests -hard gotests/testdata/hard -corrected   their corrected forms: any failure is a false alarm
 //	go run ./gotests -against DIR       the CPU time of a run of examples/raft, here and in another checkout
 //
 // Modules are pinned (modules.go). They are fetched with the go command and copied to the folder of -out, where their
@@ -29,19 +28,18 @@ import (
 
 func main() {
 	var s settings
-	flag.StringVar(&s.only, "only", "", "modules or kernels whose name contains one of these texts, with commas")
+	flag.StringVar(&s.only, "only", "", "modules or hard bugs whose name contains one of these texts, with commas")
 	flag.StringVar(&s.out, "out", filepath.Join(os.TempDir(), "windtunnel-gotests"), "folder of copies and results")
 	flag.DurationVar(&s.search, "for", 3*time.Minute, "the longest search of a module")
 	flag.IntVar(&s.runs, "runs", 20, "schedules for each test of a module")
-	flag.BoolVar(&s.native, "native", false, "also run modules and kernels with plain go test")
+	flag.BoolVar(&s.native, "native", false, "also run the modules with plain go test")
 	flag.Uint64Var(&s.seed, "seed", 1, "base seed of the searches")
 	flag.StringVar(&s.windtunnel, "windtunnel", "", "the windtunnel command; by default it is built")
 	table := flag.Bool("table", false, "only print the results so far")
-	goker := flag.String("goker", "", "a checkout of github.com/timmyyuan/gobench, to run its kernels")
 	hard := flag.String("hard", "", "a module with hard bugs, to search these")
 	against := flag.String("against", "", "another checkout of windtunnel, to compare the speed of clusters")
-	flag.BoolVar(&s.corrected, "corrected", false, "run the corrected forms of kernels or hard bugs")
-	flag.IntVar(&s.seeds, "seeds", 100, "runs of each kernel or hard bug, or of a turn of -against")
+	flag.BoolVar(&s.corrected, "corrected", false, "run the corrected forms of hard bugs")
+	flag.IntVar(&s.seeds, "seeds", 100, "runs of each hard bug, or of a turn of -against")
 	flag.Uint64Var(&s.bases, "bases", 1, "base seeds of each hard bug, or turns of -against")
 	flag.BoolVar(&s.longDelays, "long-delays", false, "search hard bugs as windtunnel test --long-delays does")
 	flag.Parse()
@@ -57,8 +55,6 @@ func main() {
 		err = compareSpeed(ctx, s, *against)
 	case *hard != "":
 		err = runHard(ctx, s, *hard)
-	case *goker != "":
-		err = runKernels(ctx, s, *goker)
 	default:
 		err = runSuites(ctx, s)
 	}

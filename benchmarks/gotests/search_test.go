@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -36,12 +37,12 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, found := range kernelTest.FindAllSubmatch(text, -1) {
-		k := kernel{name: "kernels", test: string(found[1])}
-		t.Run(k.test, func(t *testing.T) {
+	for _, found := range regexp.MustCompile(`(?m)^func (Test\w+)\(`).FindAllSubmatch(text, -1) {
+		test := string(found[1])
+		t.Run(test, func(t *testing.T) {
 			t.Parallel()
-			v := m.firstFailure(t.Context(), p, k.test, search.Campaign{Base: 1, Seeds: 100})
-			fixed := strings.HasSuffix(k.test, "Fixed")
+			v := m.firstFailure(t.Context(), p, test, search.Campaign{Base: 1, Seeds: 100})
+			fixed := strings.HasSuffix(test, "Fixed")
 			switch {
 			case fixed && v.how != notFound:
 				t.Errorf("false alarm in run %v", v)
