@@ -1,0 +1,36 @@
+# Every change: all that must pass before a merge. `.ci/run` repeats it on your machine, and `.ci/run STEP` one step.
+name: checks
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: checks-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of upgrades build the released versions from the history
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+          cache-dependency-path: "**/go.sum"
+      # .ci/run installs programs only as root, and leaves out the tests whose programs are missing.
+      - name: install the servers that tests run
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends postgresql redis-server etcd-server etcd-client
+          sudo systemctl stop postgresql redis-server etcd
+      - name: allow the namespaces in which tests are isolated
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/run
