@@ -66,11 +66,14 @@ func report(kind string, condition bool, name string) {
 func hashOf(kind string, condition bool, name string) uint64 {
 	hash := uint64(14695981039346656037)
 	for _, text := range [...]string{kind, strconv.FormatBool(condition), name} {
-		for i := range len(text) {
+		for i := 0; i < len(text); i++ {
 			hash = (hash ^ uint64(text[i])) * 1099511628211
 		}
 	}
-	return max(hash, 1)
+	if hash == 0 {
+		return 1
+	}
+	return hash
 }
 
 // reported has the hashes of what was reported. It has no lock, because a search runs one goroutine at a time. A lock
@@ -84,7 +87,7 @@ const maxProbes = 64
 //
 //go:norace
 func isFirst(hash uint64) bool {
-	for i := range uint64(maxProbes) {
+	for i := uint64(0); i < maxProbes; i++ {
 		switch place := &reported[(hash+i)%uint64(len(reported))]; *place {
 		case hash:
 			return false

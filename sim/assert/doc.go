@@ -1,25 +1,10 @@
-// Package assert states in a program what must hold, and what its tests must reach.
+// Package assert is a copy of [github.com/windtunnel/windtunnel/assert], whose comment describes the assertions.
 //
-//	assert.Always(index == last+1, "the log has no gaps")
-//	assert.Sometimes(len(batch) > 1, "writes share a sync")
-//	assert.Reachable("a torn record is dropped")
-//	assert.Unreachable("two leaders in one term")
+// In code that you deploy, import that package. It is a module that requires nothing, whereas this one brings all
+// requirements of windtunnel into your go.mod, and may upgrade yours. A program may use both.
 //
-// It is for code that is deployed. It imports the standard library only. Outside of `windtunnel test`, also under plain
-// go test, a call evaluates its condition and does nothing else: it neither allocates, nor prints, nor panics.
-//
-// Under `windtunnel test`, in a test and on the nodes of its cluster:
-//
-//	Always       fails the run if the condition is false; is reported if no run of the search evaluated it
-//	Sometimes    is reported if the condition was true in no run of the search
-//	Reachable    is reported if no run of the search came there
-//	Unreachable  fails the run
-//
-// The name identifies an assertion: it is the key of its failure, and calls of one function with the same name count as
-// one. Use a constant. Assertions that never ran are found in the source files of which the program has any code.
-//
-// Any goroutine may call these functions. They are no points at which the search delays a goroutine, and they hide no
-// data race. A program continues after a broken assertion, on a node for about a millisecond of virtual time.
+// This package cannot forward to the other one: windtunnel would then require that module, and a replace directive for
+// windtunnel alone would no longer be enough to build with a clone.
 //
 //simvet:outside it reports to the process that started this one
 package assert

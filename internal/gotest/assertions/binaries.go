@@ -22,7 +22,7 @@ type Binaries struct {
 	clusters map[string]bool
 }
 
-// linked returns the libraries of which a binary has a function.
+// linked returns the libraries of which a binary has a function, one for each file of reports.
 func (b *Binaries) linked(binary string) ([]library, error) {
 	if b == nil {
 		return nil, nil
@@ -39,6 +39,7 @@ func (b *Binaries) linked(binary string) ([]library, error) {
 	linked := slices.DeleteFunc(slices.Clone(libraries), func(l library) bool {
 		return !bytes.Contains(table, []byte("\x00"+l.path+"."))
 	})
+	linked = slices.CompactFunc(linked, func(a, b library) bool { return a.variable == b.variable })
 	if b.known == nil {
 		b.known, b.clusters = map[string][]library{}, map[string]bool{}
 	}

@@ -1,5 +1,5 @@
-// Package assertions collects what the assertions of programs find: those of package sim/assert, and those of
-// Antithesis's SDK for Go.
+// Package assertions collects what the assertions of programs find: those of package assert and its copy
+// sim/assert, and those of Antithesis's SDK for Go.
 //
 //	Binaries  knows which binaries have assertions, and finds those in their source
 //	Log       has the reports of one process

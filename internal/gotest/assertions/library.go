@@ -36,7 +36,9 @@ type library struct {
 	parse func(line []byte) (a overlay.Assertion, ok bool)
 }
 
+// libraries lists the packages with assertions. Those that share a variable stand together.
 var libraries = []library{
+	{"github.com/windtunnel/windtunnel/assert", "WINDTUNNEL_ASSERTIONS", 1, parseOwn},
 	{"github.com/windtunnel/windtunnel/sim/assert", "WINDTUNNEL_ASSERTIONS", 1, parseOwn},
 	{"github.com/antithesishq/antithesis-sdk-go/assert", "ANTITHESIS_SDK_LOCAL_OUTPUT", 2, parseAntithesis},
 }

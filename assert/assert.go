@@ -1,0 +1,100 @@
+package assert
+
+import (
+	"os"
+	"runtime"
+	"strconv"
+	"syscall"
+)
+
+// reports is the file from which `windtunnel test` reads what assertions have found. It is empty in other processes.
+var reports = os.Getenv("WINDTUNNEL_ASSERTIONS")
+
+// Always asserts that a condition is true whenever the program comes here, and that some run does.
+func Always(condition bool, name string) {
+	if reports != "" {
+		report("Always", condition, name)
+	}
+}
+
+// Sometimes asserts that a condition is true in some run.
+func Sometimes(condition bool, name string) {
+	if reports != "" {
+		report("Sometimes", condition, name)
+	}
+}
+
+// Reachable asserts that some run comes here.
+func Reachable(name string) {
+	if reports != "" {
+		report("Reachable", true, name)
+	}
+}
+
+// Unreachable asserts that no run comes here.
+func Unreachable(name string) {
+	if reports != "" {
+		report("Unreachable", false, name)
+	}
+}
+
+// report writes a line when an assertion is true for the first time in this process, and one when it is false.
+//
+//go:noinline
+func report(kind string, condition bool, name string) {
+	if !isFirst(hashOf(kind, condition, name)) {
+		return
+	}
+	_, file, line, _ := runtime.Caller(2)
+	text := append([]byte(kind), ' ')
+	text = append(strconv.AppendBool(text, condition), ' ')
+	text = append(strconv.AppendQuote(text, name), ' ')
+	text = append(strconv.AppendQuote(text, file), ' ')
+	text = append(strconv.AppendInt(text, int64(line), 10), '\n')
+	// Package os has points of the schedule. The file is not kept open, because a program may count its descriptors.
+	out, err := syscall.Open(reports, os.O_WRONLY|os.O_APPEND, 0)
+	if err == nil {
+		_, err = syscall.Write(out, text)
+		_ = syscall.Close(out) // the line is written
+	}
+	if err != nil {
+		panic("assert: report to windtunnel test: " + err.Error()) // the run must not pass for lack of a report
+	}
+}
+
+// hashOf returns a hash (FNV-1a) that is not 0.
+func hashOf(kind string, condition bool, name string) uint64 {
+	hash := uint64(14695981039346656037)
+	for _, text := range [...]string{kind, strconv.FormatBool(condition), name} {
+		for i := 0; i < len(text); i++ {
+			hash = (hash ^ uint64(text[i])) * 1099511628211
+		}
+	}
+	if hash == 0 {
+		return 1
+	}
+	return hash
+}
+
+// reported has the hashes of what was reported. It has no lock, because a search runs one goroutine at a time. A lock
+// would be a point of the schedule, and would hide data races between the goroutines that assert.
+var reported [1 << 13]uint64
+
+// maxProbes is the number of places at which a hash may be. One that finds no room is reported each time.
+const maxProbes = 64
+
+// isFirst reports whether a hash is new, and notes it.
+//
+//go:norace
+func isFirst(hash uint64) bool {
+	for i := uint64(0); i < maxProbes; i++ {
+		switch place := &reported[(hash+i)%uint64(len(reported))]; *place {
+		case hash:
+			return false
+		case 0:
+			*place = hash
+			return true
+		}
+	}
+	return true
+}

@@ -1,0 +1,36 @@
+package repolint
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The tests of sim/assert stand for both packages.
+func TestTheAssertionModuleHasTheCodeOfSimAssert(t *testing.T) {
+	original, err := os.ReadFile("assert/assert.go")
+	require.NoError(t, err)
+	copied, err := os.ReadFile("sim/assert/assert.go")
+	require.NoError(t, err)
+	require.Equal(t, string(original), string(copied), "change both files alike")
+}
+
+// With a replace directive, go install refuses the command. With a requirement of our other module, a user's replace
+// directive for this one is not enough.
+func TestTheModulesStandAlone(t *testing.T) {
+	main, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	require.NotContains(t, string(main), "replace")
+	require.NotContains(t, string(main), module+"/")
+	assertions, err := os.ReadFile("assert/go.mod")
+	require.NoError(t, err)
+	require.NotRegexp(t, `(?m)^require`, string(assertions))
+}
+
+func TestLibrariesForTestsDoNotLinkTheGoTools(t *testing.T) {
+	linked, err := exec.Command("go", "list", "-deps", "./sim/simtest", "./sim/cluster", "./sim/ops").Output()
+	require.NoError(t, err)
+	require.NotContains(t, string(linked), "golang.org/x/tools", "each user's go.mod would require it")
+}
