@@ -35,31 +35,31 @@ const description = "A deterministic simulation test framework for Go: it search
 
 // commands is the command line. The help lists its groups in this order.
 type commands struct {
-	simulationCommands `group:"Demo and simulation:"`
-	testCommands       `group:"Testing existing Go code:"`
-	loadCommands       `group:"Load testing:"`
-	clusterCommands    `group:"Running a cluster:"`
-	otherCommands      `group:"Other:"`
+	testCommands     `group:"Testing your Go code:"`
+	scenarioCommands `group:"Only for windtunnel's own scenarios:"`
+	loadCommands     `group:"Load testing:"`
+	clusterCommands  `group:"Running the load tester on several machines:"`
+	otherCommands    `group:"Other:"`
 
 	ShowVersion versionFlag `name:"version" env:"-" help:"Print the version."`
 }
 
-type simulationCommands struct {
-	Demo      searchcmd.DemoCommand      `cmd:"" help:"Reintroduce a known race and watch the simulator find it."`
-	Sim       searchcmd.SimCommand       `cmd:"" help:"Search the simulated scenarios for races."`
-	Replay    searchcmd.ReplayCommand    `cmd:"" help:"Replay a recorded failure."`
-	Doctor    searchcmd.DoctorCommand    `cmd:"" help:"Find out why a seed has several traces."`
-	Scenarios searchcmd.ScenariosCommand `cmd:"" help:"List the scenarios."`
-	Vet       searchcmd.VetCommand       `cmd:"" help:"Check packages against the determinism rules."`
-}
-
 type testCommands struct {
 	Test   searchcmd.TestCommand   `cmd:"" help:"Search Go tests for races, deadlocks and wrong results."`
+	Replay searchcmd.ReplayCommand `cmd:"" help:"Replay a recorded failure."`
 	Ops    searchcmd.OpsCommand    `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
 	Merge  searchcmd.MergeCommand  `cmd:"" help:"Merge the shards of a search into one report and one corpus."`
 	Bisect searchcmd.BisectCommand `cmd:"" help:"Find the commit that introduced a failure."`
+	Vet    searchcmd.VetCommand    `cmd:"" help:"Check code on core.Env against the determinism rules."`
 
 	BisectStep searchcmd.BisectStepCommand `cmd:"" hidden:"" help:"Judge one commit for bisect."`
+}
+
+type scenarioCommands struct {
+	Demo      searchcmd.DemoCommand      `cmd:"" help:"Reintroduce a known race and watch the simulator find it."`
+	Sim       searchcmd.SimCommand       `cmd:"" help:"Search the simulated scenarios for races."`
+	Doctor    searchcmd.DoctorCommand    `cmd:"" help:"Find out why a seed has several traces."`
+	Scenarios searchcmd.ScenariosCommand `cmd:"" help:"List the scenarios."`
 }
 
 type loadCommands struct {
@@ -111,7 +111,7 @@ func (versionFlag) BeforeReset(app *kong.Kong) error {
 
 // Help returns what `windtunnel --help` prints besides the commands.
 func (commands) Help() string {
-	return "Each flag can be set in the environment, too: --stop-within as WINDTUNNEL_STOP_WITHIN.\n\n" +
+	return "Most flags can be set in the environment, too: --stop-within as WINDTUNNEL_STOP_WITHIN.\n\n" +
 		"Exit codes:\n\n" + exitcode.Text()
 }
 

@@ -42,8 +42,9 @@ func TestHelpListsTheFrameworkFirst(t *testing.T) {
 	var out bytes.Buffer
 	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
 	require.Equal(t, exitcode.OK, execute(c, []string{"--help"}))
-	require.Regexp(t, `(?s)deterministic simulation.*\nDemo and simulation:\n  demo .*\nTesting existing Go code:\n`+
-		`.*\nLoad testing:\n.*\nRunning a cluster:\n.*\nOther:\n`, out.String())
+	require.Regexp(t, `(?s)deterministic simulation.*\nTesting your Go code:\n  test .*`+
+		`\nOnly for windtunnel's own scenarios:\n  demo .*\n  sim .*\n  doctor .*\n  scenarios [^\n]*\n`+
+		`\nLoad testing:\n.*\nRunning the load tester on several machines:\n.*\nOther:\n`, out.String())
 	require.NotContains(t, out.String(), "\nCommands:", "a command without a group")
 }
 
