@@ -10,5 +10,5 @@ func TestClustersHaveMachinesOfTheirOwn(t *testing.T) {
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./machine", "--seed", "1", "--seeds", "2", "--for", "20m")
 	require.Zero(t, code, out)
-	require.Contains(t, out, "1 of 1 tests repeat exactly")
+	require.Contains(t, out, "4 of 4 tests repeat exactly")
 }

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"os/exec"
 	"testing"
 	"time"
 
@@ -34,4 +35,19 @@ func TestRedisHasVirtualTimeAndKeepsWhatItSaves(t *testing.T) {
 	server.WaitForPort(6379)
 	equal(t, cache.SCard(ctx, "set").Val(), 5)
 	equal(t, cache.Exists(ctx, "late").Val(), 0)
+}
+
+// Redis stands for any installed server here: StartServer knows nothing about it.
+func TestAnyServerHasVirtualTime(t *testing.T) {
+	program, err := exec.LookPath("redis-server")
+	if err != nil {
+		program = "valkey-server"
+	}
+	cluster.New(t).StartServer("memo", program, "--port", "7000", "--protected-mode", "no").WaitForPort(7000)
+	memo, ctx := redis.NewClient(&redis.Options{Addr: "memo:7000"}), t.Context()
+	defer memo.Close()
+	equal(t, memo.Set(ctx, "key", "value", 10*time.Second).Err(), nil)
+	equal(t, memo.Get(ctx, "key").Val(), "value")
+	time.Sleep(11 * time.Second)
+	equal(t, memo.Exists(ctx, "key").Val(), 0)
 }
