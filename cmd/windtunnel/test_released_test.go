@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -29,4 +30,32 @@ func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 			require.Contains(t, out, "failed: "+file.Failure.Key+",")
 		})
 	}
+}
+
+// 0a92090c has searched the module of dec3f642 and merged the result. The next night is that of this version.
+func TestAGoTestFailureOfTheReleasedVersionStaysKnownInItsMergedFolder(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	merged, err := filepath.Abs("../../testdata/released/0a92090c/merged")
+	require.NoError(t, err)
+	enterModule(t, "../../testdata/released/dec3f642/module")
+	require.NoError(t, os.RemoveAll("testdata")) // it accepts both failures
+	for _, folder := range []string{"merged", "shard"} {
+		require.NoError(t, os.CopyFS(folder, os.DirFS(merged)))
+	}
+	for file, says := range map[string]string{
+		"kept-test-go-24-eb37a734.json": "counted 1 calls, want 2",
+		"kept-test-go-56-97ac7329.json": "the count went back",
+	} {
+		code, out := testCommandLine(t, "replay", filepath.Join("shard", file))
+		require.Equal(t, exitcode.Failed, code, out)
+		require.Contains(t, out, says)
+	}
+	code, out := testCommandLine(t, "test", ".", "--seed", "2", "--seeds", "1", "--for", "20m", "--shrink", "0",
+		"--shard", "1/1", "--out", "shard")
+	require.Equal(t, exitcode.Failed, code, out)
+	code, out = testCommandLine(t, "merge", "shard", "--out", "merged")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "findings: 0 new, 2 known")
 }

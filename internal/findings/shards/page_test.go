@@ -169,9 +169,10 @@ func TestTheRevisionIsReadFromGit(t *testing.T) {
 
 // The sample was written by that release: a merge with one finding, and a shard of the next night.
 func TestAFolderOfRelease0a92090cIsMerged(t *testing.T) {
+	const sample = "../../../testdata/released/0a92090c/sim"
 	out := t.TempDir()
-	require.NoError(t, os.CopyFS(out, os.DirFS("testdata/0a92090c/merged")))
-	p := mergeInto(t, out, "testdata/0a92090c/shard").page()
+	require.NoError(t, os.CopyFS(out, os.DirFS(sample+"/merged")))
+	p := mergeInto(t, out, sample+"/shard").page()
 	require.Len(t, p.Findings, 1)
 	require.Equal(t, "known", p.Findings[0].Status)
 	require.Zero(t, p.Findings[0].First, "that release has not recorded it")
