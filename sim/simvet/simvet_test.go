@@ -41,7 +41,7 @@ func TestPackagesJudgesTheHeldFilesOfAModule(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, held, 1)
 	require.Equal(t, "world.go", filepath.Base(held[0].Position.Filename))
-	require.Equal(t, "go statement: use env.Go: "+string(reasonScheduler), held[0].Message)
+	require.Equal(t, noGoStatement, held[0].Message)
 }
 
 func TestAPackageOutsideOfWorldsIsNotJudged(t *testing.T) {
@@ -60,7 +60,7 @@ func TestAPackageOutsideOfWorldsIsNotJudged(t *testing.T) {
 		found = append(found, finding.Position.Filename)
 	}
 	require.Equal(t, []string{"other/other.go", "serve/world.go", "silent/silent.go"}, found)
-	require.Equal(t, noOutsideReason, all[2].Message)
+	require.Equal(t, "a package outside of Worlds without a reason: write //simvet:outside and why", all[2].Message)
 }
 
 func TestPackagesSaysWhatDoesNotCompileAndJudgesTheRest(t *testing.T) {
