@@ -1,7 +1,7 @@
 package servers
 
 import (
-	"os/exec"
+	osexec "os/exec"
 	"testing"
 	"time"
 
@@ -39,7 +39,7 @@ func TestRedisHasVirtualTimeAndKeepsWhatItSaves(t *testing.T) {
 
 // Redis stands for any installed server here: StartServer knows nothing about it.
 func TestAnyServerHasVirtualTime(t *testing.T) {
-	program, err := exec.LookPath("redis-server")
+	program, err := osexec.LookPath("redis-server")
 	if err != nil {
 		program = "valkey-server"
 	}
