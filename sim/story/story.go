@@ -2,6 +2,7 @@ package story
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -86,6 +87,7 @@ func (s Story) Text() string {
 		s.moments(&b)
 	}
 	s.origin(&b)
+	s.Outcome.Trace = untilFailure(s.Outcome.Trace)
 	s.faults(&b)
 	s.events(&b, end)
 	logs(&b, s.Outcome.Trace)
@@ -97,6 +99,14 @@ func (s Story) Text() string {
 		fmt.Fprintf(&b, "replay: %s\n", s.Replay)
 	}
 	return b.String()
+}
+
+// untilFailure leaves out the events that follow a failure which was noticed only later. Its event has no number.
+func untilFailure(all []trace.Event) []trace.Event {
+	if i := slices.IndexFunc(all, func(e trace.Event) bool { return e.Kind == trace.Fail && e.ID == 0 }); i >= 0 {
+		return all[:i+1]
+	}
+	return all
 }
 
 // Brief returns what failed, the seed and the command that replays the run, without its events.

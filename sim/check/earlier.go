@@ -1,0 +1,41 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Earlier is the error of an invariant that notices a violation only later, as one that compares the whole run with a
+// model in End. The run's failure has the step, time and node of the violation, and reports show what led to that
+// instead of the end of the run. It may be wrapped.
+type Earlier struct {
+	Stamp trace.Stamp // The step is one of the run's newest World.
+	Node  string      // It may be empty.
+	Err   error
+}
+
+// Error returns the text of Err.
+func (e *Earlier) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *Earlier) Unwrap() error { return e.Err }
+
+// moveFailure moves the event of a failure in the trace of one World to the end of the failure's step, if that is an
+// earlier one. The event loses its number, which would be out of order there.
+func moveFailure(events []trace.Event, f *explore.Failure) []trace.Event {
+	from := slices.IndexFunc(events, func(e trace.Event) bool { return e.Kind == trace.Fail })
+	to := slices.IndexFunc(events, func(e trace.Event) bool { return e.Step > f.Step })
+	if to < 1 || from < to {
+		return events
+	}
+	moved := events[from]
+	moved.ID, moved.Step, moved.At, moved.Cause = 0, f.Step, f.At, 0
+	for i := to - 1; i >= 0 && events[i].Step == f.Step; i-- {
+		if events[i].ID != 0 {
+			moved.Cause = events[i].ID // The first event of the step remains: it has the cause of all others.
+		}
+	}
+	return slices.Concat(events[:to], []trace.Event{moved}, events[to:from], events[from+1:])
+}
