@@ -104,7 +104,7 @@ func (a *aimer) prepare(moments []moment) {
 	if a.number == a.total {
 		return
 	}
-	a.next = check.Draw(a.Run, a.label()+" comes when", moments...)
+	a.next = check.Draw(a.Run, a.label()+" comes when", slices.Concat(moments, a.generated.moments)...)
 	a.skip, a.isDue = check.Draw(a.Run, a.label()+" skips", 0, 0, 1, 2, 5), false
 	prepared := a.number
 	a.World.After(momentWait, "aim", func() {

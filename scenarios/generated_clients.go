@@ -8,11 +8,13 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -30,6 +32,8 @@ type generatedRun struct {
 	idle   time.Duration
 	// overloads is the number of faults that have the managers reject entries at the moment.
 	overloads int
+	// moments are further ones at which aimed faults may come.
+	moments []moment
 	// pause is added to those between the actions of a client.
 	pause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
@@ -139,6 +143,35 @@ func (g *generatedRun) actNow(label string) {
 	a := g.clients[slices.IndexFunc(g.clients, func(a *generatedClient) bool { return a.index == job.owner })]
 	what := check.Draw(a.Run, label+" is", cancelNow, setRate, pauseLoad)
 	a.Host.Workload(topo.Client(a.index), label, func(core.Env) { a.act(what, job, label) })
+}
+
+// submitDuringFailovers has the first client submit another job whenever a manager or a gate has taken over, or a
+// manager has found a new gate, up to maxLateJobs in a run.
+func (s *Stage) submitDuringFailovers() {
+	const ms, maxLateJobs = time.Millisecond, 3
+	g, late := s.generated, 0
+	s.World.Observe(func(o sim.Observation) {
+		switch o.Event.(type) {
+		case fact.Restored, fact.Leads, fact.Adopted:
+		default:
+			return
+		}
+		if len(g.known) == 0 || late == maxLateJobs {
+			return
+		}
+		a, name := g.clients[0], "late-"+number(late)
+		late++
+		s.World.After(0, "submit", func() {
+			s.Host.Workload(topo.Client(a.index), name, func(env core.Env) {
+				s.sleep(env, check.Draw(s.Run, name+" comes after", 0, 100*ms, 400*ms))
+				spec := g.jobs.Job(name)
+				if check.Draw(s.Run, name+" names no datacenter", false, true) {
+					spec.Datacenters = nil
+				}
+				s.runTogether(env, a.client, []protocol.JobSpec{spec})
+			})
+		})
+	})
 }
 
 // leaveAlone only asks for the status of a job, which does not count as following it.

@@ -95,6 +95,10 @@ func importRules() []importRule {
 func toolRules() []importRule {
 	return []importRule{
 		{
+			of: []string{"scenarios/internal/model", "scenarios/internal/invariant"}, never: []string{"core/jobspec"},
+			why: "a check that asks the product for the right answer shares its mistakes",
+		},
+		{
 			of: []string{"core/..."}, never: []string{"github.com/anishathalye/porcupine"},
 			tests: []string{"github.com/anishathalye/porcupine"},
 			why:   "a checker judges a World from outside it",

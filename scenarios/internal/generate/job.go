@@ -78,6 +78,9 @@ func (g *Jobs) MostlyComplete() {
 // Compete leaves only the features that decide when jobs start, and has all of them.
 func (g *Jobs) Compete() { g.features = []feature{placement, queueing} }
 
+// CompeteForCores is like Compete for jobs that share their target and have the same priority.
+func (g *Jobs) CompeteForCores() { g.features = []feature{placement} }
+
 // with draws one of the values if the run has a feature, and otherwise returns the first one.
 func with[T any](g *Jobs, f feature, name string, values ...T) T {
 	if !slices.Contains(g.features, f) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/fact"
-	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -165,10 +165,7 @@ func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error 
 	if !c.measured() || c.audit.Shape.Durable() || spec.Deadline == 0 || j.took == 0 {
 		return nil
 	}
-	within := spec.Deadline
-	for n := range j.extensions {
-		within += jobspec.Extension(spec.Extension, n)
-	}
+	within := model.ExtendedDeadlines(spec, spec.Deadline)[min(j.extensions, spec.Extensions)]
 	if j.state == protocol.JobCancelled || j.state == protocol.JobFailed {
 		within += c.audit.Gate.CancelWait
 	}

@@ -15,8 +15,8 @@ import (
 // target at a time, unless both share it.
 //
 // In a cluster with certificates, clients take turns: while the first job of a client waits, only one job of each other
-// client begins, however many of them were accepted earlier. That is not checked with a ledger, whose jobs are observed
-// with a delay.
+// client begins in each of its datacenters, however many of them were accepted earlier. That is not checked with a
+// ledger, whose jobs are observed with a delay.
 type inTurn struct {
 	onDisk  bool
 	gate    int // the gate's incarnation; a restarted gate reports its queue and its targets again
@@ -32,8 +32,11 @@ type start struct {
 	owner       string
 	datacenters []string
 	waits       string                     // the reason; empty if it does not wait
-	overtaking  orderedMap[string, string] // by owner: the job that began while this one was the first of its own owner
+	overtaking  orderedMap[turnOf, string] // the job that began while this one was the first of its own owner
 }
+
+// turnOf is the turn of an owner in a datacenter.
+type turnOf struct{ owner, datacenter string }
 
 // isBefore reports whether a start must begin before another one of the same owner or of lower priority.
 func (s *start) isBefore(f fact.StartBegan) bool {
@@ -63,7 +66,7 @@ func (c *inTurn) Observe(o check.Observation) error {
 		s.key, s.priority, s.order, s.owner = key, f.Priority, f.Order, f.Owner
 		s.datacenters, s.waits = f.Datacenters, f.Why
 		if !s.waitsBehind() {
-			s.overtaking = orderedMap[string, string]{}
+			s.overtaking = orderedMap[turnOf, string]{}
 		}
 		if f.Why == "" {
 			return c.overtake(fact.StartBegan{
@@ -71,7 +74,7 @@ func (c *inTurn) Observe(o check.Observation) error {
 				Datacenters: f.Datacenters,
 			})
 		}
-		c.takeBack(f.Job, f.Owner)
+		c.takeBack(f.Job)
 	case fact.StartBegan:
 		return c.begin(f)
 	case fact.StartDropped:
@@ -112,21 +115,25 @@ func (c *inTurn) overtake(f fact.StartBegan) error {
 			s.owner == f.Owner || c.onDisk || !c.isFirst(s) {
 			continue
 		}
-		earlier := s.overtaking.get(f.Owner)
-		if *earlier != "" && *earlier != f.Job {
-			return fmt.Errorf("jobs %s and %s of %s began while job %s of %s waited for its %s: clients take turns",
-				*earlier, f.Job, f.Owner, s.key.job, s.owner, s.waits)
+		for _, datacenter := range f.Datacenters {
+			earlier := s.overtaking.get(turnOf{f.Owner, datacenter})
+			if *earlier != "" && *earlier != f.Job {
+				return fmt.Errorf("jobs %s and %s of %s began while job %s of %s waited for its %s: clients take turns",
+					*earlier, f.Job, f.Owner, s.key.job, s.owner, s.waits)
+			}
+			*earlier = f.Job
 		}
-		*earlier = f.Job
 	}
 	return nil
 }
 
 // takeBack records that a start waits again, without cores: its job has overtaken nobody.
-func (c *inTurn) takeBack(job, owner string) {
+func (c *inTurn) takeBack(job string) {
 	for _, s := range c.starts.order {
-		if earlier := s.overtaking.find(owner); earlier != nil && *earlier == job {
-			*earlier = ""
+		for _, earlier := range s.overtaking.order {
+			if *earlier == job {
+				*earlier = ""
+			}
 		}
 	}
 }
@@ -135,7 +142,7 @@ func (c *inTurn) takeBack(job, owner string) {
 func (c *inTurn) serve(owner string) {
 	for _, s := range c.starts.order {
 		if s.owner == owner {
-			s.overtaking = orderedMap[string, string]{}
+			s.overtaking = orderedMap[turnOf, string]{}
 		}
 	}
 }

@@ -83,3 +83,12 @@ func holdsAcrossGates(name string) bool {
 	}
 	return true
 }
+
+// seesAllGates reports whether an invariant sees the facts of all gates as they are noted.
+func seesAllGates(name string) bool {
+	switch name {
+	case SingleOwner, Reference, StatesEnd, RestoredAsStored:
+		return true
+	}
+	return false
+}

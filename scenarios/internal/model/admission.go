@@ -8,23 +8,22 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/gate"
-	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// rightsOf returns what a client may do now.
+// rightsOf returns what a client may do now. The policy is the scenario's own: an input of the gate and of the model.
 func (m *Model) rightsOf(client string) gate.Rights {
 	switch {
 	case !m.shape.Certificates:
-		return gate.Rights{MaxPriority: protocol.MaxPriority, Jobs: uint32(m.gate.ActiveJobs)}
+		return gate.Rights{MaxPriority: highestPriority, Jobs: uint32(m.gate.ActiveJobs)}
 	case m.gate.Policy != nil:
 		return m.gate.Policy.Rights(client)
 	}
 	return gate.Rights{
-		Group: client, MaxPriority: protocol.MaxPriority, Jobs: m.gate.ClientJobs, Rate: m.gate.ClientRate,
+		Group: client, MaxPriority: highestPriority, Jobs: m.gate.ClientJobs, Rate: m.gate.ClientRate,
 	}
 }
 
@@ -42,9 +41,10 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 func (m *Model) checkAccess(j *job) (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := m.mayUse(c, j, needed); !c.moved && !j.submitted.moved && (succeeded && !may || refused && may) {
-			err = fmt.Errorf("it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
+			err = earliest(err, c.endedIn.blame(fmt.Errorf(
+				"it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
 				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began,
-				fmt.Sprint(c.err))
+				fmt.Sprint(c.err))))
 		}
 	}
 	for _, q := range j.queries {
@@ -65,16 +65,17 @@ func (m *Model) checkAccess(j *job) (err error) {
 }
 
 // checkSubmissions requires that the gate accepts the submissions that it should, and refuses the others.
-func (m *Model) checkSubmissions() error {
+func (m *Model) checkSubmissions() (first error) {
 	for _, s := range m.submissions {
 		if s.moved {
 			continue
 		}
-		if err := m.checkSubmission(s); err != nil {
-			return in(fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began), err)
+		if err := s.endedIn.blame(m.checkSubmission(s)); err != nil {
+			where := fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began)
+			first = earliest(first, in(where, err))
 		}
 	}
-	return nil
+	return first
 }
 
 func (m *Model) checkSubmission(s *submission) error {
@@ -114,7 +115,7 @@ func (m *Model) checkSubmission(s *submission) error {
 func refusal(s *submission) error {
 	spec, r := clone(&s.spec), &s.rights
 	switch {
-	case jobspec.Validate(&spec) != nil:
+	case !isValid(&spec):
 		return rpc.Invalid
 	case spec.Priority > r.MaxPriority, r.Check != nil && r.Check(&spec) != nil,
 		r.Rate > 0 && highestRate(&spec, nil) > float64(r.Rate),
@@ -138,20 +139,19 @@ func highestRate(spec *protocol.JobSpec, changes []protocol.WorkflowChange) (sum
 	for _, w := range spec.Workflows {
 		p := &w.Plan
 		if p.Closed {
-			sum += float64(p.Users()) / p.Pause.Seconds()
+			sum += float64(usersOf(p)) / p.Pause.Seconds()
 			continue
 		}
 		rate := perSecond(p.Rate)
 		for _, s := range p.Stages {
 			rate = max(rate, perSecond(load.Rate{Count: max(s.From, s.To), Per: p.Rate.Per}))
 		}
-		for _, c := range protocol.ChangesOf(changes, w.Name) {
+		for _, c := range changesOf(changes, w.Name) {
 			if c.Action == load.SetRate {
 				rate = max(rate, perSecond(c.Rate))
 			}
 		}
-		part, of := p.Weight()
-		sum += rate * float64(part) / float64(of)
+		sum += rate * weightOf(p)
 	}
 	return sum
 }
@@ -193,17 +193,17 @@ func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, j
 }
 
 // lifetime returns the earliest and the latest time at which a job may have ended.
-func (m *Model) lifetime(j *job) (earliest, latest time.Duration) {
+func (m *Model) lifetime(j *job) (soonest, latest time.Duration) {
 	if !m.hasSteadyClock() {
 		return 0, never
 	}
-	earliest, latest = j.submitted.began, j.end().at
+	soonest, latest = j.submitted.began, j.end().at
 	for s := range j.statuses {
-		earliest = max(earliest, j.submitted.began+shortest(s.value.Elapsed))
+		soonest = max(soonest, j.submitted.began+shortest(s.value.Elapsed))
 		if m.isCalm() && s.value.State.Terminal() {
-			earliest = j.submitted.began + s.value.Elapsed
-			return earliest, min(latest, j.submitted.ended+s.value.Elapsed)
+			soonest = j.submitted.began + s.value.Elapsed
+			return soonest, min(latest, j.submitted.ended+s.value.Elapsed)
 		}
 	}
-	return earliest, latest
+	return soonest, latest
 }

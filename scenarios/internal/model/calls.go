@@ -30,6 +30,7 @@ type call struct {
 	rights       gate.Rights // of the client when it began
 	moved        bool        // the client has changed its team since
 	began, ended time.Duration
+	endedIn      event
 	err          error
 }
 
@@ -44,7 +45,7 @@ func do[T any](m *Model, c *client.Client, of *call, response *T, record func(),
 	})
 	out, err := f()
 	m.locked(func() {
-		*response, of.err, of.ended = out, err, m.now()
+		*response, of.err, of.ended, of.endedIn = out, err, m.now(), m.here(of.by.name)
 		of.moved = m.rightsOf(of.by.name).Group != of.rights.Group
 	})
 	return out, err
@@ -155,6 +156,7 @@ func (m *Model) ExpectChangesArrive(job string) { m.locked(func() { m.job(job).c
 type told[T any] struct {
 	value T
 	at    time.Duration
+	in    event
 }
 
 // follower is a session, and what one subscription to it has received.
@@ -176,26 +178,26 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 		j.followers = append(j.followers, f)
 	})
 	return client.Callbacks{
-		Status: into(m, &f.statuses), Result: into(m, &f.workflows), Final: into(m, &f.results),
-		Windows: into(m, &f.windows),
+		Status: into(m, f, &f.statuses), Result: into(m, f, &f.workflows), Final: into(m, f, &f.results),
+		Windows: into(m, f, &f.windows),
 	}
 }
 
-func into[T any](m *Model, list *[]told[T]) func(T) {
-	return func(value T) { m.locked(func() { *list = append(*list, told[T]{value, m.now()}) }) }
+func into[T any](m *Model, f *follower, list *[]told[T]) func(T) {
+	return func(value T) { m.locked(func() { *list = append(*list, told[T]{value, m.now(), m.here(f.by.name)}) }) }
 }
 
 // statuses yields all statuses of a job that clients were told.
 func (j *job) statuses(yield func(told[*protocol.JobStatus]) bool) {
 	for _, f := range j.followers {
 		for i := range f.statuses {
-			if !yield(told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at}) {
+			if !yield(told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at, f.statuses[i].in}) {
 				return
 			}
 		}
 	}
 	for _, q := range j.queries {
-		if q.err == nil && !yield(told[*protocol.JobStatus]{&q.status, q.ended}) {
+		if q.err == nil && !yield(told[*protocol.JobStatus]{&q.status, q.ended, q.endedIn}) {
 			return
 		}
 	}
@@ -216,7 +218,7 @@ func (j *job) end() told[*protocol.JobStatus] {
 func (j *job) results() (all []told[*protocol.JobResult]) {
 	for _, f := range j.followers {
 		for i := range f.results {
-			all = append(all, told[*protocol.JobResult]{&f.results[i].value, f.results[i].at})
+			all = append(all, told[*protocol.JobResult]{&f.results[i].value, f.results[i].at, f.results[i].in})
 		}
 	}
 	return all

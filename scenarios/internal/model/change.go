@@ -34,7 +34,7 @@ func (m *Model) mayBeLate(j *job) bool {
 func (m *Model) checkChanges(j *job) error {
 	for _, c := range j.changes {
 		if err := m.checkChange(j, c); err != nil {
-			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), err)
+			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endedIn.blame(err))
 		}
 	}
 	end := j.end().value
@@ -55,7 +55,7 @@ func (m *Model) checkChanges(j *job) error {
 		twice := slices.ContainsFunc(end.Changes[:i], func(other protocol.WorkflowChange) bool {
 			return other.Key == made.Key && other.Workflow == made.Workflow
 		})
-		if twice || !requested || len(protocol.ChangesOf(end.Changes, made.Workflow)) > len(j.changes) {
+		if twice || !requested || len(changesOf(end.Changes, made.Workflow)) > len(j.changes) {
 			return fmt.Errorf("%+v was made twice, or without a request", made)
 		}
 	}
@@ -97,10 +97,10 @@ func (m *Model) checkChange(j *job, c *change) error {
 		}
 	}
 	for _, w := range targets {
-		made := protocol.ChangesOf(c.response.Workflows, w.Name)
+		made := changesOf(c.response.Workflows, w.Name)
 		if m.isSteady(j, w, c) && (len(made) > 0) != applies(c, w, before) {
 			return fmt.Errorf("workflow %s has the changes %v, and gets %v", w.Name,
-				protocol.ChangesOf(before, w.Name), made)
+				changesOf(before, w.Name), made)
 		}
 	}
 	rate := highestRate(&j.spec, slices.Concat(before, c.response.Workflows))
@@ -134,7 +134,8 @@ func (j *job) requested(c *change) (all []protocol.WorkflowChange) {
 
 // applies reports whether a request changes a workflow that has some changes: a pause does unless it is paused.
 func applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChange) bool {
-	paused := load.Plan{Changes: protocol.ChangesOf(before, w.Name)}.Paused()
+	changes := changesOf(before, w.Name)
+	paused := len(changes) > 0 && changes[len(changes)-1].Action == load.Pause
 	return c.request.Action == load.SetRate || paused == (c.request.Action == load.Resume)
 }
 
@@ -151,7 +152,7 @@ func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
 			from := m.before(a.began, reaction)
 			elapsed := c.ended - from + m.gate.Heartbeat
 			plan := a.Plan
-			plan.Changes = protocol.ChangesOf(j.confirmed(c.began), w.Name)
+			plan.Changes = changesOf(j.confirmed(c.began), w.Name)
 			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed) ||
 				hangs(a)
 		})

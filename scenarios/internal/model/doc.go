@@ -15,6 +15,12 @@
 //	recovery.go   faults cost no more than their time, and what failed workers had not delivered
 //	pace.go       nothing starts, stops, ends or is forgotten too late; order.go: nothing starts out of turn
 //
+// A failure names the first event that contradicts a rule (event.go).
+//
+// The model does not ask the product for the right answer. It has its own rules for what follows from a specification
+// (specification.go, placeholders.go). It uses the product's schedules and tallies as calculators, and checks their
+// results in every run (arithmetic.go).
+//
 // Most rules hold under all faults. Those about exact times and complete outcomes need a run in which the model knows
 // all that happened, and say which faults they tolerate. A run over TCP has no times.
 package model

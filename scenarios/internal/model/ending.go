@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -143,10 +142,9 @@ func (m *Model) outcome(j *job, w *protocol.WorkflowSpec, end *protocol.JobStatu
 			return protocol.WorkflowSkipped
 		}
 	}
-	_, missing := w.Target.FillProvided(func(name string) (load.Value, bool) {
-		workflow, name, _ := strings.Cut(name, ".")
+	_, missing := fill(w.Target, func(workflow, name string) (load.Value, bool) {
 		v, ok := m.provided(j, workflow, name, nil)
-		return v, j.workflow(workflow) != nil && (ok || jobspec.CountedValue(name))
+		return v, j.workflow(workflow) != nil && (ok || isCounted(name))
 	})
 	if missing != "" {
 		return protocol.WorkflowFailed
@@ -196,7 +194,7 @@ func (a *attempt) isBusy() bool {
 
 // lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
 func (m *Model) lacksRoom(j *job) bool {
-	return jobspec.Cores(j.spec.Workflows, (*protocol.WorkflowSpec).OwnCores) > m.cores() ||
+	return coresAtOnce(&j.spec) > m.cores() ||
 		slices.ContainsFunc(j.spec.Datacenters, func(name string) bool {
 			return !slices.Contains(m.datacenters(), name)
 		})

@@ -33,7 +33,7 @@ func (m *Model) checkLists() error {
 	for _, l := range m.lists {
 		if l.err == nil && !l.moved {
 			if err := cmp.Or(m.checkList(l), m.checkListedAll(l)); err != nil {
-				return in(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), err)
+				return in(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), l.endedIn.blame(err))
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 		owner = j.submitted.by.name
 	}
 	err := cmp.Or(equal("its name", listed.Name, j.spec.Name), equal("its owner", listed.Owner, owner))
-	if !slices.ContainsFunc(j.spec.Workflows, func(w protocol.WorkflowSpec) bool { return w.HasIterations() }) {
+	if !slices.ContainsFunc(j.spec.Workflows, hasSteps) {
 		err = cmp.Or(err, between("what it has sent", listed.Sent, 0, received.Sent()),
 			between("what has failed", listed.Failed, 0, received.Errors()))
 	}
@@ -202,7 +202,8 @@ func (m *Model) checkKept() error {
 				equal("whether its file is whole", bytes.Equal(k.file, file), permitted))
 		}
 		if err != nil {
-			return in(fmt.Sprintf("the kept results that %s asked for at +%v", k.by.name, k.began), err)
+			return in(fmt.Sprintf("the kept results that %s asked for at +%v", k.by.name, k.began),
+				k.endedIn.blame(err))
 		}
 	}
 	return nil

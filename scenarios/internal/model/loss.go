@@ -23,7 +23,7 @@ func (m *Model) checkLosses(j *job) error {
 				continue
 			}
 			if err := cmp.Or(m.checkLoss(j, l), m.checkBound(j, l), m.checkSuccessor(j, r.value, l)); err != nil {
-				return in(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), err)
+				return in(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.in.blame(err))
 			}
 		}
 	}
@@ -172,7 +172,8 @@ func (m *Model) checkSuccessor(j *job, r *protocol.JobResult, l *protocol.LostSt
 		mayStart += m.faults.silence + m.faults.silence/10
 	}
 	if b := m.running[next]; b != nil && spare && m.took(mayStart, b.began) > reaction {
-		return fmt.Errorf("it was closed at +%v, and its successor began at +%v", m.closedAt(l), b.began)
+		return b.beganIn.blame(
+			fmt.Errorf("it was closed at +%v, and its successor began at +%v", m.closedAt(l), b.began))
 	}
 	if n := a.Plan.Arrivals(); spare && l.Next == "" && n > 0 &&
 		m.took(mayStart, a.origin()+a.Plan.At(n-1)) > reaction {

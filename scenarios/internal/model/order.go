@@ -23,7 +23,8 @@ func (m *Model) checkOrder(j *job) error {
 		precedes := first.spec.Priority >= j.spec.Priority && !first.submitted.moved &&
 			first.submitted.rights.Group == j.submitted.rights.Group
 		if waits && precedes && competes(first, j) && !m.lacksRoom(first) && !m.mayWaitForTarget(first, j) {
-			return fmt.Errorf("it began at +%v, before job %s", j.attempts[0].began, first.id)
+			return j.attempts[0].beganIn.blame(
+				fmt.Errorf("it began at +%v, before job %s", j.attempts[0].began, first.id))
 		}
 	}
 	return nil

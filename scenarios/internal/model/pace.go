@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/worker"
@@ -20,7 +20,7 @@ func (m *Model) checkPace(j *job) error {
 	if !m.isCalm() || end == nil {
 		return nil
 	}
-	return cmp.Or(m.checkStarts(j), m.checkStops(j, end), m.checkWaited(j, end), m.checkEnds(j, end),
+	return earliest(m.checkStarts(j), m.checkStops(j, end), m.checkWaited(j, end), m.checkEnds(j, end),
 		m.checkRetention(j))
 }
 
@@ -46,7 +46,11 @@ func (m *Model) checkStarts(j *job) error {
 		}
 		began = min(began, ended)
 		if from := m.before(began, queuePoll+2*reaction); from > ready && m.fitsBeside(j, from, began) {
-			return fmt.Errorf("workflow %s could start at +%v, and had not at +%v", w.Name, from, began)
+			err := fmt.Errorf("workflow %s could start at +%v, and had not at +%v", w.Name, from, began)
+			if attempts := j.of(w.Name, ""); len(attempts) > 0 {
+				return attempts[0].beganIn.blame(err)
+			}
+			return err
 		}
 	}
 	return nil
@@ -83,8 +87,8 @@ func excludes(a, b *job) bool {
 // hosts returns the targets of a job's requests, in one spelling.
 func (j *job) hosts() (all []string) {
 	for i := range j.spec.Workflows {
-		for _, request := range j.spec.Workflows[i].Target.Requests() {
-			if u, err := load.ParseURL(request.URL); err == nil {
+		for _, request := range requestsOf(&j.spec.Workflows[i].Target) {
+			if u, err := url.Parse(request.URL); err == nil {
 				port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 				all = append(all, u.Scheme+" "+strings.ToLower(u.Hostname())+" "+port)
 			}
@@ -105,7 +109,8 @@ func (m *Model) checkExclusive(j *job) error {
 		otherEnded, _ := m.lifetime(other)
 		for _, a := range other.attempts {
 			if other != j && other.attempts[0].began <= first && first < min(a.last, otherEnded) && excludes(j, other) {
-				return fmt.Errorf("it began at +%v, and job %s sent to its target until +%v", first, other.id, a.last)
+				return j.attempts[0].beganIn.blame(
+					fmt.Errorf("it began at +%v, and job %s sent to its target until +%v", first, other.id, a.last))
 			}
 		}
 	}
@@ -114,7 +119,7 @@ func (m *Model) checkExclusive(j *job) error {
 
 // checkStops requires that load stops after a cancel, at the deadline, at the end of its job, and after a loss that
 // fails the job.
-func (m *Model) checkStops(j *job, end *protocol.JobStatus) error {
+func (m *Model) checkStops(j *job, end *protocol.JobStatus) (first error) {
 	_, stop := m.lifetime(j)
 	stop = min(stop, j.submitted.ended+end.Waited+end.Deadline)
 	for _, c := range j.cancels {
@@ -127,31 +132,38 @@ func (m *Model) checkStops(j *job, end *protocol.JobStatus) error {
 			stop = min(stop, m.closedAt(&last.Lost[i]))
 		}
 	}
+	isLate := func(at time.Duration) bool { return at > stop && m.took(stop, at) > reaction }
 	for _, a := range j.attempts {
-		if a.last > stop && m.took(stop, a.last) > reaction {
-			return fmt.Errorf("%v sends at +%v, and had to stop at +%v", a.Stream, a.last, stop)
+		if !isLate(a.last) {
+			continue
 		}
+		late := a.lastIn
+		if i := slices.IndexFunc(a.arrivals, func(x arrival) bool { return isLate(x.at) }); i >= 0 {
+			late = a.sentIn(a.arrivals[i])
+		}
+		err := fmt.Errorf("%v sends at +%v, and had to stop at +%v", a.Stream, late.At, stop)
+		first = earliest(first, late.blame(err))
 	}
-	return nil
+	return first
 }
 
 // checkWaited requires that the time which counts for a job's deadline is that in which some of its load ran.
 func (m *Model) checkWaited(j *job, end *protocol.JobStatus) error {
-	earliest, latest := m.lifetime(j)
+	soonest, latest := m.lifetime(j)
 	var ran, until time.Duration
 	for _, a := range j.attempts { // in the order in which they began
-		ran += max(min(a.ended, earliest)-max(a.began, until), 0)
-		until = max(until, min(a.ended, earliest))
+		ran += max(min(a.ended, soonest)-max(a.began, until), 0)
+		until = max(until, min(a.ended, soonest))
 	}
 	delays := latest - j.submitted.began - m.took(j.submitted.began, latest)
-	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - earliest
+	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - soonest
 	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
 }
 
 // checkEnds requires that a job ends when its load has, or when the first of its limits is reached, and that clients
 // learn of it.
 func (m *Model) checkEnds(j *job, end *protocol.JobStatus) error {
-	earliest, latest := m.lifetime(j)
+	soonest, latest := m.lifetime(j)
 	due := min(j.submitted.ended+end.Waited+end.Deadline,
 		j.submitted.ended+end.Elapsed-end.Waited+m.maxWait(j, m.lacksRoom(j))+queuePoll)
 	_, stopped := span(j.attempts)
@@ -171,8 +183,8 @@ func (m *Model) checkEnds(j *job, end *protocol.JobStatus) error {
 	} else if len(j.spec.Workflows) == 1 && len(j.changes) == 0 {
 		due = min(due, m.givenUpAt(j, &j.spec.Workflows[0]))
 	}
-	if earliest > due && m.took(due, earliest) > 2*reaction {
-		return fmt.Errorf("it ended %v at +%v, must at +%v", end.State, earliest, due)
+	if soonest > due && m.took(due, soonest) > 2*reaction {
+		return fmt.Errorf("it ended %v at +%v, must at +%v", end.State, soonest, due)
 	}
 	for _, f := range j.followers {
 		if f.by == j.submitted.by && len(f.results) > 0 && m.took(max(latest, f.began), f.results[0].at) > reaction {
@@ -203,13 +215,13 @@ func (m *Model) keptAtMost() time.Duration { return m.gate.Retention + m.gate.Pu
 
 // checkRetention requires that the gate knows a job for its retention, and not for longer.
 func (m *Model) checkRetention(j *job) error {
-	earliest, latest := m.lifetime(j)
+	soonest, latest := m.lifetime(j)
 	for _, q := range j.queries {
-		if errors.Is(q.err, rpc.NotFound) && q.ended < earliest+m.gate.Retention {
-			return fmt.Errorf("it ended at +%v, and is forgotten at +%v", earliest, q.ended)
+		if errors.Is(q.err, rpc.NotFound) && q.ended < soonest+m.gate.Retention {
+			return q.endedIn.blame(fmt.Errorf("it ended at +%v, and is forgotten at +%v", soonest, q.ended))
 		}
 		if q.err == nil && q.began > latest && m.took(latest, q.began) > m.keptAtMost() {
-			return fmt.Errorf("it ended at +%v, and is still kept at +%v", latest, q.began)
+			return q.endedIn.blame(fmt.Errorf("it ended at +%v, and is still kept at +%v", latest, q.began))
 		}
 	}
 	return nil

@@ -187,7 +187,8 @@ func (m *Model) checkRanOut(j *job, last *protocol.JobResult) error {
 		hasRest := !a.Plan.Closed && (len(j.changes) == 0 || a.hasRest())
 		if !ranOut && hasRest && j.cancelledBefore(a.ended) == nil && lostAs(last, a.Stream) == nil &&
 			!m.mayBeOverdue(j, a.ended) {
-			return fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err))
+			return a.endedIn.blame(
+				fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err)))
 		}
 	}
 	return nil
@@ -209,7 +210,8 @@ func (m *Model) checkLeft(j *job) error {
 	for _, a := range j.attempts {
 		if a.node == e.worker && !e.survives && errors.Is(a.err, context.Canceled) && a.began < e.from &&
 			a.ended < e.from+a.stopWithin/2 {
-			return fmt.Errorf("%s was asked to leave at +%v, and stopped %v at +%v", a.node, e.from, a.Stream, a.ended)
+			return a.endedIn.blame(
+				fmt.Errorf("%s was asked to leave at +%v, and stopped %v at +%v", a.node, e.from, a.Stream, a.ended))
 		}
 	}
 	return nil

@@ -6,34 +6,27 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // checkRequests compares what the target received of a job with what was submitted.
-func (m *Model) checkRequests(j *job) error {
+func (m *Model) checkRequests(j *job) (first error) {
 	for _, a := range j.attempts {
 		w := j.workflow(a.Stream.Workflow)
-		if w == nil {
-			return fmt.Errorf("the target received %v, of a workflow that was not submitted", a.Stream)
-		}
 		err := cmp.Or(a.limits, equal("its engine", a.engine, w.Engine), m.checkContent(j, w, a), m.checkPlan(j, w, a))
 		if err != nil {
-			return in(a.Stream.String(), err)
+			first = earliest(first, in(a.Stream.String(), a.beganIn.blame(err)))
 		}
 	}
 	for i := range j.spec.Workflows {
 		w := &j.spec.Workflows[i]
-		if err := cmp.Or(j.checkNumbers(w), m.checkTimes(j, w)); err != nil {
-			return in("workflow "+w.Name, err)
-		}
+		first = earliest(first, in("workflow "+w.Name, earliest(j.checkNumbers(w), m.checkTimes(j, w))))
 	}
-	return nil
+	return first
 }
 
 // checkContent compares the requests of an attempt with those of its workflow, with the values that earlier workflows
@@ -47,12 +40,11 @@ func (m *Model) checkContent(j *job, w *protocol.WorkflowSpec, a *attempt) error
 		}
 		return nil
 	}
-	want, missing := w.Target.FillProvided(func(name string) (load.Value, bool) {
-		workflow, name, _ := strings.Cut(name, ".")
+	want, missing := fill(w.Target, func(workflow, name string) (load.Value, bool) {
 		if j.workflow(workflow) == nil {
 			return load.Value{}, false
 		}
-		if jobspec.CountedValue(name) {
+		if isCounted(name) {
 			value, told := j.counted(workflow, name)
 			known = known && told
 			return value, true
@@ -109,9 +101,6 @@ func describe(t *load.Target) string {
 // and follows the changes that clients were told of, in their order.
 func (m *Model) checkPlan(j *job, w *protocol.WorkflowSpec, a *attempt) error {
 	whole, own := a.Plan, len(w.Plan.Shares)
-	if len(whole.Shares) != own+2 {
-		return fmt.Errorf("its plan is split %d times, must be %d", len(whole.Shares), own+2)
-	}
 	share, shard := whole.Shares[own], whole.Shares[own+1]
 	whole.Shares, whole.Changes = whole.Shares[:own], nil
 	if !bytes.Equal(wire.Marshal(&whole), wire.Marshal(&w.Plan)) {
@@ -126,7 +115,7 @@ func (m *Model) checkPlan(j *job, w *protocol.WorkflowSpec, a *attempt) error {
 		return equal("the share of its datacenter", share, want)
 	}
 	if end := j.end().value; end != nil {
-		if stated := protocol.ChangesOf(end.Changes, w.Name); !hasPrefix(stated, a.followed) {
+		if stated := changesOf(end.Changes, w.Name); !hasPrefix(stated, a.followed) {
 			return fmt.Errorf("it follows the changes %v, and clients are told of %v", a.followed, stated)
 		}
 	}
@@ -143,26 +132,36 @@ func (m *Model) datacentersOf(j *job) (names []string, sure bool) {
 		return j.spec.Datacenters, true
 	}
 	allowed := j.submitted.rights.Datacenters
+	areKnown := j.afterRestore || m.isCalm() && j.submitted.began > registered
 	return slices.DeleteFunc(m.datacenters(), func(name string) bool {
 		return allowed != nil && !j.submitted.moved && !slices.Contains(allowed, name)
-	}), m.isCalm() && !j.submitted.moved && j.submitted.began > registered
+	}), areKnown && !j.submitted.moved
 }
 
 // registered is by when all managers of a calm cluster have registered, also those that came before their gate.
 const registered = 3 * time.Second
 
 // checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes.
-func (j *job) checkNumbers(w *protocol.WorkflowSpec) error {
-	sentBy := map[uint64]*attempt{}
+func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
+	type sending struct {
+		by *attempt
+		arrival
+	}
+	sent := map[uint64]sending{}
 	for _, a := range j.of(w.Name, "") {
 		for _, x := range a.arrivals {
-			if earlier := sentBy[x.number]; earlier != nil {
-				return fmt.Errorf("%v sends arrival %d, which %v has sent", a.Stream, x.number, earlier.Stream)
+			earlier, later := sent[x.number], sending{a, x}
+			if earlier.by == nil || earlier.step > later.step {
+				earlier, later = later, earlier
+				sent[x.number] = earlier
 			}
-			sentBy[x.number] = a
+			if later.by != nil {
+				first = earliest(first, later.by.sentIn(later.arrival).blame(fmt.Errorf(
+					"%v sends arrival %d, which %v has sent", later.by.Stream, x.number, earlier.by.Stream)))
+			}
 		}
 	}
-	return nil
+	return first
 }
 
 // engineStep is how late a scripted engine may send.
@@ -173,44 +172,56 @@ const changeNotice = 2 * time.Second
 
 // checkTimes requires that all attempts of a workflow keep one schedule, successors too, and that each arrival is sent
 // when the plan with its changes has it: never in a pause, for example. A workflow that ran to its end has sent all.
-func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) error {
+func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) (first error) {
 	attempts, end := j.of(w.Name, ""), j.end().value
 	if !m.losesNothing() && !m.onlyWorkersFail() || len(attempts) == 0 || end == nil {
 		return nil
 	}
 	plan := w.Plan
-	plan.Changes = protocol.ChangesOf(end.Changes, w.Name)
+	plan.Changes = changesOf(end.Changes, w.Name)
 	origin, _ := span(attempts)
 	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), m.isCalm() && !plan.Closed
 	for _, a := range attempts {
 		if m.took(origin, a.origin()) > reaction {
-			return fmt.Errorf("%v is %v behind the others", a.Stream, a.origin()-origin)
+			err := fmt.Errorf("%v is %v behind the others", a.Stream, a.origin()-origin)
+			first = earliest(first, a.beganIn.blame(err))
 		}
 		complete = complete && a.err == nil && a.ended != never
+		if a.Ahead > 0 || m.mayBeLate(j) {
+			continue // its numbers are shifted, or its worker was delayed
+		}
 		for _, x := range a.arrivals {
-			n := x.number - plan.Number(0)
-			if a.Ahead > 0 || m.mayBeLate(j) {
-				break // its numbers are shifted, or its worker was delayed
+			if err := m.checkTime(a, x, &plan, total); err != nil {
+				first = earliest(first, a.sentIn(x).blame(err))
+				break
 			}
-			if n >= total {
-				return fmt.Errorf("%v sends arrival %d, and the plan has %d", a.Stream, n, total)
-			}
-			due := a.origin() + plan.At(n)
-			if x.at < due || m.took(due, x.at) > engineStep && !isAfterChange(&plan, plan.At(n)) {
-				return fmt.Errorf("%v sends arrival %d at +%v, must at +%v", a.Stream, n, x.at, due)
-			}
-			sent[n] = true
+			sent[x.number-plan.Number(0)] = true
 		}
 	}
-	for n := uint64(0); complete && len(sent) > 0 && n < total; n++ {
+	for n := uint64(0); first == nil && complete && len(sent) > 0 && n < total; n++ {
 		if !sent[n] && !isAfterChange(&plan, plan.At(n)) {
-			return fmt.Errorf("arrival %d of %d, due after %v, was never sent", n, total, plan.At(n))
+			last := slices.MaxFunc(attempts, func(a, b *attempt) int { return cmp.Compare(a.ended, b.ended) })
+			return last.endedIn.blame(
+				fmt.Errorf("arrival %d of %d, due after %v, was never sent", n, total, plan.At(n)))
 		}
+	}
+	return first
+}
+
+// checkTime checks when one of the total arrivals of a plan was sent.
+func (m *Model) checkTime(a *attempt, x arrival, plan *load.Plan, total uint64) error {
+	n := x.number - plan.Number(0)
+	if n >= total {
+		return fmt.Errorf("%v sends arrival %d, and the plan has %d", a.Stream, n, total)
+	}
+	due := a.origin() + plan.At(n)
+	if x.at < due || m.took(due, x.at) > engineStep && !isAfterChange(plan, plan.At(n)) {
+		return fmt.Errorf("%v sends arrival %d at +%v, must at +%v", a.Stream, n, x.at, due)
 	}
 	return nil
 }
 
 // isAfterChange reports whether an engine may not have noticed a change yet at an elapsed time.
 func isAfterChange(plan *load.Plan, elapsed time.Duration) bool {
-	return plan.Changed() && elapsed >= plan.Changes[0].At && elapsed < plan.Changes[0].At+changeNotice
+	return len(plan.Changes) > 0 && elapsed >= plan.Changes[0].At && elapsed < plan.Changes[0].At+changeNotice
 }

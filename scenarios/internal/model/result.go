@@ -13,30 +13,28 @@ import (
 )
 
 // checkResults checks every result of a job, and of its workflows, that a client was told.
-func (m *Model) checkResults(j *job) error {
+func (m *Model) checkResults(j *job) (first error) {
 	for _, r := range j.results() {
 		if err := m.checkResult(j, r.value); err != nil {
-			return in(fmt.Sprintf("result %d", r.value.Revision), err)
+			first = earliest(first, in(fmt.Sprintf("result %d", r.value.Revision), r.in.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
 		for i := range f.workflows {
 			r := &f.workflows[i].value
 			if err := cmp.Or(m.checkWorkflow(j, r), m.checkElapsed(j, f.workflows[i])); err != nil {
-				return in(fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow), err)
+				where := fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow)
+				first = earliest(first, in(where, f.workflows[i].in.blame(err)))
 			}
 		}
-		if err := cmp.Or(checkSession(f), m.checkWindows(j, f)); err != nil {
-			return in("the session of "+f.by.name, err)
-		}
+		first = earliest(first, in("the session of "+f.by.name, earliest(checkSession(f), m.checkWindows(j, f))))
 	}
-	return nil
+	return first
 }
 
 func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
-		equal("the number of workflows", len(r.Workflows), len(j.spec.Workflows)),
 		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), m.checkState(j, r), j.checkMessage(r),
 		j.checkSecrets(r))
 	if end := j.end().value; end != nil {
@@ -70,7 +68,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	if seen(totals) != seen(received.Counts) {
 		return err // some requests were lost, or are in no revision yet
 	}
-	return cmp.Or(sameCauses(r.Causes, received.Causes),
+	return cmp.Or(sameCauses(r.Causes, received.Causes), samePhases(r.Measures.Phases, received.Measures.Phases),
 		sameTimes("latency", &r.Measures.Latency, &received.Measures.Latency),
 		sameTimes("service time", &r.Measures.Service, &received.Measures.Service),
 		sameTimes("send lag", &r.Measures.SendLag, &received.Measures.SendLag))
@@ -123,12 +121,12 @@ func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
 // that depends on the target.
 func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uint64) {
 	for _, w := range j.spec.Workflows {
-		w.Plan.Changes = protocol.ChangesOf(changes, w.Name)
-		n, known := w.Requests()
-		if !known {
+		w.Plan.Changes = changesOf(changes, w.Name)
+		if w.Plan.Closed && w.Plan.Iterations == 0 {
 			return 0, 0
 		}
-		arrivals, requests = arrivals+w.Plan.Arrivals(), requests+n
+		n := w.Plan.Arrivals()
+		arrivals, requests = arrivals+n, requests+plannedRequests(&w, n)
 	}
 	return arrivals, requests
 }
@@ -261,8 +259,9 @@ func (m *Model) checkWindows(j *job, f *follower) error {
 				origin, ended := span(j.of(p.Workflow, p.Datacenter))
 				if p.Tally.Counts.Sent() > 0 &&
 					(from+config.Size < origin || m.took(min(ended, from), from) > reaction) {
-					return fmt.Errorf("the window at +%v has requests of %s in %s, which ran from +%v to +%v",
-						from, p.Workflow, p.Datacenter, origin, ended)
+					return push.in.blame(fmt.Errorf(
+						"the window at +%v has requests of %s in %s, which ran from +%v to +%v",
+						from, p.Workflow, p.Datacenter, origin, ended))
 				}
 			}
 		}
@@ -325,6 +324,14 @@ func sameCauses(got, want stats.Causes) error {
 func sameTimes(what string, got, want *stats.Sketch) error {
 	return cmp.Or(equal("the number of samples of its "+what, got.Count(), want.Count()),
 		equal("its highest "+what, got.Max(), want.Max()), equal("its mean "+what, got.Mean(), want.Mean()))
+}
+
+func samePhases(got, want *stats.PhaseTimes) error {
+	got, want = cmp.Or(got, &stats.PhaseTimes{}), cmp.Or(want, &stats.PhaseTimes{})
+	return cmp.Or(sameTimes("time of lookups", &got.Lookup, &want.Lookup),
+		sameTimes("time to connect", &got.Connect, &want.Connect), sameTimes("time of TLS", &got.TLS, &want.TLS),
+		sameTimes("time to the first byte", &got.FirstByte, &want.FirstByte),
+		sameTimes("time of transfers", &got.Transfer, &want.Transfer))
 }
 
 func sameSteps(got, want stats.Steps) error {

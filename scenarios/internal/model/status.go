@@ -9,44 +9,42 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
-	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // checkStatuses checks every status of a job that a client was told.
-func (m *Model) checkStatuses(j *job) error {
+func (m *Model) checkStatuses(j *job) (first error) {
 	received := sum(j.attempts)
 	for s := range j.statuses {
 		err := cmp.Or(m.checkStatus(j, s.value), m.checkClock(j, s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
-			return in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), err)
+			first = earliest(first, in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.in.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
 		for i := 1; i < len(f.statuses); i++ {
 			earlier, s := &f.statuses[i-1].value, &f.statuses[i]
 			if err := cmp.Or(checkProgress(earlier, &s.value), m.checkFresh(j, f, earlier, s.at)); err != nil {
-				return in(fmt.Sprintf("its status at +%v", f.statuses[i].at), err)
+				first = earliest(first, in(fmt.Sprintf("its status at +%v", s.at), s.in.blame(err)))
 			}
 		}
 	}
 	for _, q := range j.queries {
 		if q.err == nil {
-			if err := m.checkQuery(j, q); err != nil {
-				return in(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err)
+			if err := q.endedIn.blame(m.checkQuery(j, q)); err != nil {
+				first = earliest(first, in(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
 			}
 		}
 	}
-	return nil
+	return first
 }
 
 // checkStatus compares a status with the specification.
 func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
 	arrivals, requests := j.planned(s.Changes)
 	err := cmp.Or(equal("its job", s.Job, j.id), equal("what it plans", s.Planned, arrivals),
-		equal("what it plans in requests", s.PlannedRequests, requests),
-		equal("the number of workflows", len(s.Workflows), len(j.spec.Workflows)))
+		equal("what it plans in requests", s.PlannedRequests, requests))
 	if err != nil {
 		return err
 	}
@@ -59,7 +57,7 @@ func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
 			completed++
 		}
 		waiting = waiting || w.State < protocol.WorkflowRunning
-		iterations = iterations || j.spec.Workflows[i].HasIterations()
+		iterations = iterations || hasSteps(j.spec.Workflows[i])
 	}
 	if s.State < protocol.JobRunning && s.Waited != s.Elapsed {
 		return equal("its wait", s.Waited, s.Elapsed)
@@ -82,7 +80,7 @@ func (m *Model) deadline(j *job) time.Duration {
 	if j.spec.Deadline != 0 {
 		return j.spec.Deadline
 	}
-	d := jobspec.LoadDuration(j.spec.Workflows) + m.gate.DeadlineSlack
+	d := loadDuration(&j.spec) + m.gate.DeadlineSlack
 	for _, w := range j.spec.Workflows {
 		if w.Target.Iteration != nil {
 			for _, step := range w.Target.Iteration.Steps {
@@ -94,13 +92,7 @@ func (m *Model) deadline(j *job) time.Duration {
 }
 
 // deadlines returns the deadline of a job after each number of extensions.
-func (m *Model) deadlines(j *job) []time.Duration {
-	all, by := []time.Duration{m.deadline(j)}, cmp.Or(j.spec.Extension, 30*time.Second)
-	for n := range j.spec.Extensions {
-		all = append(all, all[n]+max(by>>n, time.Second))
-	}
-	return all
-}
+func (m *Model) deadlines(j *job) []time.Duration { return ExtendedDeadlines(&j.spec, m.deadline(j)) }
 
 // maxWait returns how long a job may wait in the queue. missing means: for what its datacenters do not have.
 func (m *Model) maxWait(j *job, missing bool) time.Duration {

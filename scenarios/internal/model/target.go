@@ -14,31 +14,38 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // attempt is what the target received from one run of an engine.
 type attempt struct {
 	load.Assignment
-	node, worker, engine string
-	reliable             bool // the engine sends what is due, unless it returns an error
-	began, ended         time.Duration
-	err                  error
-	arrivals             []arrival // of an open plan
-	last                 time.Duration
-	followed             []load.Change
-	asked                time.Duration // for changes, last
-	stopWithin           time.Duration // of its worker
-	examples             []example
-	provided             []load.Value
-	tally                stats.Tally
-	limits               error // if it was not given those of its worker
+	node, worker, engine     string
+	reliable                 bool // the engine sends what is due, unless it returns an error
+	began, ended             time.Duration
+	beganIn, endedIn, lastIn event
+	err                      error
+	arrivals                 []arrival // of an open plan
+	last                     time.Duration
+	followed                 []load.Change
+	asked                    time.Duration // for changes, last
+	stopWithin               time.Duration // of its worker
+	examples                 []example
+	provided                 []load.Value
+	tally                    stats.Tally
+	plain                    plainSum
+	limits                   error // if it was not given those of its worker
 }
 
 // arrival is a request, or an iteration. Its number determines its row of data and its generated values.
 type arrival struct {
 	number uint64
 	at     time.Duration
+	step   uint64
 }
+
+// sentIn returns the event in which an attempt has sent an arrival.
+func (a *attempt) sentIn(x arrival) event { return event{trace.Stamp{Step: x.step, At: x.at}, a.node} }
 
 // origin returns when the attempt's plan began.
 func (a *attempt) origin() time.Duration { return a.began - a.From }
@@ -67,7 +74,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	m, e := o.model, &o.of
 	a := &attempt{
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
-		ended: never, stopWithin: e.Config.StopWithin,
+		ended: never, stopWithin: e.Config.StopWithin, beganIn: m.here(e.Node), lastIn: m.here(e.Node),
 	}
 	if m.world != nil { // over TCP the model has no clock: all its times are 0
 		a.began = m.now() - env.Now().Sub(given.Start)
@@ -95,7 +102,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 		return fmt.Errorf("a recorder of type %T does not count requests", to)
 	}
 	err := e.Engine.Run(ctx, env, given, &recorder{requests, m, a})
-	m.locked(func() { a.ended, a.err = m.now(), err })
+	m.locked(func() { a.ended, a.endedIn, a.err = m.now(), m.here(a.node), err })
 	if secrets := secretsOf(&a.Target); secrets != "" && errors.Is(err, load.ErrBroken) {
 		return fmt.Errorf("%w: %s", err, secrets)
 	}
@@ -111,7 +118,7 @@ func (m *Model) tookRareBranch(point string) bool {
 func (m *Model) Taken(s stats.Stream, number uint64) {
 	m.locked(func() {
 		if a := m.running[s]; a != nil {
-			a.arrivals = append(a.arrivals, arrival{number, m.now()})
+			a.arrivals = append(a.arrivals, arrival{number, m.now(), m.here(a.node).Step})
 		}
 	})
 }
@@ -126,6 +133,18 @@ func (m *Model) PlanOf(s stats.Stream) (plan load.Plan) {
 	return plan
 }
 
+// RunsReliably reports whether an attempt runs, and on an engine that returns when it is stopped.
+func (m *Model) RunsReliably(s stats.Stream) (runs bool) {
+	m.locked(func() {
+		a := m.running[s]
+		runs = a != nil && a.reliable
+	})
+	return runs
+}
+
+// MeasurePhases gives every response the phases that only real engines measure. Call it before nodes boot.
+func (m *Model) MeasurePhases() { m.phases = true }
+
 // recorder counts what an engine records, and passes it on.
 type recorder struct {
 	load.RequestRecorder
@@ -135,7 +154,7 @@ type recorder struct {
 
 // Released implements load.Recorder.
 func (r *recorder) Released(n int) {
-	r.model.locked(func() { r.attempt.last = r.model.now() })
+	r.model.locked(func() { r.attempt.last, r.attempt.lastIn = r.model.now(), r.model.here(r.attempt.node) })
 	r.RequestRecorder.Released(n)
 }
 
@@ -147,6 +166,10 @@ func (r *recorder) NotStarted(n int) {
 
 // Done implements load.Recorder.
 func (r *recorder) Done(s load.Sample) {
+	if took := s.End.Sub(s.Sent); r.model.phases && s.Status != 0 {
+		s.Phases = stats.Phases{Lookup: took / 16, Connect: took / 8, TLS: took / 4, FirstByte: took / 2}
+		s.Phases.Transfer = took / 32
+	}
 	var steps []load.Step
 	if i := r.attempt.Target.Iteration; i != nil && s.Outcome != stats.NotSent {
 		steps = i.Steps
@@ -160,6 +183,7 @@ func (r *recorder) Done(s load.Sample) {
 			r.attempt.tally.Request(s.Measured())
 		}
 		r.attempt.tally.Sent(s.Measured())
+		r.attempt.plain.add(&s, len(steps))
 		r.attempt.explain(&s)
 	})
 	for i := range steps {

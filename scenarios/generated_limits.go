@@ -1,0 +1,137 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// The other generated scenarios leave the cluster ample time and memory, and heal every fault soon. These draw the
+// opposite.
+
+func generatedTightDeadlines() *Scenario {
+	return &Scenario{
+		ID: "generated-tight-deadlines", Family: generatedFamily, InWorld: true, Usual: true,
+		Line:       "short jobs compete, with waits and margins of less than a heartbeat: none is cut short for a wait",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2},
+		Invariants: []string{invariant.Reference, invariant.Liveness},
+		Sometimes:  []string{model.CalmRun, "a start waited for room", "a job was COMPLETED"},
+		Vary: func(s *Stage) {
+			const ms = time.Millisecond
+			g := s.generate(check.Draw(s.Run, "gates", oneGate, oneGate, gateWithDisk))
+			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Cores = 2, 1, 1
+			s.Shape.Clients = min(s.Shape.Clients, 2)
+			g.narrow, g.counts, g.pause = (*generate.Jobs).CompeteForCores, []int{2}, time.Second
+			g.durations = []time.Duration{700 * ms, 300 * ms, 500 * ms, 900 * ms}
+			g.margins = []time.Duration{400 * ms, 200 * ms, 300 * ms, 800 * ms}
+		},
+		Body: playGenerated,
+	}
+}
+
+func generatedSmallBuffers() *Scenario {
+	return &Scenario{
+		ID: "generated-small-buffers", Family: generatedFamily, InWorld: true, Usual: true,
+		Line: "all buffers have their smallest sizes, and fill up during interruptions: " +
+			"entries are merged and pushes dropped, but results have every measurement",
+		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2},
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.RestoredAsStored},
+		Sometimes:  []string{model.Interrupted, "a restarted gate continued a job", "a manager adopted attempts"},
+		Vary: func(s *Stage) {
+			const second = time.Second
+			g := s.generateRecovering(gateWithDisk, 500*time.Millisecond, 20*second)
+			g.durations, g.pause, g.counts = []time.Duration{6 * second, 4 * second}, second/2, []int{1, 2}
+			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
+			s.shrinkBuffers()
+			s.audit.Model.MeasurePhases()
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{
+					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, crashGate, crashManager, holdLink),
+					lasts: check.Draw(s.Run, label+" lasts", 5*second, 3*second, 8*second), recovery: 4 * second,
+				}
+			}, 1, 2)
+		},
+		Body: playGenerated,
+	}
+}
+
+// shrinkBuffers gives the buffers of all roles the smallest sizes that are allowed.
+func (s *Stage) shrinkBuffers() {
+	shape := &s.Shape
+	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) { c.JobQueue, c.ReplayLog = 16, 16 })
+	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.RelayBuffer = 256 })
+	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.Buffer = 2 })
+	generated := shape.Client
+	shape.Client = func(c *client.Config) {
+		generated(c)
+		c.Windows = 64
+	}
+}
+
+func generatedFailovers() *Scenario {
+	return &Scenario{
+		ID: "generated-failovers", Family: generatedFamily, InWorld: true, Usual: true,
+		Line:       "clients submit jobs at any step of a failover: these run as they would have before it",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.RestoredAsStored},
+		Sometimes:  []string{model.Interrupted, "a restarted gate continued a job"},
+		Vary: func(s *Stage) {
+			const second = time.Second
+			g := s.generateRecovering(check.Draw(s.Run, "gates", gateWithDisk, threeOfThem), second, 20*second)
+			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = max(s.Shape.Datacenters, 2), 1, 1
+			g.narrow, g.counts, g.pause = (*generate.Jobs).Compete, []int{1}, second
+			g.durations = []time.Duration{second}
+			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 6*second)
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{
+					kind:  check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager),
+					lasts: check.Draw(s.Run, label+" lasts", 0, second), recovery: 7 * second,
+				}
+			}, 1, 2)
+			s.submitDuringFailovers()
+		},
+		Body: playGenerated,
+	}
+}
+
+func generatedLongOutages() *Scenario {
+	return &Scenario{
+		ID: "generated-long-outages", Family: generatedFamily, InWorld: true, Usual: true,
+		Line: "managers are overloaded, and managers, workers and gates fail for good at any step of a job: " +
+			"no node that is left waits for them for ever",
+		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
+		Invariants: []string{invariant.StatesEnd, invariant.Liveness},
+		Sometimes:  []string{"the level rose to REJECT", "the level fell from REJECT", "a manager took over"},
+		Vary: func(s *Stage) {
+			const second = time.Second
+			gates := check.Draw(s.Run, "gates", oneGate, gateWithDisk, threeOfThem)
+			g := s.generate(gates)
+			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = min(s.Shape.Datacenters, 2), 1, 1
+			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
+			g.narrow, g.counts, g.pause = (*generate.Jobs).MostlyComplete, []int{1}, second
+			g.durations = []time.Duration{6 * second}
+			s.Shape.Manager = func(s *Stage, dc int, c *manager.Config) {
+				c.ExtraFill = s.pressure("pressure on "+topo.Manager(dc), 6)
+			}
+			g.moments = slices.Repeat([]moment{momentOf[fact.Level]("a level changes")}, 10)
+			kinds := []aimedKind{crashManager, crashManager, crashManager, stopManager, crashWorker}
+			if gates == threeOfThem {
+				kinds = append(kinds, crashGate)
+			}
+			s.aimFaults(func(label string) aimedFault {
+				return aimedFault{kind: check.Draw(s.Run, label, kinds...), lasts: forGood}
+			}, 1, 2)
+		},
+		Body: playGenerated,
+	}
+}

@@ -1,0 +1,142 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// restoredAsStored checks that a process which continues the work of another one begins with what that had stored.
+//
+// A gate restores a job in the state of the checkpoint that it names, which is no older than the last one that the
+// ledger has confirmed. It restores who leads a datacenter: no two managers get the same term, and the only manager of
+// a datacenter keeps its term while a restored job runs there. A manager adopts a shard with the worker and the cores
+// that an earlier manager gave it.
+//
+// The reference model compares the content of every checkpoint, the stored datacenters, and all that workers have
+// buffered. pushLog and clientOrder check that a client's session continues exactly where an earlier one has stopped.
+type restoredAsStored struct {
+	audit  *Audit
+	states orderedMap[jobAt, protocol.JobState]
+	jobs   orderedMap[string, storedJob]
+	terms  orderedMap[fact.Leads, life]
+	leads  orderedMap[life, fact.Leads]
+	shards orderedMap[shardOf, []fact.Allocated] // The keys have no manager.
+}
+
+// jobAt is a job at one process of a gate.
+type jobAt struct {
+	gate life
+	job  string
+}
+
+// checkpoint is the state with which a gate has handed a job to its ledger.
+type checkpoint struct {
+	number uint64
+	state  protocol.JobState
+}
+
+// storedJob is what gates have stored of a job.
+type storedJob struct {
+	id         string
+	written    []checkpoint
+	saved      checkpoint // It is the last one that the ledger has confirmed.
+	pending    orderedMap[life, checkpoint]
+	managers   []life // They have had a part of it since its first checkpoint.
+	isRestored bool
+}
+
+func newRestoredAsStored(a *Audit) check.Invariant { return &restoredAsStored{audit: a} }
+
+// Name implements check.Invariant.
+func (c *restoredAsStored) Name() string { return RestoredAsStored }
+
+// Observe implements check.Invariant.
+func (c *restoredAsStored) Observe(o check.Observation) error {
+	by := life{o.Node, o.Incarnation}
+	switch f := o.Event.(type) {
+	case fact.Planned:
+		*c.states.get(jobAt{by, f.Job}) = protocol.JobSubmitted
+	case fact.State:
+		*c.states.get(jobAt{by, f.Job}) = f.To
+	case fact.Stored:
+		j, next := c.jobs.get(f.Job), checkpoint{f.Number, *c.states.get(jobAt{by, f.Job})}
+		j.id, j.written, *j.pending.get(by) = f.Job, append(j.written, next), next
+	case fact.Saved:
+		j := c.jobs.get(f.Job)
+		j.saved = *j.pending.get(by)
+	case fact.Restored:
+		*c.states.get(jobAt{by, f.Job}) = f.State
+		return c.jobs.get(f.Job).restore(f)
+	case fact.Leads:
+		return c.lead(by, f)
+	case fact.Allocated:
+		return c.allocate(by, f)
+	}
+	return nil
+}
+
+// restore checks a job that a gate has restored. A checkpoint that changes nothing leaves the earlier number.
+func (j *storedJob) restore(f fact.Restored) error {
+	j.isRestored = true
+	if !slices.Contains(j.written, checkpoint{f.Number, f.State}) {
+		return fmt.Errorf("job %s is restored as %v, and no checkpoint %d had that state", f.Job, f.State, f.Number)
+	}
+	if f.Number < j.saved.number && f.State != j.saved.state {
+		return fmt.Errorf("job %s is restored as %v from checkpoint %d, and the ledger had it as %v in checkpoint %d",
+			f.Job, f.State, f.Number, j.saved.state, j.saved.number)
+	}
+	return nil
+}
+
+// lead checks the term of a manager.
+func (c *restoredAsStored) lead(by life, f fact.Leads) error {
+	before := *c.leads.get(by)
+	*c.leads.get(by) = f
+	if f.Term == 0 {
+		return nil
+	}
+	if other := c.terms.find(f); other != nil && *other != by {
+		return fmt.Errorf("%s leads %s in term %d, which %s~%d had", by.node, f.Datacenter, f.Term, other.node,
+			other.incarnation)
+	}
+	*c.terms.get(f) = by
+	isOnly := by == life{topo.ManagerOf(f.Datacenter), 0} && c.audit.Shape.Standbys == 0
+	if !isOnly || before.Gate != f.Gate || before.Term == 0 || before.Term == f.Term {
+		return nil
+	}
+	for _, j := range c.jobs.order {
+		if j.isRestored && slices.Contains(j.managers, by) && !c.audit.Ended(j.id) {
+			return fmt.Errorf("%s led %s in term %d, and has term %d at the gate that has restored job %s",
+				by.node, f.Datacenter, before.Term, f.Term, j.id)
+		}
+	}
+	return nil
+}
+
+// allocate compares the cores of an adopted shard with those that earlier managers have allocated.
+func (c *restoredAsStored) allocate(by life, f fact.Allocated) error {
+	if j := c.jobs.get(f.Job); !slices.Contains(j.managers, by) {
+		j.managers = append(j.managers, by)
+	}
+	earlier := c.shards.get(shardOf{job: f.Job, workflow: f.Workflow, shard: f.Shard})
+	if !f.Adopted {
+		*earlier = append(*earlier, f)
+		return nil
+	}
+	isSame := func(a fact.Allocated) bool {
+		return a.Worker == f.Worker && a.Incarnation == f.Incarnation && a.Cores == f.Cores
+	}
+	if f.Cores > 1 && !slices.ContainsFunc(*earlier, isSame) { // A shard of one core may have shared that until now.
+		return fmt.Errorf("%s adopts shard %d of %s/%s with %d cores of %s, and earlier managers allocated %+v",
+			by.node, f.Shard, f.Job, f.Workflow, f.Cores, f.Worker, *earlier)
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *restoredAsStored) End() error { return nil }

@@ -1,0 +1,119 @@
+package invariant
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// statesEnd checks that no node stays in a transient state once the reason for it is gone, also with several gates.
+// states_end_roles.go lists the states of each role, with their bounds. Time counts from the end of the last fault,
+// and without the delays of nodes. All this is about durations, so nothing is checked over TCP.
+type statesEnd struct {
+	timing
+	audit   *Audit
+	open    []*transient
+	gauges  orderedMap[gaugeOf, pressed]
+	leavers orderedMap[life, bool]
+	overdue error         // The next scan reports it: the fact at which it was found has nothing to do with it.
+	next    time.Duration // No scan is due before this time.
+}
+
+// stateKind describes a state in a failure. Its subject takes the place of the verb %s.
+type stateKind string
+
+// transient is a state of one process that must end.
+type transient struct {
+	of      life
+	kind    stateKind
+	subject string // It is a job, an attempt, a worker or the like.
+	within  time.Duration
+	// justified reports whether the state still has a reason. It is nil if there can be none.
+	justified func() bool
+	// outlives reports that another process has to end the state if this one has gone.
+	outlives bool
+
+	since stopwatch // It is zero until a scan has seen the state without a reason.
+}
+
+func newStatesEnd(a *Audit) check.Invariant { return &statesEnd{timing: a.timing(), audit: a} }
+
+// Name implements check.Invariant.
+func (c *statesEnd) Name() string { return StatesEnd }
+
+// Observe implements check.Invariant. It never returns an error.
+func (c *statesEnd) Observe(o check.Observation) error {
+	if !c.measured() {
+		return nil
+	}
+	by := life{o.Node, o.Incarnation}
+	if _, is := o.Event.(fact.Leaving); is {
+		*c.leavers.get(by) = true
+	}
+	c.observeGate(by, o.Event)
+	c.observeManager(by, o.Event)
+	c.observeWorker(by, o.Event)
+	c.observeClient(by, o.Event)
+	c.overdue = cmp.Or(c.overdue, c.findOverdue())
+	return nil
+}
+
+// begin records a state. If the process is in it already, its time starts again.
+func (c *statesEnd) begin(s transient) {
+	c.end(s.of, s.subject, s.kind)
+	c.open = append(c.open, &s)
+}
+
+// end records that a process has left some states.
+func (c *statesEnd) end(of life, subject string, kinds ...stateKind) {
+	c.open = slices.DeleteFunc(c.open, func(s *transient) bool {
+		return s.subject == subject && (s.of == of || s.outlives) && slices.Contains(kinds, s.kind)
+	})
+}
+
+// Scan implements check.Scanner.
+func (c *statesEnd) Scan() error { return cmp.Or(c.overdue, c.findOverdue()) }
+
+// findOverdue returns an error about a state that should have ended. In an idle cluster, scans are seconds apart.
+func (c *statesEnd) findOverdue() error {
+	if len(c.open) == 0 || c.now() < c.next {
+		return nil
+	}
+	now := stopwatch{at: c.now()}
+	c.next = now.at + 5*scanInterval
+	c.open = slices.DeleteFunc(c.open, func(s *transient) bool { return !s.outlives && !c.serves(s.of) })
+	for _, node := range c.audit.World.Nodes() {
+		now.delayed += node.Delayed()
+	}
+	isDisturbed := now.at <= c.faultsEnd()
+	for _, s := range c.open {
+		switch took := now.at - s.since.at - (now.delayed - s.since.delayed); {
+		case isDisturbed, s.justified != nil && s.justified():
+			s.since = stopwatch{}
+		case s.since.at <= c.faultsEnd():
+			s.since = now
+		case took > drifted(s.within) && (took > drifted(s.within)+NoticeDelay || !c.slowed()):
+			return fmt.Errorf("%s: %s, for %v without a reason, and that must end within %v",
+				s.of.node, fmt.Sprintf(string(s.kind), s.subject), took, s.within)
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *statesEnd) End() error { return nil }
+
+// serves reports whether a process runs, and does not shut down.
+func (c *statesEnd) serves(l life) bool { return c.isRunning(l) && c.leavers.find(l) == nil }
+
+// anyServes reports whether one of some nodes has a process that serves.
+func (c *statesEnd) anyServes(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		node := c.audit.World.Node(name)
+		return node != nil && c.serves(life{name, node.Incarnation()})
+	})
+}

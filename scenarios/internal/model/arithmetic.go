@@ -1,0 +1,124 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// The rules use two calculators of the product: load.Plan for the instant of each arrival, and stats.Tally for sums.
+// The model does not trust them. This file compares their results with plain arithmetic in every run.
+
+// checkArithmetic checks the schedules of a job, with its changes, and the sums of what its target has received.
+func (m *Model) checkArithmetic(j *job) error {
+	for i := range j.spec.Workflows {
+		w := &j.spec.Workflows[i]
+		plan := w.Plan
+		if end := j.end().value; end != nil {
+			plan.Changes = changesOf(end.Changes, w.Name)
+		}
+		if err := cmp.Or(checkSchedule(&plan), checkSum(j.of(w.Name, ""))); err != nil {
+			return in("workflow "+w.Name, err)
+		}
+	}
+	return nil
+}
+
+// checkSchedule requires that arrival n is due when the load of n arrivals has passed. Each change, and each split of
+// a rate, may round by one arrival. Of random arrivals, only the number without changes is known.
+func checkSchedule(p *load.Plan) error {
+	total, rounded := p.Arrivals(), float64(len(p.Changes)+len(p.Shares))+1e-3
+	switch {
+	case p.Closed:
+		return equal("the number of its iterations", total, usersOf(p)*uint64(p.Iterations))
+	case p.Seed != 0 && len(p.Changes) > 0:
+		return nil
+	}
+	if want := loadUntil(p, p.Duration); float64(total) < want-rounded || float64(total) > want+1+rounded-2e-3 {
+		return fmt.Errorf("its schedule has %d arrivals, and its rates make %.2f", total, want)
+	}
+	for n := uint64(0); n < total && p.Seed == 0; n += 1 + total/8 {
+		if passed := loadUntil(p, p.At(n)); math.Abs(passed-float64(n)) > rounded {
+			return fmt.Errorf("its schedule has arrival %d after %v, when its rates make %.2f", n, p.At(n), passed)
+		}
+	}
+	return nil
+}
+
+// loadUntil returns the integral of an open plan's rate until an elapsed time, in arrivals.
+func loadUntil(p *load.Plan, until time.Duration) (sum float64) {
+	source, from, isPaused := *p, time.Duration(0), false
+	advance := func(to time.Duration) {
+		if !isPaused {
+			sum += unchangedLoad(&source, min(to, until)) - unchangedLoad(&source, min(from, until))
+		}
+		from = to
+	}
+	for _, c := range p.Changes {
+		advance(c.At)
+		isPaused = c.Action == load.Pause
+		if c.Action == load.SetRate {
+			source = load.Plan{Rate: c.Rate}
+		}
+	}
+	advance(until)
+	return sum * weightOf(p)
+}
+
+// unchangedLoad is loadUntil without changes and shares.
+func unchangedLoad(p *load.Plan, until time.Duration) float64 {
+	area := float64(p.Rate.Count) * until.Seconds()
+	for _, s := range p.Stages {
+		part := min(until, s.For).Seconds()
+		slope := (float64(s.To) - float64(s.From)) / s.For.Seconds()
+		area += part * (float64(s.From) + slope*part/2)
+		until = max(until-s.For, 0)
+	}
+	return area / p.Rate.Per.Seconds()
+}
+
+// plainSum is what an attempt has sent, counted without package stats.
+type plainSum struct {
+	steps, measured, failed uint64
+	longest                 time.Duration // It is the highest latency.
+}
+
+// add counts a sample, of which some steps were sent.
+func (p *plainSum) add(s *load.Sample, steps int) {
+	p.steps += uint64(steps)
+	if s.Outcome == stats.Failed {
+		p.failed++
+	}
+	if s.Outcome != stats.NotSent && s.Outcome != stats.Interrupted {
+		p.measured, p.longest = p.measured+1, max(p.longest, s.End.Sub(s.Planned))
+	}
+}
+
+// checkSum compares the tally of some attempts of one workflow with their plain sums.
+func checkSum(attempts []*attempt) error {
+	var want plainSum
+	for _, a := range attempts {
+		p := &a.plain
+		want = plainSum{want.steps + p.steps, want.measured + p.measured, want.failed + p.failed,
+			max(want.longest, p.longest)}
+	}
+	tally := sum(attempts)
+	got := plainSum{measured: tally.Measures.Latency.Count(), longest: tally.Measures.Latency.Max()}
+	for i := range tally.Steps {
+		got.steps += tally.Steps[i].Counts.Sent()
+	}
+	for _, cause := range tally.Causes {
+		if cause.Outcome == stats.Failed {
+			got.failed += cause.Count
+		}
+	}
+	err := equal("the tally of its steps, latencies, causes of failures and highest latency", got, want)
+	if want.steps > 0 {
+		err = cmp.Or(err, equal("the tally of its requests", tally.InRequests().Counts.Sent(), want.steps))
+	}
+	return err
+}

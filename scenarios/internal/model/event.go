@@ -1,0 +1,49 @@
+package model
+
+import (
+	"errors"
+	"math"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// event is where and when the model has recorded something. It is zero over TCP.
+type event struct {
+	trace.Stamp
+	node string
+}
+
+// here returns the present step as an event of a node.
+func (m *Model) here(node string) event {
+	if m.world == nil {
+		return event{}
+	}
+	return event{trace.Stamp{Step: m.world.Step(), At: m.world.Now()}, node}
+}
+
+// blame says that an error, if any, shows in this event, unless it names an event already.
+func (e event) blame(err error) error {
+	if err == nil || e.Step == 0 || stepOf(err) != math.MaxUint64 {
+		return err
+	}
+	return &check.Earlier{Stamp: e.Stamp, Node: e.node, Err: err}
+}
+
+// stepOf returns the step in which an error shows, or the maximum if only the end of the run shows it.
+func stepOf(err error) uint64 {
+	if earlier, is := errors.AsType[*check.Earlier](err); is {
+		return earlier.Stamp.Step
+	}
+	return math.MaxUint64
+}
+
+// earliest returns the error that shows first, or nil. Of several in one step it returns the first in the list.
+func earliest(errs ...error) (first error) {
+	for _, err := range errs {
+		if err != nil && (first == nil || stepOf(err) < stepOf(first)) {
+			first = err
+		}
+	}
+	return first
+}

@@ -1,0 +1,86 @@
+package model
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// placeholder matches "${name}", with the quotes around it if it has both.
+var placeholder = regexp.MustCompile(`"\$\{([\w.-]+)\}"|\$\{([\w.-]+)\}`)
+
+// isCounted reports whether every workflow provides a value of this name: a number of its requests.
+func isCounted(name string) bool { return name == "sent" || name == "ok" || name == "failed" }
+
+// filler puts secrets, and the values of earlier workflows, into a target. It knows the forms that scenarios use: in
+// the path of a URL, and in headers and JSON bodies whose values need no escapes.
+type filler struct {
+	secrets  []load.Value
+	provided func(workflow, name string) (load.Value, bool)
+	used     []load.Value // They are in the order of their first use.
+	missing  string       // It is the first placeholder without a value.
+}
+
+// fill returns the target that workers must get, and the first placeholder that has no value. Iterations keep their
+// placeholders, and get the list of the values.
+func fill(t load.Target, provided func(workflow, name string) (load.Value, bool)) (filled load.Target, missing string) {
+	f := &filler{secrets: t.Secrets, provided: provided}
+	if t.Iteration == nil {
+		filled = f.request(t)
+		return filled, f.missing
+	}
+	for _, request := range requestsOf(&t) {
+		f.request(*request)
+	}
+	iteration := *t.Iteration
+	iteration.Values, t.Iteration = f.used, &iteration
+	return t, f.missing
+}
+
+func (f *filler) request(t load.Target) load.Target {
+	t.URL = f.replace(t.URL, false, url.QueryEscape)
+	t.Headers = slices.Clone(t.Headers)
+	for i := range t.Headers {
+		t.Headers[i].Value = f.replace(t.Headers[i].Value, false, strings.Clone)
+	}
+	t.Body = []byte(f.replace(string(t.Body), t.TypedBody, strings.Clone))
+	return t
+}
+
+// replace fills one text. In a typed one, a value that is no string takes the place of the quotes, too.
+func (f *filler) replace(text string, isTyped bool, encode func(string) string) string {
+	if !strings.Contains(text, "${") {
+		return text
+	}
+	return placeholder.ReplaceAllStringFunc(text, func(match string) string {
+		v, ok := f.lookup(strings.Trim(match, `"${}`))
+		switch {
+		case !ok:
+			return match
+		case match[0] == '"' && !(isTyped && v.JSON):
+			return `"` + encode(v.Value) + `"`
+		}
+		return encode(v.Value)
+	})
+}
+
+// lookup returns the value of a placeholder. Names without a dot are secrets, or belong to an iteration.
+func (f *filler) lookup(name string) (v load.Value, ok bool) {
+	isNamed := func(v load.Value) bool { return v.Name == name }
+	if i := slices.IndexFunc(f.secrets, isNamed); i >= 0 {
+		v, ok = f.secrets[i], true
+	} else if workflow, value, isProvided := strings.Cut(name, "."); isProvided {
+		if v, ok = f.provided(workflow, value); !ok {
+			f.missing = cmp.Or(f.missing, name)
+		}
+	}
+	v.Name = name
+	if ok && !slices.ContainsFunc(f.used, isNamed) {
+		f.used = append(f.used, v)
+	}
+	return v, ok
+}
