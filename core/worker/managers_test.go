@@ -2,10 +2,14 @@ package worker
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 func TestAWorkerDoesNotReturnToAnEarlierLeader(t *testing.T) {
@@ -21,4 +25,71 @@ func TestAWorkerDoesNotReturnToAnEarlierLeader(t *testing.T) {
 	} {
 		require.Equal(t, x.outdated, c.isOutdated(&x.reply), "%+v", x.reply)
 	}
+}
+
+// standby is a second manager. It responds with its reply, or not at all while that is nil.
+type standby struct {
+	reply         *protocol.ManagerReply
+	registrations int
+}
+
+func (s *stage) addStandby() *standby {
+	other := &standby{}
+	endpoint, err := s.env.Listen("tcp", "p:2")
+	require.NoError(s.run, err)
+	node, err := rpc.New(s.env, endpoint, rpc.Config{})
+	require.NoError(s.run, err)
+	respond := func(_ core.Address, _ []byte, r rpc.Responder) {
+		if other.reply != nil {
+			r.Reply(other.reply)
+		}
+	}
+	node.HandleInline(protocol.MethodWorkerHeartbeat, respond)
+	node.HandleInline(protocol.MethodWorkerRegister, func(from core.Address, in []byte, r rpc.Responder) {
+		other.registrations++
+		respond(from, in, r)
+	})
+	s.env.Go("serve standby", func() { _ = node.Serve(s.env.Context()) })
+	return other
+}
+
+func withStandby(c *Config) { c.Standbys = []core.Address{"p:2"} }
+
+func TestAWorkerTurnsToTheStandbyAfterTwoHeartbeatsWithoutAResponse(t *testing.T) {
+	playExact(t, withStandby, func(r *check.Run, s *stage) {
+		other := s.addStandby()
+		other.reply = &protocol.ManagerReply{Term: 2}
+		s.sleep(500 * time.Millisecond)
+		s.deaf = true
+		s.sleep(2 * time.Second)
+		require.Zero(r, other.registrations)
+		s.sleep(2 * time.Second)
+		require.Equal(r, 1, other.registrations)
+		require.NoError(r, s.seen.Logged("INFO connected to the manager at p:1 or p:2"), "a failover is no problem")
+	})
+}
+
+func TestAManagerOfAnEarlierTermRenewsNoLease(t *testing.T) {
+	playExact(t, withStandby, func(r *check.Run, s *stage) {
+		other := s.addStandby()
+		s.times.Term = 5
+		s.sleep(1500 * time.Millisecond)
+		s.times.Term, other.reply = 4, &protocol.ManagerReply{Term: 3}
+		renewed := s.lastReport
+		s.sleep(9 * time.Second)
+		require.NoError(r, s.at.Ready(), "another manager may be about to lead")
+		s.sleep(11 * time.Second)
+		require.Equal(r, renewed, s.lastReport)
+		require.ErrorContains(r, s.at.Ready(), errOutdated.Error())
+		require.GreaterOrEqual(r, other.registrations, 9, "it tries one of them in every heartbeat interval")
+	})
+}
+
+func TestAWorkerRegistersAtOnceWhenItsManagerDoesNotKnowIt(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		s.sleep(500 * time.Millisecond)
+		s.unknown = true
+		s.sleep(600 * time.Millisecond)
+		require.False(r, s.unknown)
+	})
 }

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -32,6 +32,7 @@ type stage struct {
 	node   *rpc.Node
 	leave  func() error // closes the manager's endpoint
 	from   core.Address // the worker, once it has registered
+	seen   roletest.Recorder
 
 	incarnation uint64
 	deaf        bool // heartbeats are not answered
@@ -56,6 +57,7 @@ type stage struct {
 	dropped    uint64
 	refused    []protocol.Refused
 	entries    []stats.Entry
+	reports    []protocol.Report
 }
 
 func (s *stage) Released(_ stats.Stream, n int, now core.Instant) { s.released, s.sent = now, s.sent+n }
@@ -66,8 +68,12 @@ func (s *stage) Executed(stats.Stream, load.Sample)               {}
 func play(r *check.Run, script func(s *stage)) { playWith(r, func(*Config) {}, script) }
 
 func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
-	w := r.World(sim.Config{})
-	s := &stage{run: r, marking: true, times: protocol.ManagerReply{Datacenter: "dc"}}
+	(&stage{}).play(r, sim.Config{}, change, script)
+}
+
+func (s *stage) play(r *check.Run, world sim.Config, change func(*Config), script func(s *stage)) {
+	w := r.World(world)
+	s.run, s.marking, s.times = r, true, protocol.ManagerReply{Datacenter: "dc"}
 	w.Observe(s.observe)
 	s.worker = w.AddNode("w", func(env core.Env) {
 		engine, err := load.NewScripted(load.ScriptedConfig{
@@ -78,7 +84,7 @@ func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
 		config.Name, config.Listen, config.Manager = "w", "w:1", "p:1"
 		config.Engines = []Engine{{Name: "scripted", Engine: engine}}
 		change(&config)
-		s.at, err = New(env, config)
+		s.at, err = New(s.seen.Wrap(env, w.Now), config)
 		require.NoError(r, err)
 		s.result = s.at.Run()
 	})
@@ -93,6 +99,7 @@ func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
 		s.sleep(time.Second)
 		script(s)
+		require.NoError(r, s.seen.Waste(w.Now()))
 	})
 	require.Nil(r, w.Run())
 }
@@ -149,7 +156,7 @@ func (s *stage) handle() {
 		})
 	rpc.HandleInline(s.node, protocol.MethodReport,
 		func(_ core.Address, in *protocol.Report, _ rpc.Responder) {
-			s.entries = append(s.entries, in.Entries...)
+			s.entries, s.reports = append(s.entries, in.Entries...), append(s.reports, *in)
 			if last := in.Entries[len(in.Entries)-1]; s.marking {
 				s.mark(protocol.Mark{Durable: last.N, Ended: last.Final})
 			}
@@ -158,7 +165,7 @@ func (s *stage) handle() {
 
 func (s *stage) mark(m protocol.Mark) {
 	m.Stream, m.Worker, m.Incarnation, m.Token = testStream, "w", s.incarnation, 5
-	marks := &protocol.Marks{Marks: []protocol.Mark{m}}
+	marks := &protocol.Marks{Marks: []protocol.Mark{m}, Level: s.level}
 	_ = rpc.Notify(s.env.Context(), s.node, s.from, core.High, protocol.MethodWorkerMarks, marks)
 }
 
@@ -193,306 +200,4 @@ func (s *stage) callRun(request *protocol.Run) protocol.Running {
 	how, err := rpc.Call[protocol.Running](ctx, s.node, s.from, core.High, protocol.MethodRun, request)
 	require.NoError(s.run, err)
 	return how
-}
-
-func TestAWorkerThatNobodyAnswersStopsByItself(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(s *stage) {
-			s.start(time.Minute)
-			s.sleep(5 * time.Second)
-			s.deaf = true
-			s.sleep(5 * time.Second)
-			s.worker.JumpWall(-time.Hour) // must have no effect
-			s.sleep(25 * time.Second)
-			require.Len(r, s.ends, 1)
-			require.Equal(r, protocol.EndCutOff, s.ends[0].State)
-			require.Less(r, s.released.Sub(s.lastReport), 15*time.Second, "not one request later")
-			require.Greater(r, s.released.Sub(s.lastReport), 14*time.Second, "and until then it ran")
-			require.Equal(r, uint64(s.sent), s.ends[0].Cumulative.Sent())
-			require.Equal(r, uint64(s.sent), s.ends[0].Cumulative.Planned(), "the rest is another's")
-			require.Len(r, s.ended, 1)
-			require.True(r, s.ended[0].Rest)
-		})
-	})
-}
-
-func TestAllThatRanIsReportedOnceItHasEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(s *stage) {
-			s.start(3 * time.Second)
-			require.NoError(r, s.call(protocol.MethodRun, s.request(3*time.Second)),
-				"asked again it answers as before")
-			s.sleep(6 * time.Second)
-			require.Equal(r, 1, s.accepted)
-			last := s.entries[len(s.entries)-1]
-			require.True(r, last.Final)
-			require.Equal(r, stats.Counts{OK: 30, Started: 30}, last.Cumulative)
-			require.Equal(r, 30, s.sent)
-			require.Equal(r, protocol.EndCompleted, s.ends[0].State)
-			how := s.callRun(s.request(time.Second))
-			want := protocol.Running{Ended: true, State: protocol.EndCompleted}
-			require.Equal(r, want, how, "it has ended here")
-			require.Zero(r, s.dropped)
-		})
-	})
-}
-
-// Its manager may have given the worker up since, and another worker may be running the attempt.
-func TestAnOrderThatWasHeldUpForTooLongIsNotFollowed(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		old := s.request(time.Minute)
-		s.sleep(12 * time.Second)
-		young := *old
-		young.Stream.Shard = 1
-		require.False(r, s.callRun(&young).Ended)
-		s.sleep(4 * time.Second)
-		require.ErrorIs(r, s.call(protocol.MethodRun, old), rpc.Busy)
-		require.Equal(r, 1, s.accepted)
-		s.start(time.Minute) // repeated with a newer stamp
-		require.Equal(r, 2, s.accepted)
-	})
-}
-
-// A call in progress when its attempt is forgotten ends with it.
-func TestNothingIsReportedOfAnAttemptThatIsForgotten(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playWith(r, func(c *Config) { c.Retention = 3 * time.Second }, func(s *stage) {
-			before := s.worker.Tasks()
-			s.mute = true
-			s.start(time.Second)
-			s.sleep(3 * time.Second)
-			require.NotEmpty(r, s.ended)
-			require.NotEqual(r, before, s.worker.Tasks())
-			s.sleep(1500 * time.Millisecond) // retention is over; one call may take 5 s
-			require.Equal(r, before, s.worker.Tasks())
-		})
-	})
-}
-
-func TestStaleRequestsAreRefused(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(s *stage) {
-			old := s.request(time.Second)
-			old.Incarnation++
-			require.ErrorIs(r, s.call(protocol.MethodRun, old), rpc.NotFound)
-			s.start(10 * time.Second)
-			stale := s.request(10 * time.Second)
-			stale.Token = 4
-			require.ErrorIs(r, s.call(protocol.MethodRun, stale), rpc.NotOwner)
-			stop := &protocol.Stop{Job: "j", Token: 4, Reason: protocol.EndStopped}
-			require.ErrorIs(r, s.call(protocol.MethodStop, stop), rpc.NotOwner)
-			s.sleep(2 * time.Second)
-			require.Empty(r, s.ends, "it runs on")
-			stop.Token = 5
-			require.NoError(r, s.call(protocol.MethodStop, stop))
-			s.sleep(3 * time.Second)
-			require.Equal(r, protocol.EndStopped, s.ends[0].State)
-			other := s.request(time.Second)
-			other.Stream.Shard = 1
-			require.ErrorIs(r, s.call(protocol.MethodRun, other), rpc.Conflict, "its job has ended")
-		})
-	})
-}
-
-func TestAClosedAttemptStopsAndSaysWhatItCounted(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(s *stage) {
-			s.marking = false
-			s.start(time.Minute)
-			s.sleep(2 * time.Second)
-			s.mark(protocol.Mark{Durable: 1, Closed: true})
-			s.sleep(5 * time.Second)
-			require.Len(r, s.refused, 1)
-			require.Equal(r, uint64(s.sent), s.refused[0].Cumulative.Planned(), "the rest is not its own")
-			require.Less(r, s.sent, 60)
-		})
-	})
-}
-
-func TestAWorkerThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(s *stage) {
-			s.start(time.Minute)
-			s.sleep(2 * time.Second)
-			s.worker.Stop()
-			s.sleep(25 * time.Second)
-			require.Empty(r, s.worker.Tasks())
-			require.NoError(r, s.result)
-		})
-	})
-}
-
-// playAll plays a script under several seeds.
-func playAll(t *testing.T, script func(r *check.Run, s *stage)) {
-	simtest.CheckWith(t, few, func(r *check.Run) { play(r, func(s *stage) { script(r, s) }) })
-}
-
-func TestAWorkerThatIsAskedToStopHandsOverWhatItHasNotFinished(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.start(time.Minute)
-		s.sleep(2 * time.Second)
-		s.worker.Stop()
-		s.sleep(100 * time.Millisecond)
-		require.True(r, s.beat.Leaving, "its manager knows at once")
-		other := s.request(time.Minute)
-		other.Stream.Shard = 1
-		declined := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
-		require.Equal(r, declined, s.callRun(other))
-		s.sleep(10 * time.Second)
-		require.Empty(r, s.ends, "it may finish")
-		s.sleep(10 * time.Second)
-		require.Len(r, s.ends, 1)
-		require.Len(r, s.ended, 1)
-		require.Equal(r, protocol.EndLeft, s.ended[0].State)
-		require.True(r, s.ended[0].Rest)
-		last := s.entries[len(s.entries)-1]
-		require.False(r, last.Final)
-		require.Equal(r, uint64(s.sent), last.Cumulative.Planned())
-		require.Equal(r, last.Cumulative, s.ended[0].Counted, "so that nothing is unknown")
-		require.Empty(r, s.worker.Tasks())
-	})
-}
-
-func TestARestIsHandedOverOnlyOnceAllThatWasDoneIsDurable(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.start(time.Minute)
-		s.sleep(2 * time.Second)
-		s.marking = false
-		s.worker.Stop()
-		s.sleep(20 * time.Second)
-		require.Len(r, s.ends, 1)
-		require.Empty(r, s.ended)
-		require.False(r, s.callRun(s.request(time.Minute)).Ended, "as if it ran")
-		s.marking = true
-		s.sleep(5 * time.Second)
-		require.Len(r, s.ended, 1)
-		require.Empty(r, s.worker.Tasks())
-	})
-}
-
-// A worker that is answered again after dead + grace must not continue: an engine that slept the whole time would
-// not have noticed.
-func TestWhatRanWhenAWorkerWasCutOffNeverGoesOn(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		slow := s.request(10 * time.Minute)
-		slow.Plan.Rate = load.Rate{Count: 1, Per: 20 * time.Second}
-		s.callRun(slow)
-		s.sleep(time.Second)
-		s.deaf = true
-		s.sleep(16 * time.Second)
-		s.deaf = false
-		s.sleep(30 * time.Second)
-		require.Equal(r, 1, s.sent)
-		require.Len(r, s.ended, 1)
-		require.Equal(r, protocol.EndCutOff, s.ended[0].State)
-		require.True(r, s.ended[0].Rest)
-		require.Equal(r, s.ended[0].Rest, s.callRun(slow).Rest, "and that is remembered")
-	})
-}
-
-func TestNothingIsSentOnceALeaseHasEnded(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.start(time.Minute)
-		s.sleep(2 * time.Second)
-		s.at.leases.held[0].ended.Store(true)
-		sent := s.sent
-		s.sleep(3 * time.Second)
-		require.Equal(r, sent, s.sent, "in that very step")
-		require.Equal(r, protocol.EndCutOff, s.ended[0].State)
-	})
-}
-
-func TestALaterAttemptRunsTheRemainder(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		later := s.request(10 * time.Second)
-		later.Elapsed = 7 * time.Second
-		later.Target.Provide = []load.Provide{{Name: "token", Header: "X-Token"}}
-		s.callRun(later)
-		s.sleep(5 * time.Second)
-		require.Equal(r, 30, s.sent)
-		last := s.entries[len(s.entries)-1]
-		require.True(r, last.Final)
-		require.Equal(r, uint64(30), last.Cumulative.Planned())
-		require.Len(r, s.ended, 1)
-		require.Equal(r, []load.Value{{Name: "token", Value: "token-of-dc-0-1"}}, s.ended[0].Provided)
-		require.Equal(r, s.ended[0].Provided, s.callRun(later).Provided)
-	})
-}
-
-func TestADeadlineThatIsPutOffHolds(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		short := s.request(8 * time.Second)
-		short.Deadline = 4 * time.Second
-		s.callRun(short)
-		s.sleep(2 * time.Second)
-		extend := &protocol.Extend{Job: "j", Token: 4, Left: 10 * time.Second}
-		require.ErrorIs(r, s.call(protocol.MethodAttemptExtend, extend), rpc.NotOwner)
-		extend.Token = 5
-		require.NoError(r, s.call(protocol.MethodAttemptExtend, extend))
-		extend.Left = time.Second
-		require.NoError(r, s.call(protocol.MethodAttemptExtend, extend), "it never comes nearer")
-		s.sleep(8 * time.Second)
-		require.Equal(r, protocol.EndCompleted, s.ends[0].State)
-	})
-}
-
-// A manager that takes a job over knows of an extension that its predecessor never delivered.
-func TestARepeatedRunRequestExtendsTheDeadline(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		request := s.request(8 * time.Second)
-		request.Deadline = 4 * time.Second
-		s.callRun(request)
-		s.sleep(2 * time.Second)
-		request.Deadline = 10 * time.Second
-		s.callRun(request)
-		s.sleep(8 * time.Second)
-		require.Equal(r, protocol.EndCompleted, s.ends[0].State)
-	})
-}
-
-func TestAWorkerThatRegistersAgainSaysWhatItRuns(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		require.Empty(r, s.hello.Streams)
-		s.start(time.Minute)
-		s.unknown = true
-		s.sleep(3 * time.Second)
-		require.Equal(r, []stats.Stream{testStream}, s.hello.Streams)
-		require.Empty(r, s.ends, "and goes on")
-	})
-}
-
-func TestADisplacedWorkerStopsAndSaysWhatItCounted(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.start(time.Minute)
-		s.sleep(2 * time.Second)
-		s.conflict = true
-		s.sleep(8 * time.Second)
-		require.ErrorIs(r, s.result, ErrDisplaced)
-		require.Empty(r, s.worker.Tasks())
-		require.Len(r, s.refused, 1)
-		require.Equal(r, uint64(s.sent), s.refused[0].Cumulative.Planned())
-		require.Less(r, s.sent, 40)
-	})
-}
-
-func TestAWorkerWithNoTimeToStopStopsAtOnce(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.at.config.StopWithin = 0
-		s.start(time.Minute)
-		s.sleep(2 * time.Second)
-		s.worker.Stop()
-		s.sleep(2 * time.Second)
-		require.Empty(r, s.worker.Tasks())
-	})
-}
-
-// A new manager may ask for an attempt long after its worker has ended it, and after the entries were dropped.
-func TestAnAttemptRunsOnceHoweverLateItIsRequestedAgain(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.marking = false
-		s.start(time.Second)
-		s.sleep(20 * time.Minute)
-		require.True(r, s.callRun(s.request(time.Second)).Ended)
-		require.Equal(r, 1, s.accepted)
-	})
 }
