@@ -133,3 +133,20 @@ func TestGapsForACallbackThatNeverReturnsAreBounded(t *testing.T) {
 	require.Equal(t, uint64(10_000-2), q.dropped)
 	require.Equal(t, uint64(1), q.pushes[0].Gap.From, "the numbers are all named")
 }
+
+// Every job has a status between its first windows and its last ones.
+func TestGapsAreBoundedAlthoughAStatusStandsBetweenTheOldest(t *testing.T) {
+	q := queue{bound: minQueue}
+	q.put(window(1))
+	q.put(status(2))
+	for n := uint64(3); n <= 1000; n++ {
+		q.put(window(n))
+	}
+	require.LessOrEqual(t, len(q.pushes), maxGaps+1+minQueue)
+	next := uint64(1)
+	for _, p := range q.pushes {
+		require.Equal(t, next, firstOf(&p), "every number is in a push or in a gap")
+		next = p.Number + 1
+	}
+	require.Equal(t, status(2), q.pushes[1])
+}
