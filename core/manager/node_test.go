@@ -1,13 +1,16 @@
 package manager
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -28,7 +31,10 @@ type stage struct {
 	program *Manager // that the node runs
 	env     core.Env
 	node    *rpc.Node
-	alive   bool // the worker sends heartbeats
+	seen    roletest.Recorder
+	world   sim.Config
+	ends    error // that Run may return
+	alive   bool  // the worker sends heartbeats
 
 	answered core.Instant // when the last answered heartbeat was sent
 	closed   []core.Instant
@@ -39,36 +45,46 @@ type stage struct {
 	next     bool // Next in the answer to a close
 	left     time.Duration
 
-	adopt      []string // jobs that the gate names
-	late       bool     // the script registers the worker
-	silent     bool     // the worker answers no run request
-	deaf       int      // the number of stop requests that the worker ignores
-	configure  func(*Config)
-	running    protocol.Running
-	refuseRun  error // the worker's answer to run requests, if it refuses them
-	runs       []protocol.Run
-	ranAt      []core.Instant
-	nexts      []protocol.NextAttempt
-	nextAt     []core.Instant
-	refuseNext bool
-	holdNext   bool
-	stops      []protocol.Stop
-	extends    []protocol.Extend
-	waits      []string // what the manager reported to wait for during shutdown
-	beatIn     protocol.ManagerHeartbeat
-	gateSilent bool                // the gate answers no registration and no heartbeat
-	leads      *protocol.GateHello // the gate's answer to registrations, if it is not the usual one
-	replaced   bool                // the gate knows another manager: heartbeats are refused
-	unanswered bool                // the gate answers no registration
-	given      uint64              // the manager's incarnation, if it is not 1
-	slow       time.Duration       // how long the gate takes to answer a registration
+	adopt                []string // jobs that the gate names
+	late                 bool     // the script registers the worker
+	silent               bool     // the worker answers no run request
+	deaf                 int      // the number of stop requests that the worker ignores
+	configure            func(*Config)
+	running              protocol.Running
+	refuseRun            error // the worker's answer to run requests, if it refuses them
+	runs                 []protocol.Run
+	ranAt                []core.Instant
+	nexts                []protocol.NextAttempt
+	nextAt               []core.Instant
+	refuseNext           bool
+	holdNext             bool
+	stops                []protocol.Stop
+	extends              []protocol.Extend
+	waits                []string // what the manager reported to wait for during shutdown
+	beatIn               protocol.ManagerHeartbeat
+	gateSilent           bool                // the gate answers no registration and no heartbeat
+	leads                *protocol.GateHello // the gate's answer to registrations, if it is not the usual one
+	replaced             bool                // the gate knows another manager: heartbeats are refused
+	unanswered           bool                // the gate answers no registration
+	given                uint64              // the manager's incarnation, if it is not 1
+	slowRun              time.Duration       // how long the worker takes to respond to a run request
+	level                backpressure.Level  // of the gate
+	conflict             bool                // the gate refuses heartbeats, because another manager has registered
+	gateBoot             uint64              // of the gate's responses to heartbeats, if it is not 3
+	opened               protocol.NextOpened // Plan and Ahead in the response to a request for a successor
+	lostResults          int                 // the number of results that get no response
+	beats, registrations int                 // of the manager
+	helloIn              protocol.ManagerHello
+	relays               []protocol.Relay
+	marks                []protocol.Marks
+	slow                 time.Duration // how long the gate takes to answer a registration
 }
 
 // play runs a script against a manager whose worker has registered with two cores.
 func play(r *check.Run, script func(s *stage)) { (&stage{}).play(r, script) }
 
 func (s *stage) play(r *check.Run, script func(s *stage)) {
-	w := r.World(sim.Config{})
+	w := r.World(s.world)
 	w.Observe(func(o sim.Observation) {
 		if f, ok := o.Event.(fact.Leaving); ok {
 			s.waits = append(s.waits, f.Waits)
@@ -81,10 +97,10 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 		if s.configure != nil {
 			s.configure(&config)
 		}
-		m, err := New(env, config)
+		m, err := New(s.seen.Wrap(env, w.Now), config)
 		require.NoError(r, err)
 		s.program = m
-		require.NoError(r, m.Run())
+		require.ErrorIs(r, m.Run(), s.ends)
 	})
 	peer := w.AddNode("p", func(core.Env) {})
 	w.Workload(peer, "script", func(env core.Env) {
@@ -101,6 +117,7 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 			env.Go("heartbeats", s.beat)
 		}
 		script(s)
+		require.NoError(r, s.seen.Waste(w.Now()))
 	})
 	require.Nil(r, w.Run())
 }
@@ -108,7 +125,8 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 func (s *stage) handle() {
 	hello := protocol.GateHello{GateBoot: 3, Incarnation: max(s.given, 1), Adopt: s.adopt}
 	rpc.HandleInline(s.node, protocol.MethodManagerRegister,
-		func(_ core.Address, _ *protocol.ManagerHello, r rpc.Responder) {
+		func(_ core.Address, in *protocol.ManagerHello, r rpc.Responder) {
+			s.registrations, s.helloIn = s.registrations+1, *in
 			switch {
 			case s.gateSilent || s.unanswered:
 			case s.slow > 0:
@@ -121,24 +139,35 @@ func (s *stage) handle() {
 		})
 	rpc.HandleInline(s.node, protocol.MethodManagerHeartbeat,
 		func(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Responder) {
-			s.beatIn = *in
+			s.beats, s.beatIn = s.beats+1, *in
+			hello := hello
+			hello.Level, hello.GateBoot = s.level, cmp.Or(s.gateBoot, hello.GateBoot)
 			switch {
 			case s.gateSilent:
+			case s.conflict:
+				r.Fail(rpc.Conflict)
 			case s.replaced:
 				r.Fail(rpc.NotFound)
 			default:
 				r.Reply(&hello)
 			}
 		})
+	rpc.HandleInline(s.node, protocol.MethodRelay,
+		func(_ core.Address, in *protocol.Relay, _ rpc.Responder) { s.relays = append(s.relays, *in) })
+	rpc.HandleInline(s.node, protocol.MethodWorkerMarks,
+		func(_ core.Address, in *protocol.Marks, _ rpc.Responder) { s.marks = append(s.marks, *in) })
 	s.handleCallsOfAttempts()
 }
 
 func (s *stage) handleCallsOfAttempts() {
-	rpc.HandleInline(s.node, protocol.MethodRelay, func(core.Address, *protocol.Relay, rpc.Responder) {})
-	rpc.HandleInline(s.node, protocol.MethodWorkerMarks,
-		func(core.Address, *protocol.Marks, rpc.Responder) {})
 	rpc.HandleInline(s.node, protocol.MethodStreamRefused,
-		func(_ core.Address, _ *protocol.Refused, r rpc.Responder) { r.Reply(&protocol.Taken{}) })
+		func(_ core.Address, in *protocol.Refused, r rpc.Responder) {
+			if in.Stream.Job == "still open" {
+				r.Fail(rpc.Errorf(rpc.Busy, "not closed yet"))
+				return
+			}
+			r.Reply(&protocol.Taken{})
+		})
 	rpc.HandleInline(s.node, protocol.MethodStop,
 		func(_ core.Address, in *protocol.Stop, r rpc.Responder) {
 			s.stops = append(s.stops, *in)
@@ -159,7 +188,8 @@ func (s *stage) handleCallsOfAttempts() {
 			case s.refuseNext:
 				r.Fail(rpc.Errorf(rpc.Conflict, "no"))
 			default:
-				r.Reply(&protocol.NextOpened{Attempt: in.Stream.Attempt + 1, Elapsed: 20 * time.Second})
+				s.opened.Attempt, s.opened.Elapsed = in.Stream.Attempt+1, 20*time.Second
+				r.Reply(&s.opened)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodRun,
@@ -168,6 +198,8 @@ func (s *stage) handleCallsOfAttempts() {
 			switch {
 			case s.refuseRun != nil:
 				r.Fail(s.refuseRun)
+			case s.slowRun > 0:
+				s.env.Go("respond", func() { s.sleep(s.slowRun); r.Reply(&s.running) })
 			case !s.silent:
 				r.Reply(&s.running)
 			}
@@ -182,7 +214,9 @@ func (s *stage) handleCallsOfAttempts() {
 	rpc.HandleInline(s.node, protocol.MethodResult,
 		func(_ core.Address, in *protocol.Result, r rpc.Responder) {
 			s.results = append(s.results, *in)
-			r.Reply(&protocol.Taken{})
+			if len(s.results) > s.lostResults {
+				r.Reply(&protocol.Taken{})
+			}
 		})
 }
 
@@ -228,7 +262,7 @@ func (s *stage) beat() {
 		}
 		sent := s.env.Now()
 		if _, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat,
-			&protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1}); err == nil {
+			&protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Wall: s.env.Wall().UnixNano()}); err == nil {
 			s.answered = sent
 		}
 	}

@@ -1,0 +1,211 @@
+package manager
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// Each of these happens while the gate has not responded to the request for a successor.
+func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
+	set := stage{next: true, left: time.Minute, holdNext: true, leads: inTerm(1)}
+	script := func(name string, f func(r *check.Run, s *stage)) {
+		t.Run(name, func(t *testing.T) {
+			playExact(t, set, func(r *check.Run, s *stage) {
+				s.start("j", 1)
+				s.cutOff()
+				s.sleep(time.Second)
+				require.Len(r, s.nexts, 1)
+				f(r, s)
+			})
+		})
+	}
+	script("the job ends, and the gate refuses", func(r *check.Run, s *stage) {
+		s.endJob("j")
+		s.holdNext, s.refuseNext = false, true
+		s.sleep(10 * time.Second)
+		require.Equal(r, protocol.EndStopped, s.last().Attempts[0].State)
+	})
+	script("its worker is replaced", func(r *check.Run, s *stage) {
+		s.alive = false
+		s.register(2)
+		s.holdNext, s.next = false, false
+		s.sleep(10 * time.Second)
+		require.Equal(r, "its worker is gone", s.closes[1].Reason)
+		require.True(r, s.closes[1].Stopped, "it was never asked to run")
+		require.Len(r, s.runs, 1)
+	})
+	script("another manager leads", func(r *check.Run, s *stage) {
+		x := s.program.members[0]
+		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
+		s.sleep(10 * time.Second)
+		require.Empty(r, s.results)
+		require.NotContains(r, roletest.Counts(s.program.Counters()), "next_refused")
+		require.True(r, x.removed.Load())
+		require.Zero(r, x.held)
+		require.Zero(r, s.program.cores.Load())
+		require.Len(r, s.manager.Tasks(), 5, "%v", s.manager.Tasks())
+	})
+}
+
+func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
+	asleep(t, stage{adopt: []string{"j"}, silent: true}, func(r *check.Run, s *stage) {
+		m := s.program
+		s.register(2)
+		s.report(1, false)
+		s.sleep(moment)
+		require.Positive(r, m.former[0].answeredAt)
+		require.True(r, m.awaitsJobs.Load())
+		m.commands.Do(m.standBy)
+		s.sleep(2 * time.Second)
+		require.Empty(r, s.relays)
+		require.Zero(r, m.former[0].answeredAt, "the other manager may respond to it")
+		require.False(r, m.awaitsJobs.Load())
+	})
+}
+
+func TestWhenAWorkerHasCertainlyStopped(t *testing.T) {
+	const second = core.Instant(time.Second)
+	m := &Manager{
+		config: DefaultConfig(), bootAt: second, leadsSince: 2 * second,
+		members: members{{name: "member", answeredAt: 3 * second}},
+		former:  []former{{name: "former", answeredAt: 4 * second}, {name: "of an earlier term"}},
+	}
+	for worker, answered := range map[string]core.Instant{
+		"member": 3 * second, "former": 4 * second, "of an earlier term": m.leadsSince, "unknown": m.leadsSince,
+	} {
+		a := &attempt{share: &share{}, shard: protocol.Shard{Worker: worker}}
+		want := answered.Add(certain)
+		m.config.WorkersEnded = false
+		require.Equal(t, want, m.stoppedBy(a), worker)
+		if answered == m.leadsSince {
+			want = m.bootAt
+		}
+		m.config.WorkersEnded = true
+		require.Equal(t, want, m.stoppedBy(a), worker)
+	}
+}
+
+func TestAWorkerThatWasGivenUpAndReportsItsEndIsNotWaitedFor(t *testing.T) {
+	playExact(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(moment)
+		s.alive = false
+		s.register(2)
+		s.sleep(time.Second)
+		require.Empty(r, s.nexts)
+		s.cutOff()
+		s.sleep(moment)
+		require.Len(r, s.nexts, 1)
+		require.Len(r, s.closes, 1)
+	})
+}
+
+func TestAWorkerThatIsLostBeforeTheOpeningHasSentNothing(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		_, err := s.dispatch("j", 1, 5)
+		require.NoError(r, err)
+		s.alive = false
+		s.register(2)
+		s.sleep(time.Second)
+		require.Empty(r, s.closes, "the gate has opened nothing")
+		s.start("j", 1)
+		s.sleep(time.Second)
+		require.Equal(r, "another process has its name", s.closes[0].Reason)
+		require.True(r, s.closes[0].Stopped)
+		require.Equal(r, protocol.EndLost, s.last().State)
+	})
+}
+
+func TestOnlyAnAttemptThatTheGateMayLackIsClosedWhenItsWorkerIsLost(t *testing.T) {
+	for ended, closes := range map[bool]int{true: 0, false: 1} {
+		playExact(t, stage{}, func(r *check.Run, s *stage) {
+			s.start("j", 1)
+			s.ended("j")
+			s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndFailed}) // The first report holds.
+			marks := []protocol.Mark{{Stream: streamOf("j"), Ended: ended}}
+			s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: marks})
+			s.sleep(moment)
+			require.Equal(r, protocol.EndCompleted, s.last().State)
+			s.register(2)
+			s.sleep(time.Second)
+			require.Len(r, s.closes, closes)
+		})
+	}
+}
+
+func TestAnAdoptedShareThatWasNotOpenedWaitsForItsWorker(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		asleep(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+			adopt := s.adoption()
+			share := &adopt.Shares[0]
+			share.Attempts, share.Split.Shards = nil, []protocol.Shard{{Cores: 1, Worker: "x", Incarnation: 7}}
+			s.adoptNow(adopt)
+			open := &protocol.Open{
+				Job: "j", Token: 5, Workflow: "wf", Attempts: []protocol.Attempt{{Attempt: 1, Worker: "x"}},
+			}
+			require.NoError(r, s.send(protocol.MethodOpen, open))
+			s.sleep(s.program.config.giveUp() - 2*time.Second)
+			require.Empty(r, s.closes)
+			if returns {
+				s.second(1)
+			}
+			s.sleep(time.Second + moment)
+			require.Equal(r, returns, len(s.runs) == 1)
+			require.Equal(r, !returns, len(s.closes) == 1)
+		})
+	}
+}
+
+// dispatchAs dispatches one more workflow of job j.
+func (s *stage) dispatchAs(workflow string, cores uint64) {
+	dispatch := dispatchOf("j", cores, 5)
+	dispatch.Workflow.Name = workflow
+	require.NoError(s.run, s.send(protocol.MethodDispatch, dispatch))
+}
+
+// cores returns those of each attempt of job j, and then those that worker w counts as held and as shared.
+func (s *stage) cores() (cores []uint32) {
+	for a := range s.program.job("j").attempts() {
+		cores = append(cores, a.shard.Cores)
+	}
+	x := s.program.members.find("w")
+	held, sharing := s.program.heldOf(x)
+	require.Equal(s.run, []uint32{held, sharing}, []uint32{x.held, x.sharing})
+	return append(cores, held, sharing)
+}
+
+func TestWorkflowsYieldTheirCoresAndInheritThoseThatBecomeFree(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		s.dispatchAs("a", 1)
+		s.dispatchAs("b", 1)
+		s.dispatchAs("c", 1)
+		require.Equal(r, []uint32{1, 1, 0, 2, 1}, s.cores())
+		s.start("j", 2)
+		require.Equal(r, []uint32{0, 0, 0, 2, 2, 3}, s.cores())
+		s.ended("j")
+		require.Equal(r, []uint32{1, 1, 0, 2, 2, 1}, s.cores())
+		s.endJob("j")
+		require.Equal(r, []uint32{0, 0}, s.cores()[4:])
+	})
+}
+
+func TestAdoptedLoadThatSharedCoresGetsOneBeforeAnotherJobDoes(t *testing.T) {
+	for beside, want := range map[uint32][]uint32{0: {1, 1, 2, 0}, 1: {0, 1, 2, 1}} {
+		playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+			adopt := s.adoption()
+			shards := adopt.Shares[0].Split.Shards
+			shards[0].Cores, shards[1].Cores = 0, beside
+			s.adoptNow(adopt)
+			_, err := s.dispatch("k", 1, 5)
+			require.Equal(r, beside > 0, err == nil)
+			require.Equal(r, want, s.cores())
+		})
+	}
+}

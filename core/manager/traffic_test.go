@@ -1,0 +1,354 @@
+package manager
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/handover"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func (s *stage) notify(method string, message wire.Message) {
+	require.NoError(s.run, rpc.Notify(s.env.Context(), s.node, "m:1", core.High, method, message))
+}
+
+// report sends one entry of job j for window k.
+func (s *stage) report(k int64, final bool) {
+	entry := stats.Entry{Stream: streamOf("j"), N: 1, K: k, Final: final}
+	s.notify(protocol.MethodReport, &protocol.Report{Worker: "w", Incarnation: 1, Entries: []stats.Entry{entry}})
+}
+
+// moment is enough for some messages, and much less than any interval.
+const moment = 10 * time.Millisecond
+
+// rareHeartbeats leaves it to the manager's own timers and notifications to wake its tasks.
+func rareHeartbeats(c *Config) {
+	c.Heartbeat, c.Suspected, c.Dead, c.RelayEvery = time.Minute, 5*time.Minute, 5*time.Minute, time.Second
+}
+
+// asleep plays a script against a manager with rare heartbeats, whose worker sends only what the script says.
+func asleep(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
+	t.Helper()
+	change := set.configure
+	set.late, set.configure = true, func(c *Config) {
+		rareHeartbeats(c)
+		if change != nil {
+			change(c)
+		}
+	}
+	playExact(t, set, func(r *check.Run, s *stage) {
+		s.register(1)
+		script(r, s)
+	})
+}
+
+func TestReportsAreCollectedFromTheFirstOneOnUnlessOneIsFinal(t *testing.T) {
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		for round := range 2 {
+			s.relays = nil
+			s.report(5, false)
+			s.sleep(900 * time.Millisecond)
+			s.report(6, false)
+			s.sleep(moment)
+			require.Empty(r, s.relays, "round %d", round)
+			s.sleep(100 * time.Millisecond)
+			require.Len(r, s.relays[0].Reports, 2)
+			s.report(7, true)
+			s.sleep(moment)
+			require.Len(r, s.relays, 2)
+		}
+	})
+}
+
+func TestAHintIsSentWhenItHasGrown(t *testing.T) {
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		var hints [][]protocol.Complete
+		for _, k := range []int64{5, 5, 7} {
+			s.report(k, false)
+			s.sleep(2 * time.Second)
+			hints = append(hints, s.relays[len(s.relays)-1].Complete)
+		}
+		require.Equal(r, [][]protocol.Complete{{{Job: "j", Through: 4}}, nil, {{Job: "j", Through: 6}}}, hints)
+	})
+}
+
+func TestARelayWithAFinalEntryHasPriorityAndOneMayBeSplit(t *testing.T) {
+	seen := &roletest.Recorder{Taken: []string{"manager/one-report-a-relay"}}
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		m := &Manager{
+			env: seen.Wrap(s.env, func() time.Duration { return 0 }), config: DefaultConfig(),
+			relays: core.NewMailbox[outgoing](s.env.NewSignal(), 1), wakeGate: s.env.NewSignal(),
+		}
+		for urgent, class := range map[bool]core.Class{false: core.Low, true: core.High} {
+			m.relay = buffer{urgent: urgent}
+			for range 2 {
+				m.relay.add(&protocol.Report{Entries: make([]stats.Entry, 1)}, 1)
+			}
+			m.flush(0)
+			out, _ := m.relays.TryTake()
+			require.Equal(r, class, out.class)
+			require.Len(r, out.relay.Reports, 1)
+			require.Equal(r, core.Forever, m.relay.untilFlush(0), "one relay is sent at a time")
+		}
+	})
+}
+
+func TestAFullBufferRaisesTheLevelAtOnceAndDropsReports(t *testing.T) {
+	asleep(t, stage{configure: func(c *Config) { c.RelayBuffer = minRelayBuffer }}, func(r *check.Run, s *stage) {
+		for range 2 {
+			s.notify(protocol.MethodReport, &protocol.Report{Entries: make([]stats.Entry, minRelayBuffer)})
+		}
+		s.sleep(moment)
+		require.Equal(r, backpressure.Reject, s.beatIn.Level)
+		require.Equal(r, []protocol.Marks{{Level: backpressure.Reject}}, s.marks)
+		require.Equal(r, counts{"reports_dropped": 1}, roletest.Counts(s.program.Counters()))
+		require.Equal(r, []fact.Queue{{Name: "relay", Len: minRelayBuffer, Bound: minRelayBuffer, Refused: 1}},
+			roletest.Facts[fact.Queue](&s.seen))
+		s.sleep(time.Second)
+		require.Len(r, s.relays[0].Reports, 1)
+		require.Equal(r, backpressure.None, s.beatIn.Level)
+		require.Len(r, s.marks, 1, "workers learn of a lower level with their heartbeats")
+		require.Len(r, roletest.Facts[fact.Pressure](&s.seen), 2)
+	})
+}
+
+func TestWorkersGetTheLevelOfTheGateAndOfOutsidePressure(t *testing.T) {
+	const unknown = backpressure.Reject + 1
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		for _, c := range []struct {
+			gate backpressure.Level
+			fill float64
+			want backpressure.Level
+		}{
+			{backpressure.Throttle, 0, backpressure.Throttle}, {unknown, 0, backpressure.Reject},
+			{backpressure.Throttle, 0.9, backpressure.Batch}, {backpressure.None, 0, backpressure.None},
+		} {
+			s.level, s.program.config.ExtraFill = c.gate, func() float64 { return c.fill }
+			s.sleep(2 * time.Second)
+			require.Equal(r, c.want, s.heartbeat().Level)
+		}
+	})
+}
+
+func TestMarksGoToTheirWorkersInOneMessageEach(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		s.second(1)
+		marks := []protocol.Mark{
+			{Worker: "w", Incarnation: 1, Durable: 1}, {Worker: "w", Incarnation: 1, Durable: 2},
+			{Worker: "w", Incarnation: 2}, {Worker: "nobody"}, {Worker: "x", Incarnation: 7},
+		}
+		s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: marks})
+		s.sleep(moment)
+		require.Equal(r, []protocol.Marks{{Marks: marks[:2]}, {Marks: marks[4:]}}, s.marks)
+	})
+}
+
+func TestWhatCannotBeSentIsCounted(t *testing.T) {
+	playExact(t, stage{late: true, configure: func(c *Config) { c.Gate = "nobody:1" }}, func(r *check.Run, s *stage) {
+		s.register(1)
+		s.report(1, true)
+		s.program.members[0].address = "nobody:1"
+		s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: []protocol.Mark{{Worker: "w", Incarnation: 1}}})
+		s.sleep(5 * time.Second)
+		require.Equal(r, counts{"marks_unsent": 1, "relays_unsent": 1}, roletest.Counts(s.program.Counters()))
+	})
+}
+
+func TestAManagerFindsTheGateThatRespondsAndNamesIt(t *testing.T) {
+	playExact(t, stage{configure: func(c *Config) { c.Gate = "p:9,p:1" }}, func(r *check.Run, s *stage) {
+		require.Len(r, s.seen.Lines("INFO connected to the gate at p:1"), 1)
+		require.Equal(r, 1, s.registrations)
+	})
+}
+
+func TestTheGateLearnsAtOnceOfMoreCoresAndOfTheShutdown(t *testing.T) {
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		told := func() []uint32 {
+			s.sleep(moment)
+			return []uint32{s.beatIn.Cores, s.beatIn.Free}
+		}
+		require.Equal(r, []uint32{2, 2}, told())
+		require.Equal(r, "w", s.beatIn.Older)
+		s.start("j", 1)
+		require.Equal(r, []uint32{2, 2}, told(), "fewer free cores can wait")
+		all, free := s.program.Cores()
+		require.Equal(r, []uint32{2, 1}, []uint32{all, free})
+		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 3, Leaving: true, Edition: protocol.Edition})
+		require.Equal(r, []uint32{5, 1}, told())
+		require.Equal(r, "w", s.beatIn.Older)
+		require.Equal(r, counts{"live": 1, "leaving": 1}, roletest.Counts(s.program.Workers()))
+		s.ended("j")
+		require.Equal(r, []uint32{5, 2}, told())
+		s.start("k", 1)
+		s.manager.Stop()
+		s.sleep(moment)
+		require.True(r, s.beatIn.Leaving)
+	})
+}
+
+func TestAManagerWakesByItselfToEndAndForgetAJobThatItsGateNeverEnds(t *testing.T) {
+	short := func(c *Config) { c.Retention = 10 * time.Second }
+	asleep(t, stage{configure: short}, func(r *check.Run, s *stage) {
+		dispatch := dispatchOf("j", 2, 5)
+		dispatch.Deadline = 5 * time.Second
+		require.NoError(r, s.send(protocol.MethodDispatch, dispatch))
+		s.sleep(s.program.config.giveUp() / 2)
+		s.heartbeat()
+		s.sleep(s.program.config.giveUp()/2 + dispatch.Deadline - moment)
+		require.Empty(r, s.seen.Lines("WARN"))
+		s.sleep(2 * moment)
+		require.Equal(r, []string{"WARN job given up: its gate never ended it job=j"}, s.seen.Lines("WARN"))
+		require.EqualValues(r, 2, s.program.free.Load())
+		s.sleep(10*time.Second - 2*moment)
+		require.Len(r, s.program.jobs, 1)
+		s.sleep(2 * moment)
+		require.Empty(r, s.program.jobs)
+	})
+}
+
+func TestAManagerWakesByItselfWhenAWorkerIsSilent(t *testing.T) {
+	set := stage{configure: func(c *Config) { c.Suspected, c.Dead = 70*time.Second, 80*time.Second }}
+	asleep(t, set, func(r *check.Run, s *stage) {
+		s.sleep(70*time.Second + moment)
+		require.Equal(r, counts{"suspected": 1}, roletest.Counts(s.program.Workers()))
+		s.sleep(10 * time.Second)
+		require.Equal(r, counts{"lost": 1}, roletest.Counts(s.program.Workers()))
+		s.heartbeat()
+		require.Equal(r, counts{"live": 1}, roletest.Counts(s.program.Workers()))
+	})
+}
+
+func TestAManagerWakesByItselfWhenARemainderIsOver(t *testing.T) {
+	asleep(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
+		s.cutOff()
+		s.sleep(5*time.Second - moment)
+		require.Empty(r, s.results)
+		require.Zero(r, s.program.members[0].held, "an attempt that waits has no cores")
+		s.sleep(3 * moment)
+		require.Len(r, s.results, 1)
+	})
+}
+
+func TestAManagerWakesByItselfWhenALostWorkerHasCertainlyStopped(t *testing.T) {
+	asleep(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		stopped := s.answered.Add(s.program.config.giveUp())
+		s.sleep(200 * time.Second)
+		s.register(2)
+		s.sleep(stopped.Add(time.Second).Sub(s.env.Now()))
+		require.InDelta(r, stopped.Sub(s.closed[0]), s.closes[0].MayRun, float64(moment))
+		require.InDelta(r, int64(stopped), int64(s.nextAt[0]), float64(moment))
+	})
+}
+
+func TestAWorkerOfAnEndedJobIsAskedAtIntervals(t *testing.T) {
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(time.Second)
+		s.endJob("j")
+		s.endJob("j")
+		s.sleep(s.program.config.RetryMost - moment)
+		require.Len(r, s.runs, 1)
+		s.sleep(3 * s.program.config.RetryMost)
+		require.Len(r, s.runs, 4)
+		require.Len(r, s.stops, 1)
+	})
+}
+
+func TestAManagerThatLeavesRelaysWhatItHasAndWaitsForNoShareThatHasEnded(t *testing.T) {
+	asleep(t, stage{}, func(r *check.Run, s *stage) {
+		_, err := s.dispatch("j", 1, 5)
+		require.NoError(r, err)
+		s.endJob("j")
+		s.report(1, false)
+		s.sleep(moment)
+		s.manager.Stop()
+		s.sleep(moment)
+		require.Len(r, s.relays, 1)
+		require.Equal(r, []string{"reports", ""}, s.waits)
+	})
+}
+
+var pause = []load.Change{{At: 30 * time.Second, Action: load.Pause}}
+
+func (s *stage) open(changes []load.Change) error {
+	return s.send(protocol.MethodOpen, &protocol.Open{Job: "j", Token: 5, Workflow: "wf", Changes: changes})
+}
+
+func TestWhatChangesDuringARunRequestFollowsIt(t *testing.T) {
+	playExact(t, stage{slowRun: time.Second}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(moment)
+		require.NoError(r, s.open(pause))
+		require.NoError(r, s.send(protocol.MethodExtend, &protocol.Extend{Job: "j", Token: 5, Left: time.Hour}))
+		s.sleep(5 * time.Second)
+		require.Len(r, s.extends, 2, "the first one may have come before the attempt")
+		require.Len(r, s.runs, 2)
+		require.Equal(r, pause, s.runs[1].Plan.Changes)
+		require.NoError(r, s.open(pause))
+		s.sleep(time.Second)
+		require.Len(r, s.runs, 2, "a known change is not sent again")
+	})
+}
+
+func TestAChangeWaitsForTheAdoptionOfItsShare(t *testing.T) {
+	playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		first, last := s.adoption(), s.adoption()
+		first.More, first.Shares[0].Workflow.Name = true, "first"
+		s.adoptNow(first)
+		require.NoError(r, s.open(nil))
+		require.ErrorIs(r, s.open(pause), rpc.Busy)
+		last.Shares[0].Workflow.Plan.Changes = pause
+		last.Shares[0].Attempts[1].Cores, last.Shares[0].Attempts[1].Ahead = 2, 9
+		s.adoptNow(last)
+		s.sleep(moment)
+		i := slices.IndexFunc(s.runs, func(run protocol.Run) bool {
+			return run.Stream.Workflow == "wf" && run.Stream.Shard == 1
+		})
+		require.Equal(r, pause, s.runs[i].Plan.Changes)
+		require.Equal(r, []uint64{2, 9}, []uint64{uint64(s.runs[i].Cores), s.runs[i].Ahead})
+	})
+}
+
+func TestASuccessorGetsThePlanWithWhichTheGateHasOpenedIt(t *testing.T) {
+	set := stage{next: true, left: time.Minute, opened: protocol.NextOpened{Plan: &load.Plan{Changes: pause}, Ahead: 9}}
+	playExact(t, set, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Stamp: 77})
+		s.cutOff()
+		s.sleep(2 * moment)
+		require.Equal(r, handover.Reason("CUT OFF"), s.closes[0].Reason)
+		last := s.runs[len(s.runs)-1]
+		require.Equal(r, pause, last.Plan.Changes)
+		require.Equal(r, []uint64{2, 9, 77}, []uint64{uint64(last.Stream.Attempt), last.Ahead, last.Stamp})
+	})
+}
+
+func TestASuccessorOfAChangedPlanNeedsAWorkerThatFollowsChanges(t *testing.T) {
+	playExact(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		require.NoError(r, s.open(pause))
+		s.cutOff()
+		s.sleep(time.Second)
+		require.Empty(r, s.nexts)
+		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 1, Edition: protocol.Edition})
+		s.sleep(moment)
+		require.Equal(r, "x", s.nexts[0].Worker)
+	})
+}
