@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,8 +14,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
 	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -214,5 +219,80 @@ func TestTheReasonToWaitIsBounded(t *testing.T) {
 			require.Contains(r, status.Workflows[0].Message, "waiting for the job that has its target http://hhh")
 			require.LessOrEqual(r, len(status.Workflows[0].Message), 4<<10)
 		})
+	})
+}
+
+func planOf(windows stats.Config) *job.Plan {
+	return &job.Plan{Spec: protocol.JobSpec{Windows: windows}}
+}
+
+func TestAJobOfASmallGateHoldsFewerWindows(t *testing.T) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
+		plan := planOf(stats.DefaultConfig())
+		plan.Spec.Workflows, plan.Spec.Datacenters = make([]protocol.WorkflowSpec, 8), []string{"dc"}
+		require.EqualValues(r, 512, g.jobConfig(plan).Windows.Held)
+	})
+}
+
+func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.end(s.job().Job, "wf")
+		running := s.submitNow(submission("other"))
+		s.sleep(time.Second)
+		used := func() []int64 {
+			g := s.program.leading()
+			sum := 0
+			for _, d := range g.all() {
+				sum += d.specBytes
+			}
+			return []int64{int64(g.budgets.active), g.budgets.specs.used.Load(), int64(sum)}
+		}
+		before := used()
+		require.EqualValues(r, 1, before[0])
+		s.gate.Restart()
+		s.sleep(time.Second)
+		require.Equal(r, before, used())
+		s.register(7)
+		s.end(running, "wf")
+		s.sleep(time.Second)
+		require.Equal(r, []int64{0, 0, 0}, used())
+	})
+}
+
+func TestWhatAJobHasNoRoomForIsRefusedAndTakesNoMemory(t *testing.T) {
+	playExact(t, inMemory, func(c *Config) { c.JobQueue = minQueue }, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.register(7)
+		g, in := s.program.leading(), submission("k")
+		spec, err := g.config.complete(in.Spec)
+		require.NoError(r, err)
+		d, _, err := g.accept(in, spec, "") // Its task does not run.
+		require.NoError(r, err)
+		for range minQueue + 1 {
+			d.sendEntries(job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 1)}}}, nil)
+			d.send(job.Tick{}, nil)
+		}
+		require.EqualValues(r, minQueue*entrySize, g.budgets.entries.used.Load())
+		require.Len(r, roletest.Facts[fact.Queue](&s.seen), 1)
+		require.Equal(r, backpressure.Reject, s.register(7).Level)
+		require.ErrorContains(r, s.send(protocol.MethodCancel, &protocol.Cancel{Job: d.ID}), "has 16 commands waiting")
+		var asked error
+		s.inGate(func() { _, asked = d.ask(job.Tick{}) })
+		s.inGate(func() { g.forget(d) })
+		require.ErrorIs(r, asked, context.Canceled)
+		require.Zero(r, g.budgets.entries.used.Load())
+		late := &answer{done: core.NewLatch(s.env)}
+		d.send(job.Tick{}, late)
+		require.ErrorIs(r, late.err, rpc.NotFound)
+	})
+}
+
+func TestSubscribersAndDatacentersAreBounded(t *testing.T) {
+	withJobs(t, 1, func(r *check.Run, _ core.Env, g *term, jobs []*driver) {
+		jobs[0].feed.subscriptions = slices.Repeat([]*subscription{{}}, maxSubscribers)
+		require.ErrorIs(r, subscribe(jobs[0].handle, "one more", 0), rpc.Busy)
+		for i := range jobspec.MaxDatacenters + 1 {
+			_, _, err := g.admitManager("m", &protocol.ManagerHello{Datacenter: fmt.Sprint(i), Boot: 1})
+			require.Equal(r, i == jobspec.MaxDatacenters, errors.Is(err, rpc.Busy))
+		}
 	})
 }

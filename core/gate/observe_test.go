@@ -2,6 +2,8 @@ package gate
 
 import (
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,7 +11,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -64,5 +68,148 @@ func TestJobsAreCountedByStateAndTheMaxWaitIsThatOfTheOldestThatHasNotStarted(t 
 			require.Equal(r, map[protocol.JobState]int{protocol.JobRunning: 1, protocol.JobQueued: 2},
 				s.program.States())
 		})
+	})
+}
+
+func TestAGateReportsItsJobsAndDatacenters(t *testing.T) {
+	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
+		first, second := s.job().Job, s.submitNow(submission("second"))
+		g := s.program
+		s.say(streamIn(first), 1, 0, 3)
+		s.end(first, "wf")
+		s.sleep(moment)
+
+		var report JobReport
+		var known bool
+		var all, newest []JobReport
+		s.inGate(func() {
+			report, known = g.Job(first)
+			all, newest = g.Jobs(9), g.Jobs(1)
+		})
+		require.True(r, known)
+		require.EqualValues(r, 3, report.Totals[0].Tally.Counts.OK)
+		require.EqualValues(r, 3, report.Measures.Latency.Count())
+		_, known = g.Job("gone")
+		require.False(r, known)
+		require.Len(r, all, 2)
+		require.Equal(r, second, newest[0].Status.Job)
+		require.Len(r, g.EndedJobs(), 1)
+		require.Equal(r, first, g.EndedJobs()[0].ID)
+		require.Equal(r, map[protocol.JobState]uint64{
+			protocol.JobCompleted: 1, protocol.JobFailed: 0, protocol.JobCancelled: 0, protocol.JobTimeout: 0,
+			protocol.JobPartial: 0,
+		}, g.Ended())
+		require.Len(r, g.Datacenters(), 1)
+		require.Equal(r, shelf{}, g.Results())
+	})
+}
+
+func TestAListShowsWhenWaitingJobsWillProbablyStart(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.register(7)
+		for _, key := range []string{"runs", "next", "last", "elsewhere"} {
+			in := submission("target")
+			in.Key, in.Spec.Workflows[0].Plan.Duration = key, time.Minute
+			if key == "elsewhere" {
+				in.Spec.Datacenters = []string{"far"}
+			}
+			s.submitNow(in)
+		}
+		s.beat(20 * time.Second)
+		list, err := call[protocol.JobList](s, protocol.MethodList, &protocol.ListRequest{})
+		require.NoError(r, err)
+		var starts []time.Duration
+		for _, listed := range list.Jobs {
+			starts = append(starts, listed.StartsIn.Round(time.Second))
+		}
+		require.Equal(r, []time.Duration{0, 100 * time.Second, 40 * time.Second, 0}, starts)
+	})
+}
+
+func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
+	for _, ledgered := range []bool{inMemory, withLedger} {
+		playExact(t, ledgered, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+			in := submission("k")
+			in.Spec.Criteria = "p99 < 1s"
+			job := s.submitNow(in)
+			require.Equal(r, job, s.submitNow(submission("k")), "other criteria make no other job")
+			require.Equal(r, "p99 < 1s", s.status(job).Criteria)
+		})
+	}
+}
+
+func TestInspectReadsWhatItCanAndNamesTheFirstJobThatItCannot(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+		ids := []string{s.job().Job, s.submitNow(submission("second")), s.submitNow(submission("third"))}
+		slices.Sort(ids)
+		s.say(streamIn(ids[2]), 1, 0, 3)
+		s.sleep(time.Second)
+		records, size := disk.Records(), 0
+		for key, value := range records {
+			if strings.HasPrefix(key, "job/"+ids[2]+"/") {
+				size += len(value)
+			}
+		}
+		records["job/"+ids[0]+"/state"], records["job/"+ids[1]+"/push/x"] = "?", ""
+		jobs, err := Inspect(recordsOf{records: records})
+		require.ErrorContains(r, err, "gate: job "+ids[0]+` in the ledger: record "job/`+ids[0]+`/state"`)
+		require.Len(r, jobs, 1)
+		require.Equal(r, size, jobs[0].Bytes)
+		require.EqualValues(r, 3, jobs[0].Totals.OK)
+
+		records["gate"] = "?"
+		_, err = Inspect(recordsOf{records: records})
+		require.ErrorContains(r, err, `record "gate"`)
+	})
+}
+
+func TestAKeptListIsBoundedAndFilteredByName(t *testing.T) {
+	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
+		list, err := call[protocol.KeptList](s, protocol.MethodKept, &protocol.KeptRequest{Limit: 1})
+		require.NoError(r, err)
+		require.Equal(r, protocol.KeptList{Results: shelf{}.List()[:1], Older: 1}, list)
+		list, err = call[protocol.KeptList](s, protocol.MethodKept, &protocol.KeptRequest{Name: "other"})
+		require.NoError(r, err)
+		require.Zero(r, list)
+	})
+}
+
+// as returns the stage of a client with a certificate.
+func (s *stage) as(name string) *stage {
+	client := &stage{run: s.run, env: s.env}
+	s.peer.SetIdentity(name, "client")
+	endpoint, err := s.env.Listen("tcp", "p:0")
+	require.NoError(s.run, err)
+	client.node, err = rpc.New(s.env, endpoint, rpc.Config{})
+	require.NoError(s.run, err)
+	s.env.Go("serve "+name, func() { _ = client.node.Serve(s.env.Context()) })
+	return client
+}
+
+func TestDecisionsAboutClientsAreLoggedAndAnUnreadableJobKeepsItsOwner(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+		s.gate.SetIdentity("g", "gate")
+		ann := s.as("ann")
+		job := ann.submitNow(submission("k"))
+		ann.status(job)
+		require.Error(r, ann.send(protocol.MethodChange, &protocol.Change{Job: job}))
+		require.ErrorIs(r, s.as("ben").send(protocol.MethodStatus, &protocol.StatusRequest{Job: job}), rpc.NotPermitted)
+		require.Len(r, s.seen.Lines("INFO "+core.DecisionMessage), 2, "the submission and the change")
+		require.Len(r, s.seen.Lines("WARN "+core.DecisionMessage), 1)
+
+		s.restartWith(disk, "job/"+job+"/state", "?")
+		cancel := &protocol.Cancel{Job: job}
+		require.ErrorContains(r, s.as("eva").send(protocol.MethodCancel, cancel), "the job belongs to ann")
+		s.restartWith(disk, "job/"+job+"/plan", "?")
+		require.ErrorContains(r, s.as("ian").send(protocol.MethodCancel, cancel), "the job belongs to another client")
+	})
+}
+
+func TestUsersWithoutAPauseFitNoBudget(t *testing.T) {
+	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
+		spec := goodJob()
+		spec.Workflows[0].Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: time.Minute})
+		err := g.checkBudget(&Rights{Group: "ann", Rate: 1000}, spec)
+		require.ErrorContains(r, err, "users without a pause, who have no highest rate")
 	})
 }

@@ -1,7 +1,6 @@
 package job
 
 import (
-	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -9,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -20,17 +19,12 @@ import (
 
 var start = stats.At(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 
-type silent struct{}
-
-func (silent) Note(core.Event)   {}
-func (silent) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }
-func (silent) Rare(string) bool  { return false }
-
 // rig is a job with a ledger, and what its driver would know.
 type rig struct {
 	*Job
 	t      require.TestingT
 	plan   *Plan
+	seen   roletest.Recorder
 	world  Now
 	starts []*Start
 	pushes map[uint64]pushlog.Record
@@ -61,7 +55,7 @@ func accepted(t require.TestingT, change func(*Plan)) *rig {
 	var err error
 	b.Job, err = New("j", b.plan, Config{
 		Config: accounting.Config{
-			Observer: silent{}, Windows: b.plan.Spec.Windows, PushInterval: time.Second, PushBytes: 1 << 20,
+			Observer: &b.seen, Windows: b.plan.Spec.Windows, PushInterval: time.Second, PushBytes: 1 << 20,
 			LogPushes: 1000, LogBytes: 1 << 30,
 		},
 		Counters: &Counters{}, Ledger: true, Heartbeat: time.Second, QueueWait: time.Hour, CancelWait: 10 * time.Second,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
@@ -249,4 +250,75 @@ func TestAnAggregateThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	l := New("j", 1, 1)
 	require.Less(t, len(l.Add(&protocol.Push{Result: &large})), core.DefaultMessageLimit-1<<12)
 	require.EqualValues(t, 9, large.Totals.OK)
+}
+
+func TestAWindowLosesItsStepsAndThenItsQuantilesToFit(t *testing.T) {
+	counted := windowOf(1, 1)
+	measured := windowOf(1, 1)
+	measured.Parts[0].Tally.Measures.Latency.Add(time.Second)
+	detailed := measured
+	detailed.Parts = slices.Clone(measured.Parts)
+	detailed.Parts[0].Tally.Steps = stats.Steps{{Name: "pay"}}
+	detailed.Parts[0].Tally.Failures = stats.Failures{{Step: "pay"}}
+	for _, want := range []stats.Window{detailed, measured, counted} {
+		w := detailed
+		w.Parts = slices.Clone(w.Parts)
+		bytes, err := Strip(&w, size(&want))
+		require.Equal(t, want, w)
+		require.Equal(t, size(&want), bytes)
+		require.Equal(t, size(&want) == size(&counted), err != nil)
+	}
+}
+
+func TestALoggedResultLosesItsFailuresFirstAndItsWorkflowsLast(t *testing.T) {
+	large := strings.Repeat("x", resultLimit)
+	for _, c := range []struct {
+		workflow protocol.WorkflowResult
+		left     []protocol.WorkflowResult
+		lost     string
+	}{
+		{
+			protocol.WorkflowResult{Failures: stats.Failures{{Step: large}}}, make([]protocol.WorkflowResult, 1),
+			"the list of failed requests",
+		},
+		{protocol.WorkflowResult{Workflow: large}, nil, "the results of single workflows"},
+	} {
+		l, r := New("j", 1, 1), protocol.JobResult{Workflows: []protocol.WorkflowResult{c.workflow}}
+		require.Less(t, len(l.Add(&protocol.Push{Final: &r})), resultLimit)
+		require.Equal(t, c.left, r.Workflows)
+		require.Equal(t, "too large for one message: "+c.lost+" was left out", r.Message)
+	}
+}
+
+func TestABatchIsBoundedInBytesWithItsGapAndCountAgreesWithIt(t *testing.T) {
+	l := New("j", 3, 1<<20)
+	for range 5 {
+		l.Add(&protocol.Push{Job: "j"})
+	}
+	gap, push := len(l.After(0, 1, 1<<20).pushes[0]), len(l.kept[0].encoded)
+	for bytes, last := range map[int]uint64{1: 2, gap + push - 1: 2, gap + push: 3, gap + 2*push: 4} {
+		require.Equal(t, last, l.After(0, 9, bytes).Last, "%d bytes", bytes)
+	}
+	for after := range uint64(6) {
+		require.Len(t, l.After(after, 9, 1<<20).pushes, l.Count(after, 99))
+	}
+	require.Zero(t, l.Count(0, 1), "a gap would reveal a push that is not stored")
+	require.Equal(t, 2, l.Count(0, 3))
+}
+
+func TestRecordsAreWrittenOnceAndDamagedOnesAreRefused(t *testing.T) {
+	l := New("j", 9, 1<<20)
+	for range 3 {
+		l.Add(&protocol.Push{Job: "j"})
+	}
+	records := l.Changes()
+	require.Empty(t, l.Changes())
+	restored := New("j", 9, 1<<20)
+	require.NoError(t, restored.Restore(records))
+	require.Empty(t, restored.Changes())
+	require.Len(t, restored.Removal(), 3)
+
+	withHole, unreadable := New("j", 9, 1<<20), New("j", 9, 1<<20)
+	require.ErrorContains(t, withHole.Restore([]Record{records[0], records[2]}), "push 3 comes after 1")
+	require.ErrorContains(t, unreadable.Restore([]Record{{1, "?"}}), "push 1: ")
 }

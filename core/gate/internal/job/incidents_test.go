@@ -1,0 +1,229 @@
+package job
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// raised returns the counters that are not zero.
+func (b *rig) raised() map[string]uint64 {
+	c, raised := b.config.Counters, map[string]uint64{}
+	for name, counter := range map[string]*atomic.Uint64{
+		"transitions": &c.TransitionsRefused, "pushes": &c.PushesFailed, "values": &c.ValuesRefused,
+		"unattended": &c.Unattended, "duplicate": &c.ResultsDuplicate, "conflict": &c.ResultsConflict,
+		"stale": &c.ResultsStale,
+	} {
+		if n := counter.Load(); n > 0 {
+			raised[name] = n
+		}
+	}
+	return raised
+}
+
+// pushed returns all pushes of the job.
+func (b *rig) pushed() []protocol.Push {
+	batch := b.accounting.Pushes.After(0, 1000, 1<<30)
+	var decoded protocol.PushBatch
+	require.NoError(b.t, wire.Unmarshal(wire.Marshal(&batch), &decoded))
+	return decoded.Pushes
+}
+
+// lastPushed returns the newest status and the newest result that clients get.
+func (b *rig) lastPushed() (status *protocol.JobStatus, final *protocol.JobResult) {
+	for _, push := range b.pushed() {
+		status, final = cmp.Or(push.Status, status), cmp.Or(push.Final, final)
+	}
+	return status, final
+}
+
+func (b *rig) complete(provided ...load.Value) {
+	result := b.result(protocol.EndCompleted)
+	result.Provided = provided
+	b.settle(b.entry(true), Request{result})
+}
+
+type counts = map[string]uint64
+
+// incidents are things that go wrong while a job runs, with all that the log and the counters show of them.
+var incidents = []struct {
+	name   string
+	change func(*Plan)
+	happen func(b *rig)
+	counts counts
+	logged []string
+}{
+	{"nothing", nil, func(b *rig) { b.complete() }, counts{}, nil},
+	{"the load is changed", longer, func(b *rig) { require.NoError(b.t, b.set(pause)) }, counts{},
+		[]string{"INFO job changed job=j action=pause workflows=1"}},
+	{"it is cancelled", nil, func(b *rig) { b.settle(Request{&protocol.Cancel{Reason: "enough"}}) }, counts{},
+		[]string{"INFO job is being ended job=j state=CANCELLED why=cancelled: enough"}},
+	{"nobody follows it", func(p *Plan) { p.Unattended = time.Second }, func(b *rig) { b.wait(time.Second) },
+		counts{"unattended": 1}, []string{"INFO job is being ended"}},
+	{"its deadline is extended", func(p *Plan) { p.Spec.Extensions, p.Spec.Extension = 1, time.Minute }, func(b *rig) {
+		b.settle(b.entry(false))
+		b.wait(59 * time.Second)
+	}, counts{}, []string{"INFO deadline extended job=j by=1m0s extensions=1"}},
+	{"it is stuck", func(p *Plan) { p.Spec.Stuck = time.Second }, func(b *rig) {
+		b.wait(5 * time.Second)
+		require.Len(b.t, roletest.Facts[fact.Stuck](&b.seen), 1)
+	}, counts{}, []string{"WARN workflow stuck job=j workflow=wf"}},
+	{"a worker is lost, and its counts are less than its entries", nil, func(b *rig) {
+		closing := b.closing()
+		closing.Stopped = true
+		b.settle(b.entry(false), Request{closing})
+	}, counts{}, []string{
+		"ERROR counts do not fit stream=j/dc/wf/0#1", "WARN attempt lost stream=j/dc/wf/0#1 worker=w",
+	}},
+	{"a successor takes over", nil, func(b *rig) {
+		b.settle(Request{b.closing()})
+		b.checkPushed()
+		b.settle(Request{b.successor()})
+	}, counts{}, []string{"WARN attempt lost"}},
+	{"requests name what the job does not have", nil, func(b *rig) {
+		result, shard, worker := b.result(protocol.EndCompleted), b.successor(), b.successor()
+		result.Workflow, shard.Stream.Shard, worker.Worker = "other", 1, ""
+		require.ErrorIs(b.t, b.step(Request{result}).Err, rpc.NotFound)
+		require.ErrorIs(b.t, b.step(Request{shard}).Err, rpc.NotFound)
+		require.ErrorIs(b.t, b.step(Request{worker}).Err, rpc.Invalid)
+	}, counts{}, nil},
+	{"results are stale, repeated and in conflict", nil, func(b *rig) {
+		first := b.result(protocol.EndCompleted)
+		stale, other := *first, *first
+		stale.Token, other.Error = 0, "another"
+		require.ErrorIs(b.t, b.step(Request{&stale}).Err, rpc.NotOwner)
+		b.settle(Request{first}, Request{first}, Request{first}, Request{&other}, b.entry(true))
+		_, final := b.lastPushed()
+		require.Equal(b.t, []uint64{2, 1}, []uint64{final.Duplicates, final.Conflicts})
+	}, counts{"stale": 1, "duplicate": 2, "conflict": 1}, []string{
+		"WARN result under a stale token job=j workflow=wf datacenter=dc token=0", "ERROR conflicting results job=j",
+	}},
+	{"a result comes after the end", nil, func(b *rig) {
+		b.wait(5 * time.Minute)
+		b.complete()
+	}, counts{}, []string{"WARN result after the end job=j workflow=wf datacenter=dc state=COMPLETED"}},
+	{"values are reserved or too large", nil, func(b *rig) {
+		b.complete(load.Value{Name: "ok"}, load.Value{Name: "large", Value: strings.Repeat("x", load.MaxValue+1)})
+	}, counts{"values": 2}, []string{"WARN value not taken job=j workflow=wf name=ok", "WARN value not taken"}},
+	{"windows are too large for a push", nil, func(b *rig) {
+		b.config.PushBytes = 1
+		b.restart()
+		b.settle(b.entry(false))
+		b.wait(2 * time.Second)
+		b.complete()
+		require.Len(b.t, roletest.Facts[fact.PushFailed](&b.seen), 2)
+	}, counts{"pushes": 2}, []string{"WARN push failed job=j", "WARN push failed job=j"}},
+	{"transitions are not allowed", nil, func(b *rig) {
+		b.complete()
+		b.moveTo(protocol.JobRunning, "")
+		b.moveWorkflow(&b.workflows[0], protocol.WorkflowFailed, "")
+		require.Equal(b.t, protocol.JobCompleted, b.state)
+		require.Equal(b.t, protocol.WorkflowCompleted, b.workflows[0].state)
+		require.Len(b.t, roletest.Facts[fact.StateRefused](&b.seen), 1)
+		require.Len(b.t, roletest.Facts[fact.WorkflowRefused](&b.seen), 1)
+	}, counts{"transitions": 2}, []string{
+		"WARN transition refused job=j from=COMPLETED to=RUNNING", "WARN transition refused job=j workflow=wf",
+	}},
+}
+
+// checkPushed checks that clients who follow the job know what a request for its status would tell them.
+func (b *rig) checkPushed() {
+	pushed, _ := b.lastPushed()
+	status := b.status()
+	require.Equal(b.t, status.State, pushed.State)
+	require.Equal(b.t, status.Message, pushed.Message)
+	require.Equal(b.t, status.Degraded, pushed.Degraded)
+	require.Equal(b.t, status.Workflows, pushed.Workflows)
+	require.Equal(b.t, status.Changes, pushed.Changes)
+	require.Equal(b.t, status.Deadline, pushed.Deadline)
+	require.Equal(b.t, status.Place, pushed.Place)
+}
+
+func TestEachIncidentIsCountedLoggedAndPushed(t *testing.T) {
+	for _, incident := range incidents {
+		t.Run(incident.name, func(t *testing.T) {
+			b := running(t, incident.change)
+			incident.happen(b)
+			require.Equal(t, incident.counts, b.raised())
+			require.NoError(t, b.seen.Logged(incident.logged...))
+			b.checkPushed()
+		})
+	}
+}
+
+func TestAShareThatCannotBeOpenedIsGivenUp(t *testing.T) {
+	for want, damage := range map[string]func(b *rig, split *Split){
+		"a split into 0 shards": func(_ *rig, split *Split) { split.Split.Shards = nil },
+		"no":                    func(_ *rig, split *Split) { split.Refusal = errors.New("no") },
+		"open j/dc/wf/0#1":      func(b *rig, _ *Split) { require.NoError(t, b.accounting.Flush(start, nil)) },
+	} {
+		b := accepted(t, nil)
+		split := b.split()
+		damage(b, &split)
+		b.settle(Turn{split.Share}, split)
+		require.Equal(t, protocol.JobFailed, b.state)
+		require.Contains(t, b.message, want)
+		require.Contains(t, b.degraded[0], want)
+		require.False(t, b.workflows[0].isOpened())
+		require.NoError(t, b.seen.Logged("WARN share not dispatched job=j datacenter=dc why="+want))
+	}
+}
+
+// second adds a workflow that waits for the first.
+func second(p *Plan) {
+	w := p.Spec.Workflows[0]
+	w.Name, w.After = "second", []string{"wf"}
+	p.Spec.Workflows = append(p.Spec.Workflows, w)
+}
+
+func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
+	result := func(b *rig, share, attempt protocol.EndState, why string) {
+		r := b.result(share)
+		r.Error, r.Attempts[0].State = why, attempt
+		b.settle(Request{b.closing()}, Request{r})
+	}
+	for want, happen := range map[string]func(b *rig){
+		"wf: datacenter dc failed: no such host; second did not start: workflow wf FAILED": func(b *rig) {
+			result(b, protocol.EndFailed, protocol.EndFailed, "no such host")
+		},
+		"wf: datacenter dc lost all workers that ran it; second did not start: workflow wf FAILED": func(b *rig) {
+			result(b, protocol.EndLost, protocol.EndLost, "")
+		},
+		"wf: datacenter dc lost workers; second did not start in datacenter dc: given up after 1h0m0s": func(b *rig) {
+			result(b, protocol.EndStopped, protocol.EndLost, "")
+			b.wait(time.Hour)
+		},
+		"wf: datacenter dc stopped before the end of its plan; second did not start: workflow wf FAILED": func(b *rig) {
+			result(b, protocol.EndStopped, protocol.EndStopped, "")
+			require.Equal(t, "its load was stopped early", b.workflows[0].message)
+		},
+		"wf did not finish in datacenter dc: deadline of 1m0s reached; second did not start in datacenter dc: " +
+			"deadline of 1m0s reached": func(b *rig) { b.wait(time.Minute) },
+		"cancelled: enough; wf did not finish in datacenter dc": func(b *rig) {
+			b.settle(Request{&protocol.Cancel{Reason: "enough"}})
+			b.wait(b.config.CancelWait)
+		},
+		"second did not start: its target with what was provided": func(b *rig) {
+			b.workflows[1].shares[0].spec.Target.URL = "${wf.url}"
+			b.complete(load.Value{Name: "url", Value: "::"})
+			require.Contains(t, b.degraded[0], "workflow second did not start: ")
+		},
+	} {
+		b := running(t, second)
+		happen(b)
+		require.True(t, b.state.Terminal(), want)
+		require.Equal(t, want, b.message[:min(len(want), len(b.message))])
+	}
+}

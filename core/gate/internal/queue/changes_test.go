@@ -1,0 +1,85 @@
+package queue
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// watched returns a queue of starts of jobs a, b and c in one datacenter, and a function that returns the jobs that
+// were woken since its last call.
+func watched() (q *Queue, starts []*Start, woken func() string) {
+	q, jobs := roomy(), ""
+	for i := range uint64(3) {
+		s := line(i, 0, 1, "x")
+		s.Wake = func() { jobs += s.Job.ID }
+		starts = append(starts, s)
+		q.Add(s)
+	}
+	jobs = ""
+	return q, starts, func() (since string) {
+		since, jobs = jobs, ""
+		return since
+	}
+}
+
+func TestOnlyTheStartsThatAChangeAffectsAreWoken(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(q *Queue, a *Start)
+		woken  string
+	}{
+		"nothing changes":      {func(q *Queue, _ *Start) { q.RoomChanged() }, ""},
+		"the first is removed": {(*Queue).Remove, "b"},
+		"the first is dropped": {func(q *Queue, a *Start) { q.Drop(a.Job) }, "ab"},
+		"the first is refused": {func(q *Queue, a *Start) { q.Refused(a, "x") }, "a"},
+		"there is more room": {func(q *Queue, a *Start) {
+			q.Refused(a, "x")
+			q.RoomChanged()
+		}, "aa"},
+		"the first is granted after a refusal": {func(q *Queue, a *Start) {
+			q.Refused(a, "x")
+			q.Granted(a)
+			q.RoomChanged()
+		}, "aa"},
+		"the first finds that the manager is gone": {func(q *Queue, a *Start) {
+			q.Room = func(string) Room { return Room{} }
+			q.Turn(a)
+		}, "abc"},
+		"a heartbeat shows that the workers are gone": {func(q *Queue, _ *Start) {
+			q.Room = func(string) Room { return Room{There: true} }
+			q.RoomChanged()
+		}, "abc"},
+	} {
+		q, starts, woken := watched()
+		c.change(q, starts[0])
+		require.Equal(t, c.woken, woken(), name)
+	}
+}
+
+func TestAStartIsOvertakenOnlyAfterItsRequestWasRefused(t *testing.T) {
+	q, starts, _ := watched()
+	q.Turn(starts[0])
+	q.Add(line(3, 9, 1, "x"))
+	require.Equal(t, "a", begun(q))
+	require.Empty(t, q.Refused(starts[0], "x"))
+	require.Equal(t, "d", begun(q))
+}
+
+func TestASharedTargetExcludesEachOfItsJobsOnceOneDoesNotShare(t *testing.T) {
+	sharing, exclusive := &Job{ShareTarget: true}, &Job{}
+	c := claims{}
+	c.target("t", sharing)
+	c.target("t", sharing)
+	require.False(t, c.excludes("t", sharing))
+	c.target("t", exclusive)
+	require.True(t, c.excludes("t", sharing))
+}
+
+func TestTheTurnsOfGroupsAreBounded(t *testing.T) {
+	var q Queue
+	for i := range MaxGroups + 1 {
+		q.Serve(fmt.Sprint(i))
+	}
+	require.Len(t, q.turns, 1)
+}

@@ -1,0 +1,344 @@
+package gate
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// A start also polls its datacenters every second, which would hide a notification that is missing.
+func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
+	beat := func(s *stage, cores, free uint32) {
+		in := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: cores, Free: free}
+		require.NoError(s.run, s.send(protocol.MethodManagerHeartbeat, in))
+	}
+	var first string
+	for name, c := range map[string]struct {
+		block, free func(s *stage)
+		why         string
+	}{
+		"its manager registers": {func(*stage) {}, func(s *stage) { s.register(7) }, "which has no manager"},
+		"a worker joins": {func(s *stage) {
+			s.register(7)
+			beat(s, 0, 0)
+		}, func(s *stage) { beat(s, 4, 4) }, "datacenter dc has no workers"},
+		"more workers join": {func(s *stage) {
+			s.register(7)
+			beat(s, 1, 1)
+		}, func(s *stage) { beat(s, 2, 1) }, "2 cores are needed at once in datacenter dc, which has 1"},
+		"cores become free": {func(s *stage) {
+			s.register(7)
+			s.full = true
+		}, func(s *stage) {
+			s.full = false
+			beat(s, 4, 4)
+		}, "waiting for datacenter dc: no room"},
+		"its target becomes free": {func(s *stage) {
+			s.register(7)
+			in := submission("k")
+			in.Key = "first"
+			first = s.submitNow(in)
+		}, func(s *stage) { s.end(first, "wf") }, "waiting for the job that has its target http://k"},
+		"the job before it is cancelled": {func(s *stage) {
+			s.register(7)
+			s.full = true
+			first = s.submitNow(submission("first"))
+		}, func(s *stage) {
+			s.full = false
+			s.cancel(first)
+		}, "waiting for those before it"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+				c.block(s)
+				job := s.submitNow(submission("k"))
+				s.sleep(queuePollInterval / 2)
+				require.Equal(r, protocol.JobQueued, s.status(job).State)
+				require.Contains(r, s.status(job).Message, c.why)
+				require.LessOrEqual(r, len(s.dispatched), 2)
+				c.free(s)
+				s.sleep(moment)
+				require.Equal(r, protocol.JobRunning, s.status(job).State)
+				require.Zero(r, s.status(job).Place)
+				require.NotContains(r, fmt.Sprint(s.gate.Tasks()), "/start/")
+			})
+		})
+	}
+}
+
+func TestOnlyDispatchesWithoutAResponseInARowCountTowardsGivingUp(t *testing.T) {
+	change := func(c *Config) { c.DispatchTimeout = time.Second }
+	playExact(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.register(7)
+		s.full, s.dispatchesFail = true, true
+		job := s.submitNow(submission("k"))
+		for range 2 {
+			s.dispatchesLost = 8
+			s.beat(maxUnanswered)
+			require.Zero(r, s.dispatchesLost)
+			require.Equal(r, protocol.JobQueued, s.status(job).State)
+		}
+	})
+}
+
+func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.subscribe(job)
+		s.say(streamIn(job), 1, 0, 3)
+		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject + 1})
+		require.Equal(r, backpressure.Reject, s.status(job).Level)
+		require.Equal(r, backpressure.Reject, s.status(s.submitNow(submission("later"))).Level)
+		before := len(s.pushed)
+		s.sleep(3*time.Second - 4*moment)
+		require.Len(r, s.pushed, before)
+		s.sleep(4 * moment)
+		require.Len(r, s.pushed, before+1, "the window that was held")
+
+		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
+		s.register(8)
+		require.Equal(r, backpressure.None, s.status(job).Level, "a new manager has none")
+	})
+}
+
+func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		a, b := s.job().Job, s.submitNow(submission("other"))
+		k := stats.DefaultConfig().Index(stats.At(s.env.Wall()))
+		entry := func(job string, n uint64) stats.Entry {
+			return stats.Entry{
+				Stream: streamIn(job), N: n, K: k,
+				Delta: stats.Counts{OK: 1}, Cumulative: stats.Counts{OK: n}, Position: n,
+			}
+		}
+		s.notify(protocol.MethodRelay, &protocol.Relay{
+			Datacenter: "dc", Boot: 7, Complete: []protocol.Complete{{Job: "gone"}, {Job: b, Through: k}},
+			Reports: []protocol.Report{
+				{Worker: "w", Incarnation: 9, Entries: []stats.Entry{entry(a, 1), entry(a, 2), entry(b, 1)}},
+				{Worker: "w", Incarnation: 9, Entries: []stats.Entry{entry(a, 3)}},
+			},
+		})
+		require.Equal(r, []uint64{3, 1}, []uint64{s.status(a).Totals.OK, s.status(b).Totals.OK})
+		require.EqualValues(r, 1, s.status(a).Version, "all its entries are one merge")
+		taken := roletest.Facts[fact.WindowTaken](&s.seen)
+		require.Len(r, taken, 1)
+		require.Equal(r, b, taken[0].Job)
+	})
+}
+
+func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+		job := s.job().Job
+		commits := func(f func()) uint64 {
+			before, _ := s.program.Commits()
+			f()
+			after, _ := s.program.Commits()
+			return after - before
+		}
+		require.Zero(r, commits(func() { s.status(job) }), "nothing has changed")
+		require.EqualValues(r, 4, commits(func() {
+			for n := range uint64(10) {
+				s.say(streamIn(job), n+1, n, 1) // Each takes 100 ms.
+			}
+		}))
+		disk.Faults.Latency = time.Millisecond
+		s.sleep(2 * time.Second)
+		s.say(streamIn(job), 11, 10, 1)
+		asked := s.env.Now()
+		s.cancel(job)
+		require.Less(r, s.env.Now().Sub(asked), moment)
+		_, took := s.program.Commits()
+		require.Positive(r, took)
+	})
+}
+
+func TestASubscriptionThatIsMovedBackIsServedAtOnceAndOneAheadMissesNothing(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.subscribe(job)
+		s.sleep(time.Second)
+		all := slices.Clone(s.pushed)
+		s.pushed = nil
+		s.subscribe(job)
+		s.sleep(moment)
+		require.Equal(r, all, s.pushed)
+		s.pushed = nil
+		require.NoError(r, s.send(protocol.MethodSubscribe, &protocol.Subscribe{Job: job, After: 99}))
+		s.cancel(job)
+		s.sleep(moment)
+		require.Equal(r, []uint64{uint64(len(all) + 1)}, s.pushed)
+
+		s.gate.Restart()
+		s.sleep(time.Second)
+		s.pushed = nil
+		s.subscribe(job)
+		s.sleep(moment)
+		require.Len(r, s.pushed, len(all)+1, "a restarted gate sends what is stored")
+	})
+}
+
+func TestOnlyPushesThatFailInARowEndASubscription(t *testing.T) {
+	playExact(t, inMemory, func(c *Config) { c.PushTries = 2 }, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.before = func() { s.takesNothing = false }
+		s.takesNothing = true
+		s.subscribe(job)
+		for n := range uint64(3) {
+			s.sleep(3 * time.Second)
+			s.before = func() { s.takesNothing = false }
+			s.takesNothing = true
+			s.say(streamIn(job), n+1, n, 1)
+		}
+		s.sleep(3 * time.Second)
+		require.Equal(r, counts{"push_sends_failed": 4}, roletest.Counts(s.program.Counters()))
+	}, "gate/one-push-a-call")
+}
+
+func TestEachContactOfAClientKeepsAJobAttended(t *testing.T) {
+	in := submission("k")
+	in.CancelUnattended, in.Spec.Workflows[0].Plan.Duration = 3*time.Second, time.Minute
+	for name, contact := range map[string]func(s *stage, job string, n uint64){
+		"it submits it again": func(s *stage, _ string, _ uint64) { s.submitNow(in) },
+		"it subscribes": func(s *stage, job string, _ uint64) {
+			require.NoError(s.run, s.send(protocol.MethodSubscribe, &protocol.Subscribe{Job: job, After: 99}))
+		},
+		"it takes a push": func(s *stage, job string, n uint64) {
+			if n == 0 {
+				s.subscribe(job)
+			}
+			s.say(streamIn(job), n+1, n, 1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+				s.register(7)
+				job := s.submitNow(in)
+				for n := range uint64(4) {
+					contact(s, job, n)
+					s.sleep(2 * time.Second)
+				}
+				require.Equal(r, protocol.JobRunning, s.status(job).State)
+				s.sleep(4 * time.Second)
+				require.Equal(r, counts{"jobs_unattended": 1}, roletest.Counts(s.program.Counters()))
+			})
+		})
+	}
+}
+
+func TestAJobIsForgottenAsSoonAsItsLastSubscriberHasEverything(t *testing.T) {
+	playExact(t, inMemory, func(c *Config) { c.Retention = 0 }, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.before = func() { s.sleep(time.Second) }
+		s.subscribe(job)
+		s.end(job, "wf")
+		s.sleep(time.Second / 2)
+		require.Len(r, s.program.States(), 1)
+		s.sleep(time.Second/2 + moment)
+		require.Empty(r, s.program.States())
+	})
+}
+
+func TestAGateThatShutsDownWaitsForJobsAndThenForClients(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.before = func() { s.sleep(3 * time.Second) }
+		s.subscribe(job)
+		s.gate.Stop()
+		s.sleep(time.Second)
+		s.end(job, "wf")
+		s.sleep(2500 * time.Millisecond)
+		require.Equal(r, []fact.Leaving{
+			{Waits: "1 jobs to end, the first is " + job}, {Waits: "clients to take the pushes of job " + job}, {},
+		}, roletest.Facts[fact.Leaving](&s.seen))
+		require.NotNil(r, s.final)
+	})
+}
+
+func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		elsewhere := submission("elsewhere")
+		elsewhere.Spec.Datacenters = []string{"far"}
+		s.submitNow(elsewhere)
+		s.unanswered = 1
+		require.Equal(r, []string{job}, s.register(8).Adopt)
+		s.sleep(moment)
+		require.Zero(r, s.unanswered, "the adoption is sent at once")
+		require.Equal(r, []string{job}, s.register(8).Adopt)
+		s.sleep(10 * time.Second)
+		require.Empty(r, s.register(8).Adopt)
+		require.Len(r, s.adopted, 1)
+	})
+}
+
+func TestANewLeaderLearnsHowLongTheEarlierOneMayRespondAlsoFromTheNextGate(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+		registerAt := func(place string, boot uint64) protocol.GateHello {
+			hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{
+				Datacenter: "dc", Boot: boot, Cores: 4, Edition: protocol.Edition, Place: place,
+				GateTimeout: time.Minute,
+			})
+			require.NoError(r, err)
+			return hello
+		}
+		registerAt("first", 1)
+		job := s.submitNow(submission("k"))
+		require.True(r, registerAt("second", 2).Standby)
+		require.Len(r, s.seen.Lines("INFO manager registered"), 1)
+		s.sleep(10 * time.Second)
+		require.InDelta(r, 56*time.Second, registerAt("second", 2).Earlier, float64(5*moment))
+		s.gate.Restart()
+		s.sleep(time.Second)
+		require.InDelta(r, 55*time.Second, registerAt("second", 2).Earlier, float64(time.Second))
+
+		s.end(job, "wf")
+		s.sleep(time.Second)
+		s.gate.Restart()
+		s.sleep(time.Second)
+		require.NotContains(r, disk.Records(), "manager/dc", "no job awaits the datacenter")
+	})
+}
+
+func TestAChangeIsRefusedWhileAHeartbeatNamesAnOlderWorker(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		for _, older := range []string{"w", ""} {
+			beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: 4, Older: older}
+			require.NoError(r, s.send(protocol.MethodManagerHeartbeat, beat))
+			err := s.send(protocol.MethodChange, &protocol.Change{Job: job, Key: 1, Action: load.Pause})
+			require.Equal(r, older != "", errors.Is(err, rpc.Conflict), "%v", err)
+		}
+	})
+}
+
+func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
+	change := func(c *Config) { c.Retention, c.KeyMemory = time.Second, 10*time.Second }
+	for name, expire := range map[string]func(s *stage, second string){
+		"at a submission":       func(s *stage, _ string) { s.submitNow(submission("third")) },
+		"when a job is removed": func(s *stage, second string) { s.end(second, "wf") },
+	} {
+		playExact(t, withLedger, change, func(r *check.Run, s *stage, disk *memory.Disk) {
+			s.end(s.job().Job, "wf")
+			second := s.submitNow(submission("second"))
+			s.sleep(15 * time.Second)
+			require.Contains(r, disk.Records(), "key/k")
+			expire(s, second)
+			s.sleep(2 * time.Second)
+			require.NotContains(r, disk.Records(), "key/k", name)
+		})
+	}
+}
