@@ -11,13 +11,14 @@ SPEED     ?= 20
 BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
+SAMPLE    ?= 2
 
 export WINDTUNNEL_LONG = 1
 
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -66,6 +67,10 @@ mutants-refresh: ## propose edits for mutants that no longer apply
 mutants-shrink: ## how small the failures of the scenarios' mutants become; for docs/reference/performance.md
 	go run ./sim/mutate/mutants -bases 1 -shrink 10s \
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
+
+mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch; a quarter of an hour
+	WINDTUNNEL_LONG= go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
+		./core/gate/... ./core/manager ./core/worker ./core/client ./core/stats
 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback
 	go test -count=1 -parallel=8 -run '^TestScenariosOverTCP$$' ./scenarios -tcp=all
