@@ -78,9 +78,6 @@ func (w *Worker) decline(stream stats.Stream) protocol.Running {
 
 // stopReplaced stops a worker whose name another process has taken. Its manager has its attempts closed.
 func (w *Worker) stopReplaced() {
-	if w.replaced {
-		return
-	}
 	w.replaced = true
 	w.env.Log().Error("worker ends: another of its name has registered", "worker", w.config.Name)
 	for _, a := range w.attempts {
