@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"hash/fnv"
+	"slices"
 	"testing"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -134,6 +137,7 @@ func TestSeparateOutagesDoNotAddUpToTheGateTimeout(t *testing.T) {
 func TestAClosedSessionLeavesNothingBehind(t *testing.T) {
 	playExact(t, func(s *stage) {
 		require.Zero(s.run, s.push(status(1)), "its pushes are refused")
+		require.ErrorIs(s.run, s.pushErr, rpc.NotFound)
 	}, func(s *stage, env core.Env) {
 		before := s.client.Tasks()
 		session := s.follow(env, Callbacks{})
@@ -275,4 +279,63 @@ func TestARevisionWithMorePartsCountsTowardsTheBoundOfRecentWindows(t *testing.T
 	require.Len(t, m.recent, 1)
 	m.take([]stats.Window{windowOf(1, 2)})
 	require.Equal(t, windowCounts(1), m.totals()[1].Tally.Counts, "the first revision is summed, and counts alone")
+}
+
+func TestEachEndOfASessionIsNoted(t *testing.T) {
+	for name, c := range map[string]struct {
+		happen func(s *stage)
+		want   []int // The numbers of the facts GateGone, Unfollowed and NotFinished.
+		after  time.Duration
+	}{
+		"the gate is gone": {func(s *stage) {
+			s.world.Partition([]string{"g"}, []string{"c"})
+		}, []int{1, 1, 0}, 45 * time.Second},
+		"the job is gone": {func(s *stage) { s.forgot = true }, []int{0, 0, 1}, 5 * time.Second},
+		"it is another's": {func(s *stage) { s.foreign = true }, []int{0, 1, 0}, 5 * time.Second},
+	} {
+		playExact(t, c.happen, func(s *stage, env core.Env) {
+			s.at.config.CallTimeout = time.Second
+			session := s.follow(env, Callbacks{})
+			_, err := session.Wait(env.Context())
+			require.Error(s.run, err)
+			require.InDelta(s.run, c.after+time.Second, session.Silent(), float64(2*time.Second), name)
+			require.Equal(s.run, c.want, []int{
+				len(roletest.Facts[fact.GateGone](&s.seen)), len(roletest.Facts[fact.Unfollowed](&s.seen)),
+				len(roletest.Facts[fact.NotFinished](&s.seen)),
+			}, name)
+		})
+	}
+}
+
+func TestAClientThatStopsGivesUpACallbackThatIsStuck(t *testing.T) {
+	playExact(t, func(s *stage) {
+		s.push(status(1))
+		s.client.Stop()
+		s.sleep(time.Minute)
+		require.NoError(s.run, s.seen.Logged("INFO leaving waits for=1 subscriptions'", "INFO client stopped"))
+		require.Empty(s.run, roletest.Facts[fact.Unfollowed](&s.seen), "its user has not closed the session")
+		require.Error(s.run, s.at.ctx.Err())
+	}, func(s *stage, env core.Env) {
+		s.follow(env, Callbacks{Status: func(protocol.JobStatus) { pause(env, time.Hour) }})
+	})
+}
+
+// Invariants compare it with the digest that the gate notes.
+func TestTheDigestOfAPushIsFNV1a(t *testing.T) {
+	push, hash := window(7), fnv.New64a()
+	_, _ = hash.Write(wire.Marshal(&push))
+	require.Equal(t, hash.Sum64(), digest(&push))
+}
+
+func TestBooksThatWereReturnedKeepTheirGapsAndResults(t *testing.T) {
+	books := newTotals(64, 1)
+	for n := range uint64(maxGapsKept + 1) {
+		books.gap(n, n)
+	}
+	returned := books.clone()
+	gaps := slices.Clone(returned.Gaps)
+	books.gap(9999, 9999)
+	books.take(&protocol.Push{Result: &protocol.WorkflowResult{Revision: 1}})
+	require.Equal(t, gaps, returned.Gaps)
+	require.Empty(t, returned.Result)
 }

@@ -296,3 +296,16 @@ func TestSubscribersAndDatacentersAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestTheLargestLogIsTrimmedFirstAndNoMoreThanNeeded(t *testing.T) {
+	withJobs(t, 3, func(r *check.Run, _ core.Env, g *term, jobs []*driver) {
+		for i, d := range jobs {
+			fillLog(d, []int{400_000, 1_000_000, 600_000}[i])
+		}
+		g.budgets.logs.limit = 1_900_000
+		g.trimLogs()
+		for i, d := range jobs {
+			require.Equal(r, i == 1, d.job.Accounting().Pushes.Dropped() > 0, "job %d", i)
+		}
+	})
+}

@@ -112,6 +112,7 @@ func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
 		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
 		s.register(8)
 		require.Equal(r, backpressure.None, s.status(job).Level, "a new manager has none")
+		require.Len(r, roletest.Facts[fact.Level](&s.seen), 8, "four changes of each job")
 	})
 }
 
@@ -249,6 +250,7 @@ func TestAJobIsForgottenAsSoonAsItsLastSubscriberHasEverything(t *testing.T) {
 		require.Len(r, s.program.States(), 1)
 		s.sleep(time.Second/2 + moment)
 		require.Empty(r, s.program.States())
+		require.Equal(r, []fact.Forgotten{{Job: job}}, roletest.Facts[fact.Forgotten](&s.seen))
 	})
 }
 
@@ -341,4 +343,37 @@ func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
 			require.NotContains(r, disk.Records(), "key/k", name)
 		})
 	}
+}
+
+func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.job()
+		waits := submission("free")
+		waits.Spec.Datacenters = []string{"far"}
+		s.submitNow(waits)
+		s.gate.Restart()
+		s.sleep(time.Second)
+		s.register(7)
+		stateAt := func(target string) protocol.JobState {
+			in := submission(target)
+			in.Key = "later " + target
+			return s.status(s.submitNow(in)).State
+		}
+		require.Equal(r, protocol.JobQueued, stateAt("target"))
+		require.Equal(r, protocol.JobRunning, stateAt("free"))
+	})
+}
+
+// Otherwise two jobs could each hold the cores that the other one waits for.
+func TestAStartThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.register(7)
+		far := &protocol.ManagerHello{Datacenter: "far", Boot: 7, Cores: 4, Edition: protocol.Edition}
+		require.NoError(r, s.send(protocol.MethodManagerRegister, far))
+		s.fullFrom = 2
+		both, urgent := submission("both"), submission("urgent")
+		both.Spec.Datacenters, urgent.Spec.Priority = []string{"dc", "far"}, 9
+		s.submitNow(both)
+		require.Equal(r, "waiting for those before it", s.status(s.submitNow(urgent)).Message)
+	})
 }

@@ -7,8 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -208,4 +210,65 @@ func TestAdoptedLoadThatSharedCoresGetsOneBeforeAnotherJobDoes(t *testing.T) {
 			require.Equal(r, want, s.cores())
 		})
 	}
+}
+
+func TestACloseThatIsAnsweredAfterAnotherManagerLeadsChangesNothing(t *testing.T) {
+	playExact(t, stage{holding: true, leads: inTerm(1)}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.cutOff()
+		a := s.program.find(streamOf("j"))
+		s.program.commands.Do(func() { s.program.requestClose(a, "again") })
+		s.sleep(time.Second)
+		require.Len(r, s.closes, 1)
+		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
+		s.sleep(10 * time.Second)
+		require.False(r, a.share.result.exists)
+	})
+}
+
+func TestACancelThatArrivesWhileTheManagerRegistersIsInItsResult(t *testing.T) {
+	playExact(t, firstLeader(), func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.registerAgain(nil)
+		end := &protocol.JobEnd{Job: "j", Token: 5, State: protocol.JobCancelled}
+		require.ErrorIs(r, s.send(protocol.MethodJobEnd, end), rpc.Busy)
+		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndStopped})
+		s.sleep(moment)
+		require.True(r, s.last().Cancelled)
+	})
+}
+
+func TestCoresAreNotedWhenTheyAreAssignedAllocatedAndFreed(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.ended("j")
+		require.Equal(r, []fact.Assigned{{Stream: streamOf("j"), Worker: "w"}}, roletest.Facts[fact.Assigned](&s.seen))
+		require.Equal(r, []fact.Allocated{{Worker: "w", Incarnation: 1, Job: "j", Workflow: "wf", Cores: 1, Of: 2}},
+			roletest.Facts[fact.Allocated](&s.seen))
+		require.Equal(r, []fact.Freed{{Worker: "w", Incarnation: 1, Job: "j", Workflow: "wf", Cores: 1}},
+			roletest.Facts[fact.Freed](&s.seen))
+	})
+}
+
+func TestAWorkerThatWasGivenUpIsNoLongerCalled(t *testing.T) {
+	playExact(t, stage{deaf: 1000}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(moment)
+		s.endJob("j")
+		s.alive = false
+		s.sleep(30 * time.Second)
+		stops := len(s.stops)
+		s.sleep(30 * time.Second)
+		require.Len(r, s.stops, stops)
+	})
+}
+
+func TestAnAdoptedJobThatHasEndedStopsItsLoad(t *testing.T) {
+	playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		adopt := s.adoption()
+		adopt.Ended = true
+		s.adoptNow(adopt)
+		s.sleep(moment)
+		require.Equal(r, []protocol.Stop{{Job: "j", Token: 5, Reason: protocol.EndStopped}}, s.stops)
+	})
 }

@@ -217,6 +217,7 @@ func TestAManagerWakesByItselfToEndAndForgetAJobThatItsGateNeverEnds(t *testing.
 		require.Len(r, s.program.jobs, 1)
 		s.sleep(2 * moment)
 		require.Empty(r, s.program.jobs)
+		require.Equal(r, []fact.Forgotten{{Job: "j"}}, roletest.Facts[fact.Forgotten](&s.seen))
 	})
 }
 
@@ -304,6 +305,9 @@ func TestWhatChangesDuringARunRequestFollowsIt(t *testing.T) {
 		require.NoError(r, s.open(pause))
 		s.sleep(time.Second)
 		require.Len(r, s.runs, 2, "a known change is not sent again")
+		require.NoError(r, s.open(append(slices.Clone(pause), load.Change{At: 40 * time.Second, Action: load.Resume})))
+		s.sleep(moment)
+		require.Len(r, s.runs[2].Plan.Changes, 2)
 	})
 }
 
@@ -350,5 +354,31 @@ func TestASuccessorOfAChangedPlanNeedsAWorkerThatFollowsChanges(t *testing.T) {
 		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 1, Edition: protocol.Edition})
 		s.sleep(moment)
 		require.Equal(r, "x", s.nexts[0].Worker)
+	})
+}
+
+func TestRareBranchesChangeWhenAndWhatIsRelayed(t *testing.T) {
+	for branch, want := range map[string]time.Duration{
+		"none": 100 * time.Millisecond, "manager/relays-at-once": 0, "manager/late-relays": maxRelayInterval,
+		"manager/withholds-hints": 100 * time.Millisecond,
+	} {
+		set := stage{configure: func(c *Config) { c.RelayEvery = 100 * time.Millisecond }}
+		set.seen.Taken = []string{branch}
+		asleep(t, set, func(r *check.Run, s *stage) {
+			s.start("j", 1)
+			s.report(5, false)
+			s.sleep(want)
+			require.Empty(r, s.relays, branch)
+			s.sleep(moment)
+			require.Equal(r, branch == "manager/withholds-hints", s.relays[0].Complete == nil, branch)
+		})
+	}
+}
+
+func TestAManagerPausesBetweenRegistrationsThatFail(t *testing.T) {
+	set := stage{late: true, unanswered: true, configure: func(c *Config) { c.Heartbeat = 100 * time.Millisecond }}
+	playExact(t, set, func(r *check.Run, s *stage) {
+		s.sleep(time.Minute)
+		require.InDelta(r, 22, s.registrations, 6, "each takes up to 2 s, and a pause of about 1 s follows")
 	})
 }

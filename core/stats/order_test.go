@@ -158,3 +158,15 @@ func TestEveryTextOfAFailureIsBounded(t *testing.T) {
 	want := Content{Headers: []string{long[:MaxExchangeHeaders] + cutMark}, Body: long[:MaxExchangeBody], Cut: true}
 	require.Equal(t, []Content{want, want}, []Content{f.Request, f.Answer})
 }
+
+func TestDurationsOfZeroTakeNoBinAndARequestOutsideAStepIsNoIteration(t *testing.T) {
+	var tally Tally
+	tally.Started("")
+	tally.Sent(Sample{})
+	require.False(t, tally.HasIterations())
+	require.Empty(t, tally.Measures.Latency.bins)
+	tally.Started("pay")
+	require.NotNil(t, tally.Requests)
+	require.Equal(t, Steps{{Name: "pay", Counts: Counts{Started: 1}}}, tally.Steps)
+	require.EqualValues(t, 2, tally.Counts.Started)
+}

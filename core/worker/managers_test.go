@@ -93,3 +93,35 @@ func TestAWorkerRegistersAtOnceWhenItsManagerDoesNotKnowIt(t *testing.T) {
 		require.False(r, s.unknown)
 	})
 }
+
+func TestRegistrationsWaitLongerForASlowManagerAndPauseForOneThatRefuses(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		s.unknown, s.slow = true, 1500*time.Millisecond
+		s.sleep(10 * time.Second)
+		require.Equal(r, 3, s.registrations, "the one at its start, one that timed out, and one that did not")
+	})
+	playExact(t, func(c *Config) { c.Heartbeat = 100 * time.Millisecond }, func(r *check.Run, s *stage) {
+		s.unknown, s.refusal = true, rpc.Busy
+		s.sleep(time.Minute)
+		require.InDelta(r, 60, s.registrations, 25, "it waits a second on average")
+	})
+}
+
+func TestARareBranchRegistersInsteadOfEachHeartbeat(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		s.sleep(5 * time.Second)
+		require.Zero(r, s.beats)
+		require.GreaterOrEqual(r, s.registrations, 5)
+	}, "worker/registers-again")
+}
+
+func TestAWorkerWhoseOwnTaskIsBusyTriesToRegisterAgain(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		s.unknown = true
+		s.at.commands.Do(func() { _ = s.at.env.Sleep(s.at.ctx, 5*time.Second) })
+		s.sleep(4 * time.Second)
+		require.Equal(r, 1, s.registrations, "it does not register without its streams")
+		s.sleep(4 * time.Second)
+		require.Equal(r, 2, s.registrations)
+	})
+}

@@ -34,20 +34,23 @@ type stage struct {
 	from   core.Address // the worker, once it has registered
 	seen   roletest.Recorder
 
-	incarnation uint64
-	deaf        bool // heartbeats are not answered
-	busy        bool // every second heartbeat is refused with Busy
-	beats       int
-	level       backpressure.Level
-	times       protocol.ManagerReply // Heartbeat, Silence and NoGate of every answer
-	unknown     bool                  // the manager does not know the worker
-	conflict    bool                  // another process has its name
-	mute        bool                  // ends are not answered
-	hello       protocol.WorkerHello
-	beat        protocol.WorkerHeartbeat
-	ended       []protocol.Ended
-	result      error // of Run
-	marking     bool  // entries are marked durable
+	incarnation   uint64
+	deaf          bool // heartbeats are not answered
+	busy          bool // every second heartbeat is refused with Busy
+	registrations int
+	refusal       error         // of registrations
+	slow          time.Duration // how long a registration takes
+	beats         int
+	level         backpressure.Level
+	times         protocol.ManagerReply // Heartbeat, Silence and NoGate of every answer
+	unknown       bool                  // the manager does not know the worker
+	conflict      bool                  // another process has its name
+	mute          bool                  // ends are not answered
+	hello         protocol.WorkerHello
+	beat          protocol.WorkerHeartbeat
+	ended         []protocol.Ended
+	result        error // of Run
+	marking       bool  // entries are marked durable
 
 	lastReport core.Instant // on the worker's clock, when its last answered heartbeat was sent
 	released   core.Instant // on the same clock, when its last request was released
@@ -124,7 +127,15 @@ func (s *stage) handle() {
 	rpc.HandleInline(s.node, protocol.MethodWorkerRegister,
 		func(from core.Address, in *protocol.WorkerHello, r rpc.Responder) {
 			s.from, s.incarnation, s.hello, s.unknown = from, in.Incarnation, *in, false
-			r.Reply(&s.times)
+			s.registrations++
+			switch {
+			case s.refusal != nil:
+				r.Fail(s.refusal)
+			case s.slow > 0:
+				s.env.Go("respond", func() { s.sleep(s.slow); r.Reply(&s.times) })
+			default:
+				r.Reply(&s.times)
+			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodWorkerHeartbeat,
 		func(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.Responder) {

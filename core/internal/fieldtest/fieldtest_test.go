@@ -8,7 +8,7 @@ import (
 )
 
 func TestNoFieldIsZero(t *testing.T) {
-	type inner struct{ on bool }
+	type inner struct{ On bool }
 	type outer struct {
 		Number uint8
 		text   string

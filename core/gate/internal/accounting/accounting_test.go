@@ -224,3 +224,17 @@ func TestARestoredAccountingHasEveryFieldAndContinuesItsVersions(t *testing.T) {
 	restored.job = ""
 	require.Error(t, wire.UnmarshalStored(wire.Marshal(b), restored), "its collector cannot be restored")
 }
+
+func TestOnlyNewCountsOfAClosedAttemptChangeTheAccounting(t *testing.T) {
+	b := newRig(t)
+	_, _, err := b.Close(streamIn("dc"), source, start, 0, "dead")
+	require.NoError(t, err)
+	var changes []bool
+	for _, ok := range []uint64{0, 0, 2, 2} {
+		changed, err := b.Answer(stats.Statement{Stream: streamIn("dc"), Cumulative: stats.Counts{OK: ok}}, source)
+		require.NoError(t, err)
+		changes = append(changes, changed)
+	}
+	require.Equal(t, []bool{true, false, true, false}, changes)
+	require.Len(t, roletest.Facts[fact.RefusedCounted](&b.seen), 2)
+}

@@ -3,6 +3,8 @@ package job
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -226,4 +228,52 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 		require.True(t, b.state.Terminal(), want)
 		require.Equal(t, want, b.message[:min(len(want), len(b.message))])
 	}
+}
+
+func TestTheWorkflowsOfAJobThatIsStoppedEndLikeIt(t *testing.T) {
+	for want, stop := range map[protocol.WorkflowState]func(b *rig){
+		protocol.WorkflowFailed:    func(b *rig) { b.settle(Request{b.closing()}) },
+		protocol.WorkflowCancelled: func(b *rig) { b.settle(Request{&protocol.Cancel{}}) },
+	} {
+		b := running(t, func(p *Plan) { p.Spec.LostWorkers = protocol.LostFail })
+		stop(b)
+		b.wait(b.config.CancelWait)
+		require.Equal(t, want, b.status().Workflows[0].State)
+		_, final := b.lastPushed()
+		require.Equal(t, []string{"dc"}, final.Workflows[0].Missing)
+		b.settle(Request{b.closing()}, Request{b.result(protocol.EndLost)})
+		require.Equal(t, []fact.Aggregated{
+			{Job: "j", Workflow: "wf", Revision: 1},
+			{Job: "j", Workflow: "wf", Revision: 2, Datacenters: []string{"dc"}},
+		}, roletest.Facts[fact.Aggregated](&b.seen))
+	}
+}
+
+func TestTheResultOfAWorkflowAndItsValuesHaveItsCounts(t *testing.T) {
+	b := running(t, nil)
+	b.complete(load.Value{Name: "token", Value: "first"}, load.Value{Name: "token", Value: "second"})
+	pushes := b.pushed()
+	aggregate := pushes[slices.IndexFunc(pushes, func(p protocol.Push) bool { return p.Result != nil })].Result
+	require.EqualValues(t, 1, aggregate.Totals.OK)
+	require.EqualValues(t, 1, b.status().Context)
+	require.Equal(t, []load.Value{
+		{Name: "wf.failed", Value: "0", JSON: true}, {Name: "wf.ok", Value: "1", JSON: true},
+		{Name: "wf.sent", Value: "1", JSON: true}, {Name: "wf.token", Value: "first"},
+	}, b.values.list)
+}
+
+func TestAllValuesOfAJobTogetherAreBounded(t *testing.T) {
+	var v values
+	for i := range load.MaxValues/load.MaxValue + 1 {
+		v.add("wf", load.Value{Name: fmt.Sprint("v", i), Value: strings.Repeat("x", load.MaxValue)})
+	}
+	require.Len(t, v.list, load.MaxValues/load.MaxValue-1, "the names count, too")
+}
+
+func TestAJobThatIsStoppedBeforeItRunsSaysWhyAtOnce(t *testing.T) {
+	b := accepted(t, nil)
+	b.settle(Turn{b.starts[0].Shares[0]})
+	b.step(Request{&protocol.Cancel{Reason: "enough"}})
+	status, _ := b.lastPushed()
+	require.Equal(t, "cancelled: enough", status.Message)
 }

@@ -5,6 +5,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/roletest"
 )
 
 // watched returns a queue of starts of jobs a, b and c in one datacenter, and a function that returns the jobs that
@@ -82,4 +86,50 @@ func TestTheTurnsOfGroupsAreBounded(t *testing.T) {
 		q.Serve(fmt.Sprint(i))
 	}
 	require.Len(t, q.turns, 1)
+}
+
+func TestOfTwoStartsThatBecomeReadyTogetherOnlyOneTakesTheirTarget(t *testing.T) {
+	a, b := line(0, 0, 1, "x"), line(1, 0, 1, "y")
+	a.Job.Targets, b.Job.Targets = []string{"t"}, []string{"t"}
+	var seen roletest.Recorder
+	q := roomy(a, b)
+	q.Note = seen.Note
+	q.Update()
+	require.Equal(t, waitTarget, b.why)
+	q.Drop(b.Job)
+	q.Release(a.Job)
+	require.Equal(t, fact.TargetTaken{Job: "a", Target: "t"}, roletest.Facts[fact.TargetTaken](&seen)[0])
+	require.Equal(t, []fact.TargetFreed{{Job: "a", Target: "t"}}, roletest.Facts[fact.TargetFreed](&seen))
+	require.Equal(t, []fact.StartDropped{{Job: "b", Workflow: "wf"}}, roletest.Facts[fact.StartDropped](&seen))
+}
+
+func TestALostTurnIsNotedBeforeAnotherStartBegins(t *testing.T) {
+	q, _, _ := watched()
+	var notes []string
+	q.Note = func(event core.Event) {
+		switch f := event.(type) {
+		case fact.StartBegan:
+			notes = append(notes, f.Job+" begins")
+		case fact.StartQueued:
+			notes = append(notes, fmt.Sprint(f.Job, " waits at ", f.Place))
+		}
+	}
+	q.Add(line(3, 9, 1, "x"))
+	require.Equal(t, []string{"a waits at 1", "b waits at 2", "c waits at 3", "d begins"}, notes)
+}
+
+func TestTheFirstJobsOfAllGroupsWaitBeforeTheSecondOnes(t *testing.T) {
+	q := roomy()
+	submit := submitter(q)
+	for _, group := range "aaabbc" {
+		submit(string(group), 0, "x")
+	}
+	another := *q.starts[0] // A second start of one job takes no turn of its own.
+	another.Nth = 1
+	q.Add(&another)
+	order := ""
+	for _, s := range q.starts {
+		order += s.Job.Group
+	}
+	require.Equal(t, "aabcaba", order)
 }

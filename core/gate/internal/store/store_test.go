@@ -47,6 +47,11 @@ func keysOf(changes []ledger.Change) (keys []string) {
 	return keys
 }
 
+// changesOnly is the last field of a job's state: one change of its load.
+type changesOnly struct{}
+
+func (changesOnly) Fields(c *wire.Coder) { wire.List(c, 23, &[]protocol.WorkflowChange{{Key: 1}}) }
+
 func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	plan := &job.Plan{Key: "k", Spec: protocol.JobSpec{Windows: stats.DefaultConfig()}}
 	j, err := job.New("j", plan, job.Config{Config: accounting.Config{
@@ -59,6 +64,12 @@ func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	j.Accounting().Push(protocol.Push{})
 	require.Equal(t, []string{"job/j/state", "job/j/push/0000000000000001"}, keysOf(records.Checkpoint(j, 3)))
 	require.EqualValues(t, 3, records.Number)
+
+	changed := append(wire.Marshal(j), wire.Marshal(changesOnly{})...)
+	require.NoError(t, wire.UnmarshalStored(changed, j))
+	require.Equal(t, []string{"job/j/changed", "job/j/state"}, keysOf(records.Checkpoint(j, 4)))
+	require.Empty(t, records.Checkpoint(j, 5))
+	require.Contains(t, keysOf(records.Removal(j)), "job/j/changed")
 }
 
 func TestACommitIsBoundedUnlessItHasOneCheckpoint(t *testing.T) {
