@@ -3,6 +3,7 @@ package gate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -354,4 +355,52 @@ func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
 		require.Len(r, s.pushed, s.batches)
 	}, "gate/short-job-queue", "gate/early-windows", "gate/few-windows", "gate/short-push-log",
 		"gate/short-push-timeout", "gate/one-push-a-call")
+}
+
+func TestAKeyWhoseJobIsGoneAndAnInvalidPlanAreRefused(t *testing.T) {
+	change := func(c *Config) { c.Retention, c.KeyMemory = 0, time.Hour }
+	playExact(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.end(s.job().Job, "wf")
+		s.sleep(time.Second)
+		require.ErrorContains(r, s.send(protocol.MethodSubmit, resubmission()), "has ended and is no longer kept")
+		plan := planOf(stats.Config{})
+		_, err := s.program.leading().create(plan)
+		require.ErrorIs(r, err, rpc.Invalid)
+		require.Empty(r, s.program.States())
+	})
+}
+
+// slowReads is a ledger that takes longer than a lease to read, and does not notice that its reader has given up.
+type slowReads struct {
+	contested
+	wait func()
+}
+
+func (l *slowReads) Read(context.Context, func(string, []byte) error) error {
+	l.other = true
+	l.wait()
+	return nil
+}
+
+func (*slowReads) Commit(context.Context, uint64, []ledger.Change) error { return nil }
+
+func TestAGateThatLosesItsLeaseWhileItRestoresDoesNotLead(t *testing.T) {
+	lease := &slowReads{}
+	change := func(c *Config) {
+		lease.contested = contested{other: true}
+		lease.Ledger, c.Ledger = c.Ledger, lease
+	}
+	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.sleep(moment)
+		lease.other = false
+		lease.wait = func() { _ = s.program.env.Sleep(context.Background(), defaultLease) }
+		s.sleep(2 * defaultLease)
+		require.Len(r, s.seen.Lines("WARN the gate stands by: its lease has ended"), 1)
+		require.Empty(r, s.seen.Lines("INFO this gate leads"))
+	})
+}
+
+func TestTheDetailOfALocalErrorIsItsText(t *testing.T) {
+	require.Equal(t, "no room", detailOf(fmt.Errorf("call: %w", rpc.Errorf(rpc.Busy, "no room"))))
+	require.Equal(t, errNoManager.Error(), detailOf(errNoManager))
 }

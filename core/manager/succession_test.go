@@ -272,3 +272,12 @@ func TestAnAdoptedJobThatHasEndedStopsItsLoad(t *testing.T) {
 		require.Equal(r, []protocol.Stop{{Job: "j", Token: 5, Reason: protocol.EndStopped}}, s.stops)
 	})
 }
+
+func TestAWorkerIsAskedByOneTaskAtATime(t *testing.T) {
+	playExact(t, stage{slowRun: time.Second}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.program.commands.Do(func() { s.program.run(s.program.find(streamOf("j")), runRequested) })
+		s.sleep(3 * time.Second)
+		require.Len(r, s.runs, 1)
+	})
+}

@@ -170,3 +170,11 @@ func TestDurationsOfZeroTakeNoBinAndARequestOutsideAStepIsNoIteration(t *testing
 	require.Equal(t, Steps{{Name: "pay", Counts: Counts{Started: 1}}}, tally.Steps)
 	require.EqualValues(t, 2, tally.Counts.Started)
 }
+
+func TestAnIterationThatWasNotSentIsARequestThatWasNotWithItsCause(t *testing.T) {
+	tally := iteration()
+	tally.Sent(Sample{Outcome: NotSent, Cause: "no files"})
+	require.Equal(t, Causes{{Status: 200, Count: 2}, {Outcome: NotSent, Name: "no files", Count: 1}},
+		tally.InRequests().Causes)
+	require.Len(t, tally.Requests.Causes, 1, "the tally is unchanged")
+}

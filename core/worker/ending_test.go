@@ -117,3 +117,28 @@ func TestAWorkerThatIsDisplacedWhileItLeavesKeepsItsFirstDeadline(t *testing.T) 
 		require.ErrorIs(r, s.result, ErrDisplaced)
 	})
 }
+
+func TestNothingIsSentAfterTheDeadline(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		request := s.request(time.Minute)
+		request.Deadline = 2 * time.Second
+		s.callRun(request)
+		s.sleep(5 * time.Second)
+		require.Equal(r, 20, s.sent)
+		require.Equal(r, protocol.EndStopped, s.ended[0].State)
+	})
+}
+
+func TestAClosedRemainderIsReportedByItsCountsAlone(t *testing.T) {
+	playExact(t, nil, func(r *check.Run, s *stage) {
+		s.marking = false
+		s.start(time.Minute)
+		s.times.NoGate = true
+		s.sleep(3 * time.Second)
+		s.mark(protocol.Mark{Closed: true})
+		s.sleep(time.Second)
+		require.Len(r, s.refused, 1)
+		require.Empty(r, s.ended)
+		require.Empty(r, s.at.attempts)
+	})
+}

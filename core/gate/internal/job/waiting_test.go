@@ -1,6 +1,7 @@
 package job
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -221,4 +222,27 @@ func TestAJobThatHasEndedKeepsNoRequests(t *testing.T) {
 	require.Zero(t, b.workflows[0].shares[0].spec.Target)
 	b.restart()
 	require.Zero(t, b.workflows[0].shares[0].spec.Target)
+}
+
+func TestWorkflowsStartTogetherOnlyIfTheyWaitForTheSameOnes(t *testing.T) {
+	b := accepted(t, func(p *Plan) {
+		for range 3 {
+			second(p)
+		}
+		for i, after := range [][]string{{"wf"}, nil, {"wf"}} {
+			p.Spec.Workflows[i+1].Name, p.Spec.Workflows[i+1].After = fmt.Sprint("w", i+1), after
+		}
+	})
+	b.effects = Effects{}
+	b.queue([]int{0, 1, 2, 3})
+	require.Len(t, b.effects.Starts, 2)
+	require.Equal(t, [][]int{{0, 2}, {1, 3}}, [][]int{b.effects.Starts[0].Workflows, b.effects.Starts[1].Workflows})
+}
+
+func TestACompletedAttemptWhoseLastEntryIsLostDecidesNothing(t *testing.T) {
+	b := running(t, nil)
+	result := b.result(protocol.EndCompleted)
+	result.Attempts[0].State = protocol.EndCompleted
+	b.settle(Request{b.closing()}, Request{result})
+	require.Equal(t, protocol.JobRunning, b.state, "its manager is about to say that it was lost")
 }
