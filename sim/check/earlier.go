@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 
-	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -14,6 +13,9 @@ type Earlier struct {
 	Stamp trace.Stamp // The step is one of the run's newest World.
 	Node  string      // It may be empty.
 	Err   error
+	// Causes are what led to the violation, in the invariant's words. Each needs Step, At, Lane and Text. They become
+	// log lines of the trace, on which reports open.
+	Causes []trace.Event
 }
 
 // Error returns the text of Err.
@@ -22,10 +24,18 @@ func (e *Earlier) Error() string { return e.Err.Error() }
 // Unwrap returns Err.
 func (e *Earlier) Unwrap() error { return e.Err }
 
-// moveFailure moves the event of a failure in the trace of one World to the end of the failure's step, if that is an
-// earlier one. The event loses its number, which would be out of order there.
-func moveFailure(events []trace.Event, f *explore.Failure) []trace.Event {
-	from := slices.IndexFunc(events, func(e trace.Event) bool { return e.Kind == trace.Fail })
+// annotate adds the causes to the trace of a World, and moves the event of the failure to the end of the violation's
+// step. That event loses its number, which would be out of order there.
+func (e *Earlier) annotate(events []trace.Event) []trace.Event {
+	if !slices.ContainsFunc(events, isFailure) {
+		return events
+	}
+	causes, f := slices.Clone(e.Causes), e.Stamp
+	for i := range causes {
+		causes[i].ID, causes[i].Kind, causes[i].Relevant = 0, trace.Log, true
+	}
+	events = merge(events, causes)
+	from := slices.IndexFunc(events, isFailure)
 	to := slices.IndexFunc(events, func(e trace.Event) bool { return e.Step > f.Step })
 	if to < 1 || from < to {
 		return events
@@ -39,3 +49,5 @@ func moveFailure(events []trace.Event, f *explore.Failure) []trace.Event {
 	}
 	return slices.Concat(events[:to], []trace.Event{moved}, events[to:from], events[from+1:])
 }
+
+func isFailure(e trace.Event) bool { return e.Kind == trace.Fail }

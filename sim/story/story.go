@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -87,9 +88,16 @@ func (s Story) Text() string {
 		s.moments(&b)
 	}
 	s.origin(&b)
-	s.Outcome.Trace = untilFailure(s.Outcome.Trace)
-	s.faults(&b)
-	s.events(&b, end)
+	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
+		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
+		s.faults(&b)
+		s.ledToIt(&b)
+		isShown := func(e trace.Event) bool { return e.Relevant }
+		s.Outcome.Trace = slices.DeleteFunc(slices.Clone(s.Outcome.Trace), isShown)
+	} else {
+		s.faults(&b)
+		s.events(&b, end)
+	}
 	logs(&b, s.Outcome.Trace)
 	stack(&b, s.Outcome.Failure.Stack)
 	if s.Remark != "" {
@@ -101,12 +109,14 @@ func (s Story) Text() string {
 	return b.String()
 }
 
-// untilFailure leaves out the events that follow a failure which was noticed only later. Its event has no number.
-func untilFailure(all []trace.Event) []trace.Event {
-	if i := slices.IndexFunc(all, func(e trace.Event) bool { return e.Kind == trace.Fail && e.ID == 0 }); i >= 0 {
-		return all[:i+1]
+// ledToIt lists the events that led to a failure which was noticed only later.
+func (s Story) ledToIt(b *strings.Builder) {
+	b.WriteString("what led to it (later events are left out):\n")
+	table := newTable()
+	for _, row := range s.summaryRows(race.Find(s.Outcome, s.Choices, nil)) {
+		table.row(when(row.at), row.lane, row.text)
 	}
-	return all
+	table.write(b)
 }
 
 // Brief returns what failed, the seed and the command that replays the run, without its events.

@@ -48,7 +48,7 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 	if r.Anchor < 0 {
 		return r
 	}
-	relevant := Relevant(o.Trace)
+	relevant, isMoved := Relevant(o.Trace), IsMoved(o.Trace[r.Anchor])
 	if wrong, found := s.wrongResponse(o); found {
 		r.Anchor, r.Wrong = wrong.event, wrong.text
 		for _, step := range wrong.steps {
@@ -61,10 +61,10 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 		s.chosen[event] = true
 	}
 	// An invariant that no task broke has timed out, and whatever ran then is a coincidence.
-	if r.Wrong != "" || len(relevant) == 0 && (!o.Failure.Invariant || o.Failure.Who != "") {
+	if r.Wrong != "" || isMoved || len(relevant) == 0 && (!o.Failure.Invariant || o.Failure.Who != "") {
 		s.addCauses(r.Anchor)
 	}
-	if len(relevant) > 0 {
+	if len(relevant) > 0 && !isMoved {
 		s.addFaults(relevant[len(relevant)-1]) // later ones cannot have caused those
 	} else {
 		s.addFaults(r.Anchor)
@@ -75,6 +75,12 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 		}
 	}
 	r.Choices = slices.CompactFunc(r.Choices, trace.Choice.Alike)
+	if isMoved {
+		r.Choices = slices.DeleteFunc(r.Choices, func(c trace.Choice) bool { return c.At > o.Failure.At })
+		if len(r.Choices) > maxChoices {
+			r.Choices = nil // The last of many would hide the few events that are known to matter.
+		}
+	}
 	r.Choices = r.Choices[max(0, len(r.Choices)-maxChoices):]
 	for _, c := range r.Choices {
 		if strings.HasPrefix(c.Key, "stall ") {
@@ -92,6 +98,9 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 	r.Events = slices.Sorted(maps.Keys(s.chosen))
 	return r
 }
+
+// IsMoved reports whether an event is a failure that was noticed only later, and stands at the step that it is about.
+func IsMoved(e trace.Event) bool { return e.Kind == trace.Fail && e.ID == 0 }
 
 // Relevant returns the events that are known to explain the failure.
 func Relevant(events []trace.Event) (found []int) {
