@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate"
@@ -35,7 +36,22 @@ func generatedTightDeadlines() *Scenario {
 			g.durations = []time.Duration{700 * ms, 300 * ms, 500 * ms, 900 * ms}
 			g.margins = []time.Duration{400 * ms, 200 * ms, 300 * ms, 800 * ms}
 		},
-		Body: playGenerated,
+		Body: func(s *Stage) {
+			playGenerated(s)
+			s.monitor()
+		},
+	}
+}
+
+// monitor has the model look at every gate, manager and worker a few times, as their operator does.
+func (s *Stage) monitor() {
+	for _, node := range s.World.Nodes() {
+		s.Host.Workload(node.Name(), "monitor", func(env core.Env) {
+			for range 3 {
+				s.sleep(env, 1100*time.Millisecond)
+				s.audit.Model.Monitor(node.Name(), s.cluster.Roles()[node.Name()])
+			}
+		})
 	}
 }
 

@@ -1,9 +1,11 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
@@ -77,6 +79,35 @@ func generatedRecovery() *Scenario {
 				}
 				return f
 			}, 1, 2, 2, 3)
+		},
+		Body: playGenerated,
+	}
+}
+
+// generatedSuccessors is generatedRecovery for the few milliseconds in which an attempt gets its successor.
+func generatedSuccessors() *Scenario {
+	return &Scenario{
+		ID: "generated-successors", Family: generatedFamily, InWorld: true, Usual: true,
+		Line:       "a manager or the gate crashes, or a client acts, while an attempt is closed and replaced",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.RestoredAsStored},
+		Sometimes:  []string{model.WorkersFailed, "a successor was opened", "a manager adopted attempts"},
+		Vary: func(s *Stage) {
+			const second, silence = time.Second, 3 * time.Second
+			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
+			g.durations, g.pause, g.counts = []time.Duration{9 * second, 9 * second, 2 * second}, second, []int{1}
+			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = 1, 2, 1
+			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
+			kinds := []aimedKind{crashWorker, crashWorker, stopWorker}
+			s.aimFaults(func(label string) aimedFault {
+				f := aimedFault{kind: check.Draw(s.Run, label, kinds...), recovery: silence*11/10 + 2*second}
+				if f.kind == crashWorker || f.kind == stopWorker {
+					f.lasts = check.Draw(s.Run, label+" lasts", forGood, 0, second)
+				}
+				kinds = []aimedKind{crashManager, crashManager, crashGate, userActs, userActs}
+				g.moments = slices.Repeat([]moment{momentOf[fact.StreamClosed]("an attempt is closed")}, 40)
+				return f
+			}, 2)
 		},
 		Body: playGenerated,
 	}

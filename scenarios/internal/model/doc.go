@@ -12,10 +12,11 @@
 //	admission.go  who may submit and see what, and budgets; change.go has changes of the load
 //	ending.go     a job that could complete does, and nothing ends too early
 //	reasons.go    a job says why it fell short, and shows failed requests as they were
+//	monitor.go    metrics and the gate's page show the cluster and its jobs as they are
 //	recovery.go   faults cost no more than their time, and what failed workers had not delivered
 //	pace.go       nothing starts, stops, ends or is forgotten too late; order.go: nothing starts out of turn
 //
-// A failure names the first event that contradicts a rule (event.go).
+// A failure names the first event that contradicts a rule (event.go), and the inputs that led to it (history.go).
 //
 // The model does not ask the product for the right answer. It has its own rules for what follows from a specification
 // (specification.go, placeholders.go). It uses the product's schedules and tallies as calculators, and checks their

@@ -40,7 +40,7 @@ func (m *Model) checkStarts(j *job) error {
 			ready = max(ready, last)
 		}
 		began, _ := span(j.of(w.Name, ""))
-		if began == never && (len(w.After) > 0 || m.lacksRoom(j)) ||
+		if began == never && (len(w.After) > 0 || m.lacksRoom(j) || j.hasLost(w.Name)) ||
 			j.end().value.Workflows[i].State == protocol.WorkflowSkipped {
 			continue
 		}
@@ -54,6 +54,13 @@ func (m *Model) checkStarts(j *job) error {
 		}
 	}
 	return nil
+}
+
+// hasLost reports whether the result names a lost attempt of a workflow, which may have started but never run.
+func (j *job) hasLost(workflow string) bool {
+	last := j.lastResult()
+	return last != nil &&
+		slices.ContainsFunc(last.Lost, func(l protocol.LostStream) bool { return l.Stream.Workflow == workflow })
 }
 
 // fitsBeside reports whether a job and all others of some time have enough cores, and need no target for themselves.

@@ -200,9 +200,22 @@ func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) (first error) {
 	}
 	for n := uint64(0); first == nil && complete && len(sent) > 0 && n < total; n++ {
 		if !sent[n] && !isAfterChange(&plan, plan.At(n)) {
-			last := slices.MaxFunc(attempts, func(a, b *attempt) int { return cmp.Compare(a.ended, b.ended) })
-			return last.endedIn.blame(
+			return firstAfter(attempts, origin+plan.At(n)).blame(
 				fmt.Errorf("arrival %d of %d, due after %v, was never sent", n, total, plan.At(n)))
+		}
+	}
+	return first
+}
+
+// firstAfter returns the first arrival or end of some attempts after a time.
+func firstAfter(attempts []*attempt, at time.Duration) (first event) {
+	for _, a := range attempts {
+		next := a.endedIn
+		if i := slices.IndexFunc(a.arrivals, func(x arrival) bool { return x.at > at }); i >= 0 {
+			next = a.sentIn(a.arrivals[i])
+		}
+		if next.At > at && (first.Step == 0 || next.Step < first.Step) {
+			first = next
 		}
 	}
 	return first

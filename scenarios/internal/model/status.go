@@ -16,7 +16,7 @@ import (
 // checkStatuses checks every status of a job that a client was told.
 func (m *Model) checkStatuses(j *job) (first error) {
 	received := sum(j.attempts)
-	for s := range j.statuses {
+	for _, s := range slices.AppendSeq(slices.Clone(j.reports), j.statuses) {
 		err := cmp.Or(m.checkStatus(j, s.value), m.checkClock(j, s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
 			first = earliest(first, in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.in.blame(err)))

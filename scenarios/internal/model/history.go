@@ -1,0 +1,71 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// maxCauses is how many events of a job's history a failure shows.
+const maxCauses = 16
+
+// explain names the job in an error, if any, and gives it the events from which the model has drawn its conclusion.
+func (j *job) explain(err error) error {
+	if earlier, is := errors.AsType[*check.Earlier](err); is {
+		causes := slices.DeleteFunc(j.history(earlier.Node), func(e trace.Event) bool {
+			return e.Step == 0 || e.Step > earlier.Stamp.Step
+		})
+		slices.SortStableFunc(causes, func(a, b trace.Event) int { return cmp.Compare(a.Step, b.Step) })
+		earlier.Causes = causes[max(0, len(causes)-maxCauses):]
+	}
+	return in("job "+j.id+" ("+j.spec.Name+")", err)
+}
+
+// history returns what clients have requested of a job and were told, and its attempts. If the given node has run some
+// of them, those of other workers are left out.
+func (j *job) history(node string) (all []trace.Event) {
+	add := func(e event, format string, args ...any) {
+		all = append(all, trace.Event{Step: e.Step, At: e.At, Lane: e.node, Text: fmt.Sprintf(format, args...)})
+	}
+	add(j.submitted.endedIn, "has submitted job %s for the datacenters %v", j.id, j.spec.Datacenters)
+	for _, c := range j.changes {
+		for _, made := range c.response.Workflows {
+			add(c.endedIn, "has changed workflow %s: %s", made.Workflow, describeChange(made.Change))
+		}
+	}
+	for _, c := range j.cancels {
+		add(c.endedIn, "has requested a cancel%s", withError(c.err))
+	}
+	isWorker := slices.ContainsFunc(j.attempts, func(a *attempt) bool { return a.node == node })
+	for _, a := range j.attempts {
+		if isWorker && a.node != node {
+			continue
+		}
+		add(a.beganIn, "begins to run %v", a.Stream)
+		add(a.endedIn, "has run %v: %d arrivals%s", a.Stream, a.tally.Counts.Planned(), withError(a.err))
+	}
+	if end := j.end(); end.value != nil {
+		add(end.in, "is told that the job is %v", end.value.State)
+	}
+	return all
+}
+
+func describeChange(c load.Change) string {
+	what := c.Action.String()
+	if c.Action == load.SetRate {
+		what += " " + c.Rate.String()
+	}
+	return fmt.Sprintf("%s after %v of its plan", what, c.At)
+}
+
+func withError(err error) string {
+	if err == nil {
+		return ""
+	}
+	return ", with the error: " + err.Error()
+}

@@ -1,0 +1,100 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/role"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+)
+
+// Monitor compares what a node shows its operator, in metrics and on its page, with what has happened. It is for a
+// cluster without faults, after all nodes have registered. A task of that node must call it.
+func (m *Model) Monitor(node string, r interface{ Run() error }) {
+	var err error
+	switch r := r.(type) {
+	case *gate.Gate:
+		err = cmp.Or(r.Ready(), m.monitorJobs(r, node), m.monitorDatacenters(r))
+	case *manager.Manager:
+		all, free := r.Cores()
+		err = cmp.Or(r.Ready(), equal("the number of its cores", all, m.cores()),
+			between("the number of its free cores", free, 0, all),
+			equal("the number of its live workers", counted(r.Workers(), "live"), uint64(m.shape.Workers)))
+	case *worker.Worker:
+		err = cmp.Or(r.Ready(), m.monitorRequests(r.Requests(), node))
+	}
+	m.locked(func() { m.broken = cmp.Or(m.broken, m.here(node).blame(in("what "+node+" shows", err))) })
+}
+
+func counted(counters []role.Counter, name string) (n uint64) {
+	for _, c := range counters {
+		if c.Name == name {
+			n += c.Count.Load()
+		}
+	}
+	return n
+}
+
+// monitorJobs checks the jobs of a gate. Their statuses are judged at the end, like those that clients are told.
+func (m *Model) monitorJobs(g *gate.Gate, node string) error {
+	ended := g.EndedJobs()
+	for _, report := range g.Jobs(math.MaxInt) {
+		var totals stats.Counts
+		for i := range report.Totals {
+			totals, _ = totals.Add(report.Totals[i].Tally.Counts)
+		}
+		id := report.Status.Job
+		var err error
+		m.locked(func() {
+			j := m.job(id)
+			j.reports = append(j.reports, told[*protocol.JobStatus]{&report.Status, m.now(), m.here(node)})
+			err = cmp.Or(atMost("it", report.Status.Totals, totals), atMost("it", totals, sum(j.attempts).Counts))
+		})
+		if slices.ContainsFunc(ended, func(e gate.EndedJob) bool { return e.ID == id }) {
+			err = cmp.Or(err, between("the number of jobs that ended like it", g.Ended()[report.Status.State], 1,
+				math.MaxUint64))
+		}
+		if err != nil {
+			return in("job "+id, err)
+		}
+	}
+	return nil
+}
+
+func (m *Model) monitorDatacenters(g *gate.Gate) error {
+	var names []string
+	for _, d := range g.Datacenters() {
+		names = append(names, d.Name)
+		if d.Cores != m.cores() || d.Free > d.Cores || d.Leaving {
+			return fmt.Errorf("it has the datacenter %+v, which has %d cores and stays", d, m.cores())
+		}
+	}
+	return cmp.Or(sameList("the list of datacenters", names, m.datacenters()), equal("who leads", g.StandsBy(), ""))
+}
+
+// monitorRequests requires that a worker counts all requests of its attempts that ended a while ago, and no more than
+// all that it has sent.
+func (m *Model) monitorRequests(counters []role.Counter, node string) error {
+	var certain, possible stats.Counts
+	m.locked(func() {
+		for _, j := range m.jobs {
+			for _, a := range j.attempts {
+				if a.node != node {
+					continue
+				}
+				possible, _ = possible.Add(a.tally.Counts)
+				if a.ended < m.now()-2*reaction {
+					certain, _ = certain.Add(a.tally.Counts)
+				}
+			}
+		}
+	})
+	return cmp.Or(between("the number of its successes", counted(counters, "ok"), certain.OK, possible.OK),
+		between("the number of its failures", counted(counters, "failed"), certain.Failed, possible.Failed))
+}
