@@ -21,7 +21,7 @@ func managerFailover() []*Scenario {
 	return []*Scenario{
 		managerRestarts(), managerRestartsWhileDispatching(), managerNeverReturns(), managerCutOff(),
 		managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
-		managerReplacedAfterCancel(), managerLostAfterTheEnd(), managerRestartsWithAQueue(),
+		managerReplacedAfterCancel(), managerLostAfterTheEnd(), managerRestartsWithAQueue(), successorAdopted(),
 	}
 }
 
@@ -327,6 +327,32 @@ func managerLostAfterTheEnd() *Scenario {
 					s.Run.Unreachable("a lost manager's result was lost", "the client has %+v", final)
 				}
 				s.waitForRemoval(env)
+			})
+		},
+	}
+}
+
+func successorAdopted() *Scenario {
+	return &Scenario{
+		ID: "successor-adopted", Family: failoverFamily, InWorld: true,
+		Line:       "a manager restarts while a successor has cores of its own, or shares those of other load",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Manager: shortTimeouts, Worker: shortWorkerTimeouts},
+		Invariants: []string{invariant.RestoredAsStored, invariant.NoDoubleBooking},
+		Sometimes:  []string{"a successor was opened", "a manager adopted attempts"},
+		Vary:       func(s *Stage) { s.Shape.Cores = check.Draw(s.Run, "cores of each", uint32(4), 2) },
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec := s.job("j", 20, 5*time.Second)
+				spec.Workflows[0].Cores = check.Draw(s.Run, "cores of the job", 2, 2*s.Shape.Cores, 2*s.Shape.Cores)
+				session := s.mustSubmit(env, c, spec)
+				s.disturb(env, func() {
+					s.sleep(env, 500*time.Millisecond)
+					s.World.Node(topo.Worker(0, 1)).Crash()
+					s.sleep(env, check.Draw(s.Run, "the manager crashes after", 2*time.Second, 3*time.Second))
+					s.crashFor(env, topo.Manager(0), 0)
+				})
+				s.await(env, session, longEnough)
+				s.waitForStrays(env)
 			})
 		},
 	}

@@ -48,7 +48,7 @@ var moreSeeds = map[string]int{
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64,
 
-	"idle-worker-leaves": 160, "gate-back-in-the-last-moment": 16, "waits-a-moment": 24,
+	"idle-worker-leaves": 160, "gate-back-in-the-last-moment": 16, "waits-a-moment": 24, "successor-adopted": 12,
 }
 
 func TestMoreSeeds(t *testing.T) {

@@ -256,7 +256,7 @@ func (s *stage) adoption() *protocol.Adopt {
 		})
 		attempts = append(attempts, protocol.AdoptedAttempt{
 			Attempt: protocol.Attempt{Shard: i, Attempt: 1 + i, Worker: "w", Incarnation: 1},
-			Elapsed: time.Duration(i) * 10 * time.Second,
+			Elapsed: time.Duration(i) * 10 * time.Second, Cores: i,
 		})
 	}
 	return &protocol.Adopt{

@@ -203,7 +203,7 @@ func TestAdoptedLoadThatSharedCoresGetsOneBeforeAnotherJobDoes(t *testing.T) {
 		playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 			adopt := s.adoption()
 			shards := adopt.Shares[0].Split.Shards
-			shards[0].Cores, shards[1].Cores = 0, beside
+			shards[0].Cores, adopt.Shares[0].Attempts[1].Cores = 0, beside
 			s.adoptNow(adopt)
 			_, err := s.dispatch("k", 1, 5)
 			require.Equal(r, beside > 0, err == nil)

@@ -60,7 +60,7 @@ type AdoptedAttempt struct {
 	Closed  bool          // closed before that
 	Next    bool          // closed before that, and a successor may run the remainder
 	Left    time.Duration // with Next: time until nothing remains of the plan
-	Cores   uint32        // that its worker has for it; 0: as many as its shard
+	Cores   uint32        // that its worker has for it; 0 in a first attempt: as many as its shard
 	Ahead   uint64        // as in load.Assignment
 }
 
