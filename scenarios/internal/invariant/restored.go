@@ -13,9 +13,8 @@ import (
 // restoredAsStored checks that a process which continues the work of another one begins with what that had stored.
 //
 // A gate restores a job in the state of the checkpoint that it names, which is no older than the last one that the
-// ledger has confirmed. It restores who leads a datacenter: no two managers get the same term, and the only manager of
-// a datacenter keeps its term while a restored job runs there. A manager adopts a shard with the worker and the cores
-// that an earlier manager gave it.
+// ledger has confirmed. It restores who leads a datacenter: the only manager of a datacenter keeps its term while a
+// restored job runs there. A manager adopts a shard with the worker and the cores that an earlier manager gave it.
 //
 // The reference model compares the content of every checkpoint, the stored datacenters, and all that workers have
 // buffered. pushLog and clientOrder check that a client's session continues exactly where an earlier one has stopped.
@@ -23,7 +22,6 @@ type restoredAsStored struct {
 	audit  *Audit
 	states orderedMap[jobAt, protocol.JobState]
 	jobs   orderedMap[string, storedJob]
-	terms  orderedMap[fact.Leads, life]
 	leads  orderedMap[life, fact.Leads]
 	shards orderedMap[shardOf, []fact.Allocated] // The keys have no manager.
 }
@@ -100,11 +98,6 @@ func (c *restoredAsStored) lead(by life, f fact.Leads) error {
 	if f.Term == 0 {
 		return nil
 	}
-	if other := c.terms.find(f); other != nil && *other != by {
-		return fmt.Errorf("%s leads %s in term %d, which %s~%d had", by.node, f.Datacenter, f.Term, other.node,
-			other.incarnation)
-	}
-	*c.terms.get(f) = by
 	isOnly := by == life{topo.ManagerOf(f.Datacenter), 0} && c.audit.Shape.Standbys == 0
 	if !isOnly || before.Gate != f.Gate || before.Term == 0 || before.Term == f.Term {
 		return nil

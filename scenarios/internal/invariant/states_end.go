@@ -54,7 +54,9 @@ func (c *statesEnd) Observe(o check.Observation) error {
 	if _, is := o.Event.(fact.Leaving); is {
 		*c.leavers.get(by) = true
 	}
-	c.observeGate(by, o.Event)
+	if leader := c.audit.Leader().Node; leader == "" || leader == o.Node { // A replaced gate drops all without a fact.
+		c.observeGate(by, o.Event)
+	}
 	c.observeManager(by, o.Event)
 	c.observeWorker(by, o.Event)
 	c.observeClient(by, o.Event)
