@@ -18,7 +18,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -53,6 +53,14 @@ fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
 
 mutants: ## reintroduce every mutant; which are caught, after how many schedules by each strategy
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE)
+
+strategies: ## guided against random: the runs until the hardest mutants are found, in out/strategies.jsonl, and the CPU time of a run
+	mkdir -p out
+	go run ./sim/mutate/mutants -bases 10 -strategies random,guided -timeout 20m -resume out/strategies.jsonl \
+		$$(awk -F ' [|] ' '/^[|] .* [|] caught [|] [0-9]/ && !/[(]Test/ { print substr($$1, 3) }' testdata/mutants/SCORE.md | head -13)
+	go build -o out/windtunnel ./cmd/windtunnel
+	for s in random guided; do bash -c "time out/windtunnel sim stale-level gates-pause worker-cut-off generated-gate-away \
+		--seeds 600 --seed 1 --parallel 1 --strategy $$s"; done
 
 mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
 	.ci/run mutants

@@ -1,4 +1,4 @@
-# Every night: simulated runs for hours, in shards. The merged findings and corpus are kept from night to night, and each
+# Every night: simulated runs for hours, in shards. The merged findings are kept from night to night, and each
 # finding gets one issue.
 name: nightly
 on:
@@ -32,7 +32,7 @@ jobs:
           key: sim-merged-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: sim-merged-
       - run: if [ -d merged ]; then mv merged out; fi
-      - run: make sim-night SIM_FLAGS="--shard $SHARD --seed $GITHUB_RUN_ID --strategy guided"
+      - run: make sim-night SIM_FLAGS="--shard $SHARD --seed $GITHUB_RUN_ID"
         env:
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
         timeout-minutes: 345 # NIGHT, and time to shrink failures
