@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/stop"
 	"github.com/windtunnel/windtunnel/sim/story"
@@ -41,6 +42,7 @@ func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Fou
 			Runs: f.Story.Runs, Milliseconds: time.Since(began).Milliseconds(),
 		}
 	}
+	f.File = withEvidence(f.File, found)
 	folder, err := outFolder(t)
 	if err == nil {
 		err = f.Write(folder, func(path string) string { return replayCommand(test, path) })
@@ -49,6 +51,23 @@ func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Fou
 		return f.Story.Text() + fmt.Sprintf("no failure file: %v\n", err), shrinking
 	}
 	return f.Story.Text() + draw(f), shrinking
+}
+
+// withEvidence adds to the file of a failure what `windtunnel verify` judges a fix by. A search ends at its first
+// failure, and the runs of go test's fuzzer are not counted.
+func withEvidence(file explore.File, found explore.Found) explore.File {
+	if !fuzzing() {
+		file = evidence.Rate{Failed: 1, Runs: found.Index + 1}.AddTo(file)
+	}
+	module, noModule := moduleRoot()
+	folder, noFolder := os.Getwd()
+	switch {
+	case noModule != nil || noFolder != nil:
+		return file
+	case file.Failure.Invariant:
+		return evidence.AddLines(file, module, evidence.Naming(module, folder, file.Failure.Key)...)
+	}
+	return evidence.AddLines(file, module)
 }
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
@@ -122,6 +141,9 @@ func (s suite) replay(t *testing.T) {
 		t.Fatal(err)
 	}
 	fmt.Fprintln(t.Output(), answer.Explain(file))
+	if err := appendReplay(file, answer); err != nil {
+		t.Error(err)
+	}
 	if answer.Verdict != explore.Gone {
 		runStory := story.OfReplay(file, answer, "")
 		if *simFlags.explain {

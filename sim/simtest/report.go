@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"sync"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // reportLine is the line that every check appends to the file of -sim.report.
@@ -16,6 +18,8 @@ type reportLine struct {
 	Key      string `json:"key"`       // of the failure; empty if there is none
 
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk
+	// Replayed is the failure of -sim.replay, which writes no file.
+	Replayed *explore.FileFailure `json:"replayed,omitempty"`
 }
 
 // reportShrinking is the result of shrinking a failure.
@@ -32,9 +36,6 @@ var reportMutex sync.Mutex
 
 // appendReport appends a finding to the report file, if there is one.
 func appendReport(f finding) error {
-	if *simFlags.report == "" {
-		return nil
-	}
 	line := reportLine{
 		Scenario: f.report.Scenario, BaseSeed: f.report.Base, Runs: f.report.Runs, Shrinking: f.shrinking,
 	}
@@ -47,6 +48,23 @@ func appendReport(f finding) error {
 		line.FailedAt, line.Key = 1, f.keptKey
 	case len(f.failures) > 0:
 		line.FailedAt, line.Key = max(r.Runs, 1), "outside the search"
+	}
+	return line.append()
+}
+
+// appendReplay appends the result of -sim.replay to the report file, if there is one. It counts as no run.
+func appendReplay(file explore.File, answer explore.Answer) error {
+	line := reportLine{Scenario: file.Scenario}
+	if f := answer.Outcome.Failure; f != nil {
+		line.FailedAt, line.Key = 1, f.Key
+		line.Replayed = &explore.FileFailure{Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message}
+	}
+	return line.append()
+}
+
+func (line reportLine) append() error {
+	if *simFlags.report == "" {
+		return nil
 	}
 	path, err := fromRoot(*simFlags.report)
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/probe"
 	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -48,19 +49,15 @@ type instrumenter struct {
 func Instrument(
 	ctx context.Context, o overlay.Overlay, tested []Tested, tags, scratch string,
 ) (overlay.Overlay, *Counters, error) {
-	text, err := os.ReadFile(o.File)
-	if err != nil {
-		return o, nil, err
-	}
-	var list struct{ Replace map[string]string }
-	if err := errors.Join(json.Unmarshal(text, &list), os.MkdirAll(scratch, 0o700)); err != nil {
+	replace, err := readOverlay(o)
+	if err := errors.Join(err, os.MkdirAll(scratch, 0o700)); err != nil {
 		return o, nil, err
 	}
 	tool, err := output(o.Command(ctx, ".", "tool", "-n", "cover"))
 	if err != nil {
 		return o, nil, err
 	}
-	in := instrumenter{ctx, strings.TrimSpace(string(tool)), scratch, list.Replace, &Counters{}}
+	in := instrumenter{ctx, strings.TrimSpace(string(tool)), scratch, replace, &Counters{}}
 	var modules []string
 	for _, t := range tested {
 		if t.Module == "" || strings.HasPrefix(t.Module, o.Toolchain.Modules+string(filepath.Separator)) {
@@ -81,11 +78,8 @@ func Instrument(
 			}
 		}
 	}
-	if text, err = json.Marshal(list); err != nil {
-		return o, nil, err
-	}
-	o.File = filepath.Join(scratch, "overlay.json")
-	return o, in.counters, os.WriteFile(o.File, text, 0o600)
+	o.File, err = probe.WriteOverlay(replace, scratch)
+	return o, in.counters, err
 }
 
 // output runs a command. Its error has what the command has printed.

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/outfile"
@@ -148,7 +149,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) []campaig
 	var known, fresh []campaign.Failure
 	for _, cause := range s.causes.Of(report.Scenario) {
 		if len(cause.toShrink) > 0 && (!cause.Known || s.Shrink > 0 && s.c.Ctx.Err() == nil) {
-			s.keep(body, report.Scenario, cause)
+			s.keep(body, report.Scenario, cause, report.Runs)
 		}
 		if !cause.Known {
 			fresh = append(fresh, cause.Failure)
@@ -162,7 +163,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) []campaig
 }
 
 // keep shrinks a failure, prints its report and writes its files: the failure, the report and the page.
-func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause) {
+func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause, runs int) {
 	first := cause.toShrink[0]
 	cause.Cause = *first.Outcome.Failure
 	if cause.Cause.Blocked {
@@ -182,7 +183,7 @@ func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause) 
 	if s.Shrink > 0 && s.c.Ctx.Err() != nil && f.File.ShrunkFrom == 0 {
 		f.Story.Remark = "not shrunk: interrupted; the next search with the same --out shrinks it"
 	}
-	f.Path = cause.File
+	f.Path, f.File = cause.File, evidence.Rate{Failed: cause.Times, Runs: runs}.AddTo(f.File)
 	err := f.Write(s.Out, campaign.ReplayCommand)
 	s.record(scenario, f, cause.Times)
 	cause.Cause, cause.File, cause.Story = *f.Story.Outcome.Failure, f.Path, f.Story.Text()

@@ -1,0 +1,46 @@
+package evidence
+
+import (
+	"fmt"
+	"maps"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Rate says how often a search has had a failure. The zero value means that this is not known.
+type Rate struct {
+	Failed int `json:"failed"`
+	Runs   int `json:"runs"`
+}
+
+const (
+	rateSetting = "failure rate"
+	rateFormat  = "%d/%d"
+)
+
+// IsKnown reports whether the rate has been measured.
+func (r Rate) IsKnown() bool { return r.Failed > 0 && r.Runs >= r.Failed }
+
+// AddTo returns a failure file with the rate, if that is known.
+func (r Rate) AddTo(file explore.File) explore.File {
+	if !r.IsKnown() {
+		return file
+	}
+	return withSetting(file, rateSetting, fmt.Sprintf(rateFormat, r.Failed, r.Runs))
+}
+
+// RateOf returns the rate that a failure file has.
+func RateOf(file explore.File) (r Rate) {
+	if _, err := fmt.Sscanf(file.Config[rateSetting], rateFormat, &r.Failed, &r.Runs); err != nil || !r.IsKnown() {
+		return Rate{}
+	}
+	return r
+}
+
+func withSetting(file explore.File, name, value string) explore.File {
+	config := map[string]string{}
+	maps.Copy(config, file.Config)
+	config[name] = value
+	file.Config = config
+	return file
+}

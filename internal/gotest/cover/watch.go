@@ -1,0 +1,54 @@
+package cover
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strconv"
+
+	"github.com/windtunnel/windtunnel/internal/probe"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Watch returns an overlay with a counter for each of some lines, which may be those of tests. The files are written to
+// scratch, and needed as long as the overlay is.
+func Watch(o overlay.Overlay, lines []probe.Line, scratch string) (overlay.Overlay, *Counters, error) {
+	replace, err := readOverlay(o)
+	if err != nil {
+		return o, nil, err
+	}
+	placed, err := probe.Replace(replace, lines, scratch, probe.Code{
+		Imports: "import " + variable + ` "runtime"`,
+		Call:    func(i int) string { return variable + ".SeededCover(" + strconv.Itoa(i) + ")" },
+	})
+	if err != nil {
+		return o, nil, err
+	}
+	counters := &Counters{}
+	for _, hasProbe := range placed {
+		counters.ran = append(counters.ran, !hasProbe)
+	}
+	o.File, err = probe.WriteOverlay(replace, scratch)
+	return o, counters, err
+}
+
+// Reached reports for each line of Watch whether a run has reached it, or it is no part of a function.
+func (c *Counters) Reached() []bool {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.ran)
+}
+
+// readOverlay returns the files that an overlay replaces.
+func readOverlay(o overlay.Overlay) (map[string]string, error) {
+	text, err := os.ReadFile(o.File)
+	if err != nil {
+		return nil, err
+	}
+	var list struct{ Replace map[string]string }
+	err = json.Unmarshal(text, &list)
+	return list.Replace, err
+}

@@ -1,0 +1,116 @@
+// Package probe changes Go source so that a run shows whether it has reached some lines. Each line keeps its number.
+//
+// A line within a branch counts as reached when the condition of that branch is evaluated. A passing run never gets to
+// the t.Fatal of a check, and a fix may have turned a racing line into a rare case.
+//
+//simvet:outside it reads and writes source files
+package probe
+
+import (
+	"cmp"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"slices"
+)
+
+// probe is a statement that runs when a line is reached.
+type probe struct {
+	line      int
+	statement string
+}
+
+// insert returns a source file with the probes, and with more imports, such as `import x "os"`. placed says for each
+// probe whether it has a place: a line outside of all functions has none.
+func insert(source []byte, imports string, probes []probe) (changed []byte, placed []bool, err error) {
+	positions := token.NewFileSet()
+	syntax, err := parser.ParseFile(positions, "", source, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, nil, err
+	}
+	type insertion struct {
+		offset int
+		text   string
+	}
+	file := positions.File(syntax.Pos())
+	insertions := []insertion{{file.Offset(syntax.Name.End()), "; " + imports}}
+	for _, p := range probes {
+		statement := guard(enclosing(syntax, file, p.line))
+		placed = append(placed, statement != nil)
+		if statement != nil {
+			insertions = append(insertions, insertion{file.Offset(statement.Pos()), p.statement + "; "})
+		}
+	}
+	if !slices.Contains(placed, true) { // The imports would not be used.
+		return source, placed, nil
+	}
+	slices.SortStableFunc(insertions, func(a, b insertion) int { return cmp.Compare(b.offset, a.offset) })
+	changed = slices.Clone(source)
+	for _, i := range insertions {
+		changed = slices.Insert(changed, i.offset, []byte(i.text)...)
+	}
+	return changed, placed, nil
+}
+
+// enclosing returns the statements of a function that contain a line, the innermost last. Each is an element of a list
+// of statements, so that another one can be put before it.
+func enclosing(syntax *ast.File, file *token.File, line int) (path []ast.Stmt) {
+	lineOf := func(p token.Pos) int { return file.PositionFor(p, false).Line }
+	contains := func(n ast.Node) bool { return lineOf(n.Pos()) <= line && line <= lineOf(n.End()) }
+	begins := func() bool { return len(path) > 0 && lineOf(path[len(path)-1].Pos()) == line }
+	ast.Inspect(syntax, func(n ast.Node) bool {
+		if n == nil || !contains(n) || begins() {
+			return false
+		}
+		var list []ast.Stmt
+		switch n := n.(type) {
+		case *ast.FuncLit:
+			if lineOf(n.Pos()) < line && line < lineOf(n.End()) {
+				path = nil // A function may run although the statement that has declared it has long ended.
+			}
+		case *ast.BlockStmt:
+			list = n.List
+		case *ast.CaseClause:
+			list = n.Body
+		case *ast.CommClause:
+			list = n.Body
+		}
+		if at := slices.IndexFunc(list, func(s ast.Stmt) bool { return contains(s) && !isClause(s) }); at >= 0 {
+			path = append(path, list[at])
+		}
+		return true
+	})
+	return path
+}
+
+// guard returns the statement that decides whether the last one of a path runs, or that one if there is none. A loop
+// that lists what is wrong is often within the branch that has found out that something is.
+func guard(path []ast.Stmt) ast.Stmt {
+	if len(path) == 0 {
+		return nil
+	}
+	at := len(path) - 1
+	if at > 0 && !isBranch(path[at]) {
+		at--
+	}
+	if at > 0 && !isBranch(path[at]) && isBranch(path[at-1]) {
+		at--
+	}
+	return path[at]
+}
+
+func isBranch(s ast.Stmt) bool {
+	switch s.(type) {
+	case *ast.IfStmt, *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt:
+		return true
+	}
+	return false
+}
+
+func isClause(s ast.Stmt) bool {
+	switch s.(type) {
+	case *ast.CaseClause, *ast.CommClause:
+		return true
+	}
+	return false
+}
