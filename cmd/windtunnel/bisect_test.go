@@ -217,11 +217,9 @@ func TestSize(t *testing.T) {
 }
 `
 
-// The earlier commits have another failure in the same function, and one does not compile.
-func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
-	if !*withShards {
-		t.Skip("builds a test many times; .ci/run shards plays it")
-	}
+// newSimulationRepository returns a repository with a module that uses this checkout.
+func newSimulationRepository(t *testing.T) repository {
+	t.Helper()
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	module, err := os.ReadFile("../../go.mod")
@@ -231,9 +229,19 @@ func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
 	const framework = "github.com/windtunnel/windtunnel"
 	own := strings.Replace(string(module), framework, "example.com/size", 1) +
 		fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", framework, root)
-	buggy := strings.Replace(simulatedTest, "-7", "7", 1)
 	r := newRepository(t)
-	r.commit("add a test", "go.mod", own, "go.sum", string(sums), "size_test.go", simulatedTest)
+	r.commit("add a module", "go.mod", own, "go.sum", string(sums))
+	return r
+}
+
+// The earlier commits have another failure in the same function, and one does not compile.
+func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
+	if !*withShards {
+		t.Skip("builds a test many times; .ci/run shards plays it")
+	}
+	buggy := strings.Replace(simulatedTest, "-7", "7", 1)
+	r := newSimulationRepository(t)
+	r.commit("add a test", "size_test.go", simulatedTest)
 	r.commit("explain it", "README", "sizes")
 	r.commit("break it", "size_test.go", buggy)
 	r.commit("break the build", "size_test.go", buggy+"}")

@@ -2,7 +2,7 @@
 // on it. `windtunnel --help` lists the commands, in groups:
 //
 //	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
-//	test, ops, merge, bisect                    search existing Go tests, types and programs
+//	test, ops, merge, verify, bisect            search existing Go tests, types and programs
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
@@ -49,6 +49,7 @@ type testCommands struct {
 	Replay searchcmd.ReplayCommand `cmd:"" help:"Replay a recorded failure."`
 	Ops    searchcmd.OpsCommand    `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
 	Merge  searchcmd.MergeCommand  `cmd:"" help:"Merge the shards of a search into one report and one corpus."`
+	Verify searchcmd.VerifyCommand `cmd:"" help:"Find out whether a failure is fixed."`
 	Bisect searchcmd.BisectCommand `cmd:"" help:"Find the commit that introduced a failure."`
 	Vet    searchcmd.VetCommand    `cmd:"" help:"Check code on core.Env against the determinism rules."`
 

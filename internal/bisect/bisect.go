@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -76,7 +75,6 @@ func (r Result) String() string {
 
 // Run bisects in a temporary work tree, which it removes. The user's own is not changed.
 func (b Bisection) Run(ctx context.Context) (result Result, err error) {
-	const here = tree(".")
 	good, badGood := here.resolve(ctx, b.Good)
 	bad, badBad := here.resolve(ctx, b.Bad)
 	if err := errors.Join(badGood, badBad); err != nil {
@@ -85,25 +83,18 @@ func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 	if good == bad || !here.isAncestor(ctx, good, bad) {
 		return Result{}, exitcode.With(exitcode.Usage, fmt.Errorf("%s must be an ancestor of %s", b.Good, b.Bad))
 	}
-	if b.Prefix, err = here.git(ctx, "rev-parse", "--show-prefix"); err != nil {
+	err = inWorkTree(ctx, bad, func(folder, prefix string) error {
+		b.folder, b.tree, b.Prefix = folder, tree(filepath.Join(folder, treeFolder)), prefix
+		result, err = b.run(ctx, good, bad)
+		return err
+	})
+	return result, err
+}
+
+func (b Bisection) run(ctx context.Context, good, bad string) (Result, error) {
+	if err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{})); err != nil {
 		return Result{}, err
 	}
-	if b.folder, err = os.MkdirTemp("", "windtunnel-bisect-"); err != nil {
-		return Result{}, err
-	}
-	defer os.RemoveAll(b.folder)
-	err = errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{}))
-	if err != nil {
-		return Result{}, err
-	}
-	b.tree = tree(filepath.Join(b.folder, treeFolder))
-	if _, err := here.git(ctx, "worktree", "add", "--detach", string(b.tree), bad); err != nil {
-		return Result{}, err
-	}
-	defer func() {
-		_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", string(b.tree))
-		err = errors.Join(err, left)
-	}()
 	if err := b.expect(ctx, bad, b.Bad, fails); err != nil {
 		return Result{}, err
 	}

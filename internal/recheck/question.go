@@ -2,12 +2,9 @@ package recheck
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strings"
+	"path/filepath"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -29,113 +26,92 @@ type Question struct {
 	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
 }
 
-// Ask searches the code in the working directory, and writes its files to the folder scratch. It removes the failure
-// files that are kept with a simulation, so the code must be in a disposable copy beside scratch.
-func (q Question) Ask(ctx context.Context, scratch string) Answer {
+// subject is a test that has been built.
+type subject interface {
+	// replay runs a failure file, and similar schedules if it passes.
+	replay(ctx context.Context, path string) Answer
+	search(ctx context.Context, r round) Answer
+	// reached reports for each watched line whether a run has reached it.
+	reached() []bool
+	close()
+}
+
+// round is one search of a subject.
+type round struct {
+	seed       uint64
+	runs       int
+	limit      time.Duration // It is 0 if a simulation gets all of its runs.
+	folder     string        // This folder gets its files.
+	untilFound bool          // It ends when the failure has happened.
+}
+
+// session is a question about one version of the code.
+type session struct {
+	Question
+	subject
+	tracker
+	scratch string
+}
+
+// open builds the test in the working directory. isCopy says that the code is a disposable copy beside scratch.
+func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bool) (s *session, err error) {
+	s = &session{Question: q, tracker: t, scratch: scratch}
 	if q.Package == "" {
-		return q.searchTest(ctx, scratch)
+		s.subject, err = openTest(ctx, s)
+	} else {
+		s.subject, err = openSimulation(ctx, s, isCopy)
 	}
+	return s, err
+}
+
+// Ask searches the code in the working directory, and writes its files to the folder scratch. It removes the failure
+// files that are kept with a simulation, so the code must be in a disposable copy beside scratch. Without a replay it
+// continues after the failure, so that answers about two versions can be compared by their other failures.
+func (q Question) Ask(ctx context.Context, scratch string) Answer {
+	s, err := q.open(ctx, scratch, checksOf(q.File), true)
+	if err != nil {
+		return Answer{Problem: err}
+	}
+	defer s.close()
 	var a Answer
-	a.Problem = q.searchSimulation(ctx, scratch, &a)
+	if q.Replay {
+		a = s.replayFile(ctx)
+	}
+	if a.Found != nil || a.Problem != nil {
+		return a
+	}
+	r := round{seed: q.Seed, runs: q.Seeds, folder: filepath.Join(scratch, "search"), untilFound: q.Replay}
+	if q.Package == "" {
+		r.limit = q.For
+	}
+	return s.withLineDoubts(a.plus(s.search(ctx, r)))
+}
+
+// replayFile replays the failure with the key that it has in this version of the code.
+func (s *session) replayFile(ctx context.Context) Answer {
+	file := s.File
+	file.Failure.Key = s.moved(file.Failure.Key)
+	path, err := file.Write(filepath.Join(s.scratch, "replay"))
+	if err != nil {
+		return Answer{Problem: err}
+	}
+	return s.replay(ctx, path)
+}
+
+// isWanted reports whether a failure is the one that is looked for.
+func (s *session) isWanted(f explore.FileFailure) bool {
+	if s.Seen != nil && same(*s.Seen, f) {
+		return true
+	}
+	recorded := s.File.Failure
+	recorded.Key = s.moved(recorded.Key)
+	return (s.Seen == nil || !run.HasGuessedKey(s.File)) && same(recorded, f)
+}
+
+// withLineDoubts adds to the answer of all runs which lines of the failure they have missed.
+func (s *session) withLineDoubts(a Answer) Answer {
+	if a.Found == nil {
+		a.Doubts = a.Doubts.Plus(s.doubts(s.reached()))
+	}
 	return a
-}
-
-// failure returns the failure that is looked for.
-func (q Question) failure() explore.FileFailure {
-	if q.Seen != nil {
-		return *q.Seen
-	}
-	return q.File.Failure
-}
-
-// Answer is what a search has seen.
-type Answer struct {
-	Found   *explore.FileFailure // Found is the failure with its present key and message, or nil.
-	Clean   int                  // Clean is the number of runs without a failure.
-	Failed  int                  // Failed is the number of runs with one of the other failures.
-	Doubts  Doubts
-	Problem error // Problem is why the test has no verdict: for example, it is missing or skips itself.
-}
-
-// Doubts are what may hide the failure, or be the same bug in another form.
-type Doubts struct {
-	Failures []explore.FileFailure // These are the other failures.
-	Skipped  []string              // These subtests skip themselves.
-}
-
-// Verdict sums up an Answer.
-type Verdict uint8
-
-// The verdicts.
-const (
-	CannotTell Verdict = iota // The test did not run, or most of its runs have another failure.
-	Fails                     // The failure has happened.
-	Passes                    // Every run has passed, and no subtest was skipped.
-	NotSeen                   // Most runs have passed, but there are doubts.
-)
-
-// Verdict returns the verdict, and a few words that explain it.
-func (a Answer) Verdict() (Verdict, string) {
-	runs := campaign.Plural(a.Clean+a.Failed, "run")
-	switch {
-	case a.Found != nil:
-		return Fails, "fails"
-	case a.Problem != nil:
-		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
-	case a.Clean+a.Failed == 0:
-		return CannotTell, "the test has had no run"
-	case a.Clean <= a.Failed:
-		return CannotTell, a.Doubts.String()
-	case !a.Doubts.None():
-		return NotSeen, fmt.Sprintf("not this failure in %s, but %v", runs, a.Doubts)
-	}
-	return Passes, "passes " + runs
-}
-
-// None reports whether there are no doubts.
-func (d Doubts) None() bool { return len(d.Failures)+len(d.Skipped) == 0 }
-
-// Plus returns the doubts of both, each once.
-func (d Doubts) Plus(more Doubts) Doubts {
-	for _, f := range more.Failures {
-		if !d.has(f) {
-			d.Failures = append(slices.Clip(d.Failures), f)
-		}
-	}
-	d.Skipped = slices.Compact(slices.Sorted(slices.Values(slices.Concat(d.Skipped, more.Skipped))))
-	return d
-}
-
-// Without returns the doubts that another version of the code does not have.
-func (d Doubts) Without(other Doubts) Doubts {
-	return Doubts{
-		Failures: slices.DeleteFunc(slices.Clone(d.Failures), other.has),
-		Skipped: slices.DeleteFunc(slices.Clone(d.Skipped), func(test string) bool {
-			return slices.Contains(other.Skipped, test)
-		}),
-	}
-}
-
-func (d Doubts) has(f explore.FileFailure) bool {
-	return slices.ContainsFunc(d.Failures, func(own explore.FileFailure) bool { return same(own, f) })
-}
-
-func (d Doubts) String() string {
-	var keys, parts []string
-	for _, f := range d.Failures {
-		keys = append(keys, f.Key)
-	}
-	if len(keys) > 0 {
-		parts = append(parts, "it fails in another way ("+strings.Join(keys, ", ")+")")
-	}
-	if len(d.Skipped) > 0 {
-		parts = append(parts, "it skips "+strings.Join(d.Skipped, ", "))
-	}
-	return strings.Join(parts, " and ")
-}
-
-// addOther counts runs with another failure.
-func (a *Answer) addOther(f explore.FileFailure, runs int) {
-	a.Failed += runs
-	a.Doubts = a.Doubts.Plus(Doubts{Failures: []explore.FileFailure{f}})
 }

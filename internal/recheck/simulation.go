@@ -2,6 +2,7 @@ package recheck
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,53 +11,183 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/probe"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// maxAttempts is how often the search of a simulation starts at most. Each failure ends it.
-const maxAttempts = 10
+const (
+	// maxAttempts is how often the search of a simulation starts at most. Each failure ends it.
+	maxAttempts = 10
+	// firstRuns is the length of the first search with a time limit, which measures how long a run takes.
+	firstRuns = 50
+)
 
-// searchSimulation searches with package simtest, in the version of the code. Without a replay it continues after the
-// failure, so that answers about two versions can be compared by their other failures.
-func (q Question) searchSimulation(ctx context.Context, scratch string, a *Answer) error {
-	folders, err := goCommand(ctx, "list", "-tags="+q.Tags, "-f={{.Dir}}\n{{.Module.Dir}}", q.Package)
+// simulation is a test of package simtest. It runs with the version of that package that the code requires.
+type simulation struct {
+	session        *session
+	binary, folder string
+	placed         []bool // It says which watched lines have a probe.
+
+	runs int // These runs have taken this long.
+	took time.Duration
+}
+
+func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, error) {
+	folders, err := goCommand(ctx, "list", "-tags="+s.Tags, "-f={{.Dir}}\n{{.Module.Dir}}", s.Package)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	folder, module, _ := strings.Cut(folders, "\n")
-	if !isWithin(filepath.Dir(scratch), module) {
-		return fmt.Errorf("package %s is not in this repository", q.Package)
-	}
-	kept := filepath.Join(folder, "testdata", "failures")
-	for attempt, left := 0, q.Seeds; left > 0 && attempt < maxAttempts && (a.Found == nil || !q.Replay); attempt++ {
-		// A kept failure that returns would prevent the search.
-		err = errors.Join(os.RemoveAll(kept), os.RemoveAll(filepath.Join(module, "testdata", "failures")))
-		if err == nil && q.Replay && attempt == 0 {
-			_, err = q.File.Write(kept)
+	if isCopy {
+		if !isWithin(filepath.Dir(s.scratch), module) {
+			return nil, fmt.Errorf("package %s is not in this repository", s.Package)
 		}
-		if err != nil {
-			return err
-		}
-		runs, failure, err := q.check(ctx, filepath.Join(scratch, fmt.Sprint(attempt)), attempt, left)
-		if err != nil {
-			return err
-		}
-		left -= runs
-		switch {
-		case failure.Key == "" && runs == 0:
-			return fmt.Errorf("%s has had no run", q.File.Scenario)
-		case failure.Key == "":
-			a.Clean += runs
-		case same(q.failure(), failure):
-			a.Clean, a.Found = a.Clean+max(runs-1, 0), &failure
-		default:
-			a.Clean += max(runs-1, 0)
-			a.addOther(failure, 1)
+		for _, kept := range []string{folder, module} { // A kept failure that returns would prevent the search.
+			if err := os.RemoveAll(filepath.Join(kept, "testdata", "failures")); err != nil {
+				return nil, err
+			}
 		}
 	}
-	return nil
+	m := &simulation{session: s, binary: filepath.Join(s.scratch, "simulation.test"), folder: folder}
+	replace := map[string]string{}
+	m.placed, err = probe.Replace(replace, s.locate(module), s.scratch, probe.Code{
+		Imports: `import windtunnel_os "os"`,
+		Call: func(i int) string { // The variable saves a system call each time.
+			return fmt.Sprintf(`if windtunnel_os.Getenv(%q) == "" { windtunnel_os.Setenv(%[1]q, "1"); `+
+				`windtunnel_os.Mkdir(%q, 0o700) }`, fmt.Sprint("WINDTUNNEL_REACHED_", i), m.mark(i))
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	overlay, err := probe.WriteOverlay(replace, s.scratch)
+	if err == nil {
+		_, err = goCommand(ctx, "test", "-c", "-vet=off", "-tags="+s.Tags, "-overlay="+overlay, "-o="+m.binary, s.Package)
+	}
+	return m, err
+}
+
+func (m *simulation) close() {}
+
+// mark returns the folder that the probe of a watched line creates.
+func (m *simulation) mark(line int) string {
+	return filepath.Join(m.session.scratch, fmt.Sprint("reached", line))
+}
+
+func (m *simulation) reached() (all []bool) {
+	for i, hasProbe := range m.placed {
+		_, err := os.Stat(m.mark(i))
+		all = append(all, err == nil || !hasProbe)
+	}
+	return all
+}
+
+func (m *simulation) replay(ctx context.Context, path string) (a Answer) {
+	checked, output, err := m.run(ctx, filepath.Dir(path), "-sim.replay="+path)
+	recorded, unreadable := explore.ReadFile(path)
+	// The released versions of package simtest report a replay only in their output.
+	says := func(v explore.Verdict) bool { return strings.Contains(output, "replayed: "+v.String()) }
+	switch {
+	case checked != nil && checked.Replayed != nil:
+		a.add(*checked.Replayed, m.session.isWanted(*checked.Replayed), 0, "")
+	case says(explore.Identical), says(explore.SameFailure), says(explore.Nearby):
+		a.add(recorded.Failure, true, 0, "")
+	case says(explore.OtherFailure):
+		a.add(explore.FileFailure{Key: "in the replay"}, false, 0, "")
+	default:
+		a.Problem = errors.Join(err, unreadable)
+	}
+	return a
+}
+
+func (m *simulation) search(ctx context.Context, r round) (a Answer) {
+	for attempt, left := 0, m.affordable(r); left > 0 && attempt < maxAttempts; attempt++ {
+		out, began := filepath.Join(r.folder, fmt.Sprint(attempt)), time.Now()
+		flags := []string{fmt.Sprint("-sim.seed=", explore.SeedAt(^r.seed, attempt+1)), fmt.Sprint("-sim.seeds=", left)}
+		if name := m.session.File.Strategy; name != explore.Random.Name {
+			if _, err := explore.StrategyNamed(name); err == nil {
+				flags = append(flags, "-sim.strategy="+name)
+			}
+		}
+		checked, _, err := m.run(ctx, out, flags...)
+		one := m.answerOf(checked, out, err)
+		a, left = a.plus(one), left-one.runs()
+		m.runs, m.took = m.runs+one.runs(), m.took+time.Since(began)
+		if a.Problem != nil || checked.Runs == 0 || a.Found != nil && r.untilFound {
+			break
+		}
+	}
+	return a
+}
+
+// affordable returns the number of runs of a round that fit into its time. The flags of package simtest have no limit
+// of time.
+func (m *simulation) affordable(r round) int {
+	switch {
+	case r.limit == 0:
+		return r.runs
+	case m.runs == 0:
+		return min(r.runs, firstRuns)
+	}
+	return min(r.runs, 1+int(r.limit.Seconds()/m.took.Seconds()*float64(m.runs)))
+}
+
+// answerOf returns the answer of one call of the test, which has written its failure to the folder out.
+func (m *simulation) answerOf(checked *reportLine, out string, failed error) Answer {
+	scenario := m.session.File.Scenario
+	switch {
+	case checked == nil:
+		return Answer{Problem: cmp.Or(failed, fmt.Errorf("no test has searched %s: it is missing or skips itself", scenario))}
+	case checked.Key == "" && checked.Runs == 0:
+		return Answer{Problem: fmt.Errorf("%s has had no run", scenario)}
+	case checked.Key == "": // The test may have failed outside of its runs.
+		return Answer{Clean: checked.Runs, Problem: failed}
+	}
+	failure, path := explore.FileFailure{Key: checked.Key}, ""
+	written, _ := findings.Read(out) // Without a file, the key is all that is known.
+	for _, k := range written {
+		if k.File.Scenario == scenario {
+			failure, path = k.File.Failure, k.Path
+		}
+	}
+	a := Answer{Clean: max(checked.Runs-1, 0)}
+	a.add(failure, m.session.isWanted(failure), min(checked.Runs, 1), path)
+	return a
+}
+
+// reportLine is what -sim.report says about a scenario.
+type reportLine struct {
+	Scenario, Key string
+	Runs          int
+	Replayed      *explore.FileFailure
+}
+
+// run calls the test once, and returns its report of the scenario, or nil. The error has the output.
+func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *reportLine, output string, _ error) {
+	if err := os.MkdirAll(out, 0o700); err != nil {
+		return nil, "", err
+	}
+	report := filepath.Join(out, "report.jsonl")
+	c := exec.CommandContext(ctx, m.binary, append(flags,
+		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")...)
+	var printed bytes.Buffer
+	c.Dir, c.Stdout, c.Stderr = m.folder, &printed, &printed
+	failed := group.Run(c)
+	if failed != nil {
+		failed = fmt.Errorf("the test fails: %w: %s", failed, bytes.TrimSpace(printed.Bytes()))
+	}
+	text, _ := os.ReadFile(report) // If there is none, the output says why.
+	for line := range bytes.Lines(text) {
+		var checked reportLine
+		if json.Unmarshal(line, &checked) == nil && checked.Scenario == m.session.File.Scenario {
+			return &checked, printed.String(), failed
+		}
+	}
+	return nil, printed.String(), failed
 }
 
 // isWithin reports whether a path is below a folder.
@@ -65,43 +196,6 @@ func isWithin(folder, path string) bool {
 	path, badPath := filepath.EvalSymlinks(path)
 	short, err := filepath.Rel(folder, path)
 	return errors.Join(badFolder, badPath, err) == nil && filepath.IsLocal(short)
-}
-
-// check runs the test once, and returns its number of runs and the failure that has ended them, if there is one.
-func (q Question) check(ctx context.Context, out string, attempt, seeds int) (int, explore.FileFailure, error) {
-	report := out + ".jsonl"
-	_, failed := goCommand(ctx, "test", "-count=1", "-vet=off", "-tags="+q.Tags, q.Package, "-run", q.Pattern,
-		"-sim.report="+report, "-sim.out="+out, "-sim.shrink=0",
-		fmt.Sprint("-sim.seed=", explore.SeedAt(^q.Seed, attempt+1)), fmt.Sprint("-sim.seeds=", seeds))
-	text, _ := os.ReadFile(report) // if there is none, the output says why
-	for line := range bytes.Lines(text) {
-		var checked struct {
-			Scenario, Key string
-			Runs          int
-		}
-		if json.Unmarshal(line, &checked) != nil || checked.Scenario != q.File.Scenario {
-			continue
-		}
-		written, _ := findings.Read(out)
-		for _, k := range written {
-			if k.File.Scenario == checked.Scenario {
-				return checked.Runs, k.File.Failure, nil
-			}
-		}
-		if checked.Key == "" { // The test may have failed outside of its runs.
-			return checked.Runs, explore.FileFailure{}, failed
-		}
-		failure := explore.FileFailure{}
-		if checked.Runs == 0 { // of the replay, only the key is known
-			failure = q.failure()
-		}
-		failure.Key = checked.Key
-		return checked.Runs, failure, nil
-	}
-	if failed == nil {
-		failed = fmt.Errorf("no test has searched %s", q.File.Scenario)
-	}
-	return 0, explore.FileFailure{}, failed
 }
 
 // goCommand runs the go command, and returns its standard output.

@@ -7,43 +7,82 @@ import (
 	"io"
 	"os"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/probe"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// searchTest searches an ordinary test.
-func (q Question) searchTest(ctx context.Context, scratch string) Answer {
-	if q.Replay {
-		if _, err := q.File.Write(scratch); err != nil {
-			return Answer{Problem: err}
+// goTest is an ordinary test.
+type goTest struct {
+	session *session
+	engine  *search.Engine
+}
+
+func openTest(ctx context.Context, s *session) (subject, error) {
+	config := search.Config{
+		Tags: s.Tags, With: s.With,
+		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
+	}
+	config.Watch = func(p gotest.Package) []probe.Line {
+		if p.Cached { // The go command replaces no file of the module cache.
+			return nil
+		}
+		return s.locate(p.Module)
+	}
+	t := goTest{s, search.New(ctx, config)}
+	if err := t.engine.Open(s.File); err != nil {
+		t.close()
+		return nil, err
+	}
+	return t, nil
+}
+
+func (t goTest) close()          { t.engine.Close() }
+func (t goTest) reached() []bool { return t.engine.Reached() }
+
+func (t goTest) replay(_ context.Context, path string) Answer {
+	file, err := explore.ReadFile(path)
+	if err != nil {
+		return Answer{Problem: err}
+	}
+	result, err := t.engine.Replay(findings.Kept{Path: path, File: file}, nil)
+	a := Answer{Problem: err}
+	for _, f := range result.Findings {
+		a.add(failureOf(f), t.isWanted(f), 0, "")
+	}
+	return a
+}
+
+func (t goTest) search(_ context.Context, r round) Answer {
+	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder}
+	if r.untilFound {
+		again.Until = func(f *explore.Failure) bool {
+			return t.session.isWanted(explore.FileFailure{
+				Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
+			})
 		}
 	}
-	engine := search.New(ctx, search.Config{
-		Tags: q.Tags, With: q.With, Base: q.Seed, Seeds: q.Seeds, For: q.For, Folder: scratch,
-		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
-	})
-	defer engine.Close()
-	result, err := engine.SearchAgain(q.File)
-	guessed := q.Seen == nil && run.HasGuessedKey(q.File)
-	return answerOf(result, err, func(f explain.Finding) bool {
-		return same(q.failure(), failureOf(f)) || guessed && engine.HadKey(f, q.File.Failure.Key)
-	})
+	result, err := t.engine.SearchAgain(t.session.File, again)
+	return answerOf(result, err, t.isWanted)
+}
+
+func (t goTest) isWanted(f explain.Finding) bool {
+	s := t.session
+	guessed := s.Seen == nil && run.HasGuessedKey(s.File)
+	return s.isWanted(failureOf(f)) || guessed && t.engine.HadKey(f, s.File.Failure.Key)
 }
 
 // answerOf returns the answer of a search, which may have failed. isWanted recognizes the failure.
 func answerOf(result search.Result, failed error, isWanted func(explain.Finding) bool) Answer {
 	var a Answer
 	for _, f := range result.Findings {
-		switch got := failureOf(f); {
-		case !isWanted(f):
-			a.addOther(got, max(f.Times, 1)) // A failure of the replay alone is in no run of the search.
-		case a.Found == nil:
-			a.Found = &got
-		}
+		a.add(failureOf(f), isWanted(f), f.Times, f.File)
 	}
-	a.Clean = max(0, result.Runs()-a.Failed)
+	a.Clean = max(0, result.Runs()-a.Failed-a.Times)
 	for _, test := range result.Tests {
 		switch {
 		case test.Status == search.WasSkipped:

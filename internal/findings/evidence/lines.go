@@ -145,12 +145,7 @@ func (l Line) distance(other Line) int {
 	return distance
 }
 
-// Moved returns the key of a failure after one of its lines has moved.
-func Moved(key string, from, to Line) string {
-	return position.ReplaceAllStringFunc(key, func(at string) string {
-		if at == from.String() {
-			return to.String()
-		}
-		return at
-	})
+// MoveKey returns the key of a failure with other positions, such as "a.go:7", in place of those that are keys of a map.
+func MoveKey(key string, positions map[string]string) string {
+	return position.ReplaceAllStringFunc(key, func(at string) string { return cmp.Or(positions[at], at) })
 }

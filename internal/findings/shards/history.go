@@ -1,8 +1,10 @@
 package shards
 
 import (
+	"path/filepath"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
@@ -109,4 +111,22 @@ func commitBefore(nights []triage.Night, commit string) string {
 		}
 	}
 	return ""
+}
+
+// RateOf returns how often the latest merge that has seen a finding has had it. path is its file in the merged folder.
+// The file itself has the rate in one shard, which is too high if most shards have not met the failure.
+func RateOf(path string) (evidence.Rate, error) {
+	var m Merged
+	if _, err := readRecord(filepath.Dir(path), mergedFile, &m); err != nil {
+		return evidence.Rate{}, err
+	}
+	at := slices.IndexFunc(m.Findings, func(f Finding) bool { return f.File == filepath.Base(path) })
+	if at < 0 {
+		return evidence.Rate{}, nil
+	}
+	rate := m.Findings[at].Last.Rate
+	if rate.Total == 0 { // A released version has merged the folder.
+		rate = m.encounter(m.Findings[at], triage.Night{}).Rate
+	}
+	return evidence.Rate{Failed: rate.Count, Runs: rate.Total}, nil
 }

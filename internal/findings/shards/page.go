@@ -73,6 +73,7 @@ func (m *Merged) commands(f Finding) []triage.Command {
 	file := findings.ShellQuote(filepath.Join(m.folder, f.File))
 	return []triage.Command{
 		{Name: "replay", Line: m.replay(f)},
+		{Name: "verify", Line: "windtunnel verify " + file, Note: "Run it on your fix."},
 		bisectCommand(file, f.History),
 	}
 }

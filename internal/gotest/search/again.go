@@ -3,6 +3,7 @@ package search
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -12,25 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// SearchAgain is like Search for the test of a failure file, with the flags that the file keeps or implies: servers,
-// faults, the race detector, leaks and long delays. It replays only the files in Config.Folder, so each finding is a
-// failure that has happened now.
-func (s *Engine) SearchAgain(file explore.File) (Result, error) {
-	_, name, _ := TestOf(file.Scenario)
-	cause := verdict.CauseOf(file)
-	s.Pattern = gotest.PatternOf(name)
-	s.Leaks = s.Leaks || verdict.SymptomOf(cause) == verdict.Leak
-	s.LongDelays = s.LongDelays || explain.NeedsLongDelays(cause, file.Choices)
-	err := s.prepareRecorded(file)
-	if err == nil {
-		err = s.searchBuilt(func([]run.Test) {})
+// Open builds the package of a failure file, and prepares its servers. It does nothing if it has done so before.
+func (s *Engine) Open(file explore.File) error {
+	if s.packages != nil {
+		return nil
 	}
-	s.result.setStatuses()
-	return s.result, errors.Join(err, s.programsErr())
-}
-
-// prepareRecorded builds the package of a failure file, and prepares its servers.
-func (s *Engine) prepareRecorded(file explore.File) error {
 	path, _, _ := TestOf(file.Scenario)
 	s.Race, s.Changed = s.Race || verdict.IsRace(file), ""
 	if err := s.build([]string{path}); err != nil {
@@ -41,6 +28,37 @@ func (s *Engine) prepareRecorded(file explore.File) error {
 	}
 	return s.prepareRecordedServers(file, s.packages[0])
 }
+
+// Round is one of several searches of the test of a failure file.
+type Round struct {
+	Base   uint64
+	Seeds  int
+	For    time.Duration
+	Folder string // It gets the failure files, and may have a corpus.
+	// Until, if it is set, ends the search at the first failure for which it returns true.
+	Until func(*explore.Failure) bool
+}
+
+// SearchAgain is like Search for the test of the file that Open has built, with the flags that the file keeps or
+// implies: servers, faults, the race detector, leaks and long delays. It knows nothing of earlier calls, and replays
+// none of the package's failure files, so each finding is a failure that has happened now.
+func (s *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
+	_, name, _ := TestOf(file.Scenario)
+	cause, config := verdict.CauseOf(file), s.Config
+	config.Pattern = gotest.PatternOf(name)
+	config.Leaks = s.Leaks || verdict.SymptomOf(cause) == verdict.Leak
+	config.LongDelays = s.LongDelays || explain.NeedsLongDelays(cause, file.Choices)
+	config.Base, config.Seeds, config.For, config.Folder = round.Base, round.Seeds, round.For, round.Folder
+	next := New(s.ctx, config)
+	next.overlay, next.packages, next.programs, next.cache = s.overlay, s.packages, s.programs, s.cache
+	next.counters, next.localhost, next.until = s.counters, s.localhost, round.Until
+	err := next.searchBuilt(func([]run.Test) {})
+	next.result.setStatuses()
+	return next.result, errors.Join(err, s.programsErr())
+}
+
+// Reached reports for each line of Config.Watch whether a run has reached it.
+func (s *Engine) Reached() []bool { return s.counters.Reached() }
 
 // HadKey reports whether a released version, which derived keys from the output of tests, may have given a key to a
 // finding of SearchAgain. It replays the file of the finding.

@@ -57,7 +57,7 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 
 // Recorded builds the test whose failure a file has, and returns both as run.Test.ForReplay does.
 func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
-	if err := s.prepareRecorded(file); err != nil {
+	if err := s.Open(file); err != nil {
 		return run.Test{}, file, err
 	}
 	path, name, _ := TestOf(file.Scenario)

@@ -1,0 +1,57 @@
+package searchcmd
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/recheck"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// recheckFlags has the flags of the commands that look for a recorded failure in other code.
+type recheckFlags struct {
+	Tags string `help:"Build tags, as for go test." placeholder:"TAGS"`
+	testServers
+}
+
+var errNoTest = errors.New("no test below this folder has the scenario")
+
+// question reads a failure file, and finds the test that can have its failure.
+func (f recheckFlags) question(path string) (recheck.Question, error) {
+	file, err := explore.ReadFile(path)
+	q := recheck.Question{File: file, Tags: f.Tags, With: f.with()}
+	if err == nil {
+		err = f.validateServers(false)
+	}
+	if err != nil {
+		return q, err
+	}
+	if _, _, ok := search.TestOf(file.Scenario); ok {
+		return q, f.checkRecordedServers(file)
+	}
+	if q.With.IsSet() {
+		return q, fmt.Errorf("--with is only for the failure of a Go test, and %s is of a simulation", path)
+	}
+	location, test := "github.com/windtunnel/windtunnel/scenarios", "TestScenarios/"+file.Scenario
+	if _, unknown := chosenScenarios([]string{file.Scenario}); unknown != nil {
+		location, test = findSimtest(file.Scenario)
+	}
+	if location == "" {
+		return q, fmt.Errorf("%s: %w %q", path, errNoTest, file.Scenario)
+	}
+	q.Package, q.Pattern = location, exactly(test)
+	return q, nil
+}
+
+// checkRecordedServers returns an error if the servers of a failure cannot be used. Files travel between machines, so
+// only a flag can name a command.
+func (f recheckFlags) checkRecordedServers(file explore.File) error {
+	recorded, err := run.WithOf(file)
+	if err == nil && recorded.Setup != "" && !f.with().IsSet() {
+		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, add%s",
+			recorded.Flags())
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+package searchcmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/bisect"
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/recheck"
+)
+
+// VerifyCommand finds out whether a failure is fixed.
+type VerifyCommand struct {
+	Failure    string        `arg:"" help:"Failure file of a scenario, simtest, Go test, ops.Check or cluster."`
+	For        time.Duration `help:"Time limit of the new runs, and of those of --before." default:"10m"`
+	Confidence float64       `help:"Confidence that \"fixed\" needs, in percent." default:"99"`
+	Rarer      float64       `help:"Also rule out a bug that is only this many times rarer." default:"10"`
+	Before     string        `help:"Measure the rate of the failure at this commit, without the fix." placeholder:"COMMIT"`
+	Seed       uint64        `help:"Base seed of the new runs; random by default."`
+	Out        string        `help:"Folder for the file of a new failure; empty: a temporary one." placeholder:"FOLDER"`
+	JSON       bool          `help:"Print the result as JSON." name:"json"`
+	recheckFlags
+}
+
+// Help returns what --help prints besides the flags.
+func (*VerifyCommand) Help() string {
+	return "Run it in the module, after your fix. It replays the file, tries similar schedules, and then makes as many " +
+		"new runs as the measured rate of the failure needs. The test must still reach the lines of the failure.\n\n" +
+		"Exit codes: 0 fixed, 1 it still fails or fails in another way, 2 wrong usage, 3 the test does not build, " +
+		"4 cannot tell, 130 interrupted.\n"
+}
+
+// Run executes the command.
+func (v *VerifyCommand) Run(c *console.Console) error {
+	verification, err := v.verification(c)
+	result := recheck.Result{Status: recheck.Undecided}
+	switch {
+	case errors.Is(err, errNoTest):
+		result.Reason = err.Error()
+	case err != nil:
+		return exitcode.With(exitcode.Usage, err)
+	default:
+		result, err = v.verify(c, &verification)
+		if c.Ctx.Err() != nil {
+			return exitcode.With(exitcode.Cancelled, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !v.JSON {
+		c.Printf("%v", result)
+	} else if err := json.NewEncoder(c.Writer()).Encode(result); err != nil {
+		return err
+	}
+	switch result.Status {
+	case recheck.Fixed:
+		return nil
+	case recheck.Undecided:
+		return exitcode.With(exitcode.Incomplete, nil)
+	default:
+		return exitcode.With(exitcode.Failed, nil)
+	}
+}
+
+// verification checks the flags, and reads the failure with its rate.
+func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, error) {
+	switch {
+	case v.For <= 0:
+		return recheck.Verification{}, fmt.Errorf("--for is %v, must be positive", v.For)
+	case !(v.Confidence >= 50 && v.Confidence < 100):
+		return recheck.Verification{}, fmt.Errorf("--confidence is %g, must be in percent, from 50 to below 100", v.Confidence)
+	case !(v.Rarer >= 1) || math.IsInf(v.Rarer, 0):
+		return recheck.Verification{}, fmt.Errorf("--rarer is %g, must be a number of at least 1", v.Rarer)
+	}
+	question, err := v.question(v.Failure)
+	if err != nil {
+		return recheck.Verification{}, err
+	}
+	question.For = v.For
+	if question.Seed, err = baseSeed(v.Seed, ""); err != nil {
+		return recheck.Verification{}, err
+	}
+	rate, err := shards.RateOf(v.Failure)
+	if !rate.IsKnown() {
+		rate = evidence.RateOf(question.File)
+	}
+	folder, noFolder := filepath.Abs(filepath.Dir(v.Failure))
+	return recheck.Verification{
+		Question: question, Standard: recheck.Standard{Confidence: v.Confidence, Rarer: v.Rarer}, Before: rate,
+		Corpus: folder, Out: cmp.Or(v.Out, filepath.Join(os.TempDir(), "windtunnel-failures")),
+		Progress: (&console.Console{Out: c.Err}).Writer(),
+	}, errors.Join(err, noFolder)
+}
+
+func (v *VerifyCommand) verify(c *console.Console, verification *recheck.Verification) (recheck.Result, error) {
+	if v.Before != "" {
+		fmt.Fprintf(c.Err, "measuring the rate at %s\n", v.Before)
+		err := bisect.AtCommit(c.Ctx, v.Before, func(scratch string) error { return verification.Measure(c.Ctx, scratch) })
+		if err != nil {
+			return recheck.Result{}, fmt.Errorf("--before %s: %w", v.Before, err)
+		}
+	}
+	scratch, err := group.TempFolder("verify")
+	if err != nil {
+		return recheck.Result{}, err
+	}
+	defer os.RemoveAll(scratch)
+	return verification.Run(c.Ctx, scratch)
+}

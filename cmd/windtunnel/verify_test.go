@@ -1,0 +1,126 @@
+//go:build unix
+
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// edit is a change of a test with a bug, and what verify says about it.
+type edit struct {
+	name     string
+	replaced []string // It has pairs of an old and a new text.
+	code     int
+	says     string
+}
+
+func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
+	r.t.Helper()
+	for _, e := range edits {
+		require.NoError(r.t, os.WriteFile(source, []byte(strings.NewReplacer(e.replaced...).Replace(buggy)), 0o600))
+		code, out := r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "4", "--out", r.t.TempDir())
+		require.Regexp(r.t, e.says, out, e.name)
+		require.Equal(r.t, e.code, code, "%s: %s", e.name, out)
+	}
+}
+
+func onlyFailure(t *testing.T, folder string) string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(folder, "*Test*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	return files[0]
+}
+
+func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"
+	buggy := strings.Replace(countingTest, fix, race, 1)
+	r := newRepository(t)
+	r.commit("count", "go.mod", "module example.com/count\n\ngo 1.25\n", "a_test.go", buggy)
+	found := t.TempDir()
+	code, out := r.run("test", "--seed", "1", "--seeds", "100", "--for", "1h", "--shrink", "0", "--out", found)
+	require.Equal(t, exitcode.Failed, code, out)
+	file := onlyFailure(t, found)
+	rarer := "if i == 0 && time.Now().Nanosecond()%3 == 0 { " + race + " } else { " + fix + " }"
+	r.verifyEdits(file, "a_test.go", buggy, []edit{
+		{"moved", []string{"\tvar n", "\n\n\tvar n"}, exitcode.Failed, `still fails\n.*\n  a_test.go:20: counted 1`},
+		{
+			"rarer", []string{"for range", "for i := range", race, rarer, `"sync"`, `"sync"; "time"`},
+			exitcode.Failed, `still fails\n`,
+		},
+		{
+			"another bug", []string{race, "if n.Add(1) == 1 && n.Load() == 2 { panic(0) }"},
+			exitcode.Failed, `fails in another way\n`,
+		},
+		{"skipped", []string{"\tvar n", "\tt.Skip()\n\tvar n"}, exitcode.Incomplete, `cannot tell\n.*skips itself`},
+		{"renamed", []string{"TestCount", "TestSum"}, exitcode.Incomplete, `cannot tell\n.*has no test TestCount`},
+		{"returns early", []string{"wg.Wait()", "wg.Wait()\nreturn"}, exitcode.Incomplete, "no run reaches `t.Errorf"},
+		{"no check", []string{"t.Errorf", "t.Logf"}, exitcode.Incomplete, "lacks the check `t.Errorf"},
+		{"does not build", []string{race, "}"}, exitcode.NotStarted, `a_test.go:\d+`},
+		{"fixed", []string{race, fix}, exitcode.OK, `fixed, with 99% confidence\n`},
+	})
+
+	released, err := explore.ReadFile(file)
+	require.NoError(t, err)
+	released.Config = map[string]string{"machine model": "2"}
+	file, err = released.Write(t.TempDir())
+	require.NoError(t, err)
+	code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "2", "--before", "HEAD", "--json")
+	require.Equal(t, exitcode.OK, code, out)
+	var result struct {
+		Verdict string
+		Before  struct{ Failed int }
+		Runs    int
+		Needed  int `json:"runs_needed"`
+	}
+	require.NoError(t, json.Unmarshal([]byte(out[strings.LastIndex(out, `{"verdict"`):]), &result))
+	require.Equal(t, "fixed", result.Verdict)
+	require.Positive(t, result.Before.Failed)
+	require.GreaterOrEqual(t, result.Runs, result.Needed)
+	require.NotContains(t, r.git("worktree", "list"), "\n")
+}
+
+func TestVerifyJudgesEditsOfASimulation(t *testing.T) {
+	if !*withShards {
+		t.Skip("builds a test many times; .ci/run shards plays it")
+	}
+	r := newSimulationRepository(t)
+	r.commit("add a test", "size_test.go", simulatedTest)
+	kept := filepath.Join("testdata", "failures")
+	require.Error(t, exec.Command("go", "test", "-vet=off", "-sim.out="+kept).Run())
+	file := onlyFailure(t, kept)
+	const rarer = `== 3 && check.Draw(r, "odd", 0, 1, 2) == 2`
+	r.verifyEdits(file, "size_test.go", simulatedTest, []edit{
+		{"moved", []string{"func Test", "\nfunc Test"}, exitcode.Failed, `still fails\n  the replay`},
+		{"rarer", []string{"== 11", rarer}, exitcode.Failed, `still fails\n`},
+		{"skipped", []string{"\tsimtest", "\tt.Skip()\n\tsimtest"}, exitcode.Incomplete, `cannot tell\n.*skips itself`},
+		{"returns early", []string{"if size == 11", "return\nif size == 11"}, exitcode.Incomplete, "no run reaches"},
+		{"fixed", []string{"== 11", "== 12"}, exitcode.OK, `fixed, with 99% confidence\n`},
+	})
+	require.FileExists(t, file)
+}
+
+func TestVerifyRefusesWrongFlags(t *testing.T) {
+	r := newRepository(t)
+	for flag, want := range map[string]string{
+		"--confidence=0.99": "must be in percent", "--confidence=100": "must be in percent", "--rarer=NaN": "at least 1",
+		"--for=0": "must be positive", "--seed=1": "no such file",
+	} {
+		code, out := r.run("verify", "missing.json", flag)
+		require.Equal(t, exitcode.Usage, code, out)
+		require.Contains(t, out, want)
+	}
+}

@@ -1,0 +1,45 @@
+package probe
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// In each body, the line with "here" gets a probe, which is expected at the "@".
+func TestAProbeGoesBeforeWhatDecidesOnItsLine(t *testing.T) {
+	for name, body := range map[string]string{
+		"a statement":     "a()\n@here()\nb()",
+		"a check":         "a()\n@if x {\nlog()\nhere()\n}",
+		"an inner check":  "if x {\n@if y {\nhere()\n}\n}",
+		"else if":         "@if x {\na()\n} else if y {\nhere()\n}",
+		"a condition":     "for {\n@if here() {\na()\n}\n}",
+		"a case":          "@switch {\ncase x:\na()\ndefault:\nhere()\n}",
+		"a select":        "for {\n@select {\ncase <-here:\n}\n}",
+		"a loop":          "@for range errors {\nhere()\n}",
+		"a list of wrong": "@if len(lost) > 0 {\nfor range lost {\nhere()\n}\n}",
+		"a subtest":       "t.Run(name, func() {\na()\n@here()\n})",
+		"a goroutine":     "@go func() { here() }()",
+		"an argument":     "@equal(t,\nhere,\n)",
+		"a label":         "@outer:\nfor {\nhere()\n}",
+	} {
+		marked := "package a\n\nfunc f() {\n" + body + "\n}\n"
+		source := strings.Replace(marked, "@", "", 1)
+		line := 1 + slices.IndexFunc(strings.Split(source, "\n"), func(l string) bool { return strings.Contains(l, "here") })
+		changed, placed, err := insert([]byte(source), `import "p"`, []probe{{line, "p.Hit()"}})
+		require.NoError(t, err, name)
+		require.Equal(t, []bool{true}, placed, name)
+		want := strings.NewReplacer("@", "p.Hit(); ", "package a", `package a; import "p"`).Replace(marked)
+		require.Equal(t, want, string(changed), name)
+	}
+}
+
+func TestALineOutsideOfFunctionsLeavesTheFileAlone(t *testing.T) {
+	const source = "package a\n\nvar x = 1\n"
+	changed, placed, err := insert([]byte(source), `import "p"`, []probe{{3, "p.Hit()"}, {99, "p.Hit()"}})
+	require.NoError(t, err)
+	require.Equal(t, []bool{false, false}, placed)
+	require.Equal(t, source, string(changed))
+}

@@ -1,0 +1,137 @@
+package recheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Answer is what some runs have seen.
+type Answer struct {
+	Found   *explore.FileFailure // Found is the failure with its present key and message, or nil.
+	Times   int                  // Times is the number of new runs with that failure.
+	Clean   int                  // Clean is the number of new runs without a failure.
+	Failed  int                  // Failed is the number of runs with one of the other failures.
+	Doubts  Doubts
+	Problem error // Problem is why the test has no verdict: for example, it is missing or skips itself.
+
+	// path is the file of a new run that has failed, with Found if there is one. It lies in the scratch folder.
+	path string
+}
+
+func (a Answer) runs() int { return a.Times + a.Clean + a.Failed }
+
+// plus returns what the runs of both answers have seen.
+func (a Answer) plus(more Answer) Answer {
+	if a.Found == nil && (more.Found != nil || a.path == "") {
+		a.Found, a.path = more.Found, more.path
+	}
+	a.Times, a.Clean, a.Failed = a.Times+more.Times, a.Clean+more.Clean, a.Failed+more.Failed
+	a.Doubts, a.Problem = a.Doubts.Plus(more.Doubts), cmp.Or(a.Problem, more.Problem)
+	return a
+}
+
+// add counts runs that have failed. path is the file of one of them, or empty.
+func (a *Answer) add(f explore.FileFailure, isWanted bool, runs int, path string) {
+	if isWanted {
+		*a = a.plus(Answer{Found: &f, Times: runs, path: path})
+		return
+	}
+	// A failure of the replay alone is in no new run.
+	*a = a.plus(Answer{Failed: max(runs, 1), Doubts: Doubts{Failures: []explore.FileFailure{f}}, path: path})
+}
+
+// Doubts are what may hide the failure, or be the same bug in another form.
+type Doubts struct {
+	Failures []explore.FileFailure // These are the other failures.
+	Skipped  []string              // These subtests skip themselves.
+	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
+	// is the text of its line, or its position if the file has nothing else.
+	Unreached, Removed []string
+}
+
+// Verdict sums up an Answer.
+type Verdict uint8
+
+// The verdicts.
+const (
+	CannotTell Verdict = iota // The test did not run, or most of its runs have another failure.
+	Fails                     // The failure has happened.
+	Passes                    // Every run has passed, and there are no doubts.
+	NotSeen                   // Most runs have passed, but there are doubts.
+)
+
+// Verdict returns the verdict, and a few words that explain it.
+func (a Answer) Verdict() (Verdict, string) {
+	runs := campaign.Plural(a.Clean+a.Failed, "run")
+	switch {
+	case a.Found != nil:
+		return Fails, "fails"
+	case a.Problem != nil:
+		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
+	case a.Clean+a.Failed == 0:
+		return CannotTell, "the test has had no run"
+	case a.Clean <= a.Failed:
+		return CannotTell, a.Doubts.String()
+	case !a.Doubts.None():
+		return NotSeen, fmt.Sprintf("not this failure in %s, but %v", runs, a.Doubts)
+	}
+	return Passes, "passes " + runs
+}
+
+// None reports whether there are no doubts.
+func (d Doubts) None() bool {
+	return len(d.Failures)+len(d.Skipped)+len(d.Unreached)+len(d.Removed) == 0
+}
+
+// Plus returns the doubts of both, each once.
+func (d Doubts) Plus(more Doubts) Doubts {
+	for _, f := range more.Failures {
+		if !d.has(f) {
+			d.Failures = append(slices.Clip(d.Failures), f)
+		}
+	}
+	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
+	d.Skipped, d.Unreached = union(d.Skipped, more.Skipped), union(d.Unreached, more.Unreached)
+	d.Removed = union(d.Removed, more.Removed)
+	return d
+}
+
+// Without returns the doubts that another version of the code does not have.
+func (d Doubts) Without(other Doubts) Doubts {
+	difference := func(a, b []string) []string {
+		return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
+	}
+	return Doubts{
+		Failures: slices.DeleteFunc(slices.Clone(d.Failures), other.has), Skipped: difference(d.Skipped, other.Skipped),
+		Unreached: difference(d.Unreached, other.Unreached), Removed: difference(d.Removed, other.Removed),
+	}
+}
+
+func (d Doubts) has(f explore.FileFailure) bool {
+	return slices.ContainsFunc(d.Failures, func(own explore.FileFailure) bool { return same(own, f) })
+}
+
+func (d Doubts) String() string {
+	var keys, parts []string
+	for _, f := range d.Failures {
+		keys = append(keys, f.Key)
+	}
+	if len(keys) > 0 {
+		parts = append(parts, "it fails in another way ("+strings.Join(keys, ", ")+")")
+	}
+	if len(d.Skipped) > 0 {
+		parts = append(parts, "it skips "+strings.Join(d.Skipped, ", "))
+	}
+	if len(d.Removed) > 0 {
+		parts = append(parts, "it lacks the check "+strings.Join(d.Removed, ", "))
+	}
+	if len(d.Unreached) > 0 {
+		parts = append(parts, "no run reaches "+strings.Join(d.Unreached, ", "))
+	}
+	return strings.Join(parts, " and ")
+}

@@ -1,0 +1,88 @@
+package recheck
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/probe"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// tracker follows the lines of a failure to another version of the code.
+type tracker struct {
+	lines     []evidence.Line
+	invariant bool // The failing line states an invariant or an assertion.
+
+	module  string
+	found   []move
+	removed []evidence.Line // These checks no longer exist. Any other line may be what a fix has changed.
+}
+
+// move is a line before and after an edit.
+type move struct{ from, to evidence.Line }
+
+// linesOf returns a tracker for all lines of a failure.
+func linesOf(file explore.File) tracker {
+	return tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant}
+}
+
+// checksOf returns a tracker for the checks of a failure that can be found in any commit. That a commit begins to call
+// some racing code is no reason for doubt; that it adds the check is one.
+func checksOf(file explore.File) tracker {
+	t := linesOf(file)
+	t.lines = slices.DeleteFunc(t.lines, func(l evidence.Line) bool { return l.Text == "" || !t.isCheck(l) })
+	return t
+}
+
+func (t *tracker) isCheck(l evidence.Line) bool {
+	return l.Role == evidence.Failing && (t.invariant || gotest.IsTestFile(l.File))
+}
+
+// locate finds the lines in the module in a folder, and returns those to watch.
+func (t *tracker) locate(module string) (watched []probe.Line) {
+	t.module = module
+	for _, l := range t.lines {
+		switch now, ok := l.Find(module); {
+		case ok:
+			t.found = append(t.found, move{l, now})
+			path := filepath.Join(module, filepath.FromSlash(now.File))
+			watched = append(watched, probe.Line{Path: path, Number: now.Number})
+		case t.isCheck(l) && l.Text != "":
+			t.removed = append(t.removed, l)
+		}
+	}
+	return watched
+}
+
+// moved returns the key of a failure with the present positions of its lines.
+func (t *tracker) moved(key string) string {
+	positions := map[string]string{}
+	for _, m := range t.found {
+		positions[m.from.String()] = m.to.String()
+	}
+	return evidence.MoveKey(key, positions)
+}
+
+// doubts returns the lines that the runs have missed. reached has an element for each watched line.
+func (t *tracker) doubts(reached []bool) (d Doubts) {
+	for i, m := range t.found {
+		if !reached[i] {
+			d.Unreached = append(d.Unreached, describeLine(m.to))
+		}
+	}
+	for _, l := range t.removed {
+		d.Removed = append(d.Removed, describeLine(l))
+	}
+	return d
+}
+
+// describeLine names a line without its number if it can, so that doubts about two commits can be compared.
+func describeLine(l evidence.Line) string {
+	if l.Text == "" {
+		return l.String()
+	}
+	return fmt.Sprintf("`%s` in %s", l.Text, l.File)
+}

@@ -1,0 +1,140 @@
+package recheck
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Status is the verdict of a verification.
+type Status string
+
+// The statuses.
+const (
+	StillFails     Status = "still fails"
+	FailsOtherwise Status = "fails in another way"
+	Fixed          Status = "fixed"
+	Undecided      Status = "cannot tell"
+)
+
+// Result is what a verification has found out.
+type Result struct {
+	Status     Status  `json:"verdict"`
+	Confidence float64 `json:"confidence,omitempty"` // It is in percent, and set only for Fixed.
+	Reason     string  `json:"reason"`
+	Advice     string  `json:"advice,omitempty"`
+	// Failures has the recorded failure as it is now, or else the others.
+	Failures []Failure `json:"failures,omitempty"`
+	// File is the failure file of a new run. It is empty if none has failed.
+	File   string        `json:"file,omitempty"`
+	Before evidence.Rate `json:"before,omitzero"`
+	Runs   int           `json:"runs"`                  // Runs counts the new runs.
+	Needed int           `json:"runs_needed,omitempty"` // That many must pass. It is 0 if the rate is not known.
+	Seed   uint64        `json:"base_seed"`
+}
+
+// Failure is a way in which the test fails.
+type Failure struct {
+	Key     string `json:"key"`
+	Message string `json:"message,omitempty"`
+}
+
+// observed is all that the result of a verification follows from.
+type observed struct {
+	Standard
+	before         evidence.Rate
+	replay, search Answer
+	took           time.Duration // The search has taken this long.
+}
+
+func (o observed) result() Result {
+	all := o.replay.plus(o.search)
+	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs()}
+	if o.before.IsKnown() {
+		r.Needed = o.needed(o.before)
+	}
+	passed := "the replay and " + campaign.Plural(r.Runs, "new run") + " pass"
+	switch {
+	case o.replay.Found != nil:
+		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
+	case all.Found != nil:
+		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
+		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
+			all.Times, campaign.Plural(r.Runs, "new run"))
+	case all.Failed > 0:
+		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
+		r.Reason = fmt.Sprintf("neither the replay nor any of %s has the recorded failure, but the test fails",
+			campaign.Plural(r.Runs, "new run"))
+	case all.Problem != nil:
+		r.Reason = fmt.Sprintf("%.500v", all.Problem)
+	case !all.Doubts.None():
+		r.Reason = fmt.Sprintf("%s, but %v", passed, all.Doubts)
+	case !o.before.IsKnown():
+		r.Reason = passed + ", but the file does not say how often the failure has happened"
+		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
+	case r.Runs < r.Needed:
+		r.Reason, r.Advice = o.shortfall(passed, r.Needed)
+	default:
+		r.Status, r.Confidence = Fixed, o.Confidence
+		r.Reason = fmt.Sprintf("%s; before, %s", passed, o.describeBefore())
+		if o.Rarer > 1 {
+			r.Reason += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
+		}
+	}
+	return r
+}
+
+func (o observed) describeBefore() string {
+	return fmt.Sprintf("%d of %s failed", o.before.Failed, campaign.Plural(o.before.Runs, "run"))
+}
+
+// shortfall says what too few clean runs show, and how to get enough.
+func (o observed) shortfall(passed string, needed int) (reason, advice string) {
+	runs := o.search.runs()
+	reason = fmt.Sprintf("%s, but %d are needed; before, %s", passed, needed, o.describeBefore())
+	if times := math.Floor(o.shown(o.before, runs)); times >= 2 {
+		reason += fmt.Sprintf("; with %g%% confidence, the bug is at least %g times rarer", o.Confidence, times)
+	}
+	minutes := 1.2 * o.took.Minutes() * float64(needed) / float64(max(runs, 1))
+	advice = fmt.Sprintf("use --for %.0fm", math.Ceil(minutes))
+	const fewFailures = 5
+	if o.before.Failed < fewFailures {
+		advice += "; a better measurement of the rate, with --before COMMIT, saves most of these runs"
+	}
+	return reason, advice
+}
+
+func failuresOf(all ...explore.FileFailure) (failures []Failure) {
+	for _, f := range all {
+		failures = append(failures, Failure{f.Key, f.Message})
+	}
+	return failures
+}
+
+// String returns the result for people. Its first line is the verdict.
+func (r Result) String() string {
+	const maxMessageLines = 6
+	var b strings.Builder
+	b.WriteString(string(r.Status))
+	if r.Status == Fixed {
+		fmt.Fprintf(&b, ", with %g%% confidence", r.Confidence)
+	}
+	fmt.Fprintf(&b, "\n  %s\n", strings.ReplaceAll(r.Reason, "; ", "\n  "))
+	for _, f := range r.Failures {
+		message := gotest.Clip(strings.TrimSpace(f.Message), maxMessageLines)
+		fmt.Fprintf(&b, "  %s: %s\n", f.Key, strings.ReplaceAll(message, "\n", "\n    "))
+	}
+	if r.Advice != "" {
+		fmt.Fprintf(&b, "  %s\n", r.Advice)
+	}
+	if r.File != "" {
+		fmt.Fprintf(&b, "replay: %s\n", campaign.ReplayCommand(r.File))
+	}
+	return b.String()
+}

@@ -1,0 +1,66 @@
+package recheck
+
+import (
+	"errors"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var usual = Standard{Confidence: 99, Rarer: 10}
+
+// Searches of known rates measure them, and the chance that the needed runs then miss the bug is computed.
+func TestTheConfidenceHoldsAlthoughTheRateIsMeasured(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, rate := range []float64{0.002, 0.02, 0.3} {
+		for _, failures := range []int{1, 3, 20} {
+			const searches = 2000
+			missed := 0.0
+			for range searches {
+				var before evidence.Rate
+				for before.Failed < failures {
+					before.Runs += 1 + int(math.Log(1-random.Float64())/math.Log(1-rate))
+					before.Failed++
+				}
+				missed += math.Pow(1-rate/usual.Rarer, float64(usual.needed(before))) / searches
+			}
+			require.Less(t, missed, 0.015, "rate %v, %d failures", rate, failures)
+		}
+	}
+}
+
+func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
+	rate, failure := evidence.Rate{Failed: 10, Runs: 100}, explore.FileFailure{Key: "a_test.go:7", Message: "lost"}
+	other := Answer{Failed: 1, Doubts: Doubts{Failures: []explore.FileFailure{{Key: "deadlock"}}}}
+	const needed = 585
+	doubted := func(d Doubts) Answer { return Answer{Clean: needed, Doubts: d} }
+	for want, o := range map[string]observed{
+		"^fixed, with 99% confidence\n.* 585 new runs pass\n  before, 10 of 100 runs failed\n.* 10 times rarer\n$": {
+			before: rate, search: Answer{Clean: needed},
+		},
+		"^cannot tell\n.* 584 new runs pass, but 585 are needed\n.*\n.* at least 9 times rarer\n  use --for": {
+			before: rate, search: Answer{Clean: needed - 1},
+		},
+		"^cannot tell\n.* does not say how often .*\n.* --before COMMIT": {search: Answer{Clean: 1 << 20}},
+		"^still fails\n  the replay, .*\n  a_test.go:7: lost\n$":         {before: rate, replay: Answer{Found: &failure}},
+		"^still fails\n.* 1 of 6 new runs had it": {
+			before: rate, replay: other, search: Answer{Found: &failure, Times: 1, Clean: 5},
+		},
+		"^fails in another way\n.* 585 new runs .*\n  deadlock": {before: rate, replay: other, search: Answer{Clean: needed}},
+		"^fails in another way\n.* 1 new run .*\n  deadlock":    {before: rate, search: other},
+		"^cannot tell\n  it skips itself": {
+			before: rate, search: Answer{Clean: needed, Problem: errors.New("it skips itself")},
+		},
+		"^cannot tell\n.* it skips TestA/b":        {before: rate, search: doubted(Doubts{Skipped: []string{"TestA/b"}})},
+		"^cannot tell\n.* no run reaches a.go:1":   {before: rate, search: doubted(Doubts{Unreached: []string{"a.go:1"}})},
+		"^cannot tell\n.* lacks the check t.Fatal": {before: rate, search: doubted(Doubts{Removed: []string{"t.Fatal"}})},
+	} {
+		o.Standard = usual
+		require.Regexp(t, want, o.result().String())
+	}
+}

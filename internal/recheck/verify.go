@@ -1,0 +1,158 @@
+package recheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const (
+	// minRound is the length of the shortest search. The planner needs that many runs to combine several delays.
+	minRound = 200
+	// enoughFailures ends the measurement of a rate. More would save few runs later.
+	enoughFailures = 20
+	// unratedRuns is the number of runs that look for a failure whose rate is not known.
+	unratedRuns = 1000
+	// progressEvery is the time between two lines of progress, at least.
+	progressEvery = 5 * time.Second
+)
+
+// Verification finds out whether the code in the working directory is free of a failure. Question.For limits all new
+// runs; Question.Seeds and Question.Replay are not used.
+type Verification struct {
+	Question
+	Standard
+	Before   evidence.Rate // Before is the rate of the failure without the fix.
+	Corpus   string        // This folder may have the corpus of the search that has found the failure.
+	Out      string        // This folder gets the file of a new run that fails.
+	Progress io.Writer
+
+	round int // Each search has this many runs.
+}
+
+// roundLength returns the number of runs of one search. A planned search finds less the longer it lasts, so the runs
+// are divided into independent searches as long as the one that has measured the rate.
+func (v *Verification) roundLength() int {
+	v.round = cmp.Or(v.round, max(v.Before.Runs, minRound))
+	return v.round
+}
+
+// Measure replaces Before by the rate in the working directory, which has a disposable copy of the code without the
+// fix, beside the folder scratch.
+func (v *Verification) Measure(ctx context.Context, scratch string) error {
+	s, err := v.open(ctx, scratch, linesOf(v.File), true)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	a := v.searchUntil(ctx, s, ^v.Seed, maxRuns, false, func(a Answer) bool { return a.Times >= enoughFailures })
+	switch {
+	case a.Problem != nil:
+		return a.Problem
+	case a.Times == 0:
+		return fmt.Errorf("none of %s has the failure: name a commit that has it, or use a longer --for",
+			campaign.Plural(a.runs(), "run"))
+	}
+	v.Before, v.Seen = evidence.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
+	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // It is of a released version.
+		found := v.File
+		found.Failure = *a.Found
+		v.File.Config = evidence.AddLines(found, s.module).Config
+	}
+	return nil
+}
+
+// Run replays the failure, and then searches. It writes its files to the folder scratch. An error means that the test
+// does not build, or that ctx has ended.
+func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
+	s, err := v.open(ctx, scratch, linesOf(v.File), false)
+	if err != nil {
+		return Result{}, cmp.Or(ctx.Err(), err)
+	}
+	defer s.close()
+	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
+	if e.replay.Found == nil && e.replay.Problem == nil {
+		needed := unratedRuns
+		if v.Before.IsKnown() {
+			needed = v.needed(v.Before)
+		}
+		if e.replay.Failed == 0 {
+			fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", campaign.Plural(needed, "run"))
+		}
+		began := time.Now()
+		// After the first search, a longer one would not remove a doubt.
+		e.search = v.searchUntil(ctx, s, v.Seed, needed, true, func(a Answer) bool {
+			return a.Found != nil || len(s.removed) > 0 || !e.replay.plus(a).Doubts.None()
+		})
+		e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
+	}
+	result := e.result()
+	result.Seed = v.Seed
+	if e.search.path != "" {
+		file, err := explore.ReadFile(e.search.path)
+		if err == nil {
+			result.File, err = file.Write(v.Out)
+		}
+		if err != nil {
+			fmt.Fprintln(v.Progress, err) // The verdict holds without the file.
+		}
+	}
+	return result, ctx.Err()
+}
+
+// searchUntil runs one search after another, until they have a number of runs, their time is over, or isDone says so.
+func (v *Verification) searchUntil(
+	ctx context.Context, s *session, seed uint64, runs int, untilFound bool, isDone func(Answer) bool,
+) (a Answer) {
+	began := time.Now()
+	printed := began
+	for i := 0; a.runs() < runs && a.Problem == nil && !isDone(a) || i == 0; i++ {
+		r := round{
+			seed: explore.SeedAt(seed, i+1), runs: min(v.roundLength(), runs-a.runs()), untilFound: untilFound,
+			limit: v.For - time.Since(began), folder: filepath.Join(s.scratch, fmt.Sprint("search", i)),
+		}
+		// A search has to examine its test first, which a short rest of the time would not be enough for.
+		if ctx.Err() != nil || i > 0 && r.limit < v.For/20 {
+			break
+		}
+		if i == 0 {
+			if a.Problem = copyCorpus(v.Corpus, r.folder); a.Problem != nil {
+				break
+			}
+		}
+		one := s.search(ctx, r)
+		if i > 0 && one.Problem != nil && time.Since(began) >= v.For {
+			one.Problem = nil // The time has ended before its first run.
+		}
+		if a = a.plus(one); one.runs() == 0 {
+			break
+		}
+		if time.Since(printed) >= progressEvery {
+			printed = time.Now()
+			fmt.Fprintf(v.Progress, "%v: %s, %d of them failed\n",
+				time.Since(began).Round(time.Second), campaign.Plural(a.runs(), "run"), a.Times+a.Failed)
+		}
+	}
+	return a
+}
+
+// copyCorpus copies the corpus of ordinary tests, if a folder has one.
+func copyCorpus(from, to string) error {
+	corpus, err := guide.ReadFolder(from)
+	if err != nil || len(corpus) == 0 {
+		return err
+	}
+	if err := os.MkdirAll(to, 0o700); err != nil {
+		return err
+	}
+	return corpus.WriteFolder(to)
+}
