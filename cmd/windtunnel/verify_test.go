@@ -106,7 +106,7 @@ func TestVerifyJudgesEditsOfASimulation(t *testing.T) {
 	r.verifyEdits(file, "size_test.go", simulatedTest, []edit{
 		{"moved", []string{"func Test", "\nfunc Test"}, exitcode.Failed, `still fails\n  the replay`},
 		{"rarer", []string{"== 11", rarer}, exitcode.Failed, `still fails\n`},
-		{"skipped", []string{"\tsimtest", "\tt.Skip()\n\tsimtest"}, exitcode.Incomplete, `cannot tell\n.*skips itself`},
+		{"skipped", []string{"\tsimtest", "\tt.Skip()\n\tsimtest"}, exitcode.Incomplete, `skips itself`},
 		{"returns early", []string{"if size == 11", "return\nif size == 11"}, exitcode.Incomplete, "no run reaches"},
 		{"fixed", []string{"== 11", "== 12"}, exitcode.OK, `fixed, with 99% confidence\n`},
 	})

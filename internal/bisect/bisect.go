@@ -92,7 +92,8 @@ func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 }
 
 func (b Bisection) run(ctx context.Context, good, bad string) (Result, error) {
-	if err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{})); err != nil {
+	err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{}))
+	if err != nil {
 		return Result{}, err
 	}
 	if err := b.expect(ctx, bad, b.Bad, fails); err != nil {

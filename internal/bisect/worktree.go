@@ -35,7 +35,7 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 	return do(folder, prefix)
 }
 
-// AtCommit calls do with the working directory in a temporary checkout of a commit, and with a scratch folder beside it.
+// AtCommit calls do with the working directory in a temporary checkout of a commit. scratch lies beside it.
 func AtCommit(ctx context.Context, name string, do func(scratch string) error) error {
 	commit, err := here.resolve(ctx, name)
 	if err != nil {
@@ -47,9 +47,10 @@ func AtCommit(ctx context.Context, name string, do func(scratch string) error) e
 	}
 	return inWorkTree(ctx, commit, func(folder, prefix string) error {
 		scratch := filepath.Join(folder, "scratch")
-		if err := errors.Join(os.Mkdir(scratch, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix))); err != nil {
-			return errors.Join(err, os.Chdir(back))
+		err := errors.Join(os.Mkdir(scratch, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
+		if err == nil {
+			err = do(scratch)
 		}
-		return errors.Join(do(scratch), os.Chdir(back))
+		return errors.Join(err, os.Chdir(back))
 	})
 }

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +26,8 @@ func TestAProbeGoesBeforeWhatDecidesOnItsLine(t *testing.T) {
 	} {
 		marked := "package a\n\nfunc f() {\n" + body + "\n}\n"
 		source := strings.Replace(marked, "@", "", 1)
-		line := 1 + slices.IndexFunc(strings.Split(source, "\n"), func(l string) bool { return strings.Contains(l, "here") })
+		before, _, _ := strings.Cut(source, "here")
+		line := 1 + strings.Count(before, "\n")
 		changed, placed, err := insert([]byte(source), `import "p"`, []probe{{line, "p.Hit()"}})
 		require.NoError(t, err, name)
 		require.Equal(t, []bool{true}, placed, name)

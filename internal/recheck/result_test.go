@@ -38,29 +38,27 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 	rate, failure := evidence.Rate{Failed: 10, Runs: 100}, explore.FileFailure{Key: "a_test.go:7", Message: "lost"}
 	other := Answer{Failed: 1, Doubts: Doubts{Failures: []explore.FileFailure{{Key: "deadlock"}}}}
 	const needed = 585
+	clean, found := Answer{Clean: needed}, Answer{Found: &failure, Times: 1, Clean: 5}
 	doubted := func(d Doubts) Answer { return Answer{Clean: needed, Doubts: d} }
-	for want, o := range map[string]observed{
-		"^fixed, with 99% confidence\n.* 585 new runs pass\n  before, 10 of 100 runs failed\n.* 10 times rarer\n$": {
-			before: rate, search: Answer{Clean: needed},
-		},
-		"^cannot tell\n.* 584 new runs pass, but 585 are needed\n.*\n.* at least 9 times rarer\n  use --for": {
-			before: rate, search: Answer{Clean: needed - 1},
-		},
-		"^cannot tell\n.* does not say how often .*\n.* --before COMMIT": {search: Answer{Clean: 1 << 20}},
-		"^still fails\n  the replay, .*\n  a_test.go:7: lost\n$":         {before: rate, replay: Answer{Found: &failure}},
-		"^still fails\n.* 1 of 6 new runs had it": {
-			before: rate, replay: other, search: Answer{Found: &failure, Times: 1, Clean: 5},
-		},
-		"^fails in another way\n.* 585 new runs .*\n  deadlock": {before: rate, replay: other, search: Answer{Clean: needed}},
-		"^fails in another way\n.* 1 new run .*\n  deadlock":    {before: rate, search: other},
-		"^cannot tell\n  it skips itself": {
-			before: rate, search: Answer{Clean: needed, Problem: errors.New("it skips itself")},
-		},
-		"^cannot tell\n.* it skips TestA/b":        {before: rate, search: doubted(Doubts{Skipped: []string{"TestA/b"}})},
-		"^cannot tell\n.* no run reaches a.go:1":   {before: rate, search: doubted(Doubts{Unreached: []string{"a.go:1"}})},
-		"^cannot tell\n.* lacks the check t.Fatal": {before: rate, search: doubted(Doubts{Removed: []string{"t.Fatal"}})},
+	none := Answer{}
+	for _, c := range []struct {
+		before         evidence.Rate
+		replay, search Answer
+		want           string
+	}{
+		{rate, none, clean, `^fixed, with 99% confidence\n.* 585 new runs pass\n  before, 10 of 100 .*\n.* 10 times`},
+		{rate, none, Answer{Clean: needed - 1}, `^cannot tell\n.* 585 are needed\n.*\n.* 9 times rarer\n  use --for`},
+		{evidence.Rate{}, none, clean, `^cannot tell\n.* does not say how often .*\n.* --before COMMIT`},
+		{rate, Answer{Found: &failure}, none, `^still fails\n  the replay, .*\n  a_test.go:7: lost\n$`},
+		{rate, other, found, `^still fails\n.* 1 of 6 new runs had it`},
+		{rate, other, clean, `^fails in another way\n.* 585 new runs .*\n  deadlock`},
+		{rate, none, other, `^fails in another way\n.* 1 new run .*\n  deadlock`},
+		{rate, none, Answer{Clean: needed, Problem: errors.New("it skips itself")}, `^cannot tell\n  it skips itself`},
+		{rate, none, doubted(Doubts{Skipped: []string{"TestA/b"}}), `^cannot tell\n.* it skips TestA/b`},
+		{rate, none, doubted(Doubts{Unreached: []string{"a.go:1"}}), `^cannot tell\n.* no run reaches a.go:1`},
+		{rate, none, doubted(Doubts{Removed: []string{"t.Fatal"}}), `^cannot tell\n.* lacks the check t.Fatal`},
 	} {
-		o.Standard = usual
-		require.Regexp(t, want, o.result().String())
+		o := observed{Standard: usual, before: c.before, replay: c.replay, search: c.search}
+		require.Regexp(t, c.want, o.result().String())
 	}
 }

@@ -66,7 +66,8 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 	}
 	overlay, err := probe.WriteOverlay(replace, s.scratch)
 	if err == nil {
-		_, err = goCommand(ctx, "test", "-c", "-vet=off", "-tags="+s.Tags, "-overlay="+overlay, "-o="+m.binary, s.Package)
+		_, err = goCommand(ctx, "test", "-c", "-vet=off", "-tags="+s.Tags, "-overlay="+overlay,
+			"-o="+m.binary, s.Package)
 	}
 	return m, err
 }
@@ -141,7 +142,7 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 	scenario := m.session.File.Scenario
 	switch {
 	case checked == nil:
-		return Answer{Problem: cmp.Or(failed, fmt.Errorf("no test has searched %s: it is missing or skips itself", scenario))}
+		return Answer{Problem: cmp.Or(failed, fmt.Errorf("the test of %s is missing or skips itself", scenario))}
 	case checked.Key == "" && checked.Runs == 0:
 		return Answer{Problem: fmt.Errorf("%s has had no run", scenario)}
 	case checked.Key == "": // The test may have failed outside of its runs.

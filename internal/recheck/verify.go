@@ -113,27 +113,25 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 func (v *Verification) searchUntil(
 	ctx context.Context, s *session, seed uint64, runs int, untilFound bool, isDone func(Answer) bool,
 ) (a Answer) {
+	folder := func(i int) string { return filepath.Join(s.scratch, fmt.Sprint("search", i)) }
+	a.Problem = copyCorpus(v.Corpus, folder(0))
 	began := time.Now()
 	printed := began
-	for i := 0; a.runs() < runs && a.Problem == nil && !isDone(a) || i == 0; i++ {
+	for i := 0; a.Problem == nil && (i == 0 || a.runs() < runs && !isDone(a)); i++ {
 		r := round{
 			seed: explore.SeedAt(seed, i+1), runs: min(v.roundLength(), runs-a.runs()), untilFound: untilFound,
-			limit: v.For - time.Since(began), folder: filepath.Join(s.scratch, fmt.Sprint("search", i)),
+			limit: v.For - time.Since(began), folder: folder(i),
 		}
 		// A search has to examine its test first, which a short rest of the time would not be enough for.
 		if ctx.Err() != nil || i > 0 && r.limit < v.For/20 {
 			break
 		}
-		if i == 0 {
-			if a.Problem = copyCorpus(v.Corpus, r.folder); a.Problem != nil {
-				break
-			}
-		}
 		one := s.search(ctx, r)
 		if i > 0 && one.Problem != nil && time.Since(began) >= v.For {
 			one.Problem = nil // The time has ended before its first run.
 		}
-		if a = a.plus(one); one.runs() == 0 {
+		a = a.plus(one)
+		if one.runs() == 0 {
 			break
 		}
 		if time.Since(printed) >= progressEvery {

@@ -57,7 +57,9 @@ func appendReplay(file explore.File, answer explore.Answer) error {
 	line := reportLine{Scenario: file.Scenario}
 	if f := answer.Outcome.Failure; f != nil {
 		line.FailedAt, line.Key = 1, f.Key
-		line.Replayed = &explore.FileFailure{Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message}
+		line.Replayed = &explore.FileFailure{
+			Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
+		}
 	}
 	return line.append()
 }

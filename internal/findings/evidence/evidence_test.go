@@ -49,7 +49,7 @@ func TestAFileKeepsTheRateAndTheLinesOfItsModule(t *testing.T) {
 	file := explore.File{Failure: explore.FileFailure{Key: "bank/a_test.go:10"}}
 	file = AddLines(Rate{3, 500}.AddTo(file), module,
 		Line{Role: Racing, File: "bank/a_test.go", Number: 4}, Line{Role: Racing, File: "bank/a_test.go", Number: 4},
-		Line{Role: Racing, File: "../a.go", Number: 1}, Line{Role: Racing, File: "example.com/b@v1.0.0/b.go", Number: 1})
+		Line{Role: Racing, File: "../a.go", Number: 1}, Line{Role: Racing, File: "b@v1.0.0/b.go", Number: 1})
 	require.Equal(t, stored, file.Config)
 	require.Equal(t, Rate{3, 500}, RateOf(file))
 	require.Equal(t, []Line{{Failing, "bank/a_test.go", 8, "TestAdd", `hold("no money is lost")`}},
@@ -84,7 +84,8 @@ func TestLinesAreFoundAfterAnEdit(t *testing.T) {
 
 func TestAFileOfAReleasedVersionHasThePositionsOfItsKey(t *testing.T) {
 	const key = "a_test.go:7 called from b/a_test.go:70"
-	require.Equal(t, []Line{{Role: Failing, File: "a_test.go", Number: 7}, {Role: Failing, File: "b/a_test.go", Number: 70}},
+	require.Equal(t, []Line{{Failing, "a_test.go", 7, "", ""}, {Failing, "b/a_test.go", 70, "", ""}},
 		LinesOf(explore.File{Failure: explore.FileFailure{Key: key}}))
-	require.Equal(t, "c_test.go:9 called from b/a_test.go:70", MoveKey(key, map[string]string{"a_test.go:7": "c_test.go:9"}))
+	require.Equal(t, "c_test.go:9 called from b/a_test.go:70",
+		MoveKey(key, map[string]string{"a_test.go:7": "c_test.go:9"}))
 }

@@ -145,7 +145,7 @@ func (l Line) distance(other Line) int {
 	return distance
 }
 
-// MoveKey returns the key of a failure with other positions, such as "a.go:7", in place of those that are keys of a map.
+// MoveKey returns the key of a failure with its positions, such as "a.go:7", replaced by their values in a map.
 func MoveKey(key string, positions map[string]string) string {
 	return position.ReplaceAllStringFunc(key, func(at string) string { return cmp.Or(positions[at], at) })
 }

@@ -25,7 +25,7 @@ type VerifyCommand struct {
 	For        time.Duration `help:"Time limit of the new runs, and of those of --before." default:"10m"`
 	Confidence float64       `help:"Confidence that \"fixed\" needs, in percent." default:"99"`
 	Rarer      float64       `help:"Also rule out a bug that is only this many times rarer." default:"10"`
-	Before     string        `help:"Measure the rate of the failure at this commit, without the fix." placeholder:"COMMIT"`
+	Before     string        `help:"Measure the rate at this commit, which lacks the fix." placeholder:"COMMIT"`
 	Seed       uint64        `help:"Base seed of the new runs; random by default."`
 	Out        string        `help:"Folder for the file of a new failure; empty: a temporary one." placeholder:"FOLDER"`
 	JSON       bool          `help:"Print the result as JSON." name:"json"`
@@ -34,8 +34,9 @@ type VerifyCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (*VerifyCommand) Help() string {
-	return "Run it in the module, after your fix. It replays the file, tries similar schedules, and then makes as many " +
-		"new runs as the measured rate of the failure needs. The test must still reach the lines of the failure.\n\n" +
+	return "Run it in the module, after your fix. It replays the file, tries similar schedules, and then makes as " +
+		"many new runs as the measured rate of the failure needs. The test must still reach the lines of the " +
+		"failure.\n\n" +
 		"Exit codes: 0 fixed, 1 it still fails or fails in another way, 2 wrong usage, 3 the test does not build, " +
 		"4 cannot tell, 130 interrupted.\n"
 }
@@ -73,15 +74,22 @@ func (v *VerifyCommand) Run(c *console.Console) error {
 	}
 }
 
-// verification checks the flags, and reads the failure with its rate.
-func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, error) {
+func (v *VerifyCommand) checkFlags() error {
 	switch {
 	case v.For <= 0:
-		return recheck.Verification{}, fmt.Errorf("--for is %v, must be positive", v.For)
-	case !(v.Confidence >= 50 && v.Confidence < 100):
-		return recheck.Verification{}, fmt.Errorf("--confidence is %g, must be in percent, from 50 to below 100", v.Confidence)
-	case !(v.Rarer >= 1) || math.IsInf(v.Rarer, 0):
-		return recheck.Verification{}, fmt.Errorf("--rarer is %g, must be a number of at least 1", v.Rarer)
+		return fmt.Errorf("--for is %v, must be positive", v.For)
+	case math.IsNaN(v.Confidence) || v.Confidence < 50 || v.Confidence >= 100:
+		return fmt.Errorf("--confidence is %g, must be in percent, from 50 to below 100", v.Confidence)
+	case math.IsNaN(v.Rarer) || math.IsInf(v.Rarer, 0) || v.Rarer < 1:
+		return fmt.Errorf("--rarer is %g, must be a number of at least 1", v.Rarer)
+	}
+	return nil
+}
+
+// verification reads the failure with its rate.
+func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, error) {
+	if err := v.checkFlags(); err != nil {
+		return recheck.Verification{}, err
 	}
 	question, err := v.question(v.Failure)
 	if err != nil {
@@ -106,8 +114,8 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 func (v *VerifyCommand) verify(c *console.Console, verification *recheck.Verification) (recheck.Result, error) {
 	if v.Before != "" {
 		fmt.Fprintf(c.Err, "measuring the rate at %s\n", v.Before)
-		err := bisect.AtCommit(c.Ctx, v.Before, func(scratch string) error { return verification.Measure(c.Ctx, scratch) })
-		if err != nil {
+		measure := func(scratch string) error { return verification.Measure(c.Ctx, scratch) }
+		if err := bisect.AtCommit(c.Ctx, v.Before, measure); err != nil {
 			return recheck.Result{}, fmt.Errorf("--before %s: %w", v.Before, err)
 		}
 	}
