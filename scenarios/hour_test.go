@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"flag"
+	"maps"
 	"reflect"
 	"runtime"
 	"strings"
@@ -197,17 +198,16 @@ func TestAnHourLeavesMemoryFlat(t *testing.T) {
 	if *wholeHour {
 		first, last = 10, 60
 	}
-	prints := map[int]footprint{first: {}, last: {}} // by round
-	alone := hour{rounds: last, after: func(s *Stage, round int) {
+	var prints []footprint // by round
+	alone := hour{rounds: last, after: func(s *Stage, _ int) {
 		s.audit.Forget()
-		if _, looked := prints[round]; looked {
-			prints[round] = footprintOf(s)
-			t.Logf("after %d minutes: %+v", round, prints[round])
-		}
+		prints = append(prints, footprintOf(s))
 	}}
 	outcome := check.Execute(check.Settings{Name: "hour", Chooser: choice.NewSeeded(1)}, alone.playAlone)
 	require.Nil(t, outcome.Failure)
-	early, late := prints[first], prints[last]
+	early, late := floorOf(prints[first-3:first]), floorOf(prints[last-3:last])
+	t.Logf("after %d minutes: %+v", first, early)
+	t.Logf("after %d minutes: %+v", last, late)
 	require.Len(t, early.kept, 12, "every node")
 	for node, before := range early.kept {
 		require.LessOrEqual(t, late.kept[node], before+mayRemember, "what %s keeps", node)
@@ -238,6 +238,19 @@ func footprintOf(s *Stage) footprint {
 	runtime.ReadMemStats(&memory)
 	f.heap = memory.HeapAlloc
 	return f
+}
+
+// floorOf returns the least of each figure. A round may end just before a role forgets a job, which raises one
+// footprint, but a leak raises all of them.
+func floorOf(prints []footprint) footprint {
+	floor := footprint{heap: prints[0].heap, kept: maps.Clone(prints[0].kept)}
+	for _, f := range prints[1:] {
+		floor.heap = min(floor.heap, f.heap)
+		for node, n := range f.kept {
+			floor.kept[node] = min(floor.kept[node], n)
+		}
+	}
+	return floor
 }
 
 // elements counts the elements of all maps and slices that are reachable from v through types of core.
