@@ -73,7 +73,7 @@ all: 500
 filtered: 1
 cause: `+markup+`
 diagram: `+markup+`
-commands: replay, bisect
+commands: replay, verify, bisect
 injected: false
 highest rate: 100 %
 linked: true

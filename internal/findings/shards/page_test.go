@@ -54,7 +54,8 @@ func TestSevenNightsAreOnThePage(t *testing.T) {
 	known := p.Findings[1]
 	file := findings.ShellQuote(filepath.Join("merged", known.File))
 	require.Equal(t, "windtunnel replay "+file, known.Commands[0].Line)
-	require.Contains(t, known.Commands[1].Line, " "+commitOf(2)[:12]+" "+commitOf(3)[:12])
+	require.Equal(t, "windtunnel verify "+file, known.Commands[1].Line)
+	require.Contains(t, known.Commands[2].Line, " "+commitOf(2)[:12]+" "+commitOf(3)[:12])
 
 	mergeInto(t, "merged", folders[0]) // The other shard is late.
 	require.Contains(t, pageText(t, "merged"), "shard 2/2 is missing")
