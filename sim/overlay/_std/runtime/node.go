@@ -71,14 +71,25 @@ func seededAwaitDebugger() {
 
 // seededNodeBegin is called when all packages are initialised, before the main function.
 func seededNodeBegin() {
-	if seededNode == nil || seededLocal() != nil {
+	if seededNode == nil {
 		return
 	}
 	if seededNode.Program != 0 {
 		seededBegin()
 		getg().seeded.runner = false
 	}
-	go seededServe()
+	seededStartServing()
+}
+
+// seededServes reports whether the goroutine of seededServe has been started.
+var seededServes bool
+
+// seededStartServing lets the node take part in the cluster, unless it does already.
+func seededStartServing() {
+	if !seededServes {
+		seededServes = true
+		go seededServe()
+	}
 }
 
 // seededTagged returns the number of a goroutine of this node.
@@ -169,6 +180,12 @@ func seededNext(b *synctestBubble) uint64 {
 //
 //go:linkname seededSend
 func seededSend(frame *shm.Frame, data []byte) {
+	if !seededSecondModel() {
+		seededStartServing() // A package that is being initialised may wait for the reply.
+	}
+	if frame.Kind == shm.FrameCallers {
+		frame.Port = uint64(getg().seeded.id)
+	}
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))
 	frame.At, frame.Size = uint64(seeded.bubble.now), uint64(len(data))
 	if node.Sent+size+frame.Size+8 > shm.MaxFrameBytes {
