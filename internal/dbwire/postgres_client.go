@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,23 +26,26 @@ type Rows struct {
 func Connect(conn io.ReadWriter, database string) (*Session, error) {
 	const version3 = "\x00\x03\x00\x00"
 	s := &Session{conn: conn}
-	_, err := s.exchange(appendSized(nil, version3+"user\x00postgres\x00database\x00"+database+"\x00\x00"), "")
+	_, err := s.exchange(appendSized(nil, version3+"user\x00postgres\x00database\x00"+database+"\x00\x00"), Query{})
 	return s, err
 }
 
 // Query runs one or more statements, and returns the result of each that has rows.
-func (s *Session) Query(sql string) ([]Rows, error) {
-	if strings.Contains(sql, "\x00") {
+func (s *Session) Query(sql string) ([]Rows, error) { return s.Run(Query{SQL: sql}) }
+
+// Run is Query for a part of a script.
+func (s *Session) Run(q Query) ([]Rows, error) {
+	if strings.Contains(q.SQL, "\x00") {
 		return nil, errors.New("the SQL has a zero byte")
 	}
-	return s.exchange(appendSized([]byte{sendQuery}, sql+"\x00"), sql)
+	return s.exchange(appendSized([]byte{sendQuery}, q.SQL+"\x00"), q)
 }
 
 // InTransaction reports whether a transaction is open.
 func (s *Session) InTransaction() bool { return s.status != idle }
 
 // exchange sends a message, and reads until the server is ready for the next one.
-func (s *Session) exchange(message []byte, sql string) (results []Rows, failure error) {
+func (s *Session) exchange(message []byte, q Query) (results []Rows, failure error) {
 	if _, err := s.conn.Write(message); err != nil {
 		return nil, err
 	}
@@ -56,9 +60,9 @@ func (s *Session) exchange(message []byte, sql string) (results []Rows, failure 
 		case kind == gotAuthentication && body.int32() != 0:
 			return nil, errors.New("the server asks the user postgres for a password")
 		case kind == gotError:
-			failure = errorOf(body.errorFields(), sql)
+			failure = errorOf(body.errorFields(), q)
 		case kind == gotCopyIn:
-			if _, err := s.conn.Write(appendSized([]byte{sendCopyFail}, "use INSERT here\x00")); err != nil {
+			if _, err := s.conn.Write(copyMessages(q)); err != nil {
 				return nil, err
 			}
 		case kind == gotColumns:
@@ -69,6 +73,18 @@ func (s *Session) exchange(message []byte, sql string) (results []Rows, failure 
 			last.Values = append(last.Values, textOf(body.values()))
 		}
 	}
+}
+
+// copyMessages returns the response to a server that waits for the input of COPY.
+func copyMessages(q Query) (messages []byte) {
+	const maxMessage = 1 << 20
+	if !q.CopiesInput() || q.Line == 0 { // Only SplitScript finds the input.
+		return appendSized([]byte{sendCopyFail}, "use INSERT here\x00")
+	}
+	for part := range slices.Chunk([]byte(q.Input), maxMessage) {
+		messages = appendSized(append(messages, sendCopyData), string(part))
+	}
+	return appendSized(append(messages, sendCopyDone), "")
 }
 
 func (s *Session) receive() (byte, fields, error) {
@@ -97,12 +113,16 @@ func textOf(values [][]byte) []string {
 	return row
 }
 
-// errorOf returns the server's error, with its line if the SQL has several.
-func errorOf(e map[byte]string, sql string) error {
+// errorOf returns the server's error, with its line if the script has several.
+func errorOf(e map[byte]string, q Query) error {
 	text := fmt.Sprintf("%s (SQLSTATE %s)", e['M'], e['C'])
+	line := q.Line
 	position, err := strconv.Atoi(e['P']) // in characters, from 1
-	if runes := []rune(sql); err == nil && position > 0 && strings.Contains(sql, "\n") {
-		text = fmt.Sprintf("line %d: %s", 1+strings.Count(string(runes[:min(position-1, len(runes))]), "\n"), text)
+	if runes := []rune(q.SQL); err == nil && position > 0 && strings.Contains(q.SQL, "\n") {
+		line = max(line, 1) + strings.Count(string(runes[:min(position-1, len(runes))]), "\n")
+	}
+	if line > 0 {
+		text = fmt.Sprintf("line %d: %s", line, text)
 	}
 	return errors.New(text)
 }

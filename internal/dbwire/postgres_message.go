@@ -13,6 +13,8 @@ const (
 	sendDescribe = 'D'
 	sendExecute  = 'E'
 	sendSync     = 'S'
+	sendCopyData = 'd'
+	sendCopyDone = 'c'
 	sendCopyFail = 'f'
 
 	gotAuthentication = 'R'

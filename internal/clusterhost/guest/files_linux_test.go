@@ -55,18 +55,6 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	require.True(t, os.SameFile(kept, link), "an unchanged file was copied again")
 }
 
-func TestMigrationsAreInOrderAndWithoutTheirDownParts(t *testing.T) {
-	folder := folderWith(t, map[string]string{
-		"[x]/10_c.sql": "c\n-- migrate:down\nno", "[x]/2_b.sql": "-- +goose Up\nb\n-- +goose Down\nno",
-		"[x]/1_a.up.sql": "a", "[x]/1_a.down.sql": "no",
-	}) + "/[x]"
-	all, err := ReadMigrations(folder, "*.sql")
-	require.NoError(t, err)
-	require.Equal(t, []Migration{{"1_a.up.sql", "a"}, {"2_b.sql", "-- +goose Up\nb\n"}, {"10_c.sql", "c\n"}}, all)
-	_, err = ReadMigrations(folder, "*.ddl")
-	require.ErrorContains(t, err, `migrations "*.ddl": no file in`)
-}
-
 func TestWhatCannotBeAGuestIsRefused(t *testing.T) {
 	folder := folderWith(t, map[string]string{"script": "#!/bin/sh\n"})
 	require.NoError(t, os.Chmod(filepath.Join(folder, "script"), 0o755))

@@ -48,7 +48,7 @@ func (p *Program) createLogins(logins []Login) (access string, statements []Migr
 		if !slices.Contains(users, l.User) {
 			users = append(users, l.User)
 			access += fmt.Sprintf("host all,replication \"%s\" all trust\n", l.User)
-			statements = append(statements, Migration{"of user " + l.User, `CREATE USER "` + l.User + `" SUPERUSER`})
+			statements = append(statements, singleQuery("of user "+l.User, `CREATE USER "`+l.User+`" SUPERUSER`))
 		}
 		if !slices.Contains(databases, l.Database) {
 			databases = append(databases, l.Database)
@@ -56,7 +56,7 @@ func (p *Program) createLogins(logins []Login) (access string, statements []Migr
 			if p.major >= 15 {
 				create += " STRATEGY file_copy" // it leaves less WAL
 			}
-			statements = append(statements, Migration{"of database " + l.Database, create})
+			statements = append(statements, singleQuery("of database "+l.Database, create))
 		}
 	}
 	return access, statements

@@ -1,56 +1,97 @@
 package guest
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 )
 
 // Migration is SQL that runs before a snapshot is taken.
 type Migration struct {
-	Name string // for errors
-	SQL  string
+	Name    string // Name is for errors.
+	Queries []dbwire.Query
 }
 
-var (
-	// downSection matches where goose, sql-migrate, dbmate and tern begin the part of a file that undoes it.
-	downSection = regexp.MustCompile(
-		`(?im)^[ \t]*(--\s*\+(goose|migrate)\s+down\b|--\s*migrate:down\b|---- create above / drop below ----)`)
-	digits = regexp.MustCompile(`\d+`)
-)
+// singleQuery returns a migration that is sent as it is.
+func singleQuery(name, sql string) Migration { return Migration{name, []dbwire.Query{{SQL: sql}}} }
 
-// ReadMigrations returns the files that match a pattern, which starts at folder if it is relative. Numbers in their
-// names are sorted by value. Files named *.down.sql and the down sections of others are left out.
-func ReadMigrations(folder, pattern string) ([]Migration, error) {
-	full := pattern
-	if !filepath.IsAbs(pattern) {
-		literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
-		full = filepath.Join(literal.Replace(folder), pattern)
+// MigrationReader turns files and texts into migrations.
+type MigrationReader struct {
+	Folder string // Folder is where relative patterns start.
+	// SecondModel selects the snapshots with which failures of the second model were recorded: the files are sorted by
+	// their names, and each is one query that ends at its first down section.
+	SecondModel bool
+}
+
+// Text returns the migration that a script is.
+func (r MigrationReader) Text(name, script string) (Migration, error) {
+	if r.SecondModel {
+		return singleQuery(name, script), nil
 	}
-	paths, err := filepath.Glob(full)
+	queries, err := queriesOf(decodeText(script))
+	if err != nil {
+		return Migration{}, fmt.Errorf("migration %s: %w", name, err)
+	}
+	return Migration{name, queries}, nil
+}
+
+var firstDownSection = regexp.MustCompile(
+	`(?im)^[ \t]*(--\s*\+(goose|migrate)\s+down\b|--\s*migrate:down\b|---- create above / drop below ----)`)
+
+// Files returns the migrations of the files that match a pattern, in the order in which they run.
+func (r MigrationReader) Files(pattern string) ([]Migration, error) {
+	paths, err := r.find(pattern)
 	if err != nil {
 		return nil, fmt.Errorf("migrations %q: %w", pattern, err)
 	}
-	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, ".down.sql") })
-	if len(paths) == 0 {
-		return nil, fmt.Errorf("migrations %q: no file in %s matches", pattern, folder)
-	}
-	slices.SortStableFunc(paths, func(a, b string) int { return cmp.Compare(padNumbers(a), padNumbers(b)) })
 	var all []Migration
 	for _, path := range paths {
-		text, err := os.ReadFile(path)
+		content, err := os.ReadFile(path)
 		if err != nil {
 			return nil, fmt.Errorf("migrations %q: %w", pattern, err)
 		}
-		all = append(all, Migration{filepath.Base(path), downSection.Split(string(text), 2)[0]})
+		script := string(content)
+		if r.SecondModel {
+			script = firstDownSection.Split(script, 2)[0]
+		}
+		m, err := r.Text(filepath.Base(path), script)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, m)
 	}
 	return all, nil
 }
 
-func padNumbers(name string) string {
-	return digits.ReplaceAllStringFunc(name, func(number string) string { return fmt.Sprintf("%030s", number) })
+func (r MigrationReader) find(pattern string) ([]string, error) {
+	if !filepath.IsAbs(pattern) {
+		literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
+		pattern = filepath.Join(literal.Replace(r.Folder), pattern)
+	}
+	paths, err := filepath.Glob(pattern)
+	if err != nil {
+		return nil, err
+	}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, ".down.sql") })
+	slices.SortStableFunc(paths, compareNumbered)
+	if !r.SecondModel {
+		paths = flywayOrder(slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == "down.sql" }))
+	}
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("no file in %s matches", r.Folder)
+	}
+	return paths, nil
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// compareNumbered compares names in which numbers count by their value.
+func compareNumbered(a, b string) int {
+	pad := func(number string) string { return fmt.Sprintf("%030s", number) }
+	return strings.Compare(digits.ReplaceAllStringFunc(a, pad), digits.ReplaceAllStringFunc(b, pad))
 }

@@ -68,7 +68,10 @@ func (p *Program) Migrated(ctx context.Context, args []string, migrations []Migr
 	key = append(key, strconv.Itoa(len(args)))
 	key = append(key, args...)
 	for _, m := range migrations {
-		key = append(key, m.SQL)
+		key = append(key, strconv.Itoa(len(m.Queries)))
+		for _, q := range m.Queries {
+			key = append(key, q.SQL, q.Input)
+		}
 	}
 	return cachedSnapshot(key, func(path string) error {
 		folder, err := NewFolder(empty)
@@ -131,11 +134,11 @@ func (p *Program) initialize(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	create := Migration{"initialization", "CREATE DATABASE " + control.Database}
+	create := "CREATE DATABASE " + control.Database
 	if p.major >= 15 {
-		create.SQL += " STRATEGY file_copy" // it leaves less WAL
+		create += " STRATEGY file_copy" // it leaves less WAL
 	}
-	if err := p.migrate(ctx, folder, nil, "postgres", []Migration{create}); err != nil {
+	if err := p.migrate(ctx, folder, nil, "postgres", []Migration{singleQuery("initialization", create)}); err != nil {
 		return err
 	}
 	return folder.copyTo(path)
@@ -164,8 +167,10 @@ func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, da
 		return fmt.Errorf("%s does not start: %w\n%s", p.Name, err, bytes.TrimSpace(printed))
 	}
 	for _, m := range all {
-		if _, err := session.Query(m.SQL); err != nil {
-			return fmt.Errorf("migration %s: %w", m.Name, err)
+		for _, q := range m.Queries {
+			if _, err := session.Run(q); err != nil {
+				return fmt.Errorf("migration %s: %w", m.Name, err)
+			}
 		}
 	}
 	if session.InTransaction() {

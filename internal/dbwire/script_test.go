@@ -1,0 +1,34 @@
+package dbwire
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+)
+
+var statements = []string{
+	"SELECT 1;", `SELECT ';''\', ";""";`, `SELECT E'\';'';', type';';`, "SELECT a$b$, $1, $x$ $$; $x$, $$;$$;",
+	"SELECT /* ; /* ; */ ' */ 1 -- ;'\n;", "CREATE RULE r AS ON INSERT TO t DO (a; b);", "BEGIN;", "END;",
+	"create or replace function f(begin int) begin atomic select case when a then 1 end; select 2; end;",
+}
+
+func TestAScriptSplitsIntoTheStatementsThatMadeIt(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var want []Query
+		script := ""
+		for _, sql := range rapid.SliceOf(rapid.SampledFrom(statements)).Draw(t, "statements") {
+			script += rapid.SampledFrom([]string{"", "\r\n", "-- it's;\n", "/* ; */ "}).Draw(t, "space")
+			want = append(want, Query{SQL: sql, Line: 1 + strings.Count(script, "\n")})
+			script += sql
+		}
+		require.Equal(t, want, SplitScript(script, 1))
+		SplitScript(script[:rapid.IntRange(0, len(script)).Draw(t, "cut")], 1)
+	})
+}
+
+func TestCopyTakesTheLinesThatFollowIt(t *testing.T) {
+	require.Equal(t, []Query{{"COPY t FROM stdin;", 3, "a';\r\n"}, {`\echo ;`, 6, ""}, {"SELECT 1", 7, ""}},
+		SplitScript("COPY t FROM stdin;\r\na';\r\n\\.\r\n\\echo ;\r\nSELECT 1", 3))
+}
