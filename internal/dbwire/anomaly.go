@@ -14,6 +14,7 @@ const (
 	Deadlock      AnomalyKind = "deadlock"
 	LostUpdate    AnomalyKind = "lost update"
 	WriteSkew     AnomalyKind = "write skew"
+	CheckThenAct  AnomalyKind = "check-then-act"
 	UnknownCommit AnomalyKind = "unknown commit"
 )
 
@@ -23,6 +24,7 @@ func (k AnomalyKind) Explanation() string {
 		Deadlock:      "transactions wait for each other's locks, and the server aborts one",
 		LostUpdate:    "a client overwrites a value that another one has changed since it was read",
 		WriteSkew:     "two transactions each change what the other has read",
+		CheckThenAct:  "a client writes after a read whose result another one has changed meanwhile",
 		UnknownCommit: "a change has taken effect, but its client has not received the reply",
 	}[k]
 }
@@ -37,19 +39,35 @@ type Anomaly struct {
 const maxCompared = 200
 
 // finders return the anomaly of a transaction with some of the others, or the zero value.
-var finders = []func(t *Transaction, near []*Transaction) Anomaly{deadlock, lostUpdate, writeSkew, unknownCommit}
+var finders = []func(t *Transaction, near []*Transaction) Anomaly{
+	deadlock, lostUpdate, writeSkew, unknownCommit,
+}
 
 // FindAnomalies looks at transactions that are sorted by their beginning.
 func FindAnomalies(all []*Transaction) (found []Anomaly) {
+	linkGoroutines(all)
 	for i, t := range all {
-		near := Near(all, i)
+		near, before := Near(all, i), len(found)
 		for _, find := range finders {
 			if a := find(t, near); a.Kind != "" {
 				found = append(found, a)
 			}
 		}
+		if len(found) > before { // The other kinds say more.
+			continue
+		}
+		if a := checkThenAct(t, near); a.Kind != "" && !explains(found, t) {
+			found = append(found, a)
+		}
 	}
 	return found
+}
+
+// explains reports whether a transaction is part of one of the latest anomalies.
+func explains(found []Anomaly, t *Transaction) bool {
+	return slices.ContainsFunc(found[max(0, len(found)-maxCompared):], func(a Anomaly) bool {
+		return slices.Contains(a.Transactions, t)
+	})
 }
 
 // Near returns the other transactions of the same server around one.
@@ -110,20 +128,26 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 		}
 		for _, other := range near {
 			between := other.Committed && other.Last().Done > read.At && other.Last().Done <= write.Done
-			overwritten := slices.ContainsFunc(other.Statements, func(s *Statement) bool {
+			overwritten := slices.IndexFunc(other.Statements, func(s *Statement) bool {
 				return s.rows > 0 && s.Conflicts(write.Access) && overlap(s.changes, write.overwrites)
 			})
-			if between && overwritten && other != reader {
-				return Anomaly{LostUpdate, []*Transaction{t, reader, other}}
+			if !between || overwritten < 0 || other == reader || t.sameGoroutine(other) {
+				continue
 			}
+			a := Anomaly{LostUpdate, []*Transaction{t, reader, other}}
+			if otherReader, _ := latestRead(other, other.Statements[overwritten], near); otherReader != nil {
+				a.Transactions = append(a.Transactions, otherReader)
+			}
+			return a
 		}
 	}
 	return Anomaly{}
 }
 
-// latestRead returns where the value that a statement overwrites was read: in its transaction, or else by its client.
+// latestRead returns where the value that a statement overwrites was read: in its transaction, by its goroutine, or
+// else by its client.
 func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *Transaction, read *Statement) {
-	for _, candidates := range [][]*Transaction{{t}, near} {
+	for _, candidates := range [][]*Transaction{{t}, t.recent(), near} {
 		for _, candidate := range candidates {
 			for _, s := range candidate.Statements {
 				precedes := candidate.Client == t.Client && s.Done != 0 && s.Done <= write.At
@@ -139,23 +163,6 @@ func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *
 		}
 	}
 	return reader, read
-}
-
-func writeSkew(t *Transaction, near []*Transaction) Anomaly {
-	misses := func(reader, writer *Transaction) bool {
-		return writer.Committed && anyPair(reader, writer, func(read, write *Statement) bool {
-			return len(read.Written) == 0 && !read.locks && reader.sees(read) < writer.Last().Done &&
-				write.rows > 0 && read.Conflicts(write.Access)
-		})
-	}
-	sameRow := func(a, b *Statement) bool { return len(a.changes) > 0 && len(b.changes) > 0 && a.Conflicts(b.Access) }
-	for _, other := range near {
-		if other.Statements[0].At >= t.Statements[0].At && misses(t, other) && misses(other, t) &&
-			!anyPair(t, other, sameRow) {
-			return Anomaly{WriteSkew, []*Transaction{t, other}}
-		}
-	}
-	return Anomaly{}
 }
 
 // unknownCommit also returns the transactions that repeat the change.

@@ -34,6 +34,10 @@ type Transaction struct {
 	Isolation      string // its level in PostgreSQL: "read committed"; empty if that is not known
 	// ReplyLost says that the client has not received the reply to the last statement. The caller sets it.
 	ReplyLost bool
+	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
+	Goroutine uint32
+
+	previous *Transaction // This is the one before it of its goroutine. FindAnomalies sets it.
 }
 
 // Last returns the last statement.

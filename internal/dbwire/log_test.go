@@ -144,7 +144,8 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 	}
 }
 
-// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row.
+// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come from
+// one goroutine of the same client.
 func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 	log, status := Log{Protocol: Postgres}, map[string]string{}
 	for i, line := range strings.Split(schedule, ";") {
@@ -160,6 +161,9 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 		}
 		log.Request(conn, client, []byte(message('Q', sql+"\x00")), at)
 		log.Reply(conn, []byte(complete(tag)+message('Z', status[client])), at)
+	}
+	for _, t := range log.Transactions {
+		t.Client, t.Goroutine = "app", uint32(t.Conn)
 	}
 	for _, a := range FindAnomalies(log.Transactions) {
 		kinds = append(kinds, a.Kind)
@@ -181,16 +185,24 @@ func TestTheShapeOfAStatementHasNoValues(t *testing.T) {
 
 func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 	const reads = "a: SELECT v FROM t WHERE k = 1; b: SELECT v FROM t WHERE k = 1; b: UPDATE t SET v = 5 WHERE k = 1;"
+	const counts = "a: SELECT count(*) FROM t; b: SELECT count(*) FROM t; a: DELETE FROM t WHERE k = 1;"
 	const skew = `a: BEGIN; b: BEGIN; a: SELECT count(*) FROM t; b: SELECT count(*) FROM t;
 		a: UPDATE t SET v = 0 WHERE k = 1; b: UPDATE t SET v = 0 WHERE k = 2; a: COMMIT;`
 	for schedule, want := range map[string][]AnomalyKind{
 		reads + "a: UPDATE t SET v = 5 WHERE k = 1":                                 {LostUpdate},
-		reads + "a: UPDATE t SET v = v + 5 WHERE k = 1":                             nil,
+		reads + "a: UPDATE t SET v = v + 5 WHERE k = 1":                             {CheckThenAct},
 		reads + "a: UPDATE t SET v = 5 WHERE k = 2":                                 nil,
-		reads + "a: UPDATE t SET w = 5 WHERE k = 1":                                 nil,
+		reads + "a: UPDATE t SET w = 5 WHERE k = 1":                                 {CheckThenAct},
 		reads + "a: SELECT v FROM t WHERE k = 1; a: UPDATE t SET v = 6 WHERE k = 1": nil,
 		skew + "b: COMMIT":   {WriteSkew},
 		skew + "b: ROLLBACK": nil,
+
+		counts + "b: DELETE FROM t WHERE k = 2":                                             {WriteSkew},
+		counts + "b: SELECT count(*) FROM t; b: DELETE FROM t WHERE k = 2":                  nil,
+		counts + "b: INSERT INTO other VALUES (1)":                                          nil,
+		reads + "b: UPDATE t SET v = 6 WHERE k = 1":                                         nil,
+		"a: SELECT FROM t; b: DELETE FROM u; b: DELETE FROM t; a: INSERT INTO u VALUES (1)": {CheckThenAct},
+		"a: SELECT FROM t FOR SHARE; b: DELETE FROM t; a: INSERT INTO t VALUES (1)":         nil,
 	} {
 		require.Equal(t, want, anomaliesOf(schedule), schedule)
 	}

@@ -25,4 +25,9 @@ type Segment struct {
 	At     time.Duration // when the server has received or written it
 	Sent   time.Duration // when a reply has left the server's node; 0: never
 	Stack  []Frame       // of the goroutine that has written a request, without the names of functions
+	// Goroutine is the number of that goroutine, and Module the folder of its program's module. Both may be unknown.
+	Goroutine uint32
+	Module    string
+	// Muted says that reports leave it out. It has what later segments build on, such as prepared statements.
+	Muted bool
 }

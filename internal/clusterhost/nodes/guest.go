@@ -21,11 +21,11 @@ type runner interface {
 type guests struct {
 	all    []*overlay.Guest // in the order in which they were started
 	byNode map[*node]*guestNode
-	muted  bool // their traffic is not recorded
-	bytes  int  // of traffic that is recorded
-	// callers has the data of frameCallers for the requests that are on their way, by connection, if the run is
-	// described.
-	callers map[uint64][]string
+	muted  bool // Reports leave out their traffic.
+	// bytes and mutedBytes count the recorded traffic. What is muted takes no room from the rest.
+	bytes, mutedBytes int
+	// callers has the frameCallers of the requests that are on their way, by connection, if the run is described.
+	callers map[uint64][]frame
 }
 
 func (c *cluster) noteCallers(f frame) {
@@ -33,24 +33,29 @@ func (c *cluster) noteCallers(f frame) {
 		return
 	}
 	if c.guests.callers == nil {
-		c.guests.callers = map[uint64][]string{}
+		c.guests.callers = map[uint64][]frame{}
 	}
-	c.guests.callers[f.conn] = append(c.guests.callers[f.conn], string(f.data))
+	c.guests.callers[f.conn] = append(c.guests.callers[f.conn], f)
 }
 
-// takeCallers returns the stack of the next request that arrives on a connection.
-func (g *guests) takeCallers(conn uint64) (stack []overlay.Frame) {
-	waiting := g.callers[conn]
+// requestSegment describes a request that arrives from a client, with its sender if the run is described.
+func (c *cluster) requestSegment(client *node, f frame) overlay.Segment {
+	s := overlay.Segment{Data: f.data, At: sinceEpoch(f.at)}
+	waiting := c.guests.callers[f.conn]
 	if len(waiting) == 0 {
-		return nil
+		return s
 	}
-	g.callers[conn] = waiting[1:]
-	for text := range strings.Lines(waiting[0]) {
+	c.guests.callers[f.conn] = waiting[1:]
+	s.Goroutine = uint32(waiting[0].port) // The runtime has put it there.
+	if client.binary != "" {
+		s.Module = c.Programs.moduleOf(client.binary)
+	}
+	for text := range strings.Lines(string(waiting[0].data)) {
 		number, file, _ := strings.Cut(strings.TrimSuffix(text, "\n"), " ")
-		line, _ := strconv.Atoi(number) // the overlay has written it
-		stack = append(stack, overlay.Frame{File: file, Line: line})
+		line, _ := strconv.Atoi(number) // The overlay has written it.
+		s.Stack = append(s.Stack, overlay.Frame{File: file, Line: line})
 	}
-	return stack
+	return s
 }
 
 func (g *guests) results() (all []overlay.Guest) {

@@ -28,7 +28,7 @@ type Statements struct {
 // Statement is an SQL statement or a Redis command.
 type Statement struct {
 	At     time.Duration `json:"at"`     // It has reached the server at this virtual time.
-	Client string        `json:"client"` // It names the node, and its connection if several are shown.
+	Client string        `json:"client"` // It names the node, and its goroutine or connection if several are shown.
 	Server string        `json:"server"`
 	Text   string        `json:"text"`
 	Result string        `json:"result,omitempty"` // It is empty if the server has not replied.
@@ -36,7 +36,7 @@ type Statement struct {
 	Lost   bool          `json:"lost,omitempty"`   // The reply has not reached the client.
 	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
-	gotest.Place        // This innermost line of the module has sent it.
+	gotest.Place        // This innermost line of the test's or the program's module has sent it.
 }
 
 // statements selects those of a described run that has failed. It is nil if there are none.
@@ -55,12 +55,34 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 		return !slices.Contains(selected.Transactions, tx)
 	})
 	clients, senders := clientNames(all), sendersOf(t.Package, r.Guests)
-	for _, tx := range all {
-		result.Shown = append(result.Shown, statementsOf(tx, clients[tx], senders)...)
+	for _, tx := range withFewerStatements(all) {
+		result.Shown = append(result.Shown, statementsOf(tx, clients[moment{tx.Conn, tx.Statements[0].At}], senders)...)
 	}
 	slices.SortStableFunc(result.Shown, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
 	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // A single transaction may be long.
 	return result
+}
+
+// withFewerStatements returns transactions that fit into a report, if leaving out statements achieves that. Each keeps
+// its first and last statement, those that have failed, and those that conflict with another transaction.
+func withFewerStatements(all []*dbwire.Transaction) (shorter []*dbwire.Transaction) {
+	count := 0
+	for _, tx := range all {
+		count += len(tx.Statements)
+	}
+	if count <= 2*maxStatements {
+		return all
+	}
+	for _, tx := range all {
+		kept := *tx
+		kept.Statements = slices.DeleteFunc(slices.Clone(tx.Statements), func(s *dbwire.Statement) bool {
+			alone := &dbwire.Transaction{Statements: []*dbwire.Statement{s}}
+			conflicts := func(other *dbwire.Transaction) bool { return other != tx && alone.Conflicts(other) }
+			return s != tx.Statements[0] && s != tx.Last() && !s.Failed && !slices.ContainsFunc(all, conflicts)
+		})
+		shorter = append(shorter, &kept)
+	}
+	return shorter
 }
 
 func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]gotest.Place) (all []Statement) {
@@ -125,22 +147,35 @@ type moment struct {
 	at   time.Duration
 }
 
-// sendersOf returns the lines of the module that have sent requests. A goroutine of a library has none.
+// sendersOf returns the lines that have sent requests. A goroutine of a library has none.
 func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place {
 	places := map[moment]gotest.Place{}
-	isOwn := func(f overlay.Frame) bool {
-		rest, below := strings.CutPrefix(f.File, p.Module+string(filepath.Separator))
-		return below && !strings.HasPrefix(rest, "vendor/") && !p.Standard(f.File)
-	}
 	for _, g := range guests {
 		for _, s := range g.Traffic {
-			if own := slices.IndexFunc(s.Stack, isOwn); own >= 0 {
-				at := s.Stack[own]
-				places[moment{s.Conn, s.At}] = gotest.Place{File: p.Relative(at.File), Line: at.Line}
+			if place, ok := senderOf(p, s); ok {
+				places[moment{s.Conn, s.At}] = place
 			}
 		}
 	}
 	return places
+}
+
+// senderOf returns the innermost line of a request's stack that is in the module of the test, or in that of the sending
+// program. A file of the latter is named with the folder of its module.
+func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
+	for _, f := range s.Stack {
+		for _, module := range []string{p.Module, s.Module} {
+			rest, below := strings.CutPrefix(f.File, module+string(filepath.Separator))
+			if !below || module == "" || strings.HasPrefix(rest, "vendor/") || p.Standard(f.File) {
+				continue
+			}
+			if module != p.Module {
+				rest = filepath.Join(filepath.Base(module), rest)
+			}
+			return gotest.Place{File: filepath.ToSlash(rest), Line: f.Line}, true
+		}
+	}
+	return gotest.Place{}, false
 }
 
 func disruptionsOf(r overlay.Result) (hits []disruption) {
@@ -157,48 +192,82 @@ func disruptionsOf(r overlay.Result) (hits []disruption) {
 	return hits
 }
 
-// clientNames numbers the connections of the clients that have several to one server.
-func clientNames(all []*dbwire.Transaction) map[*dbwire.Transaction]string {
-	conns, names := map[[2]string][]uint64{}, map[*dbwire.Transaction]string{}
+// clientNames names the senders of transactions, by the beginnings of these. If a client has several senders to one
+// server, they are numbered. A sender is a goroutine, whichever connections of a pool it gets. It is a connection if
+// the goroutine is not known, or has two transactions open at once.
+func clientNames(all []*dbwire.Transaction) map[moment]string {
+	type sender struct {
+		goroutine uint32
+		conn      uint64
+	}
+	senderOf := func(tx *dbwire.Transaction) sender {
+		if tx.Goroutine == 0 || slices.ContainsFunc(all, func(other *dbwire.Transaction) bool {
+			return other.Conn != tx.Conn && other.Client == tx.Client && other.Server == tx.Server &&
+				other.Goroutine == tx.Goroutine && other.Covers(tx.Statements[0].At, tx.Statements[0].At)
+		}) {
+			return sender{conn: tx.Conn}
+		}
+		return sender{goroutine: tx.Goroutine}
+	}
+	senders, names := map[[2]string][]sender{}, map[moment]string{}
 	for _, tx := range all {
-		if pair := [2]string{tx.Client, tx.Server}; !slices.Contains(conns[pair], tx.Conn) {
-			conns[pair] = append(conns[pair], tx.Conn)
+		if pair := [2]string{tx.Client, tx.Server}; !slices.Contains(senders[pair], senderOf(tx)) {
+			senders[pair] = append(senders[pair], senderOf(tx))
 		}
 	}
 	for _, tx := range all {
-		names[tx] = tx.Client
-		if own := conns[[2]string{tx.Client, tx.Server}]; len(own) > 1 {
-			names[tx] += fmt.Sprint("#", 1+slices.Index(own, tx.Conn))
+		name := tx.Client
+		if own := senders[[2]string{tx.Client, tx.Server}]; len(own) > 1 {
+			name += fmt.Sprint("#", 1+slices.Index(own, senderOf(tx)))
 		}
+		names[moment{tx.Conn, tx.Statements[0].At}] = name
 	}
 	return names
 }
 
 // statementEvents returns all statements of a described run as events of their servers. Those that the report of its
-// failure shows are relevant; f is nil if it has passed.
+// failure shows are relevant, and its anomaly follows them; f is nil if it has passed.
 func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events []trace.Event) {
-	var shown []Statement
+	report := &Statements{}
 	if f != nil {
-		shown = cmp.Or(t.statements(r, f), &Statements{}).Shown
+		report = cmp.Or(t.statements(r, f), report)
 	}
 	d, senders := deliveriesOf(r.Trace), sendersOf(t.Package, r.Guests)
+	var last trace.Event // This is the latest relevant one before the failure.
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
 			for _, s := range statementsOf(tx, tx.Client, senders) {
-				if s.File != "" {
-					s.Client += " at " + s.Place.String()
-				}
-				text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth),
-					cmp.Or(s.outcome(), s.Result))
-				same := func(o Statement) bool { return o.At == s.At && o.Server == s.Server && o.Text == s.Text }
-				events = append(events, trace.Event{
-					At: s.At + s.Waited, Lane: g.Node, Kind: trace.Note, Text: text,
-					Relevant: slices.ContainsFunc(shown, same),
+				shown := slices.IndexFunc(report.Shown, func(o Statement) bool {
+					return o.At == s.At && o.Server == s.Server && o.Text == s.Text
 				})
+				if shown >= 0 {
+					s = report.Shown[shown]
+				}
+				e := s.event(shown >= 0)
+				events = append(events, e)
+				if e.Relevant && e.At >= last.At && e.At <= f.At {
+					last = e
+				}
 			}
 		}
 	}
+	if report.Anomaly != "" && last.Relevant {
+		last.Text = report.anomalyText()
+		events = append(events, last)
+	}
 	return events
+}
+
+func (s Statement) event(relevant bool) trace.Event {
+	if s.File != "" {
+		s.Client += " at " + s.Place.String()
+	}
+	text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth), cmp.Or(s.outcome(), s.Result))
+	return trace.Event{At: s.At + s.Waited, Lane: s.Server, Kind: trace.Note, Text: text, Relevant: relevant}
+}
+
+func (all *Statements) anomalyText() string {
+	return fmt.Sprintf("anomaly: %s: %s", all.Anomaly, all.Anomaly.Explanation())
 }
 
 // The widths of a report's columns, in characters. Its JSON has the whole texts.
@@ -222,7 +291,7 @@ func (all *Statements) Print(b *strings.Builder) {
 		return
 	}
 	if all.Anomaly != "" {
-		fmt.Fprintf(b, "anomaly: %s: %s\n", all.Anomaly, all.Anomaly.Explanation())
+		fmt.Fprintln(b, all.anomalyText())
 	}
 	fmt.Fprintf(b, "what its databases were asked (%d of %d statements):\n", len(all.Shown), all.Total)
 	var rows strings.Builder

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"encoding/binary"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -75,4 +77,77 @@ FAIL
 panic: later
 `
 	require.Equal(t, []string{"printed", "pay_test.go:3: logged"}, testLog(output, "it is broken"))
+}
+
+func wire(kind, body string) string {
+	return string(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body)))) + body
+}
+
+// pooledRun returns a run of lines such as "1 UPDATE ...": a goroutine of app, and a statement that affects one row.
+// They take turns on two connections that were opened while reports were muted.
+func pooledRun(lines ...string) overlay.Result {
+	g, r := overlay.Guest{Node: "db", Protocol: "postgres"}, overlay.Result{}
+	exchange := func(s overlay.Segment, request, reply string) {
+		s.Client, s.At, s.Data = "app", time.Duration(len(g.Traffic)+2)*time.Millisecond/2, []byte(request)
+		response, id := s, uint64(s.At)
+		response.Reply, response.Sent, response.Data = true, s.At, []byte(reply+wire("Z", "I"))
+		g.Traffic = append(g.Traffic, s, response)
+		r.Trace = append(r.Trace, trace.Event{ID: id, Kind: trace.Send, Lane: "db", At: s.At},
+			trace.Event{Cause: id, Kind: trace.Deliver, Lane: "app", At: s.At + 1})
+	}
+	for conn := range uint64(2) {
+		muted := overlay.Segment{Conn: conn, Muted: true}
+		exchange(muted, wire("", "\x00\x03\x00\x00\x00"), "")
+		exchange(muted, wire("Q", "DELETE FROM muted\x00"), wire("C", "DELETE 1\x00"))
+	}
+	for i, line := range lines {
+		exchange(overlay.Segment{Conn: uint64(i % 2), Goroutine: uint32(line[0])},
+			wire("Q", line[2:]+"\x00"), wire("C", strings.Fields(line)[1]+" 1\x00"))
+	}
+	r.Guests = []overlay.Guest{g}
+	return r
+}
+
+func TestAReportAndItsTimelineShowBothSidesInTheNamedTable(t *testing.T) {
+	r := pooledRun("1 SELECT * FROM users", "2 SELECT * FROM users", "1 UPDATE users SET seen = 1",
+		"2 UPDATE users SET seen = 2", "1 SELECT v FROM stock", "2 SELECT v FROM stock", "2 UPDATE stock SET v = 1",
+		"1 UPDATE stock SET v = 1")
+	failure := &explore.Failure{At: time.Second, Message: "table stock differs"}
+	var relevant []string
+	for _, e := range (narrator{}).statementEvents(r, failure) {
+		if e.Relevant {
+			relevant = append(relevant, e.Text)
+		}
+	}
+	require.Equal(t, []string{
+		"app#1: SELECT v FROM stock → SELECT 1", "app#2: SELECT v FROM stock → SELECT 1",
+		"app#2: UPDATE stock SET v = 1 → UPDATE 1", "app#1: UPDATE stock SET v = 1 → UPDATE 1",
+		"anomaly: lost update: " + dbwire.LostUpdate.Explanation(),
+	}, relevant)
+	require.Equal(t, 8, narrator{}.statements(r, failure).Total)
+}
+
+func TestLongTransactionsKeepTheirConflicts(t *testing.T) {
+	long := func(conflicting dbwire.Access) *dbwire.Transaction {
+		tx := &dbwire.Transaction{}
+		for range 2 * maxStatements {
+			tx.Statements = append(tx.Statements, &dbwire.Statement{})
+		}
+		tx.Statements[1].Access = conflicting
+		return tx
+	}
+	all := []*dbwire.Transaction{long(dbwire.Access{Read: []string{"t"}}), long(dbwire.Access{Written: []string{"t"}})}
+	for i, tx := range withFewerStatements(all) {
+		require.Equal(t, []*dbwire.Statement{all[i].Statements[0], all[i].Statements[1], all[i].Last()}, tx.Statements)
+	}
+}
+
+func TestAProgramOfAnotherModuleHasItsLines(t *testing.T) {
+	place, _ := senderOf(gotest.Package{Module: filepath.FromSlash("/tests"), Library: "go"}, overlay.Segment{
+		Module: filepath.FromSlash("/src/shop"),
+		Stack: []overlay.Frame{
+			{File: filepath.FromSlash("/cache/pq/conn.go")}, {File: filepath.FromSlash("/src/shop/db/cart.go"), Line: 7},
+		},
+	})
+	require.Equal(t, gotest.Place{File: "shop/db/cart.go", Line: 7}, place)
 }

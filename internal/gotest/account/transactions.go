@@ -37,10 +37,11 @@ func deliveriesOf(events []trace.Event) deliveries {
 // keepAlive matches what drivers send to check a connection.
 var keepAlive = regexp.MustCompile(`(?i)^(;|ping|select 1;?|)$`)
 
-// transactionsOf returns those of a server, by their beginning.
+// transactionsOf returns those of a server, by their beginning, without the muted ones.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
+	senders := map[moment]uint32{} // It has the goroutines of the requests that are not muted.
 	for _, s := range g.Traffic {
 		switch {
 		case s.Data == nil:
@@ -50,14 +51,19 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 			arrivals[moment{s.Conn, s.At}] = d[departure{g.Node, s.Client, s.Sent}]
 		default:
 			log.Request(s.Conn, s.Client, s.Data, s.At)
+			if !s.Muted {
+				senders[moment{s.Conn, s.At}] = s.Goroutine
+			}
 		}
 	}
 	for _, t := range log.Transactions {
+		t.Goroutine = senders[moment{t.Conn, t.Statements[0].At}]
 		arrival, end := arrivals[moment{t.Conn, t.Last().Done}], ends[t.Conn]
 		t.ReplyLost = t.Last().Done != 0 && (arrival == 0 || end != 0 && end <= arrival)
 	}
 	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {
-		return len(t.Statements) == 1 && keepAlive.MatchString(t.Last().Text)
+		_, reported := senders[moment{t.Conn, t.Last().At}]
+		return !reported || len(t.Statements) == 1 && keepAlive.MatchString(t.Last().Text)
 	})
 }
 
@@ -87,10 +93,11 @@ type disruption struct {
 
 // How much a transaction has to do with a failure, by reason. They add up.
 const (
-	scoreNamed    = 4 // It has a value that the failure's message has, too.
-	scoreHit      = 3 // A disruption of its client or server falls into it, or is next after it.
-	scoreTroubled = 2 // It has an error, or no reply.
-	scoreRelated  = 1 // It shares a row or a value with one that has such a reason.
+	scoreTable    = 10 // It writes a table that the failure's message names. That outweighs all other reasons.
+	scoreNamed    = 4  // It has a value that the failure's message has, too.
+	scoreHit      = 3  // A disruption of its client or server falls into it, or is next after it.
+	scoreTroubled = 2  // It has an error, or no reply.
+	scoreRelated  = 1  // It shares a row or a value with one that has such a reason.
 )
 
 // maxStatements is how many a report shows.
@@ -106,14 +113,19 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 		for _, t := range a.Transactions {
 			score = max(score, scores[t])
 		}
-		if best.Kind == "" || score > highest {
+		saysMore := best.Kind == dbwire.CheckThenAct && a.Kind != best.Kind
+		if best.Kind == "" || score > highest || score == highest && saysMore {
 			best, highest = a, score
 		}
 	}
 	ranked := slices.Clone(all)
 	slices.Reverse(ranked) // Among equal ones, the latest come first.
 	slices.SortStableFunc(ranked, func(a, b *dbwire.Transaction) int { return scores[b] - scores[a] })
-	if best.Kind != "" && highest >= min(scores[ranked[0]], scoreHit) {
+	enough := min(scores[ranked[0]], scoreHit)
+	if scores[ranked[0]] >= scoreTable {
+		enough = scoreTable
+	}
+	if best.Kind != "" && best.Kind != dbwire.CheckThenAct && highest >= enough {
 		return best
 	}
 	count := 0 // The anomaly may be harmless, so others are shown, too.
@@ -131,8 +143,13 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 func scoreTransactions(all []*dbwire.Transaction, message string, hits []disruption) map[*dbwire.Transaction]int {
 	scores, values := map[*dbwire.Transaction]int{}, map[*dbwire.Transaction][]string{}
 	named, hit := keyPattern.FindAllString(message, -1), hitTransactions(all, hits)
+	words := namePattern.FindAllString(strings.ToLower(message), -1)
+	writesNamedTable := func(s *dbwire.Statement) bool { return sharesValue(s.Written, words) }
 	for _, t := range all {
 		values[t] = valuesOf(t)
+		if t.Protocol == dbwire.Postgres && slices.ContainsFunc(t.Statements, writesNamedTable) {
+			scores[t] += scoreTable
+		}
 		if sharesValue(values[t], named) {
 			scores[t] += scoreNamed
 		}
@@ -178,6 +195,9 @@ func hitTransactions(all []*dbwire.Transaction, hits []disruption) map[*dbwire.T
 
 // keyPattern matches the words that may be keys of rows.
 var keyPattern = regexp.MustCompile(`[\pL\d][\pL\d_:.@-]+[\pL\d]`)
+
+// namePattern matches the words that may be names of tables.
+var namePattern = regexp.MustCompile(`[\pL\d_]+`)
 
 var quotedPattern = regexp.MustCompile(`'[^']*'`)
 
