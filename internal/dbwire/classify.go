@@ -49,6 +49,12 @@ func StatementShape(request []byte) string {
 
 var valuePattern = regexp.MustCompile(`'[^']*'?|\d+`)
 
+// EndsInTransaction reports whether PostgreSQL says at the end of a reply that a transaction block is open.
+func EndsInTransaction(reply []byte) bool {
+	const readyInTransaction = "Z\x00\x00\x00\x05T"
+	return string(reply[max(0, len(reply)-len(readyInTransaction)):]) == readyInTransaction
+}
+
 func classifyPostgres(reply []byte) (class ReplyClass, name string) {
 	writes := false
 	for {

@@ -66,6 +66,14 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	return world, "a fault is drawn that does not begin" // addFaults describes the others
 }
 
+// chose records that the latest choice has made a fault.
+func (r *record) chose(fault *overlay.Fault) {
+	if r != nil {
+		made := &r.choices[len(r.choices)-1]
+		made.At, made.Lane, made.Text = fault.At, fault.Node, fault.Text
+	}
+}
+
 // drawnEpisode is an episode with the choices that have made it.
 type drawnEpisode struct {
 	*episode

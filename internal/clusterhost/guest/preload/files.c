@@ -32,7 +32,9 @@ int open(const char *path, int flags, ...) {
 		va_end(rest);
 	}
 	if (is_random(path)) return set_kind(syscall(SYS_openat, AT_FDCWD, "/dev/zero", flags, mode), RANDOM);
-	return syscall(SYS_openat, AT_FDCWD, path, flags & ~O_SYNC, mode);
+	int fd = syscall(SYS_openat, AT_FDCWD, path, flags & ~O_SYNC, mode);
+	if (fd >= 0) note_open(fd, path);
+	return fd;
 }
 
 int open64(const char *path, int flags, ...) __attribute__((alias("open")));
@@ -83,5 +85,6 @@ int close(int fd) {
 	if (fd >= WORLD_FD && fd <= LIFELINE_FD) return 0; // daemons close all that they have inherited
 	if (kind_of(fd) == PIPE) wake(NULL);
 	if (kind_of(fd) != PLAIN) descriptors[fd].kind = PLAIN;
+	note_open(fd, "");
 	return syscall(SYS_close, fd);
 }

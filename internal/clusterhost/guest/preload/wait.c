@@ -20,7 +20,9 @@ static int64_t after_ms(int ms) { return ms < 0 ? NEVER : after(ms * 1000000LL);
 void watch(int fd) {
 	if (!self) return;
 	if (kind_of(fd) == LISTENER) self->listens = true;
-	if (kind_of(fd) == CONNECTION) world->connections[descriptors[fd].slot].owner = self->pid;
+	if (kind_of(fd) != CONNECTION) return;
+	served = &world->connections[descriptors[fd].slot];
+	served->owner = self->pid;
 }
 
 int epoll_ctl(int epoll, int operation, int fd, struct epoll_event *event) {
