@@ -12,6 +12,7 @@ BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 SAMPLE    ?= 2
+AGAINST   ?= 0a92090c
 
 export WINDTUNNEL_LONG = 1
 
@@ -135,13 +136,13 @@ hard: ## after how many runs hard bugs are found, from five base seeds; their co
 	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -bases 5 -seeds 300
 	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -corrected -seeds $(RUNS)
 
-raft-speed: ## the CPU time of a run of examples/raft, side by side with the released dec3f642, in ROUNDS (3) turns
-	rm -rf out/dec3f642 && mkdir -p out/dec3f642 && git archive dec3f642 | tar -x -C out/dec3f642
-	cd benchmarks && go run ./gotests -against ../out/dec3f642 -bases $(ROUNDS) -seeds 100
+raft-speed: ## the CPU time of a run of examples/raft, side by side with the release AGAINST, in ROUNDS (3) turns
+	rm -rf out/$(AGAINST) && mkdir -p out/$(AGAINST) && git archive $(AGAINST) | tar -x -C out/$(AGAINST)
+	cd benchmarks && go run ./gotests -against ../out/$(AGAINST) -bases $(ROUNDS) -seeds 100
 
-sim-speed: ## the CPU time of a run of the scenarios, and until each mutant is caught, side by side with dec3f642
-	rm -rf out/dec3f642 && mkdir -p out/dec3f642 && git archive dec3f642 | tar -x -C out/dec3f642
-	cd benchmarks && go run ./simspeed -against ../out/dec3f642
+sim-speed: ## the CPU time of a run of the scenarios, and until each mutant is caught, side by side with the release AGAINST
+	rm -rf out/$(AGAINST) && mkdir -p out/$(AGAINST) && git archive $(AGAINST) | tar -x -C out/$(AGAINST)
+	cd benchmarks && go run ./simspeed -against ../out/$(AGAINST)
 
 types: ## ops.Check reports nothing about types without known bugs: the standard library's and those of other modules
 	.ci/run types

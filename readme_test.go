@@ -4,14 +4,13 @@ import (
 	"flag"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-var runDemo = flag.Bool("demo", false, "run the README's first command, which compiles programs")
+var runDemo = flag.Bool("demo", false, "run the README's demo, which compiles programs")
 
 func readme(t *testing.T) string {
 	text, err := os.ReadFile("README.md")
@@ -23,26 +22,19 @@ func TestReadmeIsShort(t *testing.T) {
 	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "words: move details to docs")
 }
 
-// Numbers and job ids change with every edit of the gate, so only the text around them is compared.
-func TestReadmeShowsWhatItsFirstCommandPrints(t *testing.T) {
+// The tests of internal/e2e/manual run the example of a failure.
+func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	if !*runDemo {
 		t.Skip("compiles programs; .ci/run demo runs it")
 	}
-	blocks := strings.Split(readme(t), "```\n")
-	command, _, _ := strings.Cut(blocks[1], "#")
+	const command = "go run ./cmd/windtunnel demo"
+	require.Contains(t, readme(t), "\n"+command+" ")
 	words := strings.Fields(command)
 	printed, err := exec.Command(words[0], words[1:]...).CombinedOutput()
 	require.NoError(t, err, "%s", printed)
+	require.Contains(t, string(printed), `invariant "no push under REJECT" broken`)
 
 	listed, err := exec.Command("go", "list", "-e", "./...").CombinedOutput()
 	require.NoError(t, err, "%s", listed)
 	require.NotContains(t, string(listed), "/out/", "the demo has left Go files on which go test ./... fails")
-
-	varying := regexp.MustCompile(`\bj\w{7}\b|\d+| +`)
-	output := varying.ReplaceAllString(string(printed), "")
-	for line := range strings.Lines(blocks[3]) {
-		if text := varying.ReplaceAllString(line, ""); text != "...\n" {
-			require.Contains(t, output, text)
-		}
-	}
 }

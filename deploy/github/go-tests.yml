@@ -20,7 +20,7 @@ jobs:
           fetch-depth: 0 # --changed-since needs the commit from which the pull request started
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
           cache: false # the next step keeps more
       - uses: actions/cache@v4
         with:

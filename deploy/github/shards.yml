@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
       - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
       - uses: actions/cache/restore@v4
         with:
@@ -53,7 +53,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
       - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
       - uses: actions/cache/restore@v4
         with:

@@ -5,6 +5,8 @@
 //			(*Pool).Acquire, (*Pool).TryAcquire, (*Resource).Release, ops.Last((*Pool).Close))
 //	}
 //
+// go test runs it, and `windtunnel test` searches its schedules.
+//
 // Check generates small concurrent programs that call these operations, and runs each of them many times. No model is
 // needed: the type itself is the specification. Check makes the same calls one after the other, in every order that
 // keeps the order of each goroutine, and a concurrent run is a finding if no such order explains it. A finding is

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -28,26 +29,51 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestTheGuidesRunAsTheyAreWritten runs each guide literally, in an empty module. The go command there can reach only
-// this checkout, as the latest version of our module, and the module cache with all other modules.
+// TestTheGuidesRunAsTheyAreWritten installs the command and runs each guide literally. The go command there can reach
+// only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	if !*playGuide {
 		t.Skip("takes over a minute; .ci/run guide plays them")
 	}
 	environment := outside(t)
+	play(t, "docs/start/install.md", t.TempDir(), environment)
 	guides := []string{"docs/simulation/tutorial.md", "docs/testing/types.md", "docs/testing/clusters.md"}
 	if *withDatabases {
 		guides = append(guides, "docs/testing/databases.md")
 	}
 	for _, guide := range guides {
-		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, environment) })
+		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
 	}
+	t.Run("README.md", func(t *testing.T) {
+		folder := t.TempDir()
+		const requirements = "module example.com/bank\n\ngo 1.26\n"
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte(requirements), 0o600))
+		play(t, "README.md", folder, environment)
+	})
+	t.Run("adopting.md", func(t *testing.T) { adopt(t, environment) })
 }
 
-func play(t *testing.T, guide string, environment []string) {
+// oldService is a module with an old Go version, and an older release of a module that windtunnel requires.
+const oldService = "internal/e2e/manual/testdata/service"
+
+// adopt follows the page on adoption in oldService, whose requirements may gain only the module with assertions.
+func adopt(t *testing.T, environment []string) {
+	folder := t.TempDir()
+	require.NoError(t, os.CopyFS(folder, os.DirFS(oldService)))
+	play(t, "docs/start/adopting.md", folder, environment)
+	const format = "{{.Path}} {{if .Main}}{{.GoVersion}}{{else}}{{.Version}}{{end}}"
+	list := exec.Command("go", "list", "-m", "-f", format, "all")
+	list.Dir, list.Env = folder, environment
+	printed, err := list.CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	require.Equal(t, "example.com/shop 1.21\n"+module+"/assert "+servedVersion+"\ngolang.org/x/sync v0.7.0\n",
+		string(printed))
+}
+
+// play writes the files of a page to a folder, runs its commands there, and compares their output.
+func play(t *testing.T, guide, folder string, environment []string) {
 	text, err := os.ReadFile(guide)
 	require.NoError(t, err)
-	folder := t.TempDir()
 	commands := 0
 	for _, block := range blocks(string(text)) {
 		if name, isFile := strings.CutPrefix(block.info, "go "); isFile {
@@ -73,8 +99,8 @@ func play(t *testing.T, guide string, environment []string) {
 }
 
 // patch applies a diff without line numbers to a file. Its hunks are separated by "@@", and each must match once.
-func patch(t *testing.T, path, diff string) {
-	content, err := os.ReadFile(path)
+func patch(t *testing.T, file, diff string) {
+	content, err := os.ReadFile(file)
 	require.NoError(t, err)
 	text := string(content)
 	for hunk := range strings.SplitSeq(diff, "@@\n") {
@@ -90,10 +116,10 @@ func patch(t *testing.T, path, diff string) {
 				before, after = before+line, after+line
 			}
 		}
-		require.Equal(t, 1, strings.Count(text, before), "%s must contain this once:\n%s", path, before)
+		require.Equal(t, 1, strings.Count(text, before), "%s must contain this once:\n%s", file, before)
 		text = strings.Replace(text, before, after, 1)
 	}
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 }
 
 // block is a fenced block of a page: "go NAME" is a file, "diff NAME" changes one, and "console"
@@ -135,6 +161,8 @@ func outside(t *testing.T) []string {
 	// go test has fetched only what this package's test needs; the command needs more modules.
 	fetched, err := exec.Command("go", "mod", "download").CombinedOutput()
 	require.NoError(t, err, "go mod download: %s", fetched)
+	fetched, err = exec.Command("go", "-C", oldService, "mod", "download").CombinedOutput()
+	require.NoError(t, err, "go mod download: %s", fetched)
 	if *withDatabases {
 		fetch := exec.Command("go", "mod", "download", guideDriver)
 		fetch.Dir = t.TempDir() // our go.sum stays as it is
@@ -145,19 +173,25 @@ func outside(t *testing.T) []string {
 	require.NoError(t, err)
 	cache := filepath.ToSlash(strings.TrimSpace(string(out))) + "/cache/download"
 	proxy := filepath.ToSlash(t.TempDir())
-	serveCheckout(t, proxy)
-	return append(os.Environ(),
+	serve(t, proxy, ".", sources(t))
+	serve(t, proxy, "assert", []string{"assert.go", "doc.go", "go.mod"})
+	commands := t.TempDir()
+	return append(os.Environ(), "GOBIN="+commands, "PATH="+commands+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"GOPROXY=file://"+proxy+",file://"+cache, "GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOENV=off",
 		"GOFLAGS=-modcacherw", "GOWORK=off", "GOTOOLCHAIN=local")
 }
 
-// serveCheckout writes this module to a folder in the layout of a module proxy, as its only version.
-func serveCheckout(t *testing.T, proxy string) {
+// servedVersion is the only version of our modules that a guide can get.
+const servedVersion = "v0.0.1"
+
+// serve writes files of the module in root to a folder in the layout of a module proxy.
+func serve(t *testing.T, proxy, root string, files []string) {
 	t.Helper()
-	const version = "v0.0.1"
-	folder := filepath.Join(proxy, filepath.FromSlash(module), "@v")
+	const version = servedVersion
+	served := path.Join(module, root)
+	folder := filepath.Join(proxy, filepath.FromSlash(served), "@v")
 	require.NoError(t, os.MkdirAll(folder, 0o750))
-	requirements, err := os.ReadFile("go.mod")
+	requirements, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	require.NoError(t, err)
 	for name, text := range map[string]string{
 		"list": version + "\n", version + ".mod": string(requirements),
@@ -168,10 +202,10 @@ func serveCheckout(t *testing.T, proxy string) {
 	archive, err := os.Create(filepath.Join(folder, version+".zip"))
 	require.NoError(t, err)
 	packed := zip.NewWriter(archive)
-	for _, name := range sources(t) {
-		text, err := os.ReadFile(name)
+	for _, name := range files {
+		text, err := os.ReadFile(filepath.Join(root, name))
 		require.NoError(t, err)
-		entry, err := packed.Create(module + "@" + version + "/" + filepath.ToSlash(name))
+		entry, err := packed.Create(served + "@" + version + "/" + filepath.ToSlash(name))
 		require.NoError(t, err)
 		_, err = entry.Write(text)
 		require.NoError(t, err)

@@ -1,0 +1,3 @@
+package main
+
+func remaining(stock, sold int) int { return stock - sold }
