@@ -17,6 +17,9 @@
 // A machine can lose its power, and its disk then loses what the program has not synced (Disk). Disturb lets the run
 // decide which faults there are, and when. Store is the ready check for a program that stores data.
 //
+// Cluster.Postgres and Cluster.Redis run the installed servers as nodes. SerialEquivalence and RetrySafety check a
+// service on such a database for lost updates and for requests that take effect twice.
+//
 // The test is a node itself, and reaches the others by their names. Each request to the cluster takes a few
 // milliseconds of virtual time.
 //
