@@ -145,3 +145,23 @@ func TestOtherProcessWithOtherSettingsHasTheSameTraces(t *testing.T) {
 		require.Contains(t, string(out), own.String(), "%v", settings)
 	}
 }
+
+func TestAWeightedChoiceFollowsItsWeights(t *testing.T) {
+	w := NewWorld(Config{Chooser: choice.NewSeeded(1)})
+	defer w.Close()
+	var counts [3]int
+	for range 1000 {
+		counts[w.ChooseWeighted(choice.Fault, "kind", 1, 0, 9)]++
+	}
+	require.Zero(t, counts[1])
+	require.InDelta(t, 900, counts[2], 50)
+	require.Zero(t, w.ChooseWeighted(choice.Fault, "nothing"))
+}
+
+func TestAWorldSaysWhetherItKeepsItsTrace(t *testing.T) {
+	for _, keep := range []int{0, 10, trace.All} {
+		w := NewWorld(Config{Keep: keep})
+		require.Equal(t, keep != 0, w.Keeping())
+		w.Close()
+	}
+}

@@ -165,3 +165,16 @@ func TestAnotherProtocolIsServedOnTheSamePort(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "hello", string(answer))
 }
+
+// remoteSocket is a connection of which only the peer's address is known.
+type remoteSocket struct {
+	net.Conn
+	address net.Addr
+}
+
+func (s remoteSocket) RemoteAddr() net.Addr { return s.address }
+
+func TestAnUnknownPeerIsNamedWithoutItsPort(t *testing.T) {
+	socket := remoteSocket{address: &net.TCPAddr{IP: net.IPv6loopback, Port: 40001}}
+	require.Equal(t, core.Peer{Name: "::1", Role: "unknown node at"}, transport.UnknownPeer(socket))
+}

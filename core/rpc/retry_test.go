@@ -84,3 +84,14 @@ func TestCallReturnsWhenItsContextEnds(t *testing.T) {
 		w.Run()
 	})
 }
+
+func TestOnlyADefiniteRefusalIsPermanent(t *testing.T) {
+	for _, code := range []rpc.Code{rpc.Invalid, rpc.NotFound, rpc.NotPermitted} {
+		require.True(t, rpc.IsPermanent(errors.Join(rpc.Errorf(code, "refused"))), code)
+	}
+	for _, code := range []rpc.Code{rpc.Busy, rpc.StandBy, rpc.Internal} {
+		require.False(t, rpc.IsPermanent(rpc.Errorf(code, "refused")), code)
+	}
+	require.False(t, rpc.IsPermanent(context.DeadlineExceeded))
+	require.False(t, rpc.IsPermanent(nil))
+}

@@ -242,3 +242,23 @@ func TestAStaleRecordSaysWhatItLacksAndWhatIsGone(t *testing.T) {
 		record.Stale([]Mutant{{ID: "a"}, {ID: "b"}, {ID: "c"}}))
 	require.Empty(t, record.Stale([]Mutant{{ID: "a"}, {ID: "gone"}, {ID: "left"}}))
 }
+
+func TestThe95thPercentileToleratesOneMissInTwenty(t *testing.T) {
+	var s Score
+	for schedules := range 20 { // 0 is a base seed that has never caught the mutant.
+		s.KilledAt = append(s.KilledAt, schedules)
+	}
+	require.Equal(t, 19, s.Percentile95())
+	s.KilledAt[1] = 0
+	require.Zero(t, s.Percentile95())
+}
+
+func TestTheTableOfShrinkingHasEachMutantsFirstFailure(t *testing.T) {
+	var table strings.Builder
+	require.NoError(t, WriteShrinking(&table, []Result{{Mutant: Mutant{ID: "survivor"}}, {
+		Mutant: Mutant{ID: "late", Scenario: "crash"},
+		Shrunk: []Shrinking{{Before: 500, After: 2, Unverified: 1, Runs: 40, Milliseconds: 1500}, {Before: 7}},
+	}}))
+	_, rows, _ := strings.Cut(table.String(), "---|\n")
+	require.Equal(t, "| late | crash | 500 | 2 | 1 | 40 | 1.5 s |\n", rows)
+}

@@ -69,3 +69,16 @@ var mutant1_a_go = mutantOS.Getenv("WINDTUNNEL_MUTANT") == "two"
 	require.NoError(t, err)
 	require.Equal(t, source, text)
 }
+
+func TestOnlyMutantsOfBodiesGetASwitch(t *testing.T) {
+	root := t.TempDir()
+	const source = "package a\n\nvar size = 1\n\nfunc last() int { return 1 }\n"
+	require.NoError(t, os.WriteFile(filepath.Join(root, "a.go"), []byte(source), 0o600))
+	overlay, switches, err := ApplySwitched(root, t.TempDir(), []Mutant{
+		{ID: "value", Edits: []Edit{{File: "a.go", Func: "var size", Old: "1", New: "2"}}},
+		{ID: "body", Edits: []Edit{{File: "a.go", Func: "last", Old: "1", New: "2"}}},
+	})
+	require.NoError(t, err)
+	require.Equal(t, map[string]string{"body": "WINDTUNNEL_MUTANT=body"}, switches)
+	require.FileExists(t, overlay)
+}
