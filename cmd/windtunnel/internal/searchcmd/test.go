@@ -64,6 +64,9 @@ func (*TestCommand) Help() string {
 
 // Run executes the command.
 func (t *TestCommand) Run(c *console.Console) error {
+	if err := requireLinux(c); err != nil {
+		return err
+	}
 	t.Debug = t.Debug || t.Node != ""
 	if err := t.validate(); err != nil {
 		return err

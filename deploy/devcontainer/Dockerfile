@@ -1,0 +1,22 @@
+# All that `windtunnel test` needs: Go, a C compiler, PostgreSQL and Redis. See docs/start/platforms.md.
+# The Dockerfile in the root of the repository is that of the load tester.
+FROM golang:1.26-bookworm
+
+# No server runs in the container: a search starts its own.
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends postgresql redis-server \
+    && rm -rf /var/lib/apt/lists/*
+
+ARG VERSION=latest
+RUN GOBIN=/usr/local/bin go install "github.com/windtunnel/windtunnel/cmd/windtunnel@${VERSION}" \
+    && go clean -cache -modcache
+
+# A mounted repository may belong to another user, and git would then refuse it. A dev container may change the ID of
+# the user, so everybody may write to the caches.
+RUN useradd --create-home --uid 1000 --shell /bin/bash tester \
+    && install -d -m 1777 /cache \
+    && git config --system --add safe.directory '*'
+USER tester
+ENV XDG_CACHE_HOME=/cache GOMODCACHE=/cache/modules
+WORKDIR /src
+CMD ["windtunnel", "test", "./..."]
