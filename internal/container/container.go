@@ -1,6 +1,3 @@
-// Package container tells users of macOS and Windows how to run a search in the image of deploy/devcontainer.
-//
-// It only formats a command, and never contacts a container engine.
 package container
 
 import (

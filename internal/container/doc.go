@@ -1,0 +1,9 @@
+// Package container tells users of macOS and Windows how to run a search in the image of deploy/devcontainer.
+//
+// Command returns one line for a shell. It builds the image with this program's version, mounts the project, and
+// repeats the call there. The package only formats that line, and never contacts a container engine.
+//
+// Not promised: that absolute paths in the arguments exist in the container.
+//
+//simvet:outside it reads the arguments and the folder of this process
+package container
