@@ -144,8 +144,8 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 	}
 }
 
-// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come from
-// one goroutine of the same client.
+// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come
+// from one goroutine of the same client.
 func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 	log, status := Log{Protocol: Postgres}, map[string]string{}
 	for i, line := range strings.Split(schedule, ";") {

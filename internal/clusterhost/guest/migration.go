@@ -80,7 +80,8 @@ func (r MigrationReader) find(pattern string) ([]string, error) {
 	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, ".down.sql") })
 	slices.SortStableFunc(paths, compareNumbered)
 	if !r.SecondModel {
-		paths = flywayOrder(slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == "down.sql" }))
+		paths = slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == "down.sql" })
+		paths = flywayOrder(paths)
 	}
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("no file in %s matches", r.Folder)

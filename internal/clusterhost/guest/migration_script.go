@@ -111,7 +111,7 @@ func withoutPsqlCommands(statements []dbwire.Query) ([]dbwire.Query, error) {
 	statements = slices.DeleteFunc(statements, func(q dbwire.Query) bool { return ignoredCommand.MatchString(q.SQL) })
 	for _, q := range statements {
 		if strings.HasPrefix(q.SQL, `\`) {
-			return nil, fmt.Errorf("line %d: %s is a command of psql that is not supported: remove it, or use MigrateFunc",
+			return nil, fmt.Errorf("line %d: the command %s of psql is not supported: remove it, or use MigrateFunc",
 				q.Line, strings.Fields(q.SQL)[0])
 		}
 	}

@@ -39,7 +39,8 @@ func TestScriptsAreSentAsTheirToolsSendThem(t *testing.T) {
 		{"sql-migrate without", "-- +migrate Up notransaction\na;\nb;", "a;|b;"},
 		{
 			"dbmate",
-			"-- migrate:up\na; b;\n-- migrate:down\nno;\n-- migrate:up transaction:false\n" + index + "\n-- migrate:down",
+			"-- migrate:up\na; b;\n-- migrate:down\nno;\n-- migrate:up transaction:false\n" + index +
+				"\n-- migrate:down",
 			"a; b;|" + index,
 		},
 		{"tern", "a; b;\n---- create above / drop below ----\nno;", "a; b;"},
@@ -56,7 +57,7 @@ func TestScriptsAreSentAsTheirToolsSendThem(t *testing.T) {
 		require.Equal(t, c.want, sent(m), c.name)
 	}
 	_, err := MigrationReader{}.Text("1.sql", "a;\n\\i other.sql\n")
-	require.ErrorContains(t, err, `migration 1.sql: line 2: \i is a command of psql`)
+	require.ErrorContains(t, err, `migration 1.sql: line 2: the command \i of psql`)
 }
 
 func TestFilesOfFlywayRunInItsOrder(t *testing.T) {

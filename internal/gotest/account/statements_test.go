@@ -146,7 +146,8 @@ func TestAProgramOfAnotherModuleHasItsLines(t *testing.T) {
 	place, _ := senderOf(gotest.Package{Module: filepath.FromSlash("/tests"), Library: "go"}, overlay.Segment{
 		Module: filepath.FromSlash("/src/shop"),
 		Stack: []overlay.Frame{
-			{File: filepath.FromSlash("/cache/pq/conn.go")}, {File: filepath.FromSlash("/src/shop/db/cart.go"), Line: 7},
+			{File: filepath.FromSlash("/cache/pq/conn.go")},
+			{File: filepath.FromSlash("/src/shop/db/cart.go"), Line: 7},
 		},
 	})
 	require.Equal(t, gotest.Place{File: "shop/db/cart.go", Line: 7}, place)
