@@ -3,6 +3,7 @@
 //
 //	Curl      converts a command line
 //	HAR       converts what a browser has recorded
+//	Recorder  is a proxy that converts what passes
 //	Vegeta    converts targets
 //	OpenAPI   converts the description of an API
 //	Postman   converts a collection
@@ -11,5 +12,5 @@
 // that holds by construction: they are read as a tree that records which fields were used (node), and all others are
 // reported. With a target, no request goes anywhere else.
 //
-//simvet:outside it reads files of users
+//simvet:outside it reads files of users, and forwards their requests
 package convert

@@ -20,6 +20,8 @@ type File struct {
 	// none.
 	Rows     []byte
 	RowsFile string
+	// Secrets names the environment variables that stand for the credentials of a recording, each with its first use.
+	Secrets []string
 }
 
 // job is a job file before it is written.
@@ -140,6 +142,9 @@ func (r *request) write(out *strings.Builder, indent string) {
 	writeHeaders(out, below, r.headers)
 	for _, s := range r.settings {
 		fmt.Fprintf(out, "%s%s: %s\n", below, s.key, s.value)
+	}
+	if r.status != 0 {
+		fmt.Fprintf(out, "%schecks: {status: %d}\n", indent, r.status)
 	}
 	if len(r.provides) > 0 {
 		fmt.Fprintf(out, "%sprovide:\n", indent)

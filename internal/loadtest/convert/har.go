@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -21,6 +20,8 @@ type HAROptions struct {
 	Target   string // where all requests go; "": where they were recorded
 	NoStatic bool   // leave out images, scripts, style sheets, fonts and media
 	Pauses   bool   // keep the time between a response and the next request
+	// NoSecrets replaces credentials by environment variables.
+	NoSecrets bool
 }
 
 // recording is the part of a HAR file that is needed.
@@ -34,7 +35,7 @@ type entry struct {
 	ResourceType string  `json:"_resourceType"`
 	Request      struct {
 		Method, URL string
-		Headers     []struct{ Name, Value string }
+		Headers     []recordedHeader
 		PostData    struct {
 			MimeType, Text, Encoding string
 			Params                   []struct{ Name, Value, FileName, ContentType string }
@@ -42,10 +43,15 @@ type entry struct {
 	}
 	Response struct {
 		Status  int
-		Headers []struct{ Name, Value string }
+		Headers []recordedHeader
 		Content struct{ MimeType, Text, Encoding string }
 	}
+
+	followed bool   // The response is that of the request to which this one was redirected.
+	missing  string // This part of the request is not recorded.
 }
+
+type recordedHeader struct{ Name, Value string }
 
 // instant is a time as programs write it into HAR files.
 type instant struct{ time.Time }
@@ -77,8 +83,9 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	}
 	var sockets []string
 	entries := slices.DeleteFunc(all.Log.Entries, func(e entry) bool {
-		if e.isWebSocket() && !slices.Contains(sockets, e.Request.URL) {
-			sockets = append(sockets, e.Request.URL)
+		address, _, _ := strings.Cut(e.Request.URL, "?") // The query may have a token.
+		if e.isWebSocket() && !slices.Contains(sockets, address) {
+			sockets = append(sockets, address)
 		}
 		isHTTP := strings.HasPrefix(e.Request.URL, "http://") || strings.HasPrefix(e.Request.URL, "https://")
 		return !isHTTP || e.isWebSocket()
@@ -113,26 +120,114 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 		}
 		j.notes, chosen = append(j.notes, note+"."), chosen[:load.MaxSteps]
 	}
-	known, earlier := names{}, newResponses()
-	for i := range chosen {
-		r, err := chosen[i].request(known, earlier)
-		earlier.read(i, &chosen[i])
-		if err != nil {
-			return nil, err
+	return j.ofEntries(chosen, options, false)
+}
+
+// ofEntries returns the job file in which the entries are the steps of one user. complete says that they have all
+// responses.
+func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
+	entries = followRedirects(entries)
+	w := stepWriter{secrets: secrets{remove: options.NoSecrets}}
+	for pass := 0; pass == 0 || pass == 1 && options.NoSecrets; pass++ {
+		// A secret may be sent before the request that shows it to be one. The second pass knows them all.
+		w = stepWriter{
+			complete: complete, names: names{}, responses: newResponses(), secrets: w.secrets, jar: map[string]string{},
 		}
-		if j.target == "" {
-			j.target, j.name = r.origin, nameOf(r.origin)
+		for i := range entries {
+			if err := w.add(&entries[i]); err != nil {
+				return nil, err
+			}
 		}
-		if options.Pauses && i+1 < len(chosen) {
-			responded := chosen[i].Started.Add(time.Duration(chosen[i].Time * float64(time.Millisecond)))
-			pause := chosen[i+1].Started.Sub(responded).Round(100 * time.Millisecond)
-			r.pause = min(max(pause, 0), load.MaxPause)
-		}
-		j.requests = append(j.requests, r)
 	}
-	j.notes = append(j.notes, earlier.provide(j.requests))
-	j.share()
-	return j.file(options.Target)
+	j.requests, j.target, j.name = w.steps, w.steps[0].origin, nameOf(w.steps[0].origin)
+	for i := 0; options.Pauses && i+1 < len(entries); i++ {
+		pause := entries[i+1].Started.Sub(entries[i].responded()).Round(100 * time.Millisecond)
+		j.requests[i].pause = min(max(pause, 0), load.MaxPause)
+	}
+	j.notes = append(append(j.notes, w.responses.provide(j.requests)), w.secrets.notes()...)
+	j.share(!complete)
+	file, err := j.file(options.Target)
+	if err == nil && options.NoSecrets {
+		file.Secrets = w.secrets.uses
+	}
+	return file, err
+}
+
+// followRedirects joins a request that is redirected to the page of what it has created with the request for that
+// page. A job cannot take an ID out of a Location header, but it can follow one.
+func followRedirects(entries []entry) (joined []entry) {
+	for i := 0; i < len(entries); i++ {
+		e := entries[i]
+		if i+1 < len(entries) && e.leadsToNewID(&entries[i+1]) {
+			i++
+			next := &entries[i]
+			isNoCookie := func(h recordedHeader) bool { return !strings.EqualFold(h.Name, "Set-Cookie") }
+			cookies := slices.DeleteFunc(slices.Clone(e.Response.Headers), isNoCookie)
+			e.Response, e.followed = next.Response, true
+			e.Response.Headers = append(cookies, next.Response.Headers...)
+			e.Time = float64(next.responded().Sub(e.Started.Time).Milliseconds())
+		}
+		joined = append(joined, e)
+	}
+	return joined
+}
+
+// leadsToNewID reports whether the next request follows a redirect to a path with an ID that this one does not have.
+func (e *entry) leadsToNewID(next *entry) bool {
+	isRedirect := func(e *entry) bool { return e.Response.Status/100 == 3 }
+	from, err := url.Parse(e.Request.URL)
+	if err != nil || !isRedirect(e) || isRedirect(next) || !strings.EqualFold(next.Request.Method, http.MethodGet) {
+		return false
+	}
+	to, err := from.Parse(e.location())
+	if err != nil || to.String() != next.Request.URL {
+		return false
+	}
+	return slices.ContainsFunc(linkedID.FindAllString(to.Path+"/", -1), func(id string) bool {
+		return !strings.Contains(from.Path+"/", id)
+	})
+}
+
+func (e *entry) location() string {
+	for _, h := range e.Response.Headers {
+		if strings.EqualFold(h.Name, "Location") {
+			return h.Value
+		}
+	}
+	return ""
+}
+
+func (e *entry) responded() time.Time {
+	return e.Started.Add(time.Duration(e.Time * float64(time.Millisecond)))
+}
+
+// body returns that of the request.
+func (e *entry) body() string {
+	return decodeContent(e.Request.PostData.Text, e.Request.PostData.Encoding)
+}
+
+func decodeContent(text, encoding string) string {
+	if encoding == "base64" {
+		if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
+			return string(plain)
+		}
+	}
+	return text
+}
+
+// setCookies returns those that the response sets.
+func (e *entry) setCookies() (all []*http.Cookie) {
+	for _, h := range e.Response.Headers {
+		if !strings.EqualFold(h.Name, "Set-Cookie") {
+			continue
+		}
+		for line := range strings.Lines(h.Value) {
+			if c, err := http.ParseSetCookie(strings.TrimSpace(line)); err == nil {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
 }
 
 // choose returns the requests to one host, and the others' hosts with their numbers of requests.
@@ -188,74 +283,16 @@ func (e entry) isStatic() bool {
 		".webp", ".avif", ".ico", ".woff", ".woff2", ".ttf", ".map", ".mp4"}, strings.ToLower(path.Ext(u.Path)))
 }
 
-// request returns the request, with placeholders for what earlier responses have given.
-func (e *entry) request(known names, earlier *responses) (r request, err error) {
-	origin, address, err := split(e.Request.URL)
-	if err != nil {
-		return r, err
-	}
-	r = request{name: known.of(address), origin: origin, url: earlier.fill(address)}
-	r.method = cmp.Or(strings.ToUpper(e.Request.Method), "GET")
-	for _, h := range e.Request.Headers {
-		switch {
-		case strings.EqualFold(h.Name, "Host"):
-		case strings.EqualFold(h.Name, "Cookie"): // responses set them again
-			r.addHeader(h.Name, literal(h.Value))
-		default:
-			r.addHeader(h.Name, earlier.fill(h.Value))
-		}
-	}
-	sent := &e.Request.PostData
-	body := sent.Text
-	if sent.Encoding == "base64" {
-		if plain, err := base64.StdEncoding.DecodeString(body); err == nil {
-			body = string(plain)
-		}
-	}
-	if body != "" {
-		r.setBody(body, earlier.fill)
-	} else if len(sent.Params) > 0 {
-		e.addForm(&r, earlier)
-	}
-	return r, nil
-}
-
-// addForm adds a form that was recorded by its fields. One with files is multipart, whatever the type says.
-func (e *entry) addForm(r *request, earlier *responses) {
-	sent := &e.Request.PostData
-	isMultipart := strings.HasPrefix(strings.ToLower(sent.MimeType), "multipart/")
-	var parts []part
-	var fields []string
-	for _, p := range sent.Params {
-		if p.FileName != "" {
-			r.note("not taken over: the file %s, which the recording does not have. Save it here, and write %s: "+
-				"{file: %[1]s}", p.FileName, p.Name)
-			isMultipart = true
-			continue
-		}
-		value := quote(earlier.fill(p.Value))
-		if p.ContentType != "" {
-			value = "{text: " + value + ", type: " + quote(p.ContentType) + "}"
-		}
-		parts = append(parts, part{p.Name, value})
-		fields = append(fields, url.QueryEscape(p.Name)+"="+url.QueryEscape(p.Value))
-	}
-	if isMultipart && len(parts) > 0 {
-		r.setParts(parts)
-	} else if len(fields) > 0 {
-		r.setBody(strings.Join(fields, "&"), earlier.fill)
-	}
-}
-
-// share moves headers that all requests have to the workflow. A user's cookies replace those of the recording there.
-func (j *job) share() {
+// share moves headers that all requests have to the workflow, and with firstCookies the cookies of the first one. A
+// user's cookies replace those of the recording there.
+func (j *job) share(firstCookies bool) {
 	if len(j.requests) < 2 {
 		return
 	}
 	var rest []load.Header
 	for _, h := range j.requests[0].headers {
 		everywhere := !slices.ContainsFunc(j.requests, func(r request) bool { return !slices.Contains(r.headers, h) })
-		if everywhere || strings.EqualFold(h.Name, "Cookie") {
+		if everywhere || firstCookies && strings.EqualFold(h.Name, "Cookie") {
 			j.common = append(j.common, h)
 		} else {
 			rest = append(rest, h)
@@ -264,8 +301,6 @@ func (j *job) share() {
 	j.requests[0].headers = rest
 	for i := range j.requests[1:] {
 		r := &j.requests[i+1]
-		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool {
-			return slices.Contains(j.common, h) || strings.EqualFold(h.Name, "Cookie") // set by earlier responses
-		})
+		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool { return slices.Contains(j.common, h) })
 	}
 }

@@ -1,162 +1,246 @@
 package convert
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
 )
 
 // responseValue is a value that a response of a recording has, such as a token, for the requests after it.
 type responseValue struct {
+	field
 	step  int
-	name  string
-	place string // as a job file has it under provide
-	value string
-	used  bool
+	place string // This is where it is, as a job file has it under provide.
+	used  string // This is the name under which it is provided, once a request uses it.
 }
+
+// reference is a value as the ID of a kind of thing. The number 1 is that of a user, an order and a product.
+type reference struct{ entity, value string }
 
 // responses finds the values that responses give, where later requests repeat them.
 type responses struct {
-	given []responseValue
-	sent  strings.Builder // a value that a request had before does not come from a response
-	names map[string]bool
+	given []*responseValue
+	// distinct has the values that can come only from their response, wherever a request has them.
+	distinct map[string]*responseValue
+	// tokens has shorter or plainer ones, which count only where a request has a credential.
+	tokens map[string]*responseValue
+	// ids has those that count only where a request names the same entity. With nil, a request had it first.
+	ids      map[reference]*responseValue
+	sent     strings.Builder // A value that a request had before does not come from a response.
+	names    map[string]bool
+	provided map[int]int // It counts the used values of each step.
 }
 
 func newResponses() *responses {
-	return &responses{names: map[string]bool{"sent": true, "ok": true, "failed": true}} // what workflows provide anyway
-}
-
-// fill returns a recorded text as one of a job file: what an earlier response gave is a placeholder.
-func (rs *responses) fill(text string) string {
-	text = literal(text)
-	for i := range rs.given {
-		g := &rs.given[i]
-		for _, form := range []string{g.value, url.QueryEscape(g.value), url.PathEscape(g.value)} {
-			if filled := replaceWord(text, form, "${"+g.name+"}"); filled != text {
-				text, g.used = filled, true
-			}
-		}
-	}
-	return text
-}
-
-// replaceWord replaces a text where it is no part of a longer word.
-func replaceWord(text, word, by string) string {
-	var out strings.Builder
-	for {
-		at := strings.Index(text, word)
-		if at < 0 {
-			return out.String() + text
-		}
-		end := at + len(word)
-		isWhole := (at == 0 || !isWordCharacter(text[at-1])) && (end == len(text) || !isWordCharacter(text[end]))
-		out.WriteString(text[:at])
-		if isWhole {
-			out.WriteString(by)
-		} else {
-			out.WriteString(word)
-		}
-		text = text[end:]
+	return &responses{
+		distinct: map[string]*responseValue{}, tokens: map[string]*responseValue{}, ids: map[reference]*responseValue{},
+		names:    map[string]bool{"sent": true, "ok": true, "failed": true}, // Workflows provide these anyway.
+		provided: map[int]int{},
 	}
 }
 
-func isWordCharacter(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
+// find returns the response's value that a field of a request repeats, or nil.
+func (rs *responses) find(f field) *responseValue {
+	if v := rs.distinct[f.value]; v != nil {
+		return v
+	}
+	if v := rs.tokens[f.value]; v != nil && f.isCredential() {
+		return v
+	}
+	if !f.mayIdentify() {
+		return nil
+	}
+	id := reference{entityOf(f.name, f.parent), f.value}
+	if _, known := rs.ids[id]; !known {
+		rs.ids[id] = nil
+	}
+	return rs.ids[id]
+}
+
+// gave reports whether a response had a credential.
+func (rs *responses) gave(value string) bool {
+	return rs.distinct[value] != nil || rs.tokens[value] != nil
+}
+
+// resembling returns the latest ID of another entity that has the value of a field which looks like an ID, or nil.
+func (rs *responses) resembling(f field) *responseValue {
+	if !isIDName(f.name) && (!f.inPath || strings.ContainsFunc(f.value, isNoDigit)) {
+		return nil
+	}
+	for _, v := range slices.Backward(rs.given) {
+		if v.value == f.value && isIDName(v.name) {
+			return v
+		}
+	}
+	return nil
+}
+
+// placeholder returns what stands for a value, or false if its step cannot provide one more.
+func (rs *responses) placeholder(v *responseValue) (string, bool) {
+	if v.used == "" {
+		if rs.provided[v.step] == load.MaxProvides {
+			return "", false
+		}
+		base := v.name
+		if entity := entityOf(v.name, v.parent); isIDName(v.name) && len(wordsOf(v.name)) == 1 && entity != "" {
+			base = entity + "_" + strings.TrimPrefix(v.name, "_")
+		}
+		base = valueName(base)
+		if base = base[:min(len(base), maxNameLength)]; base == "" {
+			base = "value"
+		}
+		v.used = base
+		for n := 2; rs.names[v.used]; n++ {
+			v.used = fmt.Sprintf("%s-%d", base, n)
+		}
+		rs.names[v.used] = true
+		rs.provided[v.step]++
+	}
+	return "${" + v.used + "}", true
+}
+
+// repeated returns the values that are replaced wherever they are.
+func (rs *responses) repeated() (all []substitution) {
+	for _, v := range rs.given {
+		if rs.distinct[v.value] == v {
+			all = append(all, substitution{v.value, func() (string, bool) { return rs.placeholder(v) }})
+		}
+	}
+	return all
 }
 
 // read adds the values of a response, after its request.
 func (rs *responses) read(step int, e *entry) {
-	fmt.Fprintln(&rs.sent, e.Request.URL, e.Request.PostData.Text, e.Request.PostData.Params, e.Request.Headers)
+	_, address := cutOrigin(e.Request.URL)
+	body, resource := e.body(), resourceOf(address)
+	fmt.Fprintln(&rs.sent, e.Request.URL, body, e.Request.PostData.Params, e.Request.Headers)
+	for _, f := range slices.Concat(urlFields(address), bodyFields(body, resource)) {
+		fmt.Fprintln(&rs.sent, f.value)
+	}
+	add := func(name, parent, place, value string) {
+		v := &responseValue{field: field{name: name, parent: parent, value: value}, step: step, place: place}
+		// A database may give the ID of what was deleted to what is created next.
+		isNew := strings.EqualFold(e.Request.Method, http.MethodPost) && e.Response.Status < http.StatusBadRequest &&
+			entityOf(name, parent) == entityOf("", resource) && !slices.Contains(strings.Split(address, "/"), value)
+		rs.add(v, isNew)
+	}
+	for _, c := range e.setCookies() {
+		add(c.Name, "", "cookie: "+quote(c.Name), c.Value)
+	}
 	for _, h := range e.Response.Headers {
-		if strings.EqualFold(h.Name, "Set-Cookie") {
-			for line := range strings.Lines(h.Value) {
-				if c, err := http.ParseSetCookie(strings.TrimSpace(line)); err == nil {
-					rs.add(step, c.Name, "cookie: "+quote(c.Name), c.Value)
-				}
-			}
-		} else if isTokenName.MatchString(h.Name) {
-			rs.add(step, h.Name, "header: "+quote(h.Name), h.Value)
+		if isTokenName.MatchString(h.Name) || strings.EqualFold(h.Name, "ETag") ||
+			isSecretName(h.Name) && !strings.EqualFold(h.Name, "Set-Cookie") {
+			add(h.Name, "", "header: "+quote(h.Name), h.Value)
 		}
 	}
-	text := e.Response.Content.Text
-	if e.Response.Content.Encoding == "base64" {
-		if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
-			text = string(plain)
-		}
-	}
+	text := decodeContent(e.Response.Content.Text, e.Response.Content.Encoding)
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	var document any
 	if decoder.Decode(&document) == nil {
-		rs.walk(step, "", "value", document)
-		return
-	}
-	for _, tag := range hidden.FindAllString(text, -1) {
-		name, value := hiddenName.FindStringSubmatch(tag), hiddenValue.FindStringSubmatchIndex(tag)
-		if name == nil || value == nil || !isTokenName.MatchString(name[1]) {
-			continue
-		}
-		pattern := regexp.QuoteMeta(tag[:value[2]]) + `([^"']+)`
-		rs.add(step, name[1], "regex: "+quote(pattern), tag[value[2]:value[3]])
+		walkJSON("", "", resource, document, add)
+	} else {
+		walkHTML(text, resource, add)
 	}
 }
+
+// addValue receives a value of a response, with its names and its place.
+type addValue func(name, parent, place, value string)
 
 var (
 	isTokenName = regexp.MustCompile(`(?i)token|csrf|xsrf|session|nonce|viewstate`)
 	hidden      = regexp.MustCompile(`(?i)<(?:input|meta)\b[^>]*>`)
 	hiddenName  = regexp.MustCompile(`(?i)\bname=["']([^"']+)["']`)
 	hiddenValue = regexp.MustCompile(`(?i)\b(?:value|content)=["']([^"']+)["']`)
+	linkedID    = regexp.MustCompile(`/([A-Za-z_-]+)/` + idPattern)
 
 	// isOwnValue matches what is hardly the name of one thing: a date, an address, or a text of words.
 	isOwnValue = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([T ].*)?$|^https?://|@|\s`)
 	digit      = regexp.MustCompile(`[0-9]`)
 )
 
+// idPattern matches a UUID or a number as a segment of a link.
+const idPattern = `([0-9a-f]{8}-[0-9a-f-]{27}|[0-9]+)[/"'?#]`
+
 // maxItems is how many items of each list of a response are looked at.
 const maxItems = 20
 
-// walk adds the values of a JSON document.
-func (rs *responses) walk(step int, pointer, name string, value any) {
+// walkJSON visits the values of a JSON document.
+func walkJSON(pointer, name, parent string, value any, add addValue) {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(value)) {
 			escaped := strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
-			rs.walk(step, pointer+"/"+escaped, key, value[key])
+			walkJSON(pointer+"/"+escaped, key, ownerName(name, parent), value[key], add)
 		}
 	case []any:
 		for i, item := range value[:min(len(value), maxItems)] {
-			rs.walk(step, fmt.Sprintf("%s/%d", pointer, i), name, item)
+			walkJSON(fmt.Sprintf("%s/%d", pointer, i), name, parent, item, add)
 		}
-	case json.Number:
-		if len(value) >= 5 {
-			rs.add(step, name, "json: "+quote(pointer), value.String())
-		}
-	case string:
+	case json.Number, string:
 		if pointer != "" {
-			rs.add(step, name, "json: "+quote(pointer), value)
+			add(name, parent, "json: "+quote(pointer), fmt.Sprint(value))
 		}
 	}
 }
 
-// add adds a value if it can only come from this response: it is long enough, and no request had it before.
-func (rs *responses) add(step int, name, place, value string) {
-	isLong := len(value) >= 20 || len(value) >= 8 && digit.MatchString(value) || !strings.ContainsFunc(value, isNoDigit)
-	if len(value) < 5 || !isLong || isOwnValue.MatchString(value) || strings.Contains(rs.sent.String(), value) ||
-		slices.ContainsFunc(rs.given, func(g responseValue) bool { return g.value == value }) {
+// walkHTML visits the tokens and IDs in the fields of a page, and the first and last ID of each entity in its links.
+func walkHTML(page, resource string, add addValue) {
+	var patterns []string
+	match := func(name, parent, pattern string) {
+		if slices.Contains(patterns, pattern) || len(patterns) == load.MaxProvides {
+			return
+		}
+		patterns = append(patterns, pattern)
+		if compiled, err := regexp.Compile(pattern); err == nil { // The page may not be UTF-8.
+			add(name, parent, "regex: "+quote(pattern), compiled.FindStringSubmatch(page)[1])
+		}
+	}
+	for _, tag := range hidden.FindAllString(page, -1) {
+		name, value := hiddenName.FindStringSubmatch(tag), hiddenValue.FindStringSubmatchIndex(tag)
+		if name != nil && value != nil && (isTokenName.MatchString(name[1]) || isIDName(name[1])) {
+			match(name[1], resource, regexp.QuoteMeta(tag[:value[2]])+`([^"']+)`)
+		}
+	}
+	if !strings.HasPrefix(strings.TrimSpace(page), "<") { // It is a script, for example.
 		return
 	}
-	name = valueName(name)
-	for unique, n := name, 2; rs.names[name]; n++ {
-		name = fmt.Sprintf("%s-%d", unique, n)
+	for _, link := range linkedID.FindAllStringSubmatch(page, -1) {
+		match("id", link[1], "/"+link[1]+"/"+idPattern)
+		match("id", link[1], "(?s).*/"+link[1]+"/"+idPattern)
 	}
-	rs.names[name] = true
-	rs.given = append(rs.given, responseValue{step: step, name: name, place: place, value: value})
+}
+
+// add adds a value if a later request can be told to have it from this response.
+func (rs *responses) add(v *responseValue, isNew bool) {
+	if v.value == "" || len(v.value) > load.MaxValue || rs.distinct[v.value] != nil {
+		return
+	}
+	isNumber := !strings.ContainsFunc(v.value, isNoDigit)
+	isLong := len(v.value) >= 20 || len(v.value) >= 8 && digit.MatchString(v.value) || len(v.value) >= 5 && isNumber
+	isToken := rs.tokens[v.value] == nil &&
+		(len(v.value) >= minRepeated && !strings.Contains(v.value, " ") || isSecretName(v.name))
+	id := reference{entityOf(v.name, v.parent), v.value}
+	earlier, isKnown := rs.ids[id]
+	isNew = isNew && (earlier == nil || earlier.step != v.step)
+	switch {
+	case isLong && !isOwnValue.MatchString(v.value) && !strings.Contains(rs.sent.String(), v.value):
+		rs.distinct[v.value] = v
+	case isIDName(v.name) && id.entity != "" && v.value != "0" && (!isKnown || isNew) &&
+		(isNumber || !strings.Contains(rs.sent.String(), v.value)):
+		rs.ids[id] = v
+	case isToken && !strings.Contains(rs.sent.String(), v.value):
+		rs.tokens[v.value] = v
+	default:
+		return
+	}
+	rs.given = append(rs.given, v)
 }
 
 func isNoDigit(r rune) bool { return r < '0' || r > '9' }
@@ -164,14 +248,14 @@ func isNoDigit(r rune) bool { return r < '0' || r > '9' }
 // provide lets steps provide the values that later ones use. It returns what to tell the user.
 func (rs *responses) provide(steps []request) string {
 	count := 0
-	for _, g := range rs.given {
-		if g.used && g.step < len(steps) {
-			steps[g.step].provides = append(steps[g.step].provides, setting{g.name, "{" + g.place + "}"})
+	for _, v := range rs.given {
+		if v.used != "" {
+			steps[v.step].provides = append(steps[v.step].provides, setting{v.used, "{" + v.place + "}"})
 			count++
 		}
 	}
 	if count == 0 {
 		return "No request repeats a value of an earlier response, such as a token. Some recordings have no responses."
 	}
-	return fmt.Sprintf("Values of earlier responses, such as tokens, are provided by their steps: %d.", count)
+	return fmt.Sprintf("Values of earlier responses, such as IDs and tokens, are provided by their steps: %d.", count)
 }

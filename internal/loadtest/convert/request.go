@@ -19,6 +19,7 @@ type request struct {
 	settings     []setting // further keys under http, in their order
 	notes        []string
 	pause        time.Duration
+	status       int // It is expected although it is an error.
 	weight       int
 	data         string // file
 	provides     []setting

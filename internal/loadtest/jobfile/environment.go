@@ -90,6 +90,10 @@ func (e *environment) secret(name string) (string, error) {
 
 // encoded keeps a text that has a secret as a secret itself, and returns its placeholder.
 func (e *environment) encoded(text string) string {
+	isSame := func(s load.Value) bool { return s.Value == text }
+	if i := slices.IndexFunc(e.secrets, isSame); i >= 0 { // Many steps may have it, and a job has few secrets.
+		return "${" + e.secrets[i].Name + "}"
+	}
 	name := fmt.Sprintf("%sencoded-%d", ofSecrets, len(e.secrets))
 	e.secrets = append(e.secrets, load.Value{Name: name, Value: text})
 	return "${" + name + "}"

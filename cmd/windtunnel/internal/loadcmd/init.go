@@ -21,13 +21,18 @@ type InitCommand struct {
 
 	Curl     string `env:"-" placeholder:"COMMAND" help:"Convert a curl command; - reads that from standard input."`
 	HAR      string `env:"-" name:"har" placeholder:"FILE" help:"Convert a browser's recording."`
+	Record   string `env:"-" placeholder:"URL" help:"Record requests to a service through a proxy, until Ctrl-C."`
+	Listen   string `env:"-" placeholder:"ADDRESS" help:"With --record: where the proxy listens; else on a free port."`
 	Host     string `env:"-" placeholder:"HOST" help:"With --har: the host to test, if not that of the first request."`
-	NoStatic bool   `env:"-" name:"no-static" help:"With --har: leave out images, scripts, styles, fonts and media."`
-	Pauses   bool   `env:"-" help:"With --har: keep the pauses between the requests."`
-	Vegeta   string `env:"-" placeholder:"FILE" help:"Convert vegeta's targets, in its http or JSON format."`
-	OpenAPI  string `env:"-" name:"openapi" placeholder:"FILE" help:"Convert an OpenAPI or Swagger description."`
-	Postman  string `env:"-" placeholder:"FILE" help:"Convert a Postman collection."`
-	Target   string `env:"-" placeholder:"URL" help:"Send all converted requests there, whatever host they name."`
+	NoStatic bool   `env:"-" name:"no-static" help:"Leave a recording's images, scripts, styles, fonts and media out."`
+	Pauses   bool   `env:"-" help:"Keep the pauses between the requests of a recording."`
+
+	NoSecrets bool `env:"-" name:"no-secrets" help:"With --har: replace credentials by variables, as --record does."`
+
+	Vegeta  string `env:"-" placeholder:"FILE" help:"Convert vegeta's targets, in its http or JSON format."`
+	OpenAPI string `env:"-" name:"openapi" placeholder:"FILE" help:"Convert an OpenAPI or Swagger description."`
+	Postman string `env:"-" placeholder:"FILE" help:"Convert a Postman collection."`
+	Target  string `env:"-" placeholder:"URL" help:"Send all converted requests there, whatever host they name."`
 }
 
 // Help returns what --help prints besides the flags.
@@ -61,21 +66,36 @@ func CurlArguments(args []string) []string {
 	return append(slices.Clone(args[:at]), "--curl="+strings.Join(command, " "))
 }
 
+// check returns an error if the flags do not fit together.
+func (i *InitCommand) check() error {
+	const all = "--curl, --har, --record, --vegeta, --openapi and --postman"
+	sources := slices.DeleteFunc([]string{i.Curl, i.HAR, i.Record, i.Vegeta, i.OpenAPI, i.Postman},
+		func(source string) bool { return source == "" })
+	switch {
+	case len(sources) > 1:
+		return errors.New("write one of " + all)
+	case i.HAR == "" && i.Host != "":
+		return errors.New("--host needs a --har FILE")
+	case i.HAR+i.Record == "" && (i.NoStatic || i.Pauses || i.NoSecrets):
+		return errors.New("--no-static, --no-secrets and --pauses need a --har FILE or a --record URL")
+	case i.Record == "" && i.Listen != "":
+		return errors.New("--listen needs a --record URL")
+	case i.Target != "" && len(sources) == 0:
+		return errors.New("--target needs one of " + all)
+	}
+	return nil
+}
+
+func (i *InitCommand) recordingOptions() convert.HAROptions {
+	return convert.HAROptions{
+		Host: i.Host, Target: i.Target, NoStatic: i.NoStatic, Pauses: i.Pauses, NoSecrets: i.NoSecrets,
+	}
+}
+
 // content returns what to write.
 func (i *InitCommand) content() (*convert.File, error) {
-	sources := 0
-	for _, source := range []string{i.Curl, i.HAR, i.Vegeta, i.OpenAPI, i.Postman} {
-		if source != "" {
-			sources++
-		}
-	}
+	name := cmp.Or(i.HAR, i.Vegeta, i.OpenAPI, i.Postman)
 	switch {
-	case sources > 1:
-		return nil, errors.New("write one of --curl, --har, --vegeta, --openapi and --postman")
-	case i.HAR == "" && (i.Host != "" || i.NoStatic || i.Pauses):
-		return nil, errors.New("--host, --no-static and --pauses need a --har FILE")
-	case i.Target != "" && sources == 0:
-		return nil, errors.New("--target needs one of --curl, --har, --vegeta, --openapi and --postman")
 	case i.Curl == "-":
 		text, err := convert.Read(i.Curl, os.Stdin)
 		if err != nil {
@@ -84,10 +104,9 @@ func (i *InitCommand) content() (*convert.File, error) {
 		return convert.Curl(string(text), i.folder(), i.Target)
 	case i.Curl != "":
 		return convert.Curl(i.Curl, i.folder(), i.Target)
-	case sources == 0:
+	case name == "":
 		return &convert.File{Text: []byte(jobfile.Template())}, nil
 	}
-	name := cmp.Or(i.HAR, i.Vegeta, i.OpenAPI, i.Postman)
 	text, err := convert.Read(name, os.Stdin)
 	if err != nil {
 		return nil, err
@@ -95,9 +114,7 @@ func (i *InitCommand) content() (*convert.File, error) {
 	var file *convert.File
 	switch {
 	case i.HAR != "":
-		file, err = convert.HAR(text, convert.HAROptions{
-			Host: i.Host, Target: i.Target, NoStatic: i.NoStatic, Pauses: i.Pauses,
-		})
+		file, err = convert.HAR(text, i.recordingOptions())
 	case i.OpenAPI != "":
 		file, err = convert.OpenAPI(text, i.OpenAPI, i.Target)
 	case i.Postman != "":
@@ -136,9 +153,35 @@ func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
 	}
 }
 
+// record runs the proxy until the first interrupt. Its messages go to standard error if the job goes to standard output.
+func (i *InitCommand) record(c *commandIO) (*convert.File, error) {
+	if err := checkNew([]output{{"FILE", i.File}}); err != nil { // Nobody wants to learn this after a recording.
+		return nil, exitcode.With(exitcode.Usage, err)
+	}
+	messages := *c.Console
+	if i.File == standardOutput {
+		messages.Out = c.Err
+	}
+	recorder, err := convert.NewRecorder(i.Record, i.Listen, i.recordingOptions(), messages.Writer())
+	if err != nil {
+		return nil, exitcode.With(exitcode.Usage, err)
+	}
+	messages.Printf("recording: send requests to %s instead of %s, then press Ctrl-C\n", recorder.URL(), i.Record)
+	return recorder.Record(c.Ctx, c.StopNow)
+}
+
 // Run executes the command.
 func (i *InitCommand) Run(c *commandIO) error {
-	made, err := i.contentUntil(c.Ctx)
+	if err := i.check(); err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	var made *convert.File
+	var err error
+	if i.Record != "" {
+		made, err = i.record(c)
+	} else {
+		made, err = i.contentUntil(c.Ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -158,7 +201,10 @@ func (i *InitCommand) Run(c *commandIO) error {
 		return nil
 	}
 	c.Printf("%s is written: edit it, then `windtunnel run %s`\n", i.File, i.File)
-	if _, err := jobfile.Read(i.File); err != nil {
+	if len(made.Secrets) > 0 {
+		c.Printf("set these environment variables to the secrets that were sent:\n  %s\n",
+			strings.Join(made.Secrets, "\n  "))
+	} else if _, err := jobfile.Read(i.File); err != nil {
 		c.Printf("it needs a correction first: %v\n", err)
 	}
 	return nil

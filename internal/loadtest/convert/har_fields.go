@@ -1,0 +1,192 @@
+package convert
+
+import (
+	"encoding/json"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file finds the named values of recorded requests, and says what their names mean.
+
+// field is a named value in a request: a segment of a path, a parameter, a member of JSON, a header or a cookie.
+type field struct {
+	name       string // A segment of a path has the name of the one before it.
+	parent     string // This is the name of the enclosing object in JSON, or else the resource of the URL.
+	value      string // It is decoded.
+	start, end int    // The encoded value is between these offsets of its text.
+	inPath     bool
+	inList     bool
+}
+
+// urlFields returns the segments of a path, and the parameters of its query.
+func urlFields(address string) (all []field) {
+	path, query, _ := strings.Cut(address, "?")
+	at, previous := 0, ""
+	for segment := range strings.SplitSeq(path, "/") {
+		encoded := strings.TrimSuffix(segment, ".json")
+		if value, err := url.PathUnescape(encoded); err == nil && value != "" {
+			all = append(all, field{name: previous, value: value, start: at, end: at + len(encoded), inPath: true})
+			previous = value
+		}
+		at += len(segment) + len("/")
+	}
+	return append(all, pairFields(query, "&", at, resourceOf(address), url.QueryUnescape)...)
+}
+
+// pairFields returns the fields of a list such as a=1&b=2 that begins at an offset of its text.
+func pairFields(list, separator string, at int, parent string, decode func(string) (string, error)) (all []field) {
+	for pair := range strings.SplitSeq(list, separator) {
+		if name, encoded, _ := strings.Cut(pair, "="); encoded != "" {
+			f := field{name: name, parent: parent, value: encoded, start: at + len(name) + len("="), end: at + len(pair)}
+			if decoded, err := decode(name); err == nil {
+				f.name = decoded
+			}
+			if decoded, err := decode(encoded); err == nil {
+				f.value = decoded
+			}
+			all = append(all, f)
+		}
+		at += len(pair) + len(separator)
+	}
+	return all
+}
+
+var (
+	multipartField = regexp.MustCompile(`(?is); name="([^"]*)"\r\n(?:[^\r]+\r\n)*\r\n(.*?)\r\n--`)
+	xmlField       = regexp.MustCompile(`<([\w:.-]+)[^<>]*>([^<]+)</`)
+	// quotedField matches an argument of GraphQL, an attribute of XML, or a member of what is not quite JSON.
+	quotedField = regexp.MustCompile(`(\w+)"?\s*[:=]\s*"((?:[^"\\]|\\.)+)"`)
+	// escapedField is quotedField within a string of JSON.
+	escapedField = regexp.MustCompile(`(\w+)(?:\\")?\s*[:=]\s*\\"([^"\\]+)\\"`)
+	formBody     = regexp.MustCompile(`^[^\s=<{]+=[^\n]*\n?$`)
+)
+
+// bodyFields returns the fields of a body, in their order. Its form is recognized by its text: clients often declare
+// another one.
+func bodyFields(body, resource string) []field {
+	switch {
+	case json.Valid([]byte(body)):
+		return jsonFields(body, resource)
+	case strings.HasPrefix(body, "--"):
+		return matchedFields(multipartField, body, 0, resource)
+	case formBody.MatchString(body):
+		return pairFields(strings.TrimSuffix(body, "\n"), "&", 0, resource, url.QueryUnescape)
+	}
+	all := slices.Concat(matchedFields(xmlField, body, 0, resource), matchedFields(quotedField, body, 0, resource))
+	slices.SortStableFunc(all, func(a, b field) int { return a.start - b.start })
+	return all
+}
+
+// matchedFields returns a field for each match of a name and a value in a part of a text that begins at an offset.
+func matchedFields(pattern *regexp.Regexp, part string, at int, parent string) (all []field) {
+	for _, m := range pattern.FindAllStringSubmatchIndex(part, -1) {
+		all = append(all, field{
+			name: part[m[2]:m[3]], parent: parent, value: part[m[4]:m[5]], start: at + m[4], end: at + m[5],
+		})
+	}
+	return all
+}
+
+var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?|-?[0-9][0-9.eE+-]*|[{}\[\]]`)
+
+// jsonFields returns the strings and numbers of valid JSON. Items have the name of their list. The fields within a
+// string follow it.
+func jsonFields(text, resource string) (all []field) {
+	current := field{parent: resource} // It has the names of the next value.
+	var enclosing []field
+	for _, m := range jsonToken.FindAllStringSubmatchIndex(text, -1) {
+		f := current
+		f.value, f.start, f.end = text[m[0]:m[1]], m[0], m[1]
+		switch first := text[m[0]]; {
+		case first == '{' || first == '[':
+			enclosing = append(enclosing, current)
+			current.inList = first == '['
+			if !current.inList {
+				current.parent = ownerName(current.name, current.parent)
+			}
+		case first == '}' || first == ']':
+			current, enclosing = enclosing[len(enclosing)-1], enclosing[:len(enclosing)-1]
+		case m[2] >= 0:
+			_ = json.Unmarshal([]byte(text[m[0]:m[2]]), &current.name) // The text is valid.
+		case first == '"':
+			_ = json.Unmarshal([]byte(f.value), &f.value)
+			f.start, f.end = f.start+1, f.end-1
+			all = append(append(all, f), matchedFields(escapedField, text[f.start:f.end], f.start, f.parent)...)
+		default:
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// envelopes are names of members that say nothing about their content.
+var envelopes = []string{"", "data", "result", "results", "items", "content", "payload", "attributes", "variables"}
+
+// ownerName returns what the object with a name is, within a parent.
+func ownerName(name, parent string) string {
+	if slices.Contains(envelopes, name) {
+		return parent
+	}
+	return name
+}
+
+// resourceOf returns the last segment of a path that is a word, and is not a usual verb.
+func resourceOf(address string) string {
+	path, _, _ := strings.Cut(address, "?")
+	for _, segment := range slices.Backward(strings.Split(strings.TrimSuffix(path, ".json"), "/")) {
+		isVerb := slices.Contains([]string{"", "new", "create", "add", "edit", "update", "delete", "list"}, segment)
+		if !isVerb && !digit.MatchString(segment) {
+			return segment
+		}
+	}
+	return ""
+}
+
+var nameWord = regexp.MustCompile(`[A-Z]+s\b|[A-Z]?[a-z]+|[A-Z]+`)
+
+// wordsOf returns the words of a name such as feed_id, feedID or X-Feed-Id, in lower case.
+func wordsOf(name string) []string {
+	words := nameWord.FindAllString(name, -1)
+	for i := range words {
+		words[i] = strings.ToLower(words[i])
+	}
+	return words
+}
+
+// isIDName reports whether a name says that its value identifies something.
+func isIDName(name string) bool {
+	words := wordsOf(name)
+	return len(words) > 0 && slices.Contains([]string{"id", "ids", "uuid", "slug", "pk"}, words[len(words)-1])
+}
+
+// mayIdentify reports whether a field may have an ID. One that is named like "seats" has a count.
+func (f field) mayIdentify() bool {
+	return f.inPath || f.inList || isIDName(f.name) || !strings.HasSuffix(f.name, "s") || strings.HasSuffix(f.name, "ss")
+}
+
+// entityOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,
+// and for what follows /feeds/.
+func entityOf(name, parent string) string {
+	words := wordsOf(name)
+	if isIDName(name) {
+		words = words[:len(words)-1]
+	}
+	if len(words) == 0 {
+		words = wordsOf(parent)
+	}
+	if len(words) == 0 {
+		return ""
+	}
+	word := words[len(words)-1]
+	if slices.Contains([]string{"me", "signup", "register", "login", "whoami"}, word) {
+		return "user"
+	}
+	for _, ending := range [][2]string{{"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"}, {"ss", "ss"}} {
+		if stem, is := strings.CutSuffix(word, ending[0]); is {
+			return stem + ending[1]
+		}
+	}
+	return strings.TrimSuffix(word, "s")
+}

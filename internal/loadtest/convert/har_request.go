@@ -1,0 +1,268 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// stepWriter converts the entries of a recording, in their order. What an earlier response gave, and what is secret,
+// becomes a placeholder.
+type stepWriter struct {
+	// complete says that the recording has all responses, so a cookie that none has set is the client's own.
+	complete  bool
+	names     names
+	responses *responses
+	secrets   secrets
+	jar       map[string]string // It has the cookies that responses have set.
+	steps     []request
+
+	current       *request
+	substitutions []substitution // These apply to the current step, the longest first.
+}
+
+// substitution is a value that is replaced wherever it is a whole word.
+type substitution struct {
+	value       string
+	placeholder func() (string, bool)
+}
+
+// add converts the next entry.
+func (w *stepWriter) add(e *entry) error {
+	origin, address, err := split(e.Request.URL)
+	if err != nil {
+		return err
+	}
+	r := &request{origin: origin, method: cmp.Or(strings.ToUpper(e.Request.Method), "GET")}
+	w.current, w.secrets.step = r, ""
+	w.substitutions = slices.Concat(w.responses.repeated(), w.secrets.repeated())
+	slices.SortStableFunc(w.substitutions, func(a, b substitution) int { return len(b.value) - len(a.value) })
+
+	path, query, hasQuery := strings.Cut(address, "?")
+	r.url = w.fill(path, urlFields(path))
+	title := anyPlaceholder.ReplaceAllString(r.url, "")
+	if w.complete {
+		title = strings.ToLower(r.method) + title
+	}
+	r.name = w.names.of(title)
+	w.secrets.step = r.name
+	if hasQuery {
+		r.url += "?" + w.fill(query, pairFields(query, "&", 0, resourceOf(path), url.QueryUnescape))
+	}
+	for _, h := range e.Request.Headers {
+		if !strings.HasPrefix(h.Name, ":") { // In HTTP/2, these repeat the URL.
+			w.addHeader(h.Name, h.Value)
+		}
+	}
+	w.addBody(e, resourceOf(path))
+	if e.followed {
+		r.set("redirects", "1")
+	}
+	if e.Response.Status >= http.StatusBadRequest {
+		r.status = e.Response.Status
+	}
+	if e.Response.Status == http.StatusCreated && e.location() != "" && e.Response.Content.Text == "" {
+		r.note("not taken over: the ID in the response's Location header. Later steps have it as recorded")
+	}
+	if e.missing != "" {
+		r.note("not taken over: %s", e.missing)
+	}
+	w.responses.read(len(w.steps), e)
+	for _, c := range e.setCookies() {
+		w.jar[c.Name] = c.Value
+	}
+	w.steps = append(w.steps, *r)
+	return nil
+}
+
+func (w *stepWriter) addHeader(name, value string) {
+	switch strings.ToLower(name) {
+	case "host":
+	case "cookie":
+		w.addCookies(name, value)
+	case "referer":
+		w.addReferer(name, value)
+	case "authorization", "proxy-authorization":
+		w.addAuthorization(name, value)
+	default:
+		w.current.addHeader(name, w.fill(value, []field{{name: name, value: value, end: len(value)}}))
+	}
+}
+
+// addAuthorization adds credentials. Their scheme stays readable, unless a response has given it with them.
+func (w *stepWriter) addAuthorization(header, value string) {
+	start := 0
+	if !w.responses.gave(value) {
+		if basic, ok := w.secrets.basic(header, value); ok {
+			w.current.set("basic", quote(basic))
+			return
+		}
+		start = len(authScheme.FindString(value))
+	}
+	token := field{name: "token", value: value[start:], start: start, end: len(value)}
+	w.current.addHeader(header, w.fill(value, []field{token}))
+}
+
+// addReferer adds the address of a page. Its IDs get no notes, because the request does not act on them.
+func (w *stepWriter) addReferer(header, value string) {
+	notes := w.current.notes
+	origin, address := cutOrigin(value)
+	if origin+address == value {
+		value = literal(origin) + w.fill(address, urlFields(address))
+	} else {
+		value = w.substitute(value)
+	}
+	w.current.notes = notes
+	w.current.addHeader(header, value)
+}
+
+// addCookies adds the cookies that no response sets again.
+func (w *stepWriter) addCookies(header, list string) {
+	if !w.complete && len(w.steps) > 0 {
+		return
+	}
+	var own []string
+	for pair := range strings.SplitSeq(list, ";") {
+		pair = strings.TrimSpace(pair)
+		name, value, _ := strings.Cut(pair, "=")
+		if latest, isSet := w.jar[name]; isSet {
+			if latest != strings.Trim(value, `"`) {
+				w.current.note("not taken over: an older value of the cookie %s. Record one user at a time", name)
+			}
+			continue
+		}
+		f := field{name: name, value: value, start: len(pair) - len(value), end: len(pair)}
+		if len(value) >= minOpaque && !f.isCredential() {
+			f.name += " cookie"
+		}
+		own = append(own, w.fill(pair, []field{f}))
+	}
+	if len(own) > 0 {
+		w.current.addHeader(header, strings.Join(own, "; "))
+	}
+}
+
+// addBody adds a body. A form may have been recorded by its fields; one with files is multipart, whatever the type says.
+func (w *stepWriter) addBody(e *entry, resource string) {
+	r, sent := w.current, &e.Request.PostData
+	fill := func(body string) string {
+		filled := w.fill(body, bodyFields(body, resource))
+		if strings.Contains(r.header("Content-Type"), "x-www-form-urlencoded") && !formBody.MatchString(body) {
+			// curl -d declares any body as a form, in which values would be percent-encoded.
+			return anyPlaceholder.ReplaceAllStringFunc(filled, func(p string) string { return p[:len(p)-1] + "|raw}" })
+		}
+		return filled
+	}
+	if body := e.body(); body != "" {
+		r.setBody(body, fill)
+		return
+	}
+	isMultipart := strings.HasPrefix(strings.ToLower(sent.MimeType), "multipart/")
+	var parts []part
+	var fields []string
+	for _, p := range sent.Params {
+		if p.FileName != "" {
+			r.note("not taken over: the file %s, which the recording does not have. Save it here, and write %s: "+
+				"{file: %[1]s}", p.FileName, p.Name)
+			isMultipart = true
+			continue
+		}
+		value := quote(w.fill(p.Value, []field{{name: p.Name, parent: resource, value: p.Value, end: len(p.Value)}}))
+		if p.ContentType != "" {
+			value = "{text: " + value + ", type: " + quote(p.ContentType) + "}"
+		}
+		parts = append(parts, part{p.Name, value})
+		fields = append(fields, url.QueryEscape(p.Name)+"="+url.QueryEscape(p.Value))
+	}
+	if isMultipart && len(parts) > 0 {
+		r.setParts(parts)
+	} else if len(fields) > 0 {
+		r.setBody(strings.Join(fields, "&"), fill)
+	}
+}
+
+// fill returns a recorded text with its fields as a text of a job file.
+func (w *stepWriter) fill(text string, fields []field) string {
+	var out strings.Builder
+	done := 0
+	for _, f := range fields {
+		if f.start < done || f.value == "" { // It may be within one that is replaced.
+			continue
+		}
+		if placeholder, ok := w.placeholderOf(f); ok {
+			out.WriteString(w.substitute(text[done:f.start]) + placeholder)
+			done = f.end
+		}
+	}
+	return out.String() + w.substitute(text[done:])
+}
+
+// placeholderOf returns what stands for a field, or false if it stays as it is.
+func (w *stepWriter) placeholderOf(f field) (string, bool) {
+	if v := w.responses.find(f); v != nil {
+		if placeholder, ok := w.responses.placeholder(v); ok {
+			return placeholder, true
+		}
+	}
+	if f.isCredential() || w.secrets.isRepeated(f.value) {
+		return w.secrets.placeholder(f.name, f.value)
+	}
+	if v := w.responses.resembling(f); v != nil {
+		note := fmt.Sprintf("%s %s stays as recorded. If it is the value of step %s, provide it there: {%s}",
+			f.name, f.value, w.steps[v.step].name, v.place)
+		if !slices.Contains(w.current.notes, note) {
+			w.current.notes = append(w.current.notes, note)
+		}
+	}
+	return "", false
+}
+
+// substitute returns a part of a recorded text as one of a job file.
+func (w *stepWriter) substitute(text string) string { return substituteAll(text, w.substitutions) }
+
+// substituteAll does not search the placeholders that it has inserted.
+func substituteAll(text string, all []substitution) string {
+	for i, s := range all {
+		if len(s.value) > len(text) {
+			continue
+		}
+		for _, form := range []string{s.value, url.QueryEscape(s.value), url.PathEscape(s.value)} {
+			parts := splitAtWord(text, form)
+			if len(parts) == 1 {
+				continue
+			}
+			if placeholder, ok := s.placeholder(); ok {
+				for n := range parts {
+					parts[n] = substituteAll(parts[n], all[i:])
+				}
+				return strings.Join(parts, placeholder)
+			}
+		}
+	}
+	return literal(text)
+}
+
+// splitAtWord splits a text where it has a word that is no part of a longer one.
+func splitAtWord(text, word string) (parts []string) {
+	start := 0
+	for from := 0; ; {
+		found := strings.Index(text[from:], word)
+		if found < 0 {
+			return append(parts, text[start:])
+		}
+		at := from + found
+		from = at + len(word)
+		followsEscape := at >= len("%2F") && text[at-len("%2F")] == '%'
+		if (at == 0 || followsEscape || !isWordCharacter(text[at-1])) &&
+			(from == len(text) || !isWordCharacter(text[from])) {
+			parts, start = append(parts, text[start:at]), from
+		}
+	}
+}
+
+func isWordCharacter(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
+}

@@ -1,0 +1,192 @@
+package convert
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+)
+
+// entryOf parses "METHOD PATH BODY | Name: value -> STATUS BODY | Name: value".
+func entryOf(line string) (e entry) {
+	parse := func(message string, words int) (head []string, headers []recordedHeader) {
+		parts := strings.Split(message, " | ")
+		for _, h := range parts[1:] {
+			name, value, _ := strings.Cut(h, ": ")
+			headers = append(headers, recordedHeader{name, value})
+		}
+		return append(strings.SplitN(parts[0], " ", words), ""), headers
+	}
+	sent, got, _ := strings.Cut(line, " -> ")
+	head, headers := parse(sent, 3)
+	e.Request.Method, e.Request.URL, e.Request.Headers = head[0], "http://127.0.0.1"+head[1], headers
+	e.Request.PostData.Text = head[2]
+	head, e.Response.Headers = parse(got, 2)
+	_, _ = fmt.Sscan(head[0], &e.Response.Status) // It stays 0 without a response.
+	e.Response.Content.Text = head[1]
+	return e
+}
+
+func recordingOf(t *testing.T, noSecrets bool, lines ...string) *File {
+	t.Helper()
+	var entries []entry
+	for _, line := range lines {
+		entries = append(entries, entryOf(line))
+	}
+	file, err := (&job{rate: "1/s"}).ofEntries(entries, HAROptions{NoSecrets: noSecrets}, true)
+	require.NoError(t, err)
+	for _, use := range file.Secrets {
+		t.Setenv(strings.Fields(use)[0], "value")
+	}
+	parse(t, file)
+	return file
+}
+
+func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
+	const order, product = `POST /orders {} -> 201 {"id": 1}`, `POST /products {} -> 201 {"data": {"id": 1}}`
+	for name, c := range map[string]struct {
+		lines, want []string
+	}{
+		"equal numbers of two entities": {
+			[]string{order, product, `PUT /orders/1/products/1.json {"count": 1, "orders": 1, "orderId": 1}`},
+			[]string{
+				"/orders/${order_id}/products/${product_id}.json", "product_id: {json: /data/id}",
+				`{"count": 1, "orders": 1, "orderId": ${order_id}}`,
+			},
+		},
+		"queries, forms, lists and nested objects": {
+			[]string{
+				order, "POST /pay?order=1&page=1 order_id=1&n=1",
+				`POST /ship {"order_ids": ["1"], "order": {"id": 1}, "id": 1}`,
+			},
+			[]string{
+				"?order=${order_id}&page=1", "order_id=${order_id}&n=1",
+				`{"order_ids": ["${order_id}"], "order": {"id": ${order_id}}, "id": 1}`,
+			},
+		},
+		"another entity is named, not guessed": {
+			[]string{order, "GET /products/1"},
+			[]string{"url: /products/1\n", "products 1 stays as recorded. If it is the value of step post-orders"},
+		},
+		"an ID that the client knew": {
+			[]string{`GET /orders/1 -> 200 {"id": 1}`, "DELETE /orders/1"}, []string{"No request repeats a value"},
+		},
+		"an ID that is given again": {
+			[]string{order, "DELETE /orders/1", order, "GET /orders/1"},
+			[]string{"/orders/${order_id}'", "/orders/${order_id-2}'"},
+		},
+		"irregular names": {
+			[]string{
+				`POST /signup {} -> 200 {"id": 2}`, `GET /x -> 200 {"categories": [{"id": 5}, {"id": 2}]}`,
+				`PUT /users/2 {"category_id": 2}`,
+			},
+			[]string{"/users/${user_id}", "category_id: {json: /categories/1/id}"},
+		},
+		"a token of letters": {
+			[]string{`POST /login {} -> 200 {"token": "abcdef"}`, "GET /abcdef | X-Auth-Token: abcdef"},
+			[]string{"url: /abcdef\n", "X-Auth-Token: '${token}'"},
+		},
+		"a token with escapes, and one in a header": {
+			[]string{
+				`POST /a {} -> 200 {"t": "a1b2/c3d4"} | Authorization: Bearer x1y2z3x1y2z3`,
+				`POST /b {"v": "a1b2\/c3d4"} | Authorization: Bearer x1y2z3x1y2z3`,
+			},
+			[]string{`{"v": "${t}"}`, "Authorization: '${Authorization}'"},
+		},
+		"links of a page behind a redirect": {
+			[]string{
+				"POST /orders a=1 -> 303 | Location: /orders/7",
+				`GET /orders/7 -> 200 <form action="/orders/7/pay">`, "POST /orders/7/pay a=1",
+			},
+			[]string{"redirects: 1", "/orders/${order_id}/pay", "order_id: {regex: '/orders/("},
+		},
+		"an error is expected again": {[]string{order, "GET /none -> 404"}, []string{"checks: {status: 404}"}},
+		"an ID in a header alone": {
+			[]string{"POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7"},
+			[]string{"not taken over: the ID in the response's Location"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := recordingOf(t, true, c.lines...)
+			require.Empty(t, file.Secrets)
+			for _, want := range c.want {
+				require.Contains(t, string(file.Text), want)
+			}
+		})
+	}
+}
+
+func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
+	var members []string
+	for i := range 70 {
+		members = append(members, fmt.Sprintf(`"v%d": "value-%04d"`, i, i))
+	}
+	all := "{" + strings.Join(members, ", ") + "}"
+	file := recordingOf(t, true, "GET /a -> 200 "+all, "POST /b "+all)
+	require.Equal(t, 64, strings.Count(string(file.Text), "{json: "))
+}
+
+func TestSecretsAreLeftOut(t *testing.T) {
+	const secret = "S3cret-of-Ann"
+	for line, want := range map[string]string{
+		"GET / | Authorization: Bearer @":                 "Bearer ${secrets.TOKEN}",
+		"GET / | Authorization: @":                        "${secrets.TOKEN}",
+		"GET / | Authorization: Basic YW5uOlMzY3JldA==":   "basic: 'ann:${secrets.PASSWORD}'",
+		"GET / | Authorization: Basic UzNjcmV0Og==":       "basic: '${secrets.API_KEY}:'",
+		"GET / | X-Gotify-Key: @":                         "${secrets.X_GOTIFY_KEY}",
+		"GET / | Cookie: theme=dark; remember=@":          "theme=dark; remember=${secrets.REMEMBER_COOKIE}",
+		"GET / | Referer: http://h/a?access_token=@":      "/a?access_token=${secrets.ACCESS_TOKEN}",
+		"GET /a?apiKey=@&b=1":                             "?apiKey=${secrets.API_KEY}&b=1",
+		"GET /reset-password/@":                           "/reset-password/${secrets.RESET_PASSWORD}",
+		"POST / user%5Bpassword%5D=S3cret%21&a=1":         "=${secrets.USER_PASSWORD}&a=1",
+		`POST / {"a": {"newPassword": "S3cret\""}}`:       `"newPassword": "${secrets.NEW_PASSWORD}"}`,
+		`POST / {"note": "it is @", "secret": "@"}`:       `"it is ${secrets.SECRET}"`,
+		`POST / {"query": "{login(password: \"@\")}"}`:    `(password: \"${secrets.PASSWORD}\")`,
+		`POST / {"db": "postgres://ann:@@h/db"}`:          `"db": "${secrets.DB}"`,
+		`POST / {"a": "eyJhbGc.eyJS3cret.c"}`:             `"a": "${secrets.A}"`,
+		`POST / <a><Password>@</Password></a>`:            "<Password>${secrets.PASSWORD}<",
+		"POST / --b\r\nC: f; name=\"pw\"\r\n\r\n@\r\n--b": "${secrets.PW}",
+
+		`POST / {"pw": "@"} | Content-Type: application/x-www-form-urlencoded`: "${secrets.PW|raw}",
+	} {
+		line = strings.Replace(strings.ReplaceAll(line, "@", secret), secret+secret, secret+"@", 1)
+		file := recordingOf(t, true, "GET /first", line)
+		require.Contains(t, string(file.Text), want, line)
+		require.NotRegexp(t, "S3cret|YW5uOlMz|UzNjcmV0", string(file.Text), line)
+		require.Len(t, file.Secrets, 1, line)
+	}
+	early := recordingOf(t, true, "PUT /settings/"+secret, "GET / | Authorization: Bearer "+secret)
+	require.NotContains(t, string(early.Text), "S3cret", "it was sent before it was known as a secret")
+
+	kept := recordingOf(t, false, "GET / | Authorization: Bearer "+secret)
+	require.Contains(t, string(kept.Text), secret)
+	requireNote(t, kept, "--no-secrets leaves them out")
+}
+
+func TestOrdinaryValuesAreNoSecrets(t *testing.T) {
+	const body = `{"user": "password", "password": "${secrets.PASSWORD}", "author": "Ann", "max_tokens": 5, ` +
+		`"token_type": "bearer", "key": "theme", "auth": "true", "password_length": 8}`
+	file := recordingOf(t, true, "POST /tokens/5/password/change "+
+		strings.Replace(body, "${secrets.PASSWORD}", "password", 1)+" | Idempotency-Key: 0123456789abcdef")
+	require.Contains(t, string(file.Text), body)
+	require.Len(t, file.Secrets, 1)
+}
+
+func TestEveryStepMayHaveTheSamePassword(t *testing.T) {
+	lines := strings.Split(strings.Repeat("GET / | Authorization: Basic YW5uOlMzY3JldA==\n", 100), "\n")
+	file := recordingOf(t, true, lines[:100]...)
+	job, err := jobfile.Parse("job.yaml", file.Text)
+	require.NoError(t, err)
+	require.Len(t, job.Spec.Workflows[0].Target.Secrets, 2)
+}
+
+func TestOnlyCookiesThatNoResponseSetsAreWritten(t *testing.T) {
+	file := recordingOf(t, true, "POST /login a=1 -> 200 | Set-Cookie: sid=one", "GET /a | Cookie: sid=one; lang=de",
+		"POST /login a=2 -> 200 | Set-Cookie: sid=two", "GET /b | Cookie: sid=one")
+	require.Equal(t, 1, strings.Count(string(file.Text), "Cookie: "))
+	require.Contains(t, string(file.Text), "Cookie: lang=de\n")
+	requireNote(t, file, "an older value of the cookie sid")
+}
