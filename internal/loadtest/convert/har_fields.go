@@ -39,7 +39,8 @@ func urlFields(address string) (all []field) {
 func pairFields(list, separator string, at int, parent string, decode func(string) (string, error)) (all []field) {
 	for pair := range strings.SplitSeq(list, separator) {
 		if name, encoded, _ := strings.Cut(pair, "="); encoded != "" {
-			f := field{name: name, parent: parent, value: encoded, start: at + len(name) + len("="), end: at + len(pair)}
+			end := at + len(pair)
+			f := field{name: name, parent: parent, value: encoded, start: end - len(encoded), end: end}
 			if decoded, err := decode(name); err == nil {
 				f.name = decoded
 			}
@@ -163,7 +164,8 @@ func isIDName(name string) bool {
 
 // mayIdentify reports whether a field may have an ID. One that is named like "seats" has a count.
 func (f field) mayIdentify() bool {
-	return f.inPath || f.inList || isIDName(f.name) || !strings.HasSuffix(f.name, "s") || strings.HasSuffix(f.name, "ss")
+	isPlural := strings.HasSuffix(f.name, "s") && !strings.HasSuffix(f.name, "ss")
+	return f.inPath || f.inList || isIDName(f.name) || !isPlural
 }
 
 // entityOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,

@@ -145,7 +145,8 @@ func (w *stepWriter) addCookies(header, list string) {
 	}
 }
 
-// addBody adds a body. A form may have been recorded by its fields; one with files is multipart, whatever the type says.
+// addBody adds a body. A form may have been recorded by its fields. One with files is multipart, whatever the type
+// says.
 func (w *stepWriter) addBody(e *entry, resource string) {
 	r, sent := w.current, &e.Request.PostData
 	fill := func(body string) string {

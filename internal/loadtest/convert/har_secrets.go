@@ -15,8 +15,9 @@ var (
 	// secretName matches the words of the name of a secret, joined by spaces.
 	secretName = regexp.MustCompile(`(password|passwd|passphrase)( (confirm\w*|again|repeat|hash))?$|` +
 		`(secret|token|apikey|sessid|sessionid)$|` +
-		`\b(pwd|pw|pass|passcode|auth|authorization|credentials?|cookie|session|session id|sid|csrf|xsrf|jwt|signature|` +
-		`otp|totp|pin|cvv|cvc|card number|(api|access|secret|private|auth|license|session) key|access key id)$`)
+		`\b(pwd|pw|pass|passcode|auth|authorization|credentials?|cookie|session|session id|sid|csrf|xsrf|jwt|` +
+		`signature|otp|totp|pin|cvv|cvc|card number|access key id|` +
+		`(api|access|secret|private|auth|license|session) key)$`)
 	// secretValue matches a JSON Web Token, a private key, and a URL with a password.
 	secretValue = regexp.MustCompile(`eyJ[\w-]+\.eyJ[\w-]+\.|PRIVATE KEY-----|://[^/\s:@]*:[^/\s@]+@`)
 	authScheme  = regexp.MustCompile(`^[A-Za-z][\w-]* +`)
@@ -115,9 +116,10 @@ func (s *secrets) notes() []string {
 	case !s.remove:
 		return []string{"This file has credentials of the recording. --no-secrets leaves them out."}
 	}
-	notes := []string{"Set these environment variables to the secrets that were sent: " + strings.Join(s.uses, ", ") + "."}
+	uses := strings.Join(s.uses, ", ")
+	notes := []string{"Set these environment variables to the secrets that were sent: " + uses + "."}
 	if len(s.uses) > load.MaxSecrets {
-		notes = append(notes, fmt.Sprintf("A job has at most %d secrets: let several share a variable.", load.MaxSecrets))
+		notes = append(notes, fmt.Sprintf("A job has at most %d secrets: share some variables.", load.MaxSecrets))
 	}
 	return notes
 }

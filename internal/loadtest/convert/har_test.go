@@ -103,11 +103,6 @@ func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
 			},
 			[]string{"redirects: 1", "/orders/${order_id}/pay", "order_id: {regex: '/orders/("},
 		},
-		"an error is expected again": {[]string{order, "GET /none -> 404"}, []string{"checks: {status: 404}"}},
-		"an ID in a header alone": {
-			[]string{"POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7"},
-			[]string{"not taken over: the ID in the response's Location"},
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := recordingOf(t, true, c.lines...)
@@ -117,6 +112,15 @@ func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnErrorIsExpectedAgain(t *testing.T) {
+	require.Contains(t, string(recordingOf(t, true, "GET /none -> 404").Text), "checks: {status: 404}")
+}
+
+func TestAnIDInAHeaderAloneIsNamed(t *testing.T) {
+	file := recordingOf(t, true, "POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7")
+	requireNote(t, file, "not taken over: the ID in the response's Location")
 }
 
 func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {

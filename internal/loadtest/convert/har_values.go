@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -91,10 +92,8 @@ func (rs *responses) placeholder(v *responseValue) (string, bool) {
 		if entity := entityOf(v.name, v.parent); isIDName(v.name) && len(wordsOf(v.name)) == 1 && entity != "" {
 			base = entity + "_" + strings.TrimPrefix(v.name, "_")
 		}
-		base = valueName(base)
-		if base = base[:min(len(base), maxNameLength)]; base == "" {
-			base = "value"
-		}
+		base = cmp.Or(valueName(base), "value")
+		base = base[:min(len(base), maxNameLength)]
 		v.used = base
 		for n := 2; rs.names[v.used]; n++ {
 			v.used = fmt.Sprintf("%s-%d", base, n)

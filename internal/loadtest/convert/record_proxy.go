@@ -79,7 +79,7 @@ func (p proxy) refusal(in *http.Request) (status int, reason string) {
 		return http.StatusLoopDetected, "the service's address is that of this proxy"
 	case in.Method == http.MethodConnect || in.URL.IsAbs() && !strings.EqualFold(in.Host, p.target.Host),
 		!isLocal && !strings.EqualFold(in.Host, p.target.Host):
-		return http.StatusForbidden, fmt.Sprintf("this proxy forwards only to %s: send requests to %s", p.origin(), p.URL())
+		return http.StatusForbidden, "this proxy forwards only to " + p.origin() + ": send requests to " + p.URL()
 	}
 	return 0, ""
 }
@@ -125,7 +125,8 @@ func (p proxy) rewriteResponse(header http.Header, own string) {
 }
 
 func replaceOrigin(header http.Header, name, old, origin string) {
-	if rest, has := strings.CutPrefix(header.Get(name), old); has && (rest == "" || strings.IndexAny(rest, "/?#") == 0) {
+	rest, has := strings.CutPrefix(header.Get(name), old)
+	if has && (rest == "" || strings.IndexAny(rest, "/?#") == 0) {
 		header.Set(name, origin+rest)
 	}
 }

@@ -153,7 +153,7 @@ func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
 	}
 }
 
-// record runs the proxy until the first interrupt. Its messages go to standard error if the job goes to standard output.
+// record runs the proxy until the first interrupt. Its messages stay out of a job on standard output.
 func (i *InitCommand) record(c *commandIO) (*convert.File, error) {
 	if err := checkNew([]output{{"FILE", i.File}}); err != nil { // Nobody wants to learn this after a recording.
 		return nil, exitcode.With(exitcode.Usage, err)
