@@ -164,7 +164,7 @@ func followRedirects(entries []entry) (joined []entry) {
 			isNoCookie := func(h recordedHeader) bool { return !strings.EqualFold(h.Name, "Set-Cookie") }
 			cookies := slices.DeleteFunc(slices.Clone(e.Response.Headers), isNoCookie)
 			e.Response, e.followed = next.Response, true
-			e.Response.Headers = append(cookies, next.Response.Headers...)
+			e.Response.Headers = slices.Concat(cookies, next.Response.Headers)
 			e.Time = float64(next.responded().Sub(e.Started.Time).Milliseconds())
 		}
 		joined = append(joined, e)
