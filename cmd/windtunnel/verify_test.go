@@ -36,7 +36,7 @@ func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
 
 func onlyFailure(t *testing.T, folder string) string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(folder, "*Test*.json"))
+	files, err := filepath.Glob(filepath.Join(folder, "*-*.json"))
 	require.NoError(t, err)
 	require.Len(t, files, 1)
 	return files[0]
@@ -91,6 +91,45 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 	require.Positive(t, result.Before.Failed)
 	require.GreaterOrEqual(t, result.Runs, result.Needed)
 	require.NotContains(t, r.git("worktree", "list"), "\n")
+}
+
+const operationsTest = `package count
+
+import (
+	"sync/atomic"
+	"testing"
+
+	"github.com/windtunnel/windtunnel/sim/ops"
+)
+
+type counter struct{ n atomic.Int64 }
+
+func (c *counter) Next() int64 {
+	n := c.n.Load() + 1; c.n.Store(n)
+	return n
+}
+
+func TestCounter(t *testing.T) { ops.Check(t, func() *counter { return &counter{} }, (*counter).Next) }
+`
+
+// The file names one program, but its rate is that of all programs that the test generates.
+func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
+	if !*goTests {
+		t.Skip("compiles the standard library; .ci/run gotests plays it")
+	}
+	r := newSimulationRepository(t)
+	r.commit("count", "a_test.go", operationsTest)
+	found := t.TempDir()
+	code, out := r.run("test", "--seed", "1", "--seeds", "10", "--for", "1h", "--shrink", "20s", "--out", found)
+	require.Equal(t, exitcode.Failed, code, out)
+	const race = "n := c.n.Load() + 1; c.n.Store(n)"
+	r.verifyEdits(onlyFailure(t, found), "a_test.go", operationsTest, []edit{
+		{"from the third call", []string{race, "n := c.n.Add(1); if n > 2 { c.n.Store(n) }"}, exitcode.Failed, `fails`},
+		{"fixed", []string{race, "n := c.n.Add(1)"}, exitcode.OK, `fixed, with 99% confidence\n`},
+	})
+	code, out = r.run("test", "--run", "TestCounter/Next;Next", "--seeds", "2", "--for", "1h", "--out", found)
+	require.Equal(t, exitcode.OK, code, out)
+	require.Contains(t, out, "2 runs of 1 test", "a program is no missing subtest")
 }
 
 func TestVerifyJudgesEditsOfASimulation(t *testing.T) {

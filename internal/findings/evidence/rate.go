@@ -16,6 +16,7 @@ type Rate struct {
 const (
 	rateSetting = "failure rate"
 	rateFormat  = "%d/%d"
+	testSetting = "failure rate of"
 )
 
 // IsKnown reports whether the rate has been measured.
@@ -36,6 +37,15 @@ func RateOf(file explore.File) (r Rate) {
 	}
 	return r
 }
+
+// AddRatedTest returns a failure file whose rate is that of another test than its own. The file of a test that
+// generates programs names only the simplest one, which fails at another rate.
+func AddRatedTest(file explore.File, name string) explore.File {
+	return withSetting(file, testSetting, name)
+}
+
+// RatedTest returns the name that AddRatedTest has added, or "".
+func RatedTest(file explore.File) string { return file.Config[testSetting] }
 
 func withSetting(file explore.File, name, value string) explore.File {
 	config := map[string]string{}

@@ -120,7 +120,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NoRun, "there is no such test")
 	case skips >= 0:
 		return b.obstructed(Skips, r.Skipped[skips].Reason)
-	case selectsSubtests && !r.Records.Has(records.Subtest):
+	case selectsSubtests && !r.Records.Has(records.Subtest) && !r.PlaysPrograms: // A program is named like one.
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b

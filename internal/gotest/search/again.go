@@ -1,10 +1,12 @@
 package search
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -45,7 +47,7 @@ type Round struct {
 func (s *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
 	_, name, _ := TestOf(file.Scenario)
 	cause, config := verdict.CauseOf(file), s.Config
-	config.Pattern = gotest.PatternOf(name)
+	config.Pattern = gotest.PatternOf(cmp.Or(evidence.RatedTest(file), name))
 	config.Leaks = s.Leaks || verdict.SymptomOf(cause) == verdict.Leak
 	config.LongDelays = s.LongDelays || explain.NeedsLongDelays(cause, file.Choices)
 	config.Base, config.Seeds, config.For, config.Folder = round.Base, round.Seeds, round.For, round.Folder

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// withEvidence returns the failure file of a finding, with what a fix is judged by.
-func withEvidence(e explain.Explanation, f explain.Finding) explore.File {
+// withEvidence returns the failure file of a finding of the searched test, with what a fix is judged by.
+func withEvidence(searched string, e explain.Explanation, f explain.Finding) explore.File {
 	p := e.Test.Package
 	var lines []evidence.Line
 	add := func(role evidence.Role, at gotest.Place) {
@@ -34,5 +34,9 @@ func withEvidence(e explain.Explanation, f explain.Finding) explore.File {
 			add(evidence.Racing, s.Place)
 		}
 	}
-	return evidence.AddLines(evidence.Rate{Failed: f.Times, Runs: f.Runs}.AddTo(e.File), p.Module, lines...)
+	file := evidence.Rate{Failed: f.Times, Runs: f.Runs}.AddTo(e.File)
+	if searched != e.Test.Name {
+		file = evidence.AddRatedTest(file, searched)
+	}
+	return evidence.AddLines(file, p.Module, lines...)
 }
