@@ -1,0 +1,197 @@
+package equivalence
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// DifferenceKind says what differs.
+type DifferenceKind int
+
+// The kinds.
+const (
+	OtherValue DifferenceKind = iota // A cell or a response has another value.
+	// OtherReference means that a cell has a fresh value that belongs elsewhere, such as the ID of another row.
+	OtherReference
+	ExtraRow   // Only the run has the row, which is in Actual.
+	MissingRow // Only the reference has the row, which is in Expected.
+)
+
+// Difference is one place at which a run differs from a reference.
+type Difference struct {
+	Kind    DifferenceKind
+	Table   string // Table is empty for a response.
+	Request int    // Request is the number of the request whose response differs, from 1. It is 0 for a table.
+	// Key identifies the row in the run, as in "name = ann". Without a primary key, it has the first equal cells.
+	Key string
+	// Column is followed by the path within a JSON document, as in "payload.total". For a response, it is that path.
+	Column           string
+	Actual, Expected string
+}
+
+// describe returns the differences between the rows that a pairing has left without a partner.
+func (m *matcher) describe(p *pairing) (differences []Difference) {
+	expected, actual := p.unpaired()
+	expected = expected[:min(len(expected), maxUnpaired)]
+	place := Difference{Table: p.table, Request: p.request}
+	for i, row := range p.expected { // An optional row that has a counterpart explains why that one is left over.
+		if p.optional[i] && p.partner[i] < 0 && slices.ContainsFunc(actual, p.sharesKeyWith(row)) {
+			expected = append(expected, row)
+		}
+	}
+	for _, row := range expected {
+		partner := p.counterpart(row, actual, len(expected) == len(actual) || len(p.expected) == len(p.actual))
+		if partner < 0 {
+			differences = append(differences, place.with(MissingRow, "", row.text))
+			continue
+		}
+		differences = append(differences, m.describeRow(p.section, row, actual[partner])...)
+		actual = slices.Delete(actual, partner, partner+1)
+	}
+	for _, row := range actual[:min(len(actual), maxUnpaired)] {
+		if p.complete {
+			differences = append(differences, place.with(ExtraRow, row.text, ""))
+		}
+	}
+	return differences
+}
+
+func (d Difference) with(kind DifferenceKind, actual, expected string) Difference {
+	d.Kind, d.Actual, d.Expected = kind, actual, expected
+	return d
+}
+
+// sharesKeyWith returns a test for the rows that have the primary key of an expected row, unless that is fresh.
+func (s *section) sharesKeyWith(row *node) func(*node) bool {
+	return func(other *node) bool {
+		found := false
+		for i, column := range s.columns {
+			if !column.Key || !row.sameShape(other) {
+				continue
+			}
+			if row.children[i].text != other.children[i].text {
+				return false
+			}
+			found = true
+		}
+		return found
+	}
+}
+
+// counterpart returns the index of the row that is another version of an expected one, or -1. If the table has the
+// right number of rows, the most similar one is taken for it.
+func (s *section) counterpart(row *node, actual []*node, rightSize bool) int {
+	if same := slices.IndexFunc(actual, s.sharesKeyWith(row)); same >= 0 {
+		return same
+	}
+	if partner := align([]*node{row}, actual)[0]; rightSize && partner >= 0 && row.sameShape(actual[partner]) {
+		return partner
+	}
+	return -1
+}
+
+func (m *matcher) describeRow(s *section, expected, actual *node) (differences []Difference) {
+	const maxKeyCells, maxKeyWidth = 2, 24
+	var key, equal []string
+	defer m.undo(len(m.added))
+	for i, cell := range expected.children {
+		m.table, m.column = s.table, cell.name
+		found := m.describeNode(cell, actual.children[i], "")
+		differences = append(differences, found...)
+		named := cell.name + " = " + excerpt(actual.children[i].text, 0, 2*maxKeyWidth)
+		switch {
+		case s.request > 0:
+		case s.columns[i].Key:
+			key = append(key, named)
+		case len(found) == 0 && len(equal) < maxKeyCells && len(cell.text) <= maxKeyWidth:
+			equal = append(equal, named)
+		}
+	}
+	if key == nil {
+		key = equal
+	}
+	for i := range differences {
+		differences[i].Table, differences[i].Request, differences[i].Key = s.table, s.request, strings.Join(key, ", ")
+	}
+	return differences
+}
+
+// describeNode returns the innermost parts of a cell that differ.
+func (m *matcher) describeNode(expected, actual *node, path string) (differences []Difference) {
+	path = strings.Trim(path+"."+expected.name, ".")
+	bound := len(m.added)
+	if m.matchNode(expected, actual) {
+		return nil
+	}
+	m.undo(bound)
+	if expected.sameShape(actual) && expected.shape != leaf {
+		partners := align(expected.children, actual.children)
+		for i, child := range expected.children {
+			if expected.shape == list {
+				partners[i] = i
+			}
+			differences = append(differences, m.describeNode(child, actual.children[partners[i]], path)...)
+		}
+	}
+	if differences != nil {
+		return differences
+	}
+	kind, alone := OtherValue, *m
+	alone.renaming = renaming{forward: map[name]name{}, backward: map[name]name{}}
+	if alone.matchNode(expected, actual) {
+		kind = OtherReference
+	}
+	return []Difference{{Kind: kind, Column: path, Actual: actual.text, Expected: expected.text}}
+}
+
+// Describe returns the difference as a sentence. how says how the run came about, such as "concurrently", and
+// otherwise says the same of the reference.
+func (d Difference) Describe(how, otherwise string) string {
+	const width = 120
+	subject := "table " + d.Table
+	if d.Request > 0 {
+		subject = fmt.Sprint("the response to request ", d.Request)
+	}
+	if d.Key != "" {
+		subject += " (" + d.Key + ")"
+	}
+	if d.Column != "" {
+		subject += ": " + d.Column
+	}
+	first := 0
+	for a, b := []rune(d.Actual), []rune(d.Expected); first < min(len(a), len(b)) && a[first] == b[first]; {
+		first++
+	}
+	actual, expected := excerpt(d.Actual, first, width), excerpt(d.Expected, first, width)
+	switch d.Kind {
+	case ExtraRow:
+		return fmt.Sprintf("%s has the row %s %s, but not %s", subject, actual, how, otherwise)
+	case MissingRow:
+		return fmt.Sprintf("%s lacks the row %s %s, but has it %s", subject, expected, how, otherwise)
+	case OtherReference:
+		return fmt.Sprintf("%s is %s %s, which does not stand for the same thing as %s does %s", subject, actual, how,
+			expected, otherwise)
+	default:
+		return fmt.Sprintf("%s is %s %s, but %s %s", subject, actual, how, expected, otherwise)
+	}
+}
+
+// excerpt returns up to width characters of a text on one line, around a position.
+func excerpt(text string, position, width int) string {
+	runes := []rune(text)
+	from := max(0, min(position-width/2, len(runes)-width))
+	to := min(len(runes), from+width)
+	text = string(runes[from:to])
+	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		text = strconv.Quote(text)
+	}
+	if from > 0 {
+		text = "…" + text
+	}
+	if to < len(runes) {
+		text += "…"
+	}
+	return text
+}

@@ -1,0 +1,166 @@
+package equivalence
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+)
+
+// A learner marks the fresh values of a reference, given one repetition.
+type learner struct {
+	reference    *Reference
+	other        *Run
+	kind         Repetition
+	behavesAlike bool // The repetition has the same outcomes and numbers of rows.
+	unexplained  bool // A Shifted repetition has a difference that may be random, or an effect of the shift.
+	// values has the cells of the repetition. It is nil until it is needed.
+	values map[string]bool
+}
+
+func (l *learner) learnBag(expected, actual []*node) {
+	for i, partner := range align(expected, actual) {
+		if partner >= 0 {
+			l.learnNode(expected[i], actual[partner])
+		}
+	}
+}
+
+func (l *learner) learnNode(n, other *node) {
+	switch {
+	case n.unstable:
+	case !n.sameShape(other):
+		n.unstable, l.unexplained = l.kind == Plain, true
+	case n.shape == leaf:
+		l.learnText(n.leafPattern(), other.text)
+	case n.shape == bag:
+		l.learnBag(n.children, other.children)
+	default:
+		for i, child := range n.children {
+			l.learnNode(child, other.children[i])
+		}
+	}
+}
+
+func (l *learner) learnText(p *pattern, text string) {
+	if p.text == text && p.origin != token {
+		return
+	}
+	own, others := splitWords(p.text), splitWords(text)
+	if p.origin == computed && len(own) > 1 && sameLayout(own, others) {
+		p.divide(words, own)
+	}
+	if p.parts == nil && (p.origin != computed || len(own) == 1 && len(others) == 1) {
+		l.learnWord(p, text)
+		return
+	}
+	parts, ok := p.split(text)
+	if p.parts == nil || !ok || p.origin == words && !sameLayout(own, others) {
+		l.learnFrame(p, own, others, text)
+		return
+	}
+	for i, part := range p.parts {
+		if p.origin == framed {
+			l.learnWord(part, parts[i])
+		} else {
+			l.learnText(part, parts[i])
+		}
+	}
+}
+
+// learnFrame handles a text whose random part has punctuation of its own, such as a password.
+func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
+	if l.kind == Shifted {
+		l.unexplained = true
+		return
+	}
+	prefix, suffix := commonEnds(own, others)
+	if p.origin == framed {
+		prefix, suffix = prefix[:min(len(prefix), len(p.prefix))], suffix[max(0, len(suffix)-len(p.suffix)):]
+	}
+	p.prefix, p.suffix = prefix, suffix
+	p.divide(framed, []string{p.text[len(prefix) : len(p.text)-len(suffix)]})
+	l.learnWord(p.parts[0], text[len(prefix):len(text)-len(suffix)])
+}
+
+func (l *learner) learnWord(p *pattern, text string) {
+	switch {
+	case p.origin == sequence, p.origin == random:
+	case p.origin == token:
+		if l.kind == Plain && !areTokens(p.text, text) {
+			p.origin = random
+		}
+	case p.text == text:
+	case l.followsClock(p.text, text):
+		p.origin = clock
+	case l.kind == Shifted && l.learnID(p, text):
+	case l.behavesAlike && areTokens(p.text, text) && !l.occurs(p.text):
+		p.origin = token
+	case l.kind == Plain:
+		p.origin = random
+	default:
+		l.unexplained = true
+	}
+}
+
+func (l *learner) followsClock(own, other string) bool {
+	a, isTime := parseTime(own, l.reference.run.Started)
+	b, isAlsoTime := parseTime(other, l.other.Started)
+	return isTime && isAlsoTime && compareTimes(reading{a, l.reference.run}, reading{b, l.other}) != timesDiffer
+}
+
+// learnID marks the numbers of a word that have moved with a sequence. It does nothing unless they explain the whole
+// difference.
+func (l *learner) learnID(p *pattern, text string) bool {
+	if name, ok := l.sequenceOf(p.text, text); ok {
+		p.origin, p.sequence = sequence, name
+		return true
+	}
+	divided := pattern{text: p.text}
+	divided.divide(numbers, splitDigits(p.text))
+	others, ok := divided.split(text)
+	if !ok {
+		return false
+	}
+	for i, part := range divided.parts {
+		if part.text == others[i] {
+			continue
+		}
+		if part.sequence, ok = l.sequenceOf(part.text, others[i]); !ok {
+			return false
+		}
+		part.origin = sequence
+	}
+	*p = divided
+	return true
+}
+
+// sequenceOf returns the sequence from which the reference has drawn one number, and the repetition the other.
+func (l *learner) sequenceOf(own, other string) (name string, ok bool) {
+	a, errA := strconv.ParseInt(own, 10, 64)
+	b, errB := strconv.ParseInt(other, 10, 64)
+	if errA != nil || errB != nil {
+		return "", false
+	}
+	for _, name := range slices.Sorted(maps.Keys(l.other.After.Sequences)) {
+		if l.reference.run.drew(name, a) && l.other.drew(name, b) && !l.other.drew(name, a) {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// occurs reports whether the repetition has a cell with a value of the reference. That is then a choice among existing
+// values, and no fresh token.
+func (l *learner) occurs(text string) bool {
+	if l.values == nil {
+		l.values = map[string]bool{}
+		for _, table := range l.other.After.Tables {
+			for _, row := range table.Rows {
+				for _, v := range row.Values {
+					l.values[v.Text] = true
+				}
+			}
+		}
+	}
+	return l.values[text]
+}

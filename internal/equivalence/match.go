@@ -1,0 +1,190 @@
+package equivalence
+
+import (
+	"slices"
+	"strconv"
+)
+
+// A name is a fresh value of one run. Tokens have no sequence.
+type name struct{ sequence, text string }
+
+// renaming is a one-to-one mapping from the fresh values of a reference to those of another run.
+type renaming struct {
+	forward, backward map[name]name
+	added             []name // added lists the keys of forward in the order in which they were bound.
+}
+
+// bind adds a pair, unless one of its values already has another partner.
+func (r *renaming) bind(from, to name) bool {
+	if partner, bound := r.forward[from]; bound {
+		return partner == to
+	}
+	if _, taken := r.backward[to]; taken {
+		return false
+	}
+	r.forward[from], r.backward[to], r.added = to, from, append(r.added, from)
+	return true
+}
+
+// undo removes all but the first count pairs.
+func (r *renaming) undo(count int) {
+	for _, from := range r.added[count:] {
+		delete(r.backward, r.forward[from])
+		delete(r.forward, from)
+	}
+	r.added = r.added[:count]
+}
+
+// A matcher compares the rows of a reference with those of another run, and builds the renaming as it goes.
+type matcher struct {
+	renaming
+	reference *Reference
+	other     *Run
+	phase     phase
+	steps     int  // steps counts the pairs of rows that were tried.
+	sawRandom bool // sawRandom says that a value was accepted only because it is random.
+
+	table, column string // These say where the value stands that is being compared.
+	old           map[columnID]map[string]bool
+}
+
+type columnID struct {
+	run           *Run
+	table, column string
+}
+
+// matchRow reports whether two rows match. If so, the renaming has grown by their fresh values.
+func (m *matcher) matchRow(s *section, expected, actual *node) bool {
+	m.steps++
+	if expected.unstable || !expected.sameShape(actual) {
+		return expected.unstable
+	}
+	bound := len(m.added)
+	for i, cell := range expected.children {
+		m.table, m.column = s.table, cell.name
+		if !m.matchNode(cell, actual.children[i]) {
+			m.undo(bound)
+			return false
+		}
+	}
+	return true
+}
+
+func (m *matcher) matchNode(expected, actual *node) bool {
+	switch {
+	case expected.unstable && m.phase == after:
+		m.sawRandom = true
+		return true
+	case !expected.sameShape(actual):
+		return false
+	case expected.shape == leaf:
+		return m.matchText(expected.leafPattern(), actual.text)
+	case expected.shape == bag:
+		return m.matchBag(expected.children, actual.children)
+	}
+	return slices.EqualFunc(expected.children, actual.children, m.matchNode)
+}
+
+// matchBag gives each element the first partner that matches. Rows with bags are paired last, so the renaming nearly
+// always leaves no choice.
+func (m *matcher) matchBag(expected, actual []*node) bool {
+	unused := slices.Clone(actual)
+	for _, element := range expected {
+		partner := slices.IndexFunc(unused, func(candidate *node) bool {
+			bound := len(m.added)
+			if m.matchNode(element, candidate) {
+				return true
+			}
+			m.undo(bound)
+			return false
+		})
+		if partner < 0 {
+			return false
+		}
+		unused = slices.Delete(unused, partner, partner+1)
+	}
+	return true
+}
+
+func (m *matcher) matchText(p *pattern, text string) bool {
+	switch p.origin {
+	case computed, clock:
+		return p.text == text || m.matchTimes(p, text)
+	case sequence:
+		return m.matchID(p, text)
+	case token:
+		if !similarLength(p.text, text) || m.isBack(p.text, text) {
+			return false
+		}
+		return m.reference.tokensRepeat || m.bind(name{text: p.text}, name{text: text})
+	case random:
+		const minUnlikely = 6 // A shorter value may equal an old one by chance.
+		m.sawRandom = true
+		return p.text == text || m.phase == after && (len(text) < minUnlikely || !m.isBack(p.text, text))
+	default:
+		parts, ok := p.split(text)
+		return ok && slices.EqualFunc(p.parts, parts, m.matchText)
+	}
+}
+
+// matchTimes reports whether two texts differ only in times that correspond.
+func (m *matcher) matchTimes(p *pattern, text string) bool {
+	if !mayHaveTime(p.text) || !mayHaveTime(text) {
+		return false
+	}
+	return slices.EqualFunc(splitWords(p.text), splitWords(text), func(own, other string) bool {
+		if own == other {
+			return true
+		}
+		a, isTime := parseTime(own, m.reference.run.Started)
+		b, isAlsoTime := parseTime(other, m.other.Started)
+		if !isTime || !isAlsoTime || (!isCoarse(a) || !isCoarse(b)) && m.isBack(own, other) {
+			return false
+		}
+		match := compareTimes(reading{a, m.reference.run}, reading{b, m.other})
+		return match == timesMatch || match == timesMayMatch && p.origin == clock
+	})
+}
+
+func (m *matcher) matchID(p *pattern, text string) bool {
+	own, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers have this origin.
+	other, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return false
+	}
+	from, to := name{p.sequence, strconv.FormatInt(own, 10)}, name{p.sequence, strconv.FormatInt(other, 10)}
+	_, bound := m.forward[from]
+	isNew := m.reference.probed && m.reference.run.drew(p.sequence, own)
+	switch {
+	case m.phase == before, bound:
+	case isNew && !m.other.drew(p.sequence, other), !isNew && own != other:
+		return false
+	}
+	return m.bind(from, to)
+}
+
+// isBack reports whether the other run has a value from before the requests where the reference has a new one.
+func (m *matcher) isBack(own, other string) bool {
+	return m.phase == after && m.oldWords(m.other)[other] && !m.oldWords(m.reference.run)[own]
+}
+
+// oldWords returns the values that the current column had before the requests of a run, and their words.
+func (m *matcher) oldWords(run *Run) map[string]bool {
+	id := columnID{run, m.table, m.column}
+	if m.old[id] != nil {
+		return m.old[id]
+	}
+	table, old := run.Before.Tables[m.table], map[string]bool{}
+	if column := slices.IndexFunc(table.Columns, func(c Column) bool { return c.Name == m.column }); column >= 0 {
+		for _, row := range table.Rows {
+			if text := row.Values[column].Text; !old[text] {
+				old[text] = true
+				for _, word := range splitWords(text) {
+					old[word] = true
+				}
+			}
+		}
+	}
+	m.old[id] = old
+	return old
+}

@@ -1,0 +1,188 @@
+package equivalence
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// shape is the form of a node.
+type shape int
+
+const (
+	leaf shape = iota
+	null
+	list // Its children are compared in order.
+	bag  // Its children are compared in any order.
+)
+
+// A node is a row, a response, or a part of one. JSON is taken apart, so that a fresh field does not hide the others.
+type node struct {
+	shape    shape
+	name     string // name is that of the column or field, or the index in an array.
+	text     string
+	children []*node
+	pattern  *pattern // pattern describes a leaf of a reference. It is nil until it is needed.
+	// unstable says that serial runs differ even in the shape of this node, so anything matches it.
+	unstable bool
+}
+
+func (n *node) leafPattern() *pattern {
+	if n.pattern == nil {
+		n.pattern = &pattern{text: n.text}
+	}
+	return n.pattern
+}
+
+func rowNode(columns []Column, row Row) *node {
+	n, texts := &node{shape: list}, make([]string, len(row.Values))
+	for i, v := range row.Values {
+		cell := &node{shape: null, text: "NULL"}
+		if !v.Null {
+			cell = textNode(v.Text, false)
+		}
+		cell.name, texts[i] = columns[i].Name, cell.text
+		n.children = append(n.children, cell)
+	}
+	n.text = "(" + strings.Join(texts, ", ") + ")"
+	return n
+}
+
+var statusAndJSON = regexp.MustCompile(`(?s)^(\d{3}) ([{[].*)$`)
+
+// responseNode returns a response as a row with one cell. Lists of objects have no order in it: they are usually rows,
+// which the service has sorted by a fresh value or not at all.
+func responseNode(r Response) *node {
+	cell := textNode(r.Text, true)
+	if parts := statusAndJSON.FindStringSubmatch(r.Text); parts != nil {
+		status := &node{name: "status", text: parts[1]}
+		cell = &node{shape: list, text: r.Text, children: []*node{status, textNode(parts[2], true)}}
+	}
+	return &node{shape: list, text: r.Text, children: []*node{cell}}
+}
+
+func textNode(text string, unorderedObjects bool) *node {
+	if strings.IndexAny(text, "{[") != 0 || !json.Valid([]byte(text)) {
+		return &node{text: text}
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	var document any
+	if err := decoder.Decode(&document); err != nil {
+		return &node{text: text}
+	}
+	n := jsonNode(document, unorderedObjects)
+	n.text = text
+	return n
+}
+
+func jsonNode(value any, unorderedObjects bool) *node {
+	n, texts := &node{shape: list}, []string{}
+	switch value := value.(type) {
+	case nil:
+		return &node{shape: null, text: "null"}
+	case string:
+		return &node{text: value}
+	case json.Number:
+		return &node{text: value.String()}
+	case bool:
+		return &node{text: strconv.FormatBool(value)}
+	case []any:
+		for i, element := range value {
+			child := jsonNode(element, unorderedObjects)
+			if _, isObject := element.(map[string]any); isObject && unorderedObjects {
+				n.shape = bag
+			}
+			child.name = strconv.Itoa(i)
+			n.children, texts = append(n.children, child), append(texts, child.text)
+		}
+		n.text = "[" + strings.Join(texts, ", ") + "]"
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(value)) {
+			child := jsonNode(value[key], unorderedObjects)
+			if digits.MatchString(key) { // The key may be fresh, and then sorts differently in each run.
+				n.shape = bag
+			}
+			field := &node{shape: list, name: key, text: key + ": " + child.text, children: []*node{{text: key}, child}}
+			n.children, texts = append(n.children, field), append(texts, field.text)
+		}
+		n.text = "{" + strings.Join(texts, ", ") + "}"
+	}
+	return n
+}
+
+func (n *node) sameShape(other *node) bool {
+	return n.shape == other.shape && len(n.children) == len(other.children)
+}
+
+// walk calls visit for the node and all below it.
+func (n *node) walk(visit func(*node)) {
+	visit(n)
+	for _, child := range n.children {
+		child.walk(visit)
+	}
+}
+
+// similarity measures how much of a reference's node another one has: the words that are equal and not known as fresh.
+func (n *node) similarity(other *node) (score int) {
+	switch {
+	case !n.sameShape(other):
+		return 0
+	case n.shape == null:
+		return 1
+	case n.shape == leaf:
+		return n.leafPattern().similarity(other.text)
+	}
+	for i, child := range n.children {
+		score += child.similarity(other.children[i])
+	}
+	return score
+}
+
+// maxCandidates bounds the partners that align tries for a node. Longer lists are nearly always in the same order.
+const maxCandidates = 64
+
+// closestFirst returns the indexes of a reference's nodes, those with the most similar partner first. Otherwise a node
+// could take the partner that fits a later one better.
+func closestFirst(reference, others []*node) []int {
+	indexes, scores := make([]int, len(reference)), make([]int, len(reference))
+	for i, n := range reference {
+		indexes[i] = i
+		if len(reference) == 1 || len(others) > maxCandidates {
+			continue
+		}
+		for _, other := range others {
+			scores[i] = max(scores[i], n.similarity(other))
+		}
+	}
+	slices.SortStableFunc(indexes, func(a, b int) int { return scores[b] - scores[a] })
+	return indexes
+}
+
+// align pairs each node of a reference with the most similar one of another run. It returns the indexes of these, and
+// -1 where none is left.
+func align(reference, others []*node) (partners []int) {
+	partners = slices.Repeat([]int{-1}, len(reference))
+	unused := make([]int, len(others))
+	for i := range unused {
+		unused[i] = i
+	}
+	for _, index := range closestFirst(reference, others) {
+		n, best, highest := reference[index], -1, -1
+		for position, i := range unused[:min(len(unused), maxCandidates)] {
+			if score := n.similarity(others[i]); score > highest {
+				best, highest = position, score
+			}
+		}
+		if best < 0 {
+			continue
+		}
+		partners[index] = unused[best]
+		copy(unused[1:], unused[:best])
+		unused = unused[1:]
+	}
+	return partners
+}

@@ -1,0 +1,35 @@
+package equivalence
+
+import "slices"
+
+// Permutations returns all orders of some requests, the given one first.
+func Permutations(order []int) (all [][]int) {
+	if len(order) <= 1 {
+		return [][]int{order}
+	}
+	for i, first := range order {
+		for _, rest := range Permutations(slices.Concat(order[:i], order[i+1:])) {
+			all = append(all, append([]int{first}, rest...))
+		}
+	}
+	return all
+}
+
+// WithoutFailed returns the orders with and without each of the requests that have failed. Those without come first:
+// most requests that fail have no effect.
+func WithoutFailed(orders [][]int, failed func(request int) bool) [][]int {
+	for _, request := range orders[0] {
+		if !failed(request) {
+			continue
+		}
+		var shorter [][]int
+		for _, order := range orders {
+			order = slices.DeleteFunc(slices.Clone(order), func(i int) bool { return i == request })
+			if !slices.ContainsFunc(shorter, func(known []int) bool { return slices.Equal(known, order) }) {
+				shorter = append(shorter, order)
+			}
+		}
+		orders = append(shorter, orders...)
+	}
+	return orders
+}

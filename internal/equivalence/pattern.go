@@ -1,0 +1,82 @@
+package equivalence
+
+import (
+	"strings"
+)
+
+// origin says where a text of a reference comes from, and so what matches it.
+type origin int
+
+const (
+	computed origin = iota // Only the same text matches, or a corresponding time.
+	clock                  // It is a time that is known to move with the clock.
+	sequence               // It is an ID, which is renamed within its sequence.
+	token                  // It is random and unique, and is renamed.
+	random                 // It is random, but may repeat by chance. Any text matches.
+	words                  // Its parts are the results of splitWords.
+	numbers                // Its parts are the results of splitDigits.
+	framed                 // Its one part stands between a constant prefix and suffix.
+)
+
+// A pattern is a text of a reference, with what is known about its fresh parts.
+type pattern struct {
+	text           string
+	origin         origin
+	sequence       string
+	parts          []*pattern
+	prefix, suffix string
+}
+
+// divide gives the pattern computed parts.
+func (p *pattern) divide(o origin, texts []string) {
+	p.origin, p.parts = o, nil
+	for _, text := range texts {
+		p.parts = append(p.parts, &pattern{text: text})
+	}
+}
+
+// split cuts a text as the pattern is cut. It is not ok if that gives another number of parts.
+func (p *pattern) split(text string) (parts []string, ok bool) {
+	switch p.origin {
+	case words:
+		parts = splitWords(text)
+	case numbers:
+		parts = splitDigits(text)
+	default:
+		rest, hasPrefix := strings.CutPrefix(text, p.prefix)
+		middle, hasSuffix := strings.CutSuffix(rest, p.suffix)
+		return []string{middle}, hasPrefix && hasSuffix
+	}
+	return parts, len(parts) == len(p.parts)
+}
+
+// walk calls visit for the parts that are not divided further.
+func (p *pattern) walk(visit func(*pattern)) {
+	if p.parts == nil {
+		visit(p)
+	}
+	for _, part := range p.parts {
+		part.walk(visit)
+	}
+}
+
+func (p *pattern) renamed() bool { return p.origin == sequence || p.origin == token }
+
+func (p *pattern) similarity(text string) (score int) {
+	own, others := []string{p.text}, []string{text}
+	switch {
+	case p.parts == nil && p.origin != computed:
+		return 0
+	case p.text == text:
+		return 1 + len(splitWords(text))
+	case !strings.ContainsAny(text, ` ,:="`): // It is one word.
+	default:
+		own, others = splitWords(p.text), splitWords(text)
+	}
+	for i := range min(len(own), len(others)) {
+		if own[i] == others[i] {
+			score++
+		}
+	}
+	return score
+}

@@ -1,0 +1,149 @@
+package equivalence
+
+import (
+	"slices"
+	"strconv"
+)
+
+// Reference is a serial run, with what its repetitions have shown about its fresh values.
+type Reference struct {
+	run   *Run
+	nodes map[rowID]*node // nodes has the rows and responses that were needed so far.
+	// probed says that a run with shifted sequences was seen. Until then, new IDs must be equal: a copy of an ID that
+	// is not yet known as one would otherwise match although it points to another row.
+	probed bool
+	// tokensRepeat says that serial runs do not agree on which tokens are equal, so they are not renamed.
+	tokensRepeat bool
+	unstable     []Difference // unstable has the differences between serial runs that no fresh value explains.
+}
+
+// NewReference returns a reference that takes no value for fresh, except for times and the IDs of the starting state.
+func NewReference(serial Run) *Reference { return &Reference{run: &serial, nodes: map[rowID]*node{}} }
+
+// phase is the part of a run that a row belongs to.
+type phase int
+
+const (
+	before phase = iota
+	after
+)
+
+type rowID struct {
+	phase phase
+	table string // It is empty for a response.
+	index int
+}
+
+// A section has the rows of one table, or one response, that have to be paired between the reference and another run.
+type section struct {
+	table    string
+	request  int // It counts from 1, and is 0 for a table.
+	columns  []Column
+	expected []*node // These belong to the reference.
+	optional []bool  // It says for each expected row whether the other run may lack it.
+	actual   []*node
+}
+
+func (r *Run) state(p phase) State {
+	if p == before {
+		return r.Before
+	}
+	return r.After
+}
+
+// sections returns what has to be compared with another run in one phase. It leaves out the rows that both runs have
+// had all along.
+func (r *Reference) sections(p phase, other *Run) (all []*section) {
+	for _, name := range tableNames(r.run.state(p), other.state(p)) {
+		own, others := r.run.state(p).Tables[name], other.state(p).Tables[name]
+		if p == before && sameRows(own.Rows, others.Rows) ||
+			p == after && !r.run.changes(name) && !other.changes(name) {
+			continue
+		}
+		common := countRows(r.run.Before.Tables[name].Rows).intersect(other.Before.Tables[name].Rows)
+		if p == after {
+			common = common.intersect(own.Rows).intersect(others.Rows)
+		}
+		s := &section{table: name, columns: own.Columns}
+		for _, i := range common.remainder(own.Rows) {
+			s.expected = append(s.expected, r.row(rowID{p, name, i}))
+			s.optional = append(s.optional, own.Rows[i].TTL > 0)
+		}
+		for _, i := range common.remainder(others.Rows) {
+			// The reference may have waited longer, and so have lost a row that expires soon.
+			if ttl := others.Rows[i].TTL; ttl == 0 || ttl > r.run.state(p).At.Sub(r.run.Started) {
+				s.actual = append(s.actual, rowNode(others.Columns, others.Rows[i]))
+			}
+		}
+		all = append(all, s)
+	}
+	for i, response := range other.Responses {
+		if p == after && response.comparable() && r.run.Responses[i].comparable() {
+			all = append(all, &section{
+				request: i + 1, expected: []*node{r.row(rowID{p, "", i})}, optional: []bool{false},
+				actual: []*node{responseNode(response)},
+			})
+		}
+	}
+	return all
+}
+
+func (r *Reference) row(id rowID) *node {
+	switch {
+	case r.nodes[id] != nil:
+	case id.table == "":
+		r.nodes[id] = responseNode(r.run.Responses[id.index])
+	default:
+		table := r.run.state(id.phase).Tables[id.table]
+		r.nodes[id] = rowNode(table.Columns, table.Rows[id.index])
+		for i, cell := range r.nodes[id].children {
+			_, err := strconv.ParseInt(cell.text, 10, 64)
+			if name := table.Columns[i].Sequence; name != "" && err == nil {
+				cell.pattern = &pattern{text: cell.text, origin: sequence, sequence: name}
+			}
+		}
+	}
+	return r.nodes[id]
+}
+
+// Repetition says how a serial run differs from the first one of its order.
+type Repetition int
+
+// The repetitions. Each has other random numbers than the first run, and begins at least a minute after it.
+const (
+	First Repetition = iota
+	// Shifted is a run in which each sequence has jumped ahead by another large distance, just before Run.Before was
+	// read. Requests that name a new ID behave differently in it.
+	Shifted
+	Plain
+)
+
+// Learn marks the values that differ in a repetition as fresh. It reports whether a Shifted one has left differences
+// that only a Plain one can explain.
+func (r *Reference) Learn(repeated Run, kind Repetition) (needsPlain bool) {
+	l := &learner{reference: r, other: &repeated, kind: kind}
+	r.probed = r.probed || kind == Shifted
+	sections := slices.Concat(r.sections(before, &repeated), r.sections(after, &repeated))
+	sameOutcomes := slices.EqualFunc(r.run.Responses, repeated.Responses, func(a, b Response) bool {
+		return a.Outcome == b.Outcome
+	})
+	l.behavesAlike = sameOutcomes && !slices.ContainsFunc(sections, (*section).differsInSize)
+	if kind == Plain && !l.behavesAlike {
+		r.unstable = r.Compare(repeated).Differences
+		return false
+	}
+	for _, s := range sections {
+		if !s.differsInSize() {
+			l.learnBag(s.expected, s.actual)
+		}
+	}
+	if kind == Plain && r.Compare(repeated).Result == Different {
+		r.tokensRepeat = true
+		r.unstable = r.Compare(repeated).Differences
+	}
+	return kind == Shifted && (l.unexplained || !l.behavesAlike)
+}
+
+func (s *section) differsInSize() bool {
+	return len(s.expected) != len(s.actual) && !slices.Contains(s.optional, true)
+}

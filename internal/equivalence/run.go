@@ -1,0 +1,178 @@
+package equivalence
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Run is what one start of a service and some requests have led to.
+type Run struct {
+	Started       time.Time // Started is when the service began to start.
+	Before, After State
+	Responses     []Response // Responses has one element for each request, also for those that were not sent.
+	Restless      []string   // Restless names the tables that were still changing when After was read.
+}
+
+// State is the content of a service's databases at one moment.
+type State struct {
+	At        time.Time
+	Tables    map[string]Table
+	Sequences map[string]int64 // Sequences has the latest value that was drawn from each.
+}
+
+// Table is a table of PostgreSQL, or the keys of a Redis server. The order of its rows does not matter.
+type Table struct {
+	Columns []Column
+	Rows    []Row
+}
+
+// Column describes a column of a Table.
+type Column struct {
+	Name string
+	Key  bool // Key says that the column is part of the primary key.
+	// Sequence names the sequence that the schema gives as the source of the values, also through foreign keys.
+	Sequence string
+}
+
+// Row has one value for each column.
+type Row struct {
+	Values []Value
+	// TTL is the time until the row expires, or 0. Such a row is a cache entry or a lease, which a run may lack.
+	TTL time.Duration
+}
+
+// Value is the content of a cell.
+type Value struct {
+	Text string
+	Null bool
+}
+
+// Outcome says how a request has ended.
+type Outcome int
+
+// The outcomes.
+const (
+	NotSent   Outcome = iota
+	Responded         // The response is compared.
+	Misrouted         // It is like Responded, but says that no handler has run, as the statuses 401 and 404 do.
+	Declined          // The service has refused the request, which must have no effect.
+	Errored           // The service has reported an error of its own. The request may have taken effect.
+	Unknown           // There is no response. The request may have taken effect.
+)
+
+// Response is the end of a request.
+type Response struct {
+	Outcome Outcome
+	Text    string // Text is the response, or the error.
+}
+
+func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome == Misrouted }
+
+func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
+
+// identity returns a text that only equal rows share.
+func (r Row) identity() string {
+	var b strings.Builder
+	for _, v := range r.Values {
+		if v.Null {
+			b.WriteByte(1)
+		}
+		b.WriteString(v.Text)
+		b.WriteByte(0)
+	}
+	return b.String()
+}
+
+// counts says how often each row occurs, by its identity.
+type counts map[string]int
+
+func countRows(rows []Row) counts {
+	c := make(counts, len(rows))
+	for _, row := range rows {
+		c[row.identity()]++
+	}
+	return c
+}
+
+// intersect returns the rows that occur both here and in a list.
+func (c counts) intersect(rows []Row) counts {
+	common := make(counts, len(c))
+	for _, row := range rows {
+		if id := row.identity(); common[id] < c[id] {
+			common[id]++
+		}
+	}
+	return common
+}
+
+// remainder returns the indexes of the rows that are left when these are taken away.
+func (c counts) remainder(rows []Row) (indexes []int) {
+	taken := make(counts, len(c))
+	for i, row := range rows {
+		if id := row.identity(); taken[id] < c[id] {
+			taken[id]++
+		} else {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+func sameRows(a, b []Row) bool {
+	inOrder := slices.EqualFunc(a, b, func(x, y Row) bool { return slices.Equal(x.Values, y.Values) })
+	return inOrder || len(a) == len(b) && maps.Equal(countRows(a), countRows(b))
+}
+
+// tableNames returns the names of the tables that any of the states has, sorted.
+func tableNames(states ...State) (names []string) {
+	for _, s := range states {
+		names = slices.AppendSeq(names, maps.Keys(s.Tables))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (r Run) changes(table string) bool {
+	return !sameRows(r.Before.Tables[table].Rows, r.After.Tables[table].Rows)
+}
+
+func (r Run) hasEffect() bool { return slices.ContainsFunc(tableNames(r.Before, r.After), r.changes) }
+
+// drew reports whether the requests have drawn a value from a sequence.
+func (r Run) drew(sequence string, value int64) bool {
+	from, to := r.Before.Sequences[sequence], r.After.Sequences[sequence]
+	return from < value && value <= to || to <= value && value < from
+}
+
+// Changed returns the tables that differ between two states of one run. Times do not count, so that a service with a
+// heartbeat can be at rest.
+func Changed(earlier, later State) (names []string) {
+	for _, name := range tableNames(earlier, later) {
+		a, b := earlier.Tables[name].Rows, later.Tables[name].Rows
+		if sameRows(a, b) {
+			continue
+		}
+		common := countRows(a).intersect(b)
+		if !sameRows(withoutTimes(a, common, later.At), withoutTimes(b, common, later.At)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// withoutTimes returns the rows other than the common ones, with their times removed.
+func withoutTimes(rows []Row, common counts, now time.Time) (masked []Row) {
+	for _, i := range common.remainder(rows) {
+		values := slices.Clone(rows[i].Values)
+		for column, v := range values {
+			values[column].Text = strings.Join(slices.DeleteFunc(splitWords(v.Text), func(word string) bool {
+				_, isTime := parseTime(word, now)
+				return isTime
+			}), "")
+		}
+		masked = append(masked, Row{Values: values})
+	}
+	return masked
+}
