@@ -28,9 +28,9 @@ func (c *cluster) beginOutput(n *node) {
 }
 
 // recordOutput adds the lines that a node has printed in its latest window to the trace. An unfinished line waits until
-// the process has ended.
+// the process has ended. The output of a cluster that only serves a comparison would be taken for that of the failure.
 func (c *cluster) recordOutput(n *node, ended bool) {
-	if c.record == nil || n.output == nil {
+	if c.record == nil || n.output == nil || c.reference {
 		return
 	}
 	text := n.printedFrom(n.outputRecorded)
