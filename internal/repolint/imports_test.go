@@ -49,6 +49,7 @@ func importRules() []importRule {
 				"core", "core/rpc", "core/wire", "internal/control", "internal/group", "internal/peers",
 				"internal/dbwire", "internal/eventtext", "internal/findings", "internal/program", "internal/shm",
 				"internal/findings/evidence", "internal/firewall", "internal/memfile", "internal/records", "sim/...",
+				"internal/equivalence",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",

@@ -20,6 +20,7 @@ type Cluster struct {
 	authority *authority // nil: UseTLS was not called
 
 	checkedHistory atomic.Bool // checkedHistory says that Linearizable has had a history with a response.
+	service        service     // service is what SerialEquivalence and RetrySafety need to know of the nodes.
 }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
@@ -101,6 +102,7 @@ func (c *Cluster) Run(name, program string, args ...string) (output string, code
 // do asks the host for an action and waits until it has taken effect.
 func (c *Cluster) do(r control.Request) control.Reply {
 	c.t.Helper()
+	c.service.note(r)
 	reply, err := request(r)
 	if err == nil && reply.Error != "" {
 		err = fmt.Errorf("%s", reply.Error)

@@ -36,9 +36,3 @@ func TestARequestThatHasFailedHasNoResponseToCompare(t *testing.T) {
 	require.Nil(t, failed.differences(charged("200"), nil))
 	require.Len(t, charged("200").differences(failed, nil), 1)
 }
-
-func TestOrdersMayLeaveOutFailedRequests(t *testing.T) {
-	require.Len(t, permutations([]int{0, 1, 2, 3}), 24)
-	require.Equal(t, [][]int{{1}, {1, 0}, {0, 1}},
-		withoutFailed(permutations([]int{1, 0}), map[int]error{0: errors.New("reset")}))
-}

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/equivalence"
+)
+
+// Request is a request to a service, for SerialEquivalence and RetrySafety.
+type Request struct {
+	Name string // for reports
+	// Send sends it and returns the response. An error means that it may or may not have taken effect.
+	Send func() (response string, err error)
+}
+
+// HTTP returns a request whose response is the status code and the body. The codes 409, 429 and 500 or more are errors:
+// with the first two the service declines the request, which must then have no effect. A body that begins with { or [
+// is sent as JSON, any other as a form. For headers, cookies and values of earlier responses, use a Client.
+func HTTP(method, url, body string) Request {
+	return Request{Name: requestName(method, url, body), Send: func() (string, error) {
+		return sendHTTP(&http.Client{Timeout: time.Minute}, method, url, body, nil)
+	}}
+}
+
+func requestName(method, url, body string) string {
+	return strings.TrimSpace(method + " " + url + " " + body)
+}
+
+func sendHTTP(client *http.Client, method, url, body string, header http.Header) (string, error) {
+	request, err := http.NewRequest(method, url, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	request.Close = true
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if strings.IndexAny(body, "{[") == 0 {
+		request.Header.Set("Content-Type", "application/json")
+	}
+	maps.Copy(request.Header, header)
+	if host := header["Host"]; host != nil {
+		request.Host = host[0]
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	content, err := io.ReadAll(response.Body)
+	code := response.StatusCode
+	text := strings.TrimSpace(fmt.Sprintf("%d %s", code, content))
+	if err == nil && (code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500) {
+		return "", statusError{fmt.Errorf("status %s", text), code}
+	}
+	return text, err
+}
+
+// statusError is a response whose status makes it an error.
+type statusError struct {
+	error
+	code int
+}
+
+// misrouted matches the responses of a service that has not passed a request to its handler.
+var misrouted = regexp.MustCompile(`^40[145]( |$)`)
+
+// responseOf classifies what Send has returned.
+func responseOf(text string, err error) equivalence.Response {
+	var status statusError
+	switch {
+	case err == nil && misrouted.MatchString(text):
+		return equivalence.Response{Outcome: equivalence.Misrouted, Text: text}
+	case err == nil:
+		return equivalence.Response{Outcome: equivalence.Responded, Text: text}
+	case !errors.As(err, &status):
+		return equivalence.Response{Outcome: equivalence.Unknown, Text: err.Error()}
+	case status.code < http.StatusInternalServerError:
+		return equivalence.Response{Outcome: equivalence.Declined, Text: err.Error()}
+	}
+	return equivalence.Response{Outcome: equivalence.Errored, Text: err.Error()}
+}

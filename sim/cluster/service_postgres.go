@@ -1,0 +1,229 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/equivalence"
+)
+
+// transactionIDs is the name under which the IDs of transactions count as a sequence.
+const transactionIDs = "transaction IDs"
+
+// spreadSequences moves each sequence by another distance, so that a value shows which one it comes from.
+const spreadSequences = `SELECT setval(name, nextval(name) + sign * 1009 * n) FROM (
+	SELECT seqrelid::regclass AS name, sign(seqincrement)::bigint AS sign, row_number() OVER (ORDER BY seqrelid) AS n,
+		CASE WHEN seqincrement > 0 THEN seqmax ELSE seqmin END::numeric -
+		coalesce(pg_sequence_last_value(seqrelid), seqstart) AS room
+	FROM pg_sequence JOIN pg_class ON oid = seqrelid WHERE relpersistence <> 't' OFFSET 0) sequences
+	WHERE abs(room) > 1009 * (n + 1)`
+
+const skipTransactionIDs = `DO $$BEGIN FOR i IN 1..200 LOOP PERFORM txid_current(); COMMIT; END LOOP; END$$`
+
+// selectLatestTransaction gives the ID of the latest transaction that has ended, and whether all earlier ones have.
+const selectLatestTransaction = `SELECT txid_snapshot_xmax(s) - 1, txid_snapshot_xmin(s) = txid_snapshot_xmax(s)
+	FROM txid_current_snapshot() s;`
+
+// selectCatalog has five results. A partitioned table is one table, and its partitions are left out. The queries have
+// few joins, because a new connection spends most of its time on loading the catalogs that a query needs.
+const selectCatalog = selectLatestTransaction + `
+	SELECT oid, oid::regclass AS name, relkind, CASE relkind WHEN 'r' THEN pg_relation_size(oid)
+		WHEN 'p' THEN (SELECT coalesce(sum(pg_relation_size(relid)), 0) FROM pg_partition_tree(oid))
+		ELSE coalesce(pg_sequence_last_value(oid), (SELECT seqstart - sign(seqincrement)::bigint FROM pg_sequence
+		WHERE seqrelid = oid)) END
+		FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S') AND NOT relispartition
+		AND relpersistence <> 't' ORDER BY oid;
+	SELECT attrelid, attnum, quote_ident(attname), CASE WHEN attidentity <> '' THEN
+		pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass END
+		FROM pg_attribute WHERE attrelid >= 16384 AND attnum > 0 AND NOT attisdropped ORDER BY attrelid, attnum;
+	SELECT adrelid, adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef;
+	SELECT conrelid, unnest(conkey), confrelid, unnest(confkey) FROM pg_constraint
+		WHERE conrelid >= 16384 AND contype IN ('p', 'f');`
+
+// latestTransaction returns the ID of the latest transaction that has written. It is -1 if an earlier one was open at
+// the last read: its commit would not change that ID.
+func (r *stateReader) latestTransaction() int64 {
+	r.c.t.Helper()
+	if r.wasOpen {
+		return -1
+	}
+	return number(r.query(selectLatestTransaction)[0].Values[0][0])
+}
+
+func number(text string) int64 {
+	n, _ := strconv.ParseInt(text, 10, 64) // The server has formatted it.
+	return n
+}
+
+// A relation is a table with the columns that are compared.
+type relation struct {
+	name        string // The server has quoted it, and the names of the columns.
+	partitioned bool
+	bytes       int64
+	columns     []equivalence.Column
+}
+
+const (
+	maxSmallTable = 64 << 10  // A table of more bytes is read only if requests change it.
+	maxTable      = 256 << 20 // Requests must not change a table of more bytes.
+)
+
+// readPostgres adds the tables and sequences of the database to a state. They belong to one snapshot.
+func (r *stateReader) readPostgres(state *equivalence.State) {
+	r.c.t.Helper()
+	results := r.query("BEGIN ISOLATION LEVEL REPEATABLE READ;" + selectCatalog)
+	var relations []relation
+	relations, state.Sequences = parseCatalog(
+		results[1].Values, results[2].Values, results[3].Values, results[4].Values)
+	state.Sequences[transactionIDs], r.wasOpen = number(results[0].Values[0][0]), results[0].Values[0][1] != "t"
+	relations = withoutIgnored(relations, r.ignored)
+	if r.unread == nil {
+		r.unread = map[string]bool{}
+		for _, t := range relations {
+			r.unread[t.name] = t.bytes > maxSmallTable
+		}
+	}
+	var sql strings.Builder
+	var asked []relation
+	for _, t := range relations {
+		switch {
+		case r.unread[t.name]:
+			sql.WriteString(t.countRows(r.before.Sequences))
+			t.columns = []equivalence.Column{{Name: "the number of rows"}, {Name: "the number of changed rows"}}
+		case t.bytes > maxTable:
+			r.c.t.Fatalf("cluster: the requests change the table %s, which has %d MiB; at most %d MiB are compared: "+
+				"use less data, or leave it out with Ignore", t.name, t.bytes>>20, maxTable>>20)
+		case t.bytes > maxSmallTable:
+			state.Tables[t.name] = r.readInBatches(t)
+			continue
+		case t.bytes == 0:
+			state.Tables[t.name] = t.table(nil)
+			continue
+		default:
+			sql.WriteString(t.selectRows() + ";")
+		}
+		asked = append(asked, t)
+	}
+	for i, result := range r.query(sql.String() + "COMMIT") {
+		state.Tables[asked[i].name] = asked[i].table(result.Values)
+	}
+}
+
+// readInBatches reads a large table. A server can send only a few megabytes at once.
+func (r *stateReader) readInBatches(t relation) equivalence.Table {
+	r.c.t.Helper()
+	r.query("DECLARE batches NO SCROLL CURSOR FOR " + t.selectRows())
+	var values [][]string
+	for count, more := 16, true; more; {
+		batch, bytes := r.query(fmt.Sprintf("FETCH %d batches", count))[0].Values, 1
+		for _, row := range batch {
+			for _, value := range row {
+				bytes += len(value) + len("size and header")
+			}
+		}
+		values, more = append(values, batch...), len(batch) == count
+		count = max(1, min(4*count, count*(1<<20)/bytes))
+	}
+	r.query("CLOSE batches")
+	return t.table(values)
+}
+
+func (t relation) source() string {
+	if t.partitioned {
+		return t.name
+	}
+	return "ONLY " + t.name
+}
+
+// selectRows puts a character before each value, which tells the text "NULL" from NULL.
+func (t relation) selectRows() string {
+	var values []string
+	for _, column := range t.columns {
+		values = append(values, "'=' || t."+column.Name+"::text")
+	}
+	return "SELECT " + strings.Join(values, ", ") + " FROM " + t.source() + " t"
+}
+
+// countRows counts all rows, and those that were written since the sequences of an earlier state, if there is one.
+func (t relation) countRows(earlier map[string]int64) string {
+	changed := "0"
+	if latest, ok := earlier[transactionIDs]; ok {
+		changed = fmt.Sprintf("count(*) FILTER (WHERE age(xmin) < age('%d'::xid))", uint32(latest))
+	}
+	return fmt.Sprintf("SELECT '=' || count(*), '=' || %s FROM %s;", changed, t.source())
+}
+
+func (t relation) table(values [][]string) equivalence.Table {
+	table := equivalence.Table{Columns: t.columns, Rows: make([]equivalence.Row, len(values))}
+	for i, texts := range values {
+		table.Rows[i].Values = make([]equivalence.Value, len(texts))
+		for column, text := range texts {
+			text, isSet := strings.CutPrefix(text, "=")
+			table.Rows[i].Values[column] = equivalence.Value{Text: text, Null: !isSet}
+		}
+	}
+	return table
+}
+
+func withoutIgnored(relations []relation, ignored nameFilter) (compared []relation) {
+	unquote := strings.NewReplacer(`"`, "").Replace
+	for _, t := range relations {
+		whole := ignored.matches(unquote(t.name))
+		t.columns = slices.DeleteFunc(t.columns, func(column equivalence.Column) bool {
+			return ignored.matches(unquote(t.name + "." + column.Name))
+		})
+		if !whole && len(t.columns) > 0 {
+			compared = append(compared, t)
+		}
+	}
+	return compared
+}
+
+// parseCatalog turns the last four results of selectCatalog into tables, and the latest values of sequences.
+func parseCatalog(classes, attributes, defaults, constraints [][]string) ([]relation, map[string]int64) {
+	type columnID struct{ table, number string }
+	sources, references, keys := map[columnID]string{}, map[columnID]columnID{}, map[columnID]bool{}
+	for _, row := range attributes {
+		if row[3] != "NULL" {
+			sources[columnID{row[0], row[1]}] = row[3]
+		}
+	}
+	for _, row := range defaults {
+		if name, ok := strings.CutPrefix(row[2], "nextval('"); ok {
+			sources[columnID{row[0], row[1]}] = strings.TrimSuffix(name, "'::regclass)")
+		}
+	}
+	for _, row := range constraints {
+		if id := (columnID{row[0], row[1]}); row[3] == "NULL" {
+			keys[id] = true
+		} else {
+			references[id] = columnID{row[2], row[3]}
+		}
+	}
+	columns := map[string][]equivalence.Column{}
+	for _, row := range attributes {
+		id := columnID{row[0], row[1]}
+		source := id
+		for range len(references) { // Foreign keys may form a cycle.
+			if target, ok := references[source]; ok {
+				source = target
+			} else {
+				break
+			}
+		}
+		columns[id.table] = append(columns[id.table],
+			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[source]})
+	}
+	var relations []relation
+	sequences := map[string]int64{}
+	for _, row := range classes {
+		if row[2] == "S" {
+			sequences[row[1]] = number(row[3])
+		} else {
+			relations = append(relations, relation{row[1], row[2] == "p", number(row[3]), columns[row[0]]})
+		}
+	}
+	return relations, sequences
+}
