@@ -22,8 +22,8 @@ type maskedCheck struct {
 	initial  snapshot  // before any request
 }
 
-func (s *maskedCheck) serialEquivalence() {
-	s.begin()
+// sendConcurrently and sendWithRetries must not fail the test: a call of Helper in them would renumber the points.
+func (s *maskedCheck) sendConcurrently() (snapshot, [][]int) {
 	var mu sync.Mutex // guards ended and seen
 	var ended []int
 	var senders sync.WaitGroup
@@ -40,12 +40,11 @@ func (s *maskedCheck) serialEquivalence() {
 		})
 	}
 	senders.Wait()
-	s.judge("serial equivalence", "concurrently", seen, equivalence.Permutations(ended))
+	return seen, equivalence.Permutations(ended)
 }
 
-func (s *maskedCheck) retrySafety() {
+func (s *maskedCheck) sendWithRetries() (snapshot, [][]int) {
 	const maxRetries = 10
-	s.begin()
 	seen, order := newSnapshot(), []int{}
 	for i, request := range s.requests {
 		s.c.Disturb(Cuts, Crashes)
@@ -60,7 +59,7 @@ func (s *maskedCheck) retrySafety() {
 		}
 		order = append(order, i)
 	}
-	s.judge("retry safety", "with faults and retries", seen, [][]int{order})
+	return seen, [][]int{order}
 }
 
 // begin starts the service for the requests that are judged.
