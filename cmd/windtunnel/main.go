@@ -2,7 +2,7 @@
 // on it. `windtunnel --help` lists the commands, in groups:
 //
 //	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
-//	test, ops, merge, verify, bisect            search existing Go tests, types and programs
+//	test, races, ops, merge, verify, bisect     search existing Go tests, types, programs and services
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
@@ -46,6 +46,7 @@ type commands struct {
 
 type testCommands struct {
 	Test   searchcmd.TestCommand   `cmd:"" help:"Search Go tests for races, deadlocks and wrong results."`
+	Races  searchcmd.RacesCommand  `cmd:"" help:"Find the race conditions of a web service from a sequential journey."`
 	Replay searchcmd.ReplayCommand `cmd:"" help:"Replay a recorded failure."`
 	Ops    searchcmd.OpsCommand    `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
 	Merge  searchcmd.MergeCommand  `cmd:"" help:"Merge the shards of a search into one report and one corpus."`

@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"strings"
@@ -44,6 +45,17 @@ func InWorkspace(folder string, modules, patterns []string) []string {
 		all = append(all, pattern)
 	}
 	return all
+}
+
+// ModuleOf returns the innermost of the modules that has a folder, or the folder itself if none has.
+func ModuleOf(folder string, modules []string) string {
+	found := ""
+	for _, module := range modules {
+		if within(folder, module) && len(module) > len(found) {
+			found = module
+		}
+	}
+	return cmp.Or(found, folder)
 }
 
 // within reports whether a path is a folder or below it.

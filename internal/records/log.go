@@ -33,6 +33,8 @@ const (
 	// Held says that the check of a cluster with this name has held; the text is the name of its method. The patched
 	// packages do not know this kind, so its number is far from theirs.
 	Held Kind = 1 << 16
+	// Mark ends a period of a journey, whose name it has. The text is a journey.Mark.
+	Mark Kind = Held + 1
 )
 
 // Entry is one fact.

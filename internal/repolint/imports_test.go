@@ -76,17 +76,6 @@ func importRules() []importRule {
 		}, {
 			of: roles[3:], never: roles[:3], why: talkOverTheWire,
 		}, {
-			of:     []string{"..."},
-			except: []string{"cmd/...", "internal/loadtest/...", "core/load/http", "core/load/steps", "load"},
-			never:  []string{"core/load/http"},
-			why:    "only programs put a real library behind a seam: the command, and workers of users",
-		}, {
-			of:     []string{"..."},
-			except: []string{"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/effort"},
-			never:  []string{"testing", "pgregory.net/rapid", "internal/effort"},
-			tests:  []string{"testing", "pgregory.net/rapid"},
-			why:    "a scenario's body also runs in the command, where there is no test",
-		}, {
 			of: []string{"..."}, never: testsOnly, tests: testsOnly,
 			why: "it belongs to tests; check.Run takes its place elsewhere",
 		},
@@ -112,6 +101,22 @@ func toolRules() []importRule {
 			only:   []string{"core", "core/blocking", "core/rpc", "core/wire", "sim/assert"},
 			tests:  []string{"examples/...", "sim/...", "transport/..."},
 			why:    "an example uses what a stranger's system can: the framework, and no role of ours",
+		}, {
+			of: []string{"..."},
+			except: []string{
+				"cmd/...", "internal/loadtest/...", "core/load/http", "core/load/steps", "load",
+				"internal/journey/driver",
+			},
+			never: []string{"core/load/http"},
+			why:   "only programs put a real library behind a seam: the command, and workers of users",
+		}, {
+			of: []string{"..."},
+			except: []string{
+				"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/effort", "internal/journey/driver",
+			},
+			never: []string{"testing", "pgregory.net/rapid", "internal/effort"},
+			tests: []string{"testing", "pgregory.net/rapid"},
+			why:   "a scenario's body also runs in the command, where there is no test",
 		}, {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {

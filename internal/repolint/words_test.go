@@ -110,6 +110,9 @@ func TestNothingIsLeftForLater(t *testing.T) {
 			if mark == "t.Sk"+"ip" && strings.HasPrefix(strings.TrimSpace(lines[i-1]), "if ") {
 				continue // it depends on a flag or the platform
 			}
+			if mark == "t.Sk"+"ip" && s.folder() == "internal/journey/driver" {
+				continue // A skip is how a group of windtunnel races says that it has checked nothing.
+			}
 			if mark != "" {
 				t.Errorf("%s:%d: %s: do it, or open an issue", s.name, i+1, mark)
 			}

@@ -67,12 +67,14 @@ type statusError struct {
 	code int
 }
 
+func (e statusError) StatusOfResponse() int { return e.code }
+
 // misrouted matches the responses of a service that has not passed a request to its handler.
 var misrouted = regexp.MustCompile(`^40[145]( |$)`)
 
 // responseOf classifies what Send has returned.
 func responseOf(text string, err error) equivalence.Response {
-	var status statusError
+	var status interface{ StatusOfResponse() int }
 	switch {
 	case err == nil && misrouted.MatchString(text):
 		return equivalence.Response{Outcome: equivalence.Misrouted, Text: text}
@@ -80,7 +82,7 @@ func responseOf(text string, err error) equivalence.Response {
 		return equivalence.Response{Outcome: equivalence.Responded, Text: text}
 	case !errors.As(err, &status):
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: err.Error()}
-	case status.code < http.StatusInternalServerError:
+	case status.StatusOfResponse() < http.StatusInternalServerError:
 		return equivalence.Response{Outcome: equivalence.Declined, Text: err.Error()}
 	}
 	return equivalence.Response{Outcome: equivalence.Errored, Text: err.Error()}

@@ -15,6 +15,10 @@ type wording struct{ name, how string }
 func (s *serviceCheck) report(w wording, run equivalence.Run, v equivalence.Verdict) {
 	s.c.t.Helper()
 	name, explanation := w.name+" in "+s.c.t.Name(), w.explain(v)
+	if reporter, ok := s.c.t.(equivalence.Reporter); ok {
+		reporter.Report(v, listRequests(s.requests, run.Responses)+explanation)
+		return
+	}
 	switch v.Finding {
 	case equivalence.Equivalent:
 		return

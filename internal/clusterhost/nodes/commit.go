@@ -47,7 +47,7 @@ func (c *cluster) mayDelayCommit(server *node, s *commitState) bool {
 func (c *cluster) drawCommitDelay(server, client *node, s *commitState, at int64) time.Duration {
 	stream := c.stream(choice.Fault, fmt.Sprintf("commit/%s>%s %02x", client.name, server.name, s.shape()))
 	weights := []uint32{4 * uint32(min(1+stream.Draws(), 1<<20)), 1, 3}
-	if c.Local != nil { // Such tests were written for a server that is close and idle.
+	if c.hasLocal(c.test) { // Such tests were written for a server that is close and idle.
 		weights = []uint32{weights[0], 4}
 	}
 	answer := stream.Ask(c.Chooser, len(weights), weights)

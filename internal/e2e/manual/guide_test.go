@@ -86,7 +86,7 @@ func play(t *testing.T, guide, folder string, environment []string) {
 		}
 		require.Equal(t, "console", block.info, "a block of the guide that nobody plays")
 		for _, command := range strings.Split("\n"+block.text, "\n$ ")[1:] {
-			command, shown, _ := strings.Cut(command, "\n")
+			command, shown, _ := strings.Cut(strings.ReplaceAll(command, " \\\n", " "), "\n")
 			run := exec.Command("sh", "-c", command)
 			run.Dir, run.Env = folder, environment
 			printed, _ := run.CombinedOutput() // a command may fail; its output is compared either way

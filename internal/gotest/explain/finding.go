@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,15 +13,19 @@ import (
 
 // Finding is a failure of a test that a search or a replay has found.
 type Finding struct {
-	Package  string   `json:"package"`
-	Module   string   `json:"-"` // The places of the finding are relative to this folder.
-	Test     string   `json:"test"`
-	Also     []string `json:"also,omitempty"` // These other tests of the package fail in the same way.
-	Kind     Kind     `json:"kind"`
-	Function string   `json:"function,omitempty"` // A crash or a race happened in this function.
-	Key      string   `json:"key"`                // It identifies the failure, by a position and what happened there.
-	Message  string   `json:"message"`
-	Known    bool     `json:"known"` // Its file existed before.
+	Package string   `json:"package"`
+	Module  string   `json:"-"` // The places of the finding are relative to this folder.
+	Test    string   `json:"test"`
+	Also    []string `json:"also,omitempty"` // These other tests of the package fail in the same way.
+	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
+	// requests of that group to a real server.
+	Title    string `json:"title,omitempty"`
+	Curl     string `json:"curl,omitempty"`
+	Kind     Kind   `json:"kind"`
+	Function string `json:"function,omitempty"` // A crash or a race happened in this function.
+	Key      string `json:"key"`                // It identifies the failure, by a position and what happened there.
+	Message  string `json:"message"`
+	Known    bool   `json:"known"` // Its file existed before.
 	// Accepted is the reason for which it does not make the search fail. It is empty if it does.
 	Accepted string `json:"accepted,omitempty"`
 	Times    int    `json:"times"` // So many runs have failed with it.
@@ -125,7 +130,7 @@ func (f Finding) heading(b *strings.Builder) {
 	if f.Accepted != "" {
 		status = "ACCEPTED"
 	}
-	fmt.Fprintf(b, "--- %s: %s.%s: %s", status, f.Package, f.Test, f.Kind)
+	fmt.Fprintf(b, "--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Test, f.Kind)))
 	switch {
 	case f.Known && f.Runs == 0:
 		b.WriteString(", in the replay of its file")
@@ -156,6 +161,9 @@ func (f Finding) reproduction(b *strings.Builder) {
 		fmt.Fprintf(b, "%s\n", f.Plain)
 	case f.NotWritten != "":
 		fmt.Fprintf(b, "no plain Go test was written: %s\n", f.NotWritten)
+	}
+	if f.Curl != "" {
+		fmt.Fprintf(b, "try it on a real server: sh %s\n", f.Curl)
 	}
 	if f.Page != "" {
 		fmt.Fprintf(b, "see: %s\n", f.Page)

@@ -16,6 +16,8 @@ type Test struct {
 	Args    []string   // The test binary gets these arguments.
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // With is nil if the test has no servers on localhost.
+	// Service is set for a group of windtunnel races. The programs that it starts then have the servers of With.
+	Service *Service
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
 	Profile

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -22,6 +23,9 @@ func (s *Engine) Open(file explore.File) error {
 	}
 	path, _, _ := TestOf(file.Scenario)
 	s.Race, s.Changed = s.Race || verdict.IsRace(file), ""
+	if _, _, isGroup := journey.GroupOf(file.Scenario); isGroup {
+		return s.openRaces(file)
+	}
 	if err := s.build([]string{path}); err != nil {
 		return err
 	}
@@ -53,7 +57,7 @@ func (s *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
 	config.Base, config.Seeds, config.For, config.Folder = round.Base, round.Seeds, round.For, round.Folder
 	next := New(s.ctx, config)
 	next.overlay, next.packages, next.programs, next.cache = s.overlay, s.packages, s.programs, s.cache
-	next.counters, next.localhost, next.until = s.counters, s.localhost, round.Until
+	next.counters, next.localhost, next.service, next.until = s.counters, s.localhost, s.service, round.Until
 	err := next.searchBuilt(func([]run.Test) {})
 	next.result.setStatuses()
 	return next.result, errors.Join(err, s.programsErr())

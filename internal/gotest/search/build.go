@@ -18,32 +18,41 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// prepare writes the overlay, and finds the packages that match patterns.
-func (s *Engine) prepare(patterns []string) error {
-	var err error
+// prepareOverlay writes the overlay for the modules that the go command works on in a folder, and returns these.
+func (s *Engine) prepareOverlay(folder string) (modules []string, err error) {
 	if s.folder, err = group.TempFolder("build"); err != nil {
-		return err
+		return nil, err
 	}
-	toolchain, err := overlay.FindToolchain(s.ctx, ".")
+	toolchain, err := overlay.FindToolchain(s.ctx, folder)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s.cache = filepath.Join(cache, "windtunnel")
 	if s.overlay, err = overlay.Prepare(toolchain, s.cache); err != nil {
-		return err
+		return nil, err
 	}
-	modules := gotest.Modules(s.ctx, s.overlay, ".")
-	patterns = gotest.InWorkspace(workingFolder(), modules, patterns)
+	s.library = s.overlay
+	modules = gotest.Modules(s.ctx, s.overlay, folder)
 	for i, module := range modules {
 		scratch := filepath.Join(s.folder, fmt.Sprintf("overlay%d", i))
 		if s.overlay, err = s.overlay.ForModule(module, scratch); err != nil {
-			return err
+			return nil, err
 		}
 	}
+	return modules, nil
+}
+
+// prepare writes the overlay, and finds the packages that match patterns.
+func (s *Engine) prepare(patterns []string) error {
+	modules, err := s.prepareOverlay(".")
+	if err != nil {
+		return err
+	}
+	patterns = gotest.InWorkspace(workingFolder(), modules, patterns)
 	if s.packages, err = gotest.Packages(s.ctx, s.overlay, ".", patterns, s.Tags); err != nil {
 		return err
 	}
@@ -140,7 +149,7 @@ func (t Config) flags() []string {
 func (s *Engine) test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: s.Outside, NodePrograms: s.programs, Assertions: &s.binaries}
 	test.Plans, test.Cover, test.With = &run.Plans{}, s.counters, s.localhost
-	test.LongDelays = s.LongDelays
+	test.LongDelays, test.Service = s.LongDelays, s.service
 	if s.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+s.Without)
 	}

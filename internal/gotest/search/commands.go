@@ -8,13 +8,34 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // seedCommand returns the command that repeats the run of a seed.
 func (t Config) seedCommand(test run.Test, seed uint64) string {
-	return t.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds 1",
-		test.Package.Path, findings.ShellQuote(test.Pattern()), seed)) + t.With.Flags()
+	return t.searchCommand(test, fmt.Sprintf("--seed %d --seeds 1", seed))
+}
+
+// searchCommand returns the command that searches one test, with further flags.
+func (t Config) searchCommand(test run.Test, flags string) string {
+	flags = t.withFlags(" --run "+findings.ShellQuote(test.Pattern())+" "+flags) + t.With.Flags()
+	if t.Races != nil {
+		return "windtunnel races " + racesArguments(*t.Races, flags)
+	}
+	return "windtunnel test " + test.Package.Path + flags
+}
+
+// racesArguments returns those of windtunnel races, with further flags that each have a space in front.
+func racesArguments(settings journey.Settings, flags string) string {
+	quoted := func(words []string) (text string) {
+		for _, word := range words {
+			text += " " + findings.ShellQuote(word)
+		}
+		return text
+	}
+	return findings.ShellQuote(settings.File) + flags + quoted(settings.Flags()) + " --" +
+		quoted(append([]string{settings.Program}, settings.Args...))
 }
 
 // replayCommand returns the command that replays a failure file.
@@ -31,7 +52,11 @@ func (t Config) Selection(packages []string) string {
 	if t.Changed != "" {
 		selection = append(selection, "--changed-since="+findings.ShellQuote(t.Changed))
 	}
-	return strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
+	flags := strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
+	if t.Races != nil {
+		return racesArguments(*t.Races, " "+flags)
+	}
+	return flags
 }
 
 // withFlags adds the flags that decide what a test does, but not those of its servers, which failure files have.
@@ -66,8 +91,7 @@ func (s *Engine) repeatCommand(test run.Test, found explore.Found) string {
 	if !test.Plans.Has(found.Seed) {
 		return s.seedCommand(test, found.Seed)
 	}
-	command := s.withFlags(fmt.Sprintf("windtunnel test %s --run %s --seed %d --seeds %d --for %v",
-		test.Package.Path, findings.ShellQuote(test.Pattern()), s.Base, found.Index+1, 10*s.For)) + s.With.Flags()
+	command := s.searchCommand(test, fmt.Sprintf("--seed %d --seeds %d --for %v", s.Base, found.Index+1, 10*s.For))
 	if len(s.knowledge.Stored[test.ScenarioName()]) > 0 {
 		command += "  # with --out and the corpus that this search started from"
 	}

@@ -70,6 +70,9 @@ func (s *Engine) examine(tests []*candidate, first bool) {
 	}
 	// In a random order, so that another call reaches other tests if there is no time for all.
 	order := rand.New(rand.NewPCG(s.Base, 0)).Perm(len(tests))
+	if s.Races != nil { // The likeliest groups come first.
+		slices.Sort(order)
+	}
 	share := longest() * time.Duration(cmp.Or(s.Parallel, runtime.GOMAXPROCS(0))) / time.Duration(len(tests))
 	var ran atomic.Bool
 	for again := true; again; again = ran.Swap(false) {

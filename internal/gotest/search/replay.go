@@ -14,12 +14,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // TestOf returns the package and the name of the test that a scenario is: "example.com/a.TestX/sub".
 func TestOf(scenario string) (path, name string, ok bool) {
+	if path, name, ok = journey.GroupOf(scenario); ok {
+		return path, name, true
+	}
 	path, name, ok = strings.Cut(scenario, ".Test")
 	return path, "Test" + name, ok
 }
@@ -174,6 +178,7 @@ func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, a
 		cause = verdict.CauseOf(kept.File) // a change may only have moved the moment at which it fails
 		failure.finding = s.finding(test, cause, kept.File.Choices)
 		failure.finding.Known, failure.finding.File = true, kept.Path
+		s.describeGroup(&failure.finding)
 		if run.HasGuessedKey(kept.File) {
 			failure.guessedKey = cause.Key
 		}
@@ -212,6 +217,7 @@ func (s *Engine) replayed(test run.Test, r findings.Replayed) explain.Finding {
 		}
 		s.writeCluster(&f, r.Kept, a)
 	}
+	s.describeGroup(&f)
 	return f
 }
 

@@ -121,7 +121,7 @@ func (s *Engine) reportAll(reports []explore.Report) {
 	}
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
-	s.result.Findings = explain.Group(append(s.result.Findings, reduced...))
+	s.result.Findings = explain.Group(s.rankGroups(append(s.result.Findings, reduced...)))
 	s.printf("%s", explain.Report(s.result.Findings))
 	s.list()
 }
@@ -168,7 +168,7 @@ func (s *Engine) list() {
 		if i > 0 && f.Group != 0 && f.Group == s.result.Findings[i-1].Group {
 			same = " (same delay)"
 		}
-		s.printf("  %-22s  %s.%s: %s%s\n", f.Kind, f.Package, f.Test, f.Key, same)
+		s.printf("  %s%s\n", cmp.Or(f.Title, fmt.Sprintf("%-22s  %s.%s: %s", f.Kind, f.Package, f.Test, f.Key)), same)
 	}
 }
 
@@ -236,6 +236,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	if e.NotTried != nil {
 		f.NotTried = e.NotTried.Error()
 	}
+	s.describeGroup(&f)
 	return f
 }
 

@@ -134,17 +134,24 @@ type Error = yamlfile.Error
 
 // Read reads a job file; "-" is the standard input. The error is an *Error, or the reason why the file cannot be
 // read.
-func Read(path string) (*Job, error) {
+func Read(path string) (*Job, error) { return readFile(path, false) }
+
+// ReadJourneys is Read for a caller that sends each workflow once. A workflow then needs no rate, users or duration.
+func ReadJourneys(path string) (*Job, error) { return readFile(path, true) }
+
+func readFile(path string, loadless bool) (*Job, error) {
 	name, data, err := yamlfile.Read(path, os.Stdin)
 	if err != nil {
 		return nil, fmt.Errorf("job file: %w", err)
 	}
-	return Parse(name, data)
+	return parse(name, data, loadless)
 }
 
 // Parse parses the content of a job file. The name is used in errors, which are of type *Error. Paths in the file
 // are relative to the directory of name.
-func Parse(name string, data []byte) (*Job, error) {
+func Parse(name string, data []byte) (*Job, error) { return parse(name, data, false) }
+
+func parse(name string, data []byte, loadless bool) (*Job, error) {
 	root, err := yamlfile.Parse(name, data)
 	if err != nil {
 		return nil, err
@@ -158,6 +165,7 @@ func Parse(name string, data []byte) (*Job, error) {
 	}
 	r := &reader{
 		folder: filepath.Dir(name), nodes: map[string]yamlfile.Node{"": root}, environment: environment,
+		loadless: loadless,
 	}
 	job := &Job{Spec: protocol.JobSpec{Windows: stats.DefaultConfig()}}
 	if err := read(r, "", root, jobKeys, job); err != nil {

@@ -24,6 +24,7 @@ type reader struct {
 	sharing     []int    // the workflows that share the job's load
 	weights     []uint32 // of these
 	warnings    []string
+	loadless    bool // loadless says that a workflow does not need a load; see ReadJourneys.
 }
 
 func (r *reader) has(path string) bool {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -47,6 +48,10 @@ func (r *reader) checkLoad(i int, at string, n yamlfile.Node, w *workflow) error
 	hasOwn := slices.ContainsFunc(planKeys, func(name string) bool { return r.has(join(at, name)) })
 	if !hasOwn && r.hasShared() {
 		r.sharing, r.weights = append(r.sharing, i), append(r.weights, w.weight)
+		return nil
+	}
+	if !hasOwn && r.loadless {
+		w.Plan.Rate, w.Plan.Duration = load.Rate{Count: 1, Per: time.Second}, time.Second
 		return nil
 	}
 	if path := join(at, "weight"); r.has(path) {

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -47,6 +48,8 @@ type TestCommand struct {
 	testServers
 	testGuidance
 	simReports
+
+	races *journey.Settings // RacesCommand sets it.
 }
 
 // Help returns what --help prints besides the flags.
@@ -101,6 +104,9 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 		var err error
 		if config.Folder, err = filepath.Abs(t.Out); err == nil {
 			whole := shards.Search{Command: "test", Selection: config.Selection(t.Packages), Base: base}
+			if t.races != nil {
+				whole.Command = "races"
+			}
 			config.Recorder, err = shards.Begin(t.Out, whole, t.Shard)
 		}
 		if err != nil {
@@ -122,7 +128,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
-		With: t.with(), Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
+		With: t.with(), Races: t.races, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 	}, c)
 	if t.JSON {

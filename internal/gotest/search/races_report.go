@@ -1,0 +1,121 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/journey"
+	"github.com/windtunnel/windtunnel/internal/outfile"
+)
+
+// describeGroup gives the finding of a group its title, and writes its curl commands beside its file. It does nothing
+// for other tests.
+func (s *Engine) describeGroup(f *explain.Finding) {
+	if s.service == nil {
+		return
+	}
+	g, _ := s.service.Group(f.Test)
+	script, err := s.service.Journeys.Script(g)
+	if err != nil {
+		s.Warn(err)
+		return
+	}
+	what := f.Kind.String()
+	if rank := g.RankOf(f.Key); rank != journey.Unranked {
+		what = rank.String()
+	}
+	if f.Statements != nil && f.Statements.Anomaly != "" {
+		what += fmt.Sprintf(" (%s)", f.Statements.Anomaly)
+	}
+	f.Title, f.NotTried = g.Title()+": "+what, ""
+	if f.File == "" || g.Retries() { // curl cannot inject a fault.
+		return
+	}
+	path := findings.Beside(f.File, ".sh")
+	if err := outfile.Write(path, []byte(script.Curl(g.Title()))); err != nil {
+		s.Warn(err)
+		return
+	}
+	f.Curl = shortPath(path)
+}
+
+// rankGroups orders the findings of groups by their ranks, and reports each cause once. It removes the files of the
+// findings that it leaves out. The findings of other tests stay as they are.
+func (s *Engine) rankGroups(all []explain.Finding) []explain.Finding {
+	if s.service == nil {
+		return all
+	}
+	kept, merged := mergeCauses(all, func(f explain.Finding) journey.Rank {
+		g, _ := s.service.Group(f.Test)
+		return g.RankOf(f.Key)
+	})
+	for _, f := range merged {
+		for _, path := range []string{f.File, f.Page, f.Log, f.Curl} {
+			if path == "" {
+				continue
+			}
+			if err := os.Remove(path); err != nil {
+				s.Warn(err)
+			}
+		}
+	}
+	return kept
+}
+
+// mergeCauses sorts findings by their ranks, and separates those that another one explains: they have its rank, its
+// anomaly and all of its statements. An accepted finding explains no other, and one with an earlier file is kept.
+func mergeCauses(all []explain.Finding, rankOf func(explain.Finding) journey.Rank) (kept, merged []explain.Finding) {
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b explain.Finding) int {
+		return cmp.Or(cmp.Compare(rankOf(a), rankOf(b)),
+			cmp.Compare(len(racingStatements(a)), len(racingStatements(b))))
+	})
+	for _, f := range all {
+		own := racingStatements(f)
+		cause := slices.IndexFunc(kept, func(other explain.Finding) bool {
+			others := racingStatements(other)
+			return len(others) > 0 && other.Accepted == "" && rankOf(other) == rankOf(f) &&
+				!slices.ContainsFunc(others, func(statement string) bool { return !slices.Contains(own, statement) })
+		})
+		if cause < 0 || f.Known || f.Accepted != "" {
+			kept = append(kept, f)
+			continue
+		}
+		kept[cause].Also = slices.Concat(kept[cause].Also, []string{f.Test}, f.Also)
+		merged = append(merged, f)
+	}
+	return kept, merged
+}
+
+// racingStatements identifies the statements of a finding's anomaly, each once. Without an anomaly, there are none.
+func racingStatements(f explain.Finding) (all []string) {
+	if f.Statements == nil || f.Statements.Anomaly == "" {
+		return nil
+	}
+	for _, s := range f.Statements.Shown {
+		all = append(all, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// reportResponses lists the groups that have had runs in which only the responses were those of no serial order.
+func (s *Engine) reportResponses() {
+	if s.service == nil {
+		return
+	}
+	heading := "in these groups only responses differ from a serial order, which fails with --responses:\n"
+	for _, g := range s.service.Groups {
+		for _, count := range s.result.Assertions {
+			if count.Name == g.Key(journey.ResponsesDiffer) {
+				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(int(count.Held), "run"))
+				heading = ""
+			}
+		}
+	}
+}

@@ -1,0 +1,171 @@
+package journey
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// Curl returns a script for sh that tries the group on a real server: it prepares the state, and sends the requests of
+// the group at once. Secrets come from the environment.
+func (s Script) Curl(title string) string {
+	w := &curlWriter{}
+	fmt.Fprintf(w, "#!/bin/sh\n# This tries %s on a real server, with new data. A race may take many attempts.\n"+
+		"set -e\nTARGET=${TARGET:-%s}\n"+`cd "$(mktemp -d)"`+"\n", title,
+		quote(origin.FindString(s.Steps[0].Request.URL)))
+	shared := map[string]load.Value{}
+	var scope *Scope
+	for i, j := range s.Journeys {
+		scope = NewScope(w.withoutSecrets(j), shared)
+		if i > 0 {
+			fmt.Fprintf(w, "\nrm -f cookies # Another user begins.\n")
+		}
+		for _, step := range j.Steps {
+			request, _ := scope.Fill(step) // The journey has run, so it has all values.
+			fmt.Fprintf(w, "\n# %s\n%s -c cookies -D headers -o body\n", step.ID, w.command(request))
+			for _, p := range step.Request.Provide {
+				scope.Provide(step, w.extract(p))
+			}
+		}
+	}
+	fmt.Fprintf(w, "\n# %s\n", title)
+	requests, _ := scope.FillAll(s.Steps)
+	for _, request := range requests {
+		fmt.Fprintf(w, "%s -w ' %%{http_code}\\n' &\n", w.command(request))
+	}
+	return w.String() + "wait\n"
+}
+
+// curlWriter writes a script. In requests, a token stands for each variable of the shell. It has only letters and
+// digits, so no encoding changes it.
+type curlWriter struct {
+	strings.Builder
+	variables []variable
+}
+
+type variable struct {
+	name   string
+	isJSON bool // isJSON says that the script also has the value as JSON, in name_json.
+}
+
+var token = regexp.MustCompile(`("?)WINDTUNNELVARIABLE(\d+)X("?)`)
+
+func (w *curlWriter) token(v variable) string {
+	w.variables = append(w.variables, v)
+	return fmt.Sprintf("WINDTUNNELVARIABLE%dX", len(w.variables)-1)
+}
+
+func (w *curlWriter) withoutSecrets(j Journey) Journey {
+	j.Secrets = slices.Clone(j.Secrets)
+	for i, v := range j.Secrets {
+		name := notInVariable.ReplaceAllString(strings.TrimPrefix(v.Name, "secrets."), "_")
+		j.Secrets[i].Value = w.token(variable{name: name + ":?"}) // The shell stops if it is not set.
+	}
+	return j
+}
+
+func (w *curlWriter) command(t load.Target) string {
+	command := "curl -sS -g -b cookies"
+	hasType := slices.ContainsFunc(t.Headers, func(h load.Header) bool {
+		return strings.EqualFold(h.Name, "Content-Type")
+	})
+	switch {
+	case t.Method == "HEAD":
+		command += " -I"
+	case t.Method != "GET" && t.Method != "POST", (t.Method == "POST") != (len(t.Body) > 0):
+		command += " -X " + quote(t.Method)
+	}
+	if t.Redirects > 0 {
+		command += " -L"
+	}
+	command += ` "$TARGET"` + w.word(origin.ReplaceAllString(t.URL, ""), false)
+	for _, h := range t.Headers {
+		if strings.EqualFold(h.Name, "Accept-Encoding") {
+			command += " --compressed"
+		} else {
+			command += " -H " + w.word(h.Name+": "+h.Value, false)
+		}
+	}
+	if len(t.Body) > 0 && !hasType {
+		command += " -H Content-Type:" // Otherwise curl would call it a form.
+	}
+	switch {
+	case len(t.Body) == 0:
+		return command
+	case !utf8.Valid(t.Body) || slices.Contains(t.Body, 0):
+		return "echo " + base64.StdEncoding.EncodeToString(t.Body) + " | base64 -d | " + command + " --data-binary @-"
+	}
+	return command + " --data-raw " + w.word(string(t.Body), t.TypedBody)
+}
+
+// word quotes a text, and puts variables in the places of their tokens. In typed JSON, one that is all of a string
+// replaces that string.
+func (w *curlWriter) word(text string, typed bool) string {
+	word := token.ReplaceAllStringFunc(quote(text), func(match string) string {
+		parts, number := token.FindStringSubmatch(match), 0
+		if _, err := fmt.Sscan(parts[2], &number); err != nil || number >= len(w.variables) {
+			return match
+		}
+		v := w.variables[number]
+		if typed && v.isJSON && parts[1] != "" && parts[3] != "" {
+			return `'"${` + v.name + `_json}"'`
+		}
+		return parts[1] + `'"${` + v.name + `}"'` + parts[3]
+	})
+	if strings.HasSuffix(word, `}"''`) {
+		return strings.TrimSuffix(word, "''")
+	}
+	return word
+}
+
+func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+var (
+	notInVariable = regexp.MustCompile(`\W`)
+	plainPath     = regexp.MustCompile(`^\$(\.[A-Za-z_]\w*|\[\d+\])+$`)
+	arrayIndex    = regexp.MustCompile(`^(0|[1-9]\d*)$`)
+)
+
+// extract writes the commands that take a value from the latest response, and returns its token.
+func (w *curlWriter) extract(p load.Provide) load.Value {
+	v := variable{name: fmt.Sprintf("v%d_%s", len(w.variables)+1, notInVariable.ReplaceAllString(p.Name, "_"))}
+	search := func(pattern, file string) {
+		fmt.Fprintf(w, "%s=$(P=%s perl -0777 -ne 'print $1 // $& if /$ENV{P}/' %s)\n", v.name, quote(pattern), file)
+	}
+	switch {
+	case p.Header != "":
+		search(`(?im)^`+regexp.QuoteMeta(p.Header)+`: *([^\r\n]*)`, "headers")
+	case p.Cookie != "":
+		search(`(?m)^(?i:set-cookie): *`+regexp.QuoteMeta(p.Cookie)+`=([^;\r\n]*)`, "headers")
+	case p.Pattern != "":
+		search(p.Pattern, "body")
+	case p.Pointer != "" || plainPath.MatchString(p.Path):
+		v.isJSON = true
+		fmt.Fprintf(w, "%[1]s=$(jq -r %[2]s body); %[1]s_json=$(jq -c %[2]s body)\n", v.name, quote(jqFilter(p)))
+	default:
+		question := quote("the value at " + p.Path + "? ")
+		fmt.Fprintf(w, "cat body; printf '\\n%%s' %s; read -r %s\n", question, v.name)
+	}
+	return load.Value{Name: p.Name, Value: w.token(v)}
+}
+
+// jqFilter translates a JSON pointer, or a JSONPath of only names and indexes.
+func jqFilter(p load.Provide) string {
+	if p.Pointer == "" {
+		return "." + strings.TrimPrefix(p.Path[1:], ".")
+	}
+	filter := "."
+	for part := range strings.SplitSeq(p.Pointer[1:], "/") {
+		if arrayIndex.MatchString(part) {
+			filter += "[" + part + "]"
+		} else {
+			filter += fmt.Sprintf("[%q]", strings.NewReplacer("~1", "/", "~0", "~").Replace(part))
+		}
+	}
+	return filter
+}

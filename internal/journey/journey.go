@@ -1,0 +1,231 @@
+package journey
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/generate"
+)
+
+// Journey is the steps of one user: a workflow of a job file.
+type Journey struct {
+	Name string
+	// After names the journeys that run first, also those that they wait for, in the order in which they run.
+	After   []string
+	Row     []load.Value // Row is the first one of the data file.
+	Secrets []load.Value
+	Defined []load.Value // Defined has the workflow's values, which may contain placeholders.
+	Steps   []Step
+}
+
+// Step is one request.
+type Step struct {
+	Name string
+	// ID names the step among those of all journeys. It has only letters, digits, hyphens and underscores.
+	ID      string
+	Request load.Target
+	Pause   time.Duration
+}
+
+// Workflow is what a journey needs of a workflow of a job file.
+type Workflow struct {
+	Name   string
+	After  []string
+	Target load.Target
+	Row    []load.Value // Row is the first one of its data file.
+}
+
+// Journeys are those of one job file.
+type Journeys []Journey
+
+// New returns the journeys of valid workflows. All their requests must go to one address, without TLS.
+func New(workflows []Workflow) (Journeys, error) {
+	var all Journeys
+	taken := map[string]bool{}
+	for _, w := range workflows {
+		j := Journey{Name: w.Name, After: ancestors(workflows, w, nil), Row: w.Row, Secrets: w.Target.Secrets}
+		steps := []load.Step{{Name: w.Name, Target: w.Target}}
+		prefix := ""
+		if iteration := w.Target.Iteration; iteration != nil {
+			j.Defined = iteration.Defined
+			if len(iteration.Steps) > 0 {
+				steps = iteration.Steps
+			}
+			if len(iteration.Steps) > 0 && len(workflows) > 1 {
+				prefix = w.Name + "-"
+			}
+		}
+		for _, s := range steps {
+			s.Target.Iteration, s.Target.Secrets = nil, nil
+			j.Steps = append(j.Steps, Step{s.Name, uniqueID(prefix+s.Name, taken), s.Target, s.Pause})
+		}
+		all = append(all, j)
+	}
+	return all, all.checkAddresses()
+}
+
+// ancestors appends the workflows that one waits for, each after those that it waits for.
+func ancestors(all []Workflow, w Workflow, found []string) []string {
+	for _, other := range all {
+		if slices.Contains(w.After, other.Name) && !slices.Contains(found, other.Name) {
+			found = append(ancestors(all, other, found), other.Name)
+		}
+	}
+	return found
+}
+
+var notInID = regexp.MustCompile(`[^\pL\pN_]+`)
+
+func uniqueID(name string, taken map[string]bool) string {
+	base := strings.Trim(notInID.ReplaceAllString(name, "-"), "-")
+	if base == "" {
+		base = "step"
+	}
+	id := base
+	for n := 2; taken[id]; n++ {
+		id = fmt.Sprintf("%s-%d", base, n)
+	}
+	taken[id] = true
+	return id
+}
+
+var origin = regexp.MustCompile(`^[^/]*//[^/?#]*`)
+
+// Address returns the host and the port to which the step is sent.
+func (s Step) Address() (string, error) {
+	start := origin.FindString(s.Request.URL)
+	u, err := url.Parse(start)
+	switch {
+	case err != nil || u.Hostname() == "":
+		return "", errors.New("its URL must begin with a host that has no placeholder: write target: http://HOST:PORT")
+	case u.Scheme != "http":
+		return "", fmt.Errorf("it goes to %s, but the service must listen without TLS: write target: http://HOST:PORT",
+			u.Scheme+"://"+u.Host)
+	case u.Port() == "":
+		return net.JoinHostPort(u.Hostname(), "80"), nil
+	}
+	return u.Host, nil
+}
+
+func (all Journeys) checkAddresses() error {
+	first := ""
+	for _, j := range all {
+		for _, s := range j.Steps {
+			address, err := s.Address()
+			if err == nil && first != "" && address != first {
+				err = fmt.Errorf("it goes to %s, but the service is at %s: remove the step", address, first)
+			}
+			if err != nil {
+				return fmt.Errorf("step %q: %w", s.Name, err)
+			}
+			first = address
+		}
+	}
+	return nil
+}
+
+// Named returns the journey with a name, which must exist.
+func (all Journeys) Named(name string) Journey {
+	return all[slices.IndexFunc(all, func(j Journey) bool { return j.Name == name })]
+}
+
+// index returns the position of the step with an ID, or -1.
+func (j Journey) index(id string) int {
+	return slices.IndexFunc(j.Steps, func(s Step) bool { return s.ID == id })
+}
+
+// Path returns the URL of the step without its scheme and host.
+func (s Step) Path() string { return origin.ReplaceAllString(s.Request.URL, "") }
+
+// String returns the name of the step with its request, whose placeholders are not filled.
+func (s Step) String() string {
+	const maxBody = 200
+	body := strings.Join(strings.Fields(strings.ToValidUTF8(string(s.Request.Body), "?")), " ")
+	return strings.TrimSpace(fmt.Sprintf("%s: %s %s %.*s", s.Name, s.Request.Method, s.Path(), maxBody, body))
+}
+
+// provider returns the position of the step before the given one that provides a placeholder, or -1.
+func (j Journey) provider(step int, placeholder string) int {
+	for i, s := range slices.Backward(j.Steps[:step]) {
+		if slices.ContainsFunc(s.Request.Provide, func(p load.Provide) bool {
+			return placeholder == p.Name || placeholder == s.Name+"."+p.Name
+		}) {
+			return i
+		}
+	}
+	return -1
+}
+
+// Scope has the values of a journey's placeholders while it runs. Generated values are the same in each run, except
+// for times.
+type Scope struct {
+	values    map[string]load.Value
+	journey   string
+	shared    map[string]load.Value // shared has what journeys have provided, by "journey.name".
+	generator generate.Iteration
+}
+
+// NewScope returns the values with which a journey begins. All journeys of a run get the same map shared.
+func NewScope(j Journey, shared map[string]load.Value) *Scope {
+	s := &Scope{
+		values: map[string]load.Value{}, journey: j.Name, shared: shared,
+		generator: generate.NewSource(j.Name).Iteration(0),
+	}
+	for _, v := range slices.Concat(j.Row, j.Secrets) {
+		s.values[v.Name] = v
+	}
+	for _, v := range j.Defined {
+		s.values[v.Name], _ = v.Define(s.lookup) // A name without a value stays a placeholder.
+	}
+	return s
+}
+
+// Provide adds a value from the response to a step.
+func (s *Scope) Provide(step Step, v load.Value) {
+	s.values[v.Name], s.values[step.Name+"."+v.Name] = v, v
+	if _, known := s.shared[s.journey+"."+v.Name]; !known {
+		s.shared[s.journey+"."+v.Name] = v
+	}
+}
+
+// Fill returns the request of a step with the current values.
+func (s *Scope) Fill(step Step) (load.Target, error) {
+	filled, missing := step.Request.FillStep(s.lookup)
+	if missing != "" {
+		return filled, fmt.Errorf("no earlier response has a value for ${%s}", missing)
+	}
+	return filled, nil
+}
+
+// FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has.
+func (s *Scope) FillAll(steps []Step) (requests []load.Target, err error) {
+	requests = make([]load.Target, len(steps))
+	for i, step := range steps {
+		if i > 0 && step.ID == steps[0].ID {
+			requests[i] = requests[0]
+		} else if requests[i], err = s.Fill(step); err != nil {
+			return nil, err
+		}
+	}
+	return requests, nil
+}
+
+func (s *Scope) lookup(name string) (load.Value, bool) {
+	for _, values := range []map[string]load.Value{s.values, s.shared} {
+		if v, ok := values[name]; ok {
+			return v, true
+		}
+	}
+	e, known, err := generate.Parse(name)
+	if !known || err != nil {
+		return load.Value{}, false
+	}
+	return load.Value{Value: s.generator.Value(e, time.Now()), JSON: e.IsNumber}, true
+}

@@ -1,0 +1,81 @@
+package workspace
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+)
+
+// The files of a service are copied for each of its starts, so there are few.
+const (
+	maxFiles       = 2000
+	maxBytes       = 32 << 20
+	maxUnnamedFile = 1 << 20 // A larger file is probably a binary, unless --files names it.
+)
+
+// ReadFiles returns the files below a folder that the service sees: those in the named files and folders. Without
+// names, they are all but what a running service hardly needs; see isUnneeded.
+func ReadFiles(folder string, named []string) (files []nodes.File, err error) {
+	roots, bytes := named, 0
+	if len(named) == 0 {
+		roots = []string{"."}
+	}
+	add := func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		path := filepath.Join(folder, name)
+		info, err := os.Stat(path)
+		switch unneeded := err != nil || len(named) == 0 && name != "." && isUnneeded(path, info); {
+		case unneeded && entry.IsDir():
+			return fs.SkipDir
+		case unneeded || !info.Mode().IsRegular():
+			return nil //nolint:nilerr // A link may lead nowhere.
+		}
+		bytes += int(info.Size())
+		if len(files) == maxFiles || bytes > maxBytes {
+			return fmt.Errorf("there are more than %d files or %d MiB: name those that the service needs with --files",
+				maxFiles, maxBytes>>20)
+		}
+		data, err := os.ReadFile(path)
+		files = append(files, nodes.File{Name: name, Data: data})
+		return err
+	}
+	for _, root := range roots {
+		if !filepath.IsLocal(root) {
+			return nil, fmt.Errorf("--files: %s must be a relative path within the working folder", root)
+		}
+		if err := fs.WalkDir(os.DirFS(folder), filepath.ToSlash(filepath.Clean(root)), add); err != nil {
+			return nil, fmt.Errorf("the files of the working folder: %w", err)
+		}
+	}
+	return files, nil
+}
+
+// isUnneeded reports whether a file or a folder is source code, a dependency, large, or the result of a search.
+func isUnneeded(path string, info fs.FileInfo) bool {
+	name := filepath.Base(path)
+	if !info.IsDir() {
+		return strings.HasSuffix(name, ".go") || info.Size() > maxUnnamedFile
+	}
+	return strings.HasPrefix(name, ".") || slices.Contains([]string{"node_modules", "vendor", "testdata"}, name) ||
+		shards.IsFolder(path)
+}
+
+// ProgramFolder returns the absolute path of the service's main package.
+func ProgramFolder(program string) (string, error) {
+	const usage = "name the folder of a Go main package, as in -- ./cmd/shop"
+	if !strings.HasPrefix(program, ".") && !filepath.IsAbs(program) {
+		return "", fmt.Errorf("the service %q is no path that begins with . or /: %s", program, usage)
+	}
+	if info, err := os.Stat(program); err != nil || !info.IsDir() {
+		return "", fmt.Errorf("the service %q is no folder: %s", program, usage)
+	}
+	return filepath.Abs(program)
+}
