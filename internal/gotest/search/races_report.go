@@ -113,7 +113,7 @@ func (s *Engine) reportResponses() {
 	for _, g := range s.service.Groups {
 		for _, count := range s.result.Assertions {
 			if count.Name == g.Key(journey.ResponsesDiffer) {
-				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(int(count.Held), "run"))
+				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(count.Held, "run"))
 				heading = ""
 			}
 		}

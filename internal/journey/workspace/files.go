@@ -36,7 +36,7 @@ func ReadFiles(folder string, named []string) (files []nodes.File, err error) {
 		case unneeded && entry.IsDir():
 			return fs.SkipDir
 		case unneeded || !info.Mode().IsRegular():
-			return nil //nolint:nilerr // A link may lead nowhere.
+			return nil // A link may lead nowhere.
 		}
 		bytes += int(info.Size())
 		if len(files) == maxFiles || bytes > maxBytes {
