@@ -12,14 +12,13 @@ BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 SAMPLE    ?= 2
-AGAINST   ?= 0a92090c
 
 export WINDTUNNEL_LONG = 1
 
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard raft-speed sim-speed types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -135,14 +134,6 @@ servers: ## etcd, nats-server, nsqd and serf under power cuts and partitions; ON
 hard: ## after how many runs hard bugs are found, from five base seeds; their corrected forms pass RUNS runs (1000)
 	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -bases 5 -seeds 300
 	cd benchmarks && go run ./gotests -hard gotests/testdata/hard -only "$(ONLY)" -corrected -seeds $(RUNS)
-
-raft-speed: ## the CPU time of a run of examples/raft, side by side with the release AGAINST, in ROUNDS (3) turns
-	rm -rf out/$(AGAINST) && mkdir -p out/$(AGAINST) && git archive $(AGAINST) | tar -x -C out/$(AGAINST)
-	cd benchmarks && go run ./gotests -against ../out/$(AGAINST) -bases $(ROUNDS) -seeds 100
-
-sim-speed: ## the CPU time of a run of the scenarios, and until each mutant is caught, side by side with the release AGAINST
-	rm -rf out/$(AGAINST) && mkdir -p out/$(AGAINST) && git archive $(AGAINST) | tar -x -C out/$(AGAINST)
-	cd benchmarks && go run ./simspeed -against ../out/$(AGAINST)
 
 types: ## ops.Check reports nothing about types without known bugs: the standard library's and those of other modules
 	.ci/run types

@@ -5,7 +5,6 @@
 //	go run ./gotests -table             the table of the results so far, without running anything
 //	go run ./gotests -hard gotests/testdata/hard   after how many runs hard bugs are found
 //	go run ./gotests -hard gotests/testdata/hard -corrected   their corrected forms: any failure is a false alarm
-//	go run ./gotests -against DIR       the CPU time of a run of examples/raft, here and in another checkout
 //
 // Modules are pinned (modules.go). They are fetched with the go command and copied to the folder of -out, where their
 // results are kept, too. No source of theirs is part of this repository.
@@ -37,10 +36,9 @@ func main() {
 	flag.StringVar(&s.windtunnel, "windtunnel", "", "the windtunnel command; by default it is built")
 	table := flag.Bool("table", false, "only print the results so far")
 	hard := flag.String("hard", "", "a module with hard bugs, to search these")
-	against := flag.String("against", "", "another checkout of windtunnel, to compare the speed of clusters")
 	flag.BoolVar(&s.corrected, "corrected", false, "run the corrected forms of hard bugs")
-	flag.IntVar(&s.seeds, "seeds", 100, "runs of each hard bug, or of a turn of -against")
-	flag.Uint64Var(&s.bases, "bases", 1, "base seeds of each hard bug, or turns of -against")
+	flag.IntVar(&s.seeds, "seeds", 100, "runs of each hard bug")
+	flag.Uint64Var(&s.bases, "bases", 1, "base seeds of each hard bug")
 	flag.BoolVar(&s.longDelays, "long-delays", false, "search hard bugs as windtunnel test --long-delays does")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -51,8 +49,6 @@ func main() {
 		err = errors.New("-for, -runs, -seeds and -bases must be positive")
 	case *table:
 		err = printSuites(os.Stdout, s.out)
-	case *against != "":
-		err = compareSpeed(ctx, s, *against)
 	case *hard != "":
 		err = runHard(ctx, s, *hard)
 	default:
