@@ -28,6 +28,9 @@ func TestPagesUseTheCommandLine(t *testing.T) {
 		require.NoError(t, err)
 		for _, block := range codeBlock.FindAllStringSubmatch(string(text), -1) {
 			for _, command := range pageCommand.FindAllStringSubmatch(strings.ReplaceAll(block[1], "\\\n", " "), -1) {
+				if strings.Contains(block[1], "\n$ ") && !strings.HasPrefix(command[0], "$ ") {
+					continue // In a block with prompts, this is output.
+				}
 				words := shellWord.FindAllString(command[1], -1)
 				for i, word := range words {
 					words[i] = strings.NewReplacer("'", "", `"`, "").Replace(word)

@@ -28,22 +28,30 @@ type workflow struct {
 // startFromMerge is the step that gives a shard the folder of the last merge.
 const startFromMerge = "if [ -d merged ]; then mv merged out; fi"
 
-// Workflows run only what can also be run locally: a Makefile target whose flags the command accepts, or an
-// existing script.
+func ownWorkflow(t *testing.T, name string) (w workflow) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("../../.github/workflows", name))
+	require.NoError(t, err)
+	require.NoError(t, yaml.Unmarshal(text, &w), name)
+	require.NotEmpty(t, w.Jobs, name)
+	return w
+}
+
+// The guides say that CI runs them.
+func TestAWorkflowRunsAllOfCI(t *testing.T) {
+	steps := ownWorkflow(t, "checks.yml").Jobs["run"].Steps
+	require.NotEmpty(t, steps)
+	require.Equal(t, ".ci/run", steps[len(steps)-1].Run)
+}
+
+// The workflows that search run only what can also be run locally: a Makefile target whose flags the command accepts,
+// or an existing script.
 func TestWorkflowsRunWhatMakeRuns(t *testing.T) {
 	makefile, err := os.ReadFile("../../Makefile")
 	require.NoError(t, err)
-	paths, err := filepath.Glob("../../.github/workflows/*.yml")
-	require.NoError(t, err)
-	require.Len(t, paths, 2)
 	makes := regexp.MustCompile(`^make ([a-z-]+) SIM_FLAGS="(.*)"$`)
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		require.NoError(t, err)
-		var w workflow
-		require.NoError(t, yaml.Unmarshal(text, &w), path)
-		require.NotEmpty(t, w.Jobs, path)
-		for name, job := range w.Jobs {
+	for _, path := range []string{"commit.yml", "nightly.yml"} {
+		for name, job := range ownWorkflow(t, path).Jobs {
 			targets := 0
 			for _, step := range job.Steps {
 				require.NotEqual(t, step.Uses == "", step.Run == "", "%s: a step either uses or runs", path)
