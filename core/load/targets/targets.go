@@ -24,7 +24,7 @@ import (
 type Rules struct {
 	hosts    []string // in lower case and ASCII; ".example.com" stands for every name below it
 	networks []netip.Prefix
-	job      *Rules // a second list that must allow a target, too: see Narrow
+	job      *Rules // the next list that must allow a target, too: see Narrow
 }
 
 // maxEntries bounds a list of rules: each connection is compared with all of them.
@@ -73,7 +73,7 @@ func (r *Rules) Narrow(list []string) (*Rules, error) {
 	if r != nil {
 		both = *r
 	}
-	both.job = &job
+	job.job, both.job = both.job, &job
 	return &both, nil
 }
 
@@ -158,8 +158,10 @@ func (r Rules) Check(host string, address netip.Addr) error {
 	if !r.admits(host, address) {
 		return &NotAllowedError{Host: host, Address: address}
 	}
-	if r.job != nil && !r.job.admits(host, address) {
-		return &NotAllowedError{Host: host, Address: address, ByPolicy: true}
+	for job := r.job; job != nil; job = job.job {
+		if !job.admits(host, address) {
+			return &NotAllowedError{Host: host, Address: address, ByPolicy: true}
+		}
 	}
 	return nil
 }
