@@ -54,3 +54,11 @@ func TestIntervalsGrowWithTheLevel(t *testing.T) {
 	require.Equal(t, 5*base, backpressure.Batch.Interval(base))
 	require.Equal(t, 5*base, backpressure.Reject.Interval(base))
 }
+
+func TestLevelsAboveRejectAreUnknown(t *testing.T) {
+	for level, known := range map[backpressure.Level]bool{
+		backpressure.None: true, backpressure.Reject: true, backpressure.Reject + 1: false, 255: false,
+	} {
+		require.Equal(t, known, level.Known(), "level %d", level)
+	}
+}

@@ -255,3 +255,28 @@ func TestOnlyRefusalsInARowAreCounted(t *testing.T) {
 		require.Equal(t, c.want, refused.add(c.err))
 	}
 }
+
+func TestFollowWithSubscribesBeforeTheFirstPush(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		var versions []uint64
+		play(r, func(s *stage) {
+			s.sleep(5 * time.Second)
+			require.Equal(r, uint64(2), s.push(status(1), ending(2)))
+		}, func(s *stage, env core.Env) {
+			job := protocol.Submitted{Job: "j", GateBoot: s.boot}
+			session := s.at.FollowWith(job, func(opened *Session) {
+				_ = env.Sleep(env.Context(), 3*time.Second)
+				require.Empty(r, s.after, "the gate is not asked for pushes until begin returns")
+				_, err := opened.Subscribe("one", Callbacks{Status: func(j protocol.JobStatus) {
+					versions = append(versions, j.Version)
+				}})
+				require.NoError(r, err)
+			})
+			var again *Session
+			s.at.FollowWith(job, func(opened *Session) { again = opened })
+			require.Same(r, session, again, "begin also gets a session that is open")
+			_ = env.Sleep(env.Context(), 10*time.Second)
+		})
+		require.Equal(r, []uint64{1}, versions)
+	})
+}

@@ -1,7 +1,10 @@
 package fact
 
 import (
+	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"testing"
 	"time"
 
@@ -9,13 +12,14 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 var stream = stats.Stream{Job: "j", Datacenter: "dc", Workflow: "wf", Shard: 2, Attempt: 1}
 
-// texts lists every fact, with its text in a trace.
+// texts lists every fact, with its text in a trace. PlanChanged is tested apart: it is rare, and may allocate.
 var texts = []struct {
 	fact core.Event
 	want string
@@ -94,6 +98,17 @@ var texts = []struct {
 	{Stuck{Job: "j", Workflow: "wf"}, "workflow j/wf is stuck"},
 	{Adopted{Job: "j", Attempts: 2}, "adopted j with 2 attempts"},
 	{Displaced{Worker: "w"}, "worker w is displaced by another of its name"},
+	{Stored{Job: "j", Number: 3}, "checkpoint 3 of j"},
+	{Saved{Job: "j", Number: 3}, "the ledger has checkpoint 3 of j"},
+	{TermBegan{Token: 2}, "leads with token 2"},
+	{Restored{Job: "j", Number: 3, State: protocol.JobRunning}, "restored j from checkpoint 3, RUNNING"},
+	{PushHeld{Job: "j", Windows: 2}, "held 2 windows of j"},
+	{PushListed{Job: "j"}, "listed j for a push"},
+	{EndReached{Job: "j"}, "job j is over"},
+	{Unfollowed{Job: "j"}, "no longer follows j"},
+	{Subscribed{Job: "j", Subscription: "s"}, "subscription s to j"},
+	{Learned{Job: "j", State: protocol.JobFailed, Revision: 2}, "learnt revision 2 of j: FAILED"},
+	{NotFinished{Job: "j"}, "nobody knows j any more"},
 	{Leaving{}, "leaves"},
 	{Leaving{Waits: "2 jobs"}, "leaving, waits for 2 jobs"},
 }
@@ -122,4 +137,32 @@ func TestFactsHoldNoPointers(t *testing.T) {
 				kind.Field(i).Type.Kind(), "%v.%s", kind, kind.Field(i).Name)
 		}
 	}
+}
+
+func TestOnlyAChangeOfTheRateShowsARate(t *testing.T) {
+	for want, change := range map[string]load.Change{
+		"job j changes wf at 2s: rate 200/s": {At: 2 * time.Second, Action: load.SetRate, Rate: load.PerSecond(200)},
+		"job j changes wf at 1m0s: pause":    {At: time.Minute, Action: load.Pause},
+	} {
+		changed := PlanChanged{Job: "j", Workflow: "wf", Change: change}
+		require.Equal(t, "before "+want, string(changed.AppendText([]byte("before "))))
+	}
+}
+
+func TestTheTableOfTextsOmitsNoFact(t *testing.T) {
+	listed := map[string]bool{"PlanChanged": true}
+	for _, c := range texts {
+		listed[reflect.TypeOf(c.fact).Name()] = true
+	}
+	files, err := filepath.Glob("*.go")
+	require.NoError(t, err)
+	method, declared := regexp.MustCompile(`(?m)^func \((?:\w+ )?(\w+)\) AppendText\(`), map[string]bool{}
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		require.NoError(t, err)
+		for _, match := range method.FindAllStringSubmatch(string(source), -1) {
+			declared[match[1]] = true
+		}
+	}
+	require.Equal(t, declared, listed)
 }

@@ -75,3 +75,26 @@ func TestATeamUsesItsOwnJobsAndOperatorsAll(t *testing.T) {
 	ian := &core.Peer{Name: "ian", Role: "client"}
 	require.Error(t, config.permit(owner{client: "left"}, ian, ShareLook), "neither has a team")
 }
+
+func TestAClientSeesItsTeamsJobsAndSharedOnes(t *testing.T) {
+	policy := Config{Policy: teams{}}
+	for _, c := range []struct {
+		config              Config
+		client, owner, team string
+		want                bool
+	}{
+		{Config{}, "ann", "ann", "", true},
+		{Config{}, "ben", "ann", "", false},
+		{Config{}, "", "ann", "", true},
+		{Config{}, "ben", "", "", true},
+		{Config{SharedJobs: ShareLook}, "ben", "ann", "", true},
+		{policy, "ben", "ann", "shop", true},
+		{policy, "eva", "ann", "shop", false},
+		{policy, "eva", "ann", "ads", true}, // ann was in that team when she submitted the job
+		{policy, "root", "ann", "shop", true},
+	} {
+		g := Gate{config: c.config}
+		require.Equal(t, c.want, g.MaySee(c.client, c.owner, c.team),
+			"%q and a job of %q in %q", c.client, c.owner, c.team)
+	}
+}

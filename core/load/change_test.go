@@ -152,3 +152,8 @@ func TestAStalledPacerSkipsNothingOfAChangeThatCameInTime(t *testing.T) {
 	known = []load.Change{{At: time.Second, Rate: load.PerSecond(10)}}
 	require.EqualValues(t, 21, pacer.Due(core.Instant(3*time.Second)))
 }
+
+func TestAPlanIsChangedFromItsFirstChangeOn(t *testing.T) {
+	require.False(t, load.Plan{Changes: []load.Change{}}.Changed())
+	require.True(t, load.Plan{Changes: []load.Change{{Action: load.Pause}}}.Changed())
+}

@@ -60,3 +60,21 @@ func TestTheFailureOfACheckFitsIntoACause(t *testing.T) {
 		Check{Kind: CheckJSON, Name: "/user/name", Want: "Ann"}.Failure())
 	require.Equal(t, "check: the answer has no X-Id", Check{Kind: CheckHeader, Name: "X-Id"}.Failure())
 }
+
+func TestStatusesAreNumbersRangesAndClasses(t *testing.T) {
+	for text, want := range map[string][]StatusRange{
+		"200":            {{200, 200}},
+		"200 - 204":      {{200, 204}},
+		"2XX, 404,5xx":   {{200, 299}, {404, 404}, {500, 599}},
+		"":               nil,
+		"200,":           nil,
+		"204-200":        nil,
+		"600":            nil,
+		"2xx-3xx":        nil,
+		"200, not found": nil,
+	} {
+		got, err := Check{Kind: CheckStatus, Want: text}.Statuses()
+		require.Equal(t, want, got, text)
+		require.Equal(t, want == nil, err != nil, "%q: %v", text, err)
+	}
+}

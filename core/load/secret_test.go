@@ -58,3 +58,19 @@ func TestEscapedSecretsAreMasked(t *testing.T) {
 		require.Equal(t, `a\/%20 ***, *** &lt;`, target.Mask(`a\/%20 `+form+", "+form+" &lt;"), form)
 	}
 }
+
+func TestCredentialsAreRecognizedByTheHeadersName(t *testing.T) {
+	for name, want := range map[string]bool{
+		"Authorization": true, "proxy-authorization": true, "COOKIE": true, "Set-Cookie": true, "X-Api-Key": true,
+		"X-CSRF-Token": true, "X-Session-Id": true, "Accept": false, "Idempotency-Key": false, "": false,
+	} {
+		require.Equal(t, want, load.Header{Name: name, Value: "token"}.IsCredential(), name)
+	}
+}
+
+func TestASecretIsFoundByItsNameOnly(t *testing.T) {
+	target := load.Target{Secrets: []load.Value{{Name: "key", Value: "abc"}, {Name: "pin"}}}
+	for name, want := range map[string]bool{"key": true, "pin": true, "abc": false, "ke": false} {
+		require.Equal(t, want, target.HasSecret(name), name)
+	}
+}

@@ -3,6 +3,7 @@ package load_test
 import (
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,4 +27,24 @@ func TestLateStepsDoNotDisplaceEarlyOnes(t *testing.T) {
 	require.Len(t, got.Steps, 2)
 	require.EqualValues(t, stats.MaxSteps, got.Steps[0].Counts.OK)
 	require.Equal(t, "0", got.Steps[1].Name)
+}
+
+func TestTheRequestsOfAnIterationAreCountedApartFromIt(t *testing.T) {
+	var tally load.Tally
+	tally.Sending("login")
+	var got stats.Tally
+	tally.Drain(&got)
+	require.Equal(t, stats.Counts{Started: 1}, got.Counts, "a request counts as started before it ends")
+	require.Len(t, got.Steps, 1)
+	require.Equal(t, "login", got.Steps[0].Name)
+	require.Equal(t, stats.Counts{Started: 1}, got.Steps[0].Counts)
+
+	tally.Request(load.Sample{Counted: true, Sent: 1, End: 4, Status: 200})
+	tally.Request(load.Sample{Sent: 4, End: 9, Outcome: stats.Failed, Status: 500})
+	tally.Active(8)
+	tally.Drain(&got)
+	require.Equal(t, stats.Counts{Started: 2}, got.Counts, "each is started once, and no iteration has ended")
+	require.Equal(t, stats.Counts{OK: 1, Failed: 1}, got.Requests.Counts)
+	service := &got.Requests.Measures.Service
+	require.Equal(t, []time.Duration{3, 5, 8}, []time.Duration{service.Min(), service.Max(), got.Requests.Active.Max()})
 }

@@ -1,8 +1,12 @@
 package load_test
 
 import (
+	"crypto/ed25519"
+	"crypto/x509"
 	"encoding/pem"
+	"math/big"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,5 +104,50 @@ func TestAURLIsSentAsAPersonMeansIt(t *testing.T) {
 		u, err := load.ParseURL(typed)
 		require.NoError(t, err, typed)
 		require.Equal(t, want, u.RequestURI(), typed)
+	}
+}
+
+func TestAFilledTargetIsCheckedOnlyWherePlaceholdersCanBe(t *testing.T) {
+	header := load.Header{Name: "A", Value: "b"}
+	for name, c := range map[string]struct {
+		change          func(*load.Target)
+		filled, content bool // valid for ValidateFilled and ValidateContent
+	}{
+		"timeout":      {func(x *load.Target) { x.Timeout = -1 }, true, true},
+		"method":       {func(x *load.Target) { x.Method = "G T" }, false, true},
+		"URL":          {func(x *load.Target) { x.URL = "ftp://shop/" }, false, true},
+		"line break":   {func(x *load.Target) { x.Headers[0].Value = "b\r\nC: d" }, false, false},
+		"most headers": {func(x *load.Target) { x.Headers = slices.Repeat(x.Headers, load.MaxHeaders) }, true, true},
+		"more headers": {
+			func(x *load.Target) { x.Headers = slices.Repeat(x.Headers, load.MaxHeaders+1) }, false, false,
+		},
+		"largest body": {func(x *load.Target) { x.Body = make([]byte, load.MaxBody) }, true, true},
+		"larger body":  {func(x *load.Target) { x.Body = make([]byte, load.MaxBody+1) }, false, false},
+	} {
+		target := load.Target{Method: "GET", URL: "http://shop/", Headers: []load.Header{header}}
+		c.change(&target)
+		require.Equal(t, c.filled, target.ValidateFilled() == nil, name)
+		require.Equal(t, c.content, target.ValidateContent() == nil, name)
+	}
+}
+
+func TestAKeyPairNeedsTheCertificateAndItsKey(t *testing.T) {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
+	certificate, err := x509.CreateCertificate(nil, template, template, key.Public(), key)
+	require.NoError(t, err)
+	encodedKey, err := x509.MarshalPKCS8PrivateKey(key)
+	require.NoError(t, err)
+	public := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
+	private := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey})
+	for _, both := range [][]byte{slices.Concat(public, private), slices.Concat(private, public)} {
+		pair, err := load.Target{Certificate: both}.KeyPair()
+		require.NoError(t, err)
+		require.Equal(t, [][]byte{certificate}, pair.Certificate)
+		require.True(t, key.Equal(pair.PrivateKey))
+	}
+	for _, part := range [][]byte{nil, public, private} {
+		_, err := load.Target{Certificate: part}.KeyPair()
+		require.Error(t, err)
 	}
 }

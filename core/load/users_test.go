@@ -151,3 +151,30 @@ func TestUsersOfASplitAreExactlyThoseOfThePlan(t *testing.T) {
 		require.Equal(t, plan.Arrivals(), arrivals)
 	})
 }
+
+func TestOnlyUsersWithoutIterationsAreUncounted(t *testing.T) {
+	plan := users(2, time.Second)
+	require.True(t, plan.Uncounted())
+	plan.Iterations = 1
+	require.False(t, plan.Uncounted())
+	require.False(t, load.Plan{Rate: load.PerSecond(1), Duration: time.Second}.Uncounted())
+}
+
+func TestACrowdFollowsChangesWhenItIsUpdated(t *testing.T) {
+	var changes []load.Change
+	a := load.Assignment{Plan: users(1, time.Minute), Changes: func(uint64) []load.Change { return changes }}
+	crowd := a.Crowd()
+	nextAt := func(now time.Duration) time.Duration {
+		crowd.Update(core.Instant(now))
+		turn, ok := crowd.Next()
+		require.True(t, ok)
+		return time.Duration(turn.Planned)
+	}
+	require.Zero(t, nextAt(0))
+	crowd.Ended(crowd.Take().User, core.Instant(2*time.Second))
+	require.Equal(t, 2*time.Second, nextAt(time.Second))
+	changes = append(changes, load.Change{At: time.Second, Action: load.Pause})
+	require.Greater(t, nextAt(3*time.Second), 3*time.Second, "nothing is due in a pause")
+	changes = append(changes, load.Change{At: 5 * time.Second, Action: load.Resume})
+	require.Equal(t, 5*time.Second, nextAt(4*time.Second))
+}

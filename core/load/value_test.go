@@ -118,3 +118,12 @@ func TestWhatATargetProvidesIsChecked(t *testing.T) {
 		require.ErrorContains(t, target.Validate(), want)
 	}
 }
+
+func TestValueNamesAreShortAndPlain(t *testing.T) {
+	longest := strings.Repeat("a", load.MaxValueName)
+	for name, want := range map[string]bool{
+		"azAZ09_-": true, longest: true, longest + "a": false, "": false, "a.b": false, "a b": false, "größe": false,
+	} {
+		require.Equal(t, want, load.ValidValueName(name), name)
+	}
+}

@@ -23,6 +23,7 @@ func messages() []wire.Message {
 		&Dispatch{}, &Split{}, &Open{}, &Run{}, &Stop{}, &JobEnd{}, &Taken{},
 		&Adopt{}, &Extend{}, &NextAttempt{}, &NextOpened{}, &Cancel{}, &Cancelling{}, &Running{},
 		&Report{}, &Relay{}, &Marks{}, &Ended{}, &Refused{}, &CloseStream{}, &StreamClosed{}, &Result{},
+		&Change{}, &Changed{}, &KeptRequest{}, &KeptList{}, &KeptFileRequest{}, &KeptFile{},
 	}
 }
 

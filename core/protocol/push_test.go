@@ -23,3 +23,76 @@ func TestTheRequestsOfAWorkflowIncludeADatacenterThatSentNone(t *testing.T) {
 		require.Equal(t, want, r.InRequests().Counts)
 	}
 }
+
+func TestAWindowHasCountsOfRequestsOnlyIfTheyDiffer(t *testing.T) {
+	two, six := stats.Counts{OK: 2}, stats.Counts{OK: 6}
+	w := &stats.Window{K: 7, Revision: 3, Parts: []stats.Part{{Tally: stats.Tally{Counts: two}}}}
+	counts := protocol.CountsOf(w)
+	require.Equal(t, protocol.WindowCounts{K: 7, Revision: 3, Counts: two}, counts)
+	require.Equal(t, two, counts.InRequests())
+
+	w.Parts[0].Tally.Requests = &stats.Requests{Counts: six}
+	counts = protocol.CountsOf(w)
+	require.Equal(t, protocol.WindowCounts{K: 7, Revision: 3, Counts: two, Requests: six}, counts)
+	require.Equal(t, six, counts.InRequests())
+}
+
+// requestsOK returns n requests that succeeded, with their cause.
+func requestsOK(n uint64) *stats.Requests {
+	return &stats.Requests{Counts: stats.Counts{OK: n}, Causes: stats.Causes{{Status: 200, Count: n}}}
+}
+
+func TestADatacentersRequestsAreItsArrivalsUnlessItHasOthers(t *testing.T) {
+	w := protocol.WorkflowResult{
+		Datacenters: []protocol.DatacenterEnd{
+			{Datacenter: "a", Totals: requestsOK(1).Counts}, {Datacenter: "b", Totals: requestsOK(2).Counts},
+		},
+		ByDatacenter: []protocol.DatacenterCauses{
+			{Datacenter: "a", Causes: requestsOK(1).Causes, Requests: requestsOK(3)},
+			{Datacenter: "b", Causes: requestsOK(2).Causes},
+		},
+	}
+	for datacenter, want := range map[string]*stats.Requests{"a": requestsOK(3), "b": requestsOK(2), "c": {}} {
+		counts, causes := w.RequestsIn(datacenter)
+		require.Equal(t, want, &stats.Requests{Counts: counts, Causes: causes}, datacenter)
+	}
+}
+
+func TestNoIterationOfAJobCountsAsARequest(t *testing.T) {
+	plain := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}}
+	measured := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Requests: requestsOK(3)}
+	older := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Steps: stats.Steps{
+		{Name: "a", Counts: stats.Counts{OK: 1}}, {Name: "b", Counts: stats.Counts{OK: 1}},
+	}}
+	for name, c := range map[string]struct {
+		second     protocol.WorkflowResult
+		ofJob      *stats.Requests
+		iterations bool
+		ok         uint64
+	}{
+		"no iterations":            {plain, nil, false, 2},
+		"requests of the job":      {measured, requestsOK(9), true, 9},
+		"requests of a workflow":   {measured, nil, true, 1 + 3},
+		"steps from an older gate": {older, nil, true, 1 + 2},
+	} {
+		job := protocol.JobResult{Workflows: []protocol.WorkflowResult{plain, c.second}, Requests: c.ofJob}
+		job.Books.Sum.Applied.OK = 2
+		require.Equal(t, c.iterations, c.second.HasIterations(), name)
+		require.Equal(t, c.iterations, job.HasIterations(), name)
+		require.Equal(t, c.ok, job.InRequests().Counts.OK, name)
+	}
+}
+
+func TestAStatusCountsRequestsIfItHasThem(t *testing.T) {
+	totals := requestsOK(2)
+	s := protocol.JobStatus{Totals: totals.Counts, Causes: totals.Causes, Planned: 10, PlannedRequests: 30}
+	for _, c := range []struct {
+		requests    *stats.Requests
+		ok, planned uint64
+	}{{nil, 2, 10}, {requestsOK(6), 6, 30}} {
+		s.Requests = c.requests
+		counts, causes, planned := s.InRequests()
+		require.Equal(t, requestsOK(c.ok), &stats.Requests{Counts: counts, Causes: causes})
+		require.Equal(t, c.planned, planned)
+	}
+}

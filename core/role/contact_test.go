@@ -107,3 +107,16 @@ func many(err error, n int) (all []error) {
 	}
 	return all
 }
+
+func TestAProblemNamesThePeerThatWasCalledLast(t *testing.T) {
+	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.Workload(w.AddNode("n", func(core.Env) {}), "caller", func(env core.Env) {
+			contact := role.NewContact("gate", "g:1")
+			contact.Call("g:2")
+			contact.Failed(env, refusal(rpc.Invalid, "no name"))
+			require.EqualError(r, contact.Problem(), "the gate at g:2 refuses this node: invalid: no name")
+		})
+		require.Nil(r, w.Run())
+	})
+}

@@ -12,6 +12,7 @@ import (
 
 func TestTheNextGateIsCalledWhenOneDoesNotLead(t *testing.T) {
 	g := NewGates("a,b, c")
+	require.Equal(t, 3, g.Len())
 	for _, c := range []struct {
 		gate  core.Address
 		err   error
@@ -29,6 +30,7 @@ func TestTheNextGateIsCalledWhenOneDoesNotLead(t *testing.T) {
 		require.Equal(t, c.next, g.Current())
 	}
 	alone := NewGates("a")
+	require.Equal(t, 1, alone.Len())
 	require.False(t, alone.Called("a", errors.New("no answer")))
 	require.Equal(t, core.Address("a"), alone.Current())
 }

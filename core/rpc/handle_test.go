@@ -310,3 +310,31 @@ func TestInlineHandlerSeesMessagesInOrderAndMayAnswerLater(t *testing.T) {
 		})
 	})
 }
+
+func TestAResponderKnowsTheCallerByItsCertificate(t *testing.T) {
+	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
+		seen := map[string]*core.Peer{}
+		w.AddNode("server", func(env core.Env) {
+			serve(env, rpc.Config{}, func(n *rpc.Node) {
+				n.HandleInline("who", func(_ core.Address, body []byte, r rpc.Responder) {
+					seen[string(body)] = r.Peer()
+					r.Answer(nil)
+				})
+			})
+		})
+		for i, peer := range []*core.Peer{nil, {Name: "ann", Role: "client"}} {
+			name := fmt.Sprint("caller", i)
+			node := w.AddNode(name, func(core.Env) {})
+			if peer != nil {
+				node.SetIdentity(peer.Name, peer.Role)
+			}
+			w.Workload(node, "call", func(env core.Env) {
+				runToEnd(env)
+				n := serve(env, rpc.Config{}, nil)
+				_, err := n.Call(env.Context(), "server:1", core.Normal, "who", []byte(name))
+				assert.NoError(t, err)
+				assert.Equal(t, peer, seen[name])
+			})
+		}
+	})
+}

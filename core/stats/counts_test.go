@@ -1,13 +1,15 @@
 package stats
 
 import (
+	"maps"
 	"math"
 	"math/big"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core/wire"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 func anyCounts(maximum uint64) *rapid.Generator[Counts] {
@@ -152,4 +154,18 @@ func TestEveryKindHasItsName(t *testing.T) {
 	}
 	require.Len(t, seen, int(NotRun)+int(NotSent)+int(Results)+int(UnwindowedReasons)+6)
 	require.Equal(t, "job/east/browse/7#1", testStream(7).String())
+}
+
+func TestCountsAreSummedByWhatWasMeasuredAndNotSent(t *testing.T) {
+	c := Counts{OK: 1, Failed: 2, Unknown: 4, Interrupted: 8, NoResources: 16, Followed: 32, Started: 64}
+	c.NotSent[NotStarted], c.NotSent[WorkerLost] = 128, 256
+	require.EqualValues(t, 1+2+4, c.Measured())
+	require.EqualValues(t, 16+128+256, c.NotSentTotal())
+	require.Equal(t, map[Reason]uint64{NotStarted: 128, CutOff: 0, Cancelled: 0, WorkerLost: 256, NoResources: 16},
+		maps.Collect(c.NotSentByReason()))
+	require.NotPanics(t, func() {
+		for range c.NotSentByReason() {
+			break
+		}
+	})
 }

@@ -219,3 +219,48 @@ func TestARestoredCollectorEqualsTheStoredOne(t *testing.T) {
 	_, err := RestoreCollector("", DefaultConfig(), c.State())
 	require.ErrorIs(t, err, ErrInvalid)
 }
+
+func TestClonesOfRequestsAndStepsShareNoMemory(t *testing.T) {
+	requests, steps := full[Requests](), *full[Steps]()
+	ofRequests, ofMeasures, ofSteps := requests.Clone(), requests.Measures.Clone(), steps.Clone()
+	requests.Merge(full[Requests]())
+	steps.Merge(*full[Steps]())
+	require.NotEqual(t, full[Requests](), requests)
+	require.NotEqual(t, *full[Steps](), steps)
+	require.Equal(t, full[Requests](), ofRequests)
+	require.Equal(t, full[Requests]().Measures, ofMeasures)
+	require.Equal(t, *full[Steps](), ofSteps)
+	require.Nil(t, (*Requests)(nil).Clone())
+}
+
+func TestStepsAreMergedByName(t *testing.T) {
+	step := func(name string, ok uint64) Step { return Step{Name: name, Counts: Counts{OK: ok}} }
+	steps := Steps{step("b", 1), step("a", 2)}
+	steps.Merge(Steps{step("c", 4), step("a", 8)})
+	require.Equal(t, Steps{step("b", 1), step("a", 10), step("c", 4)}, steps)
+}
+
+func TestResettingMeasuresEmptiesEverySketch(t *testing.T) {
+	m := full[Measures]()
+	m.Reset()
+	require.Equal(t, wire.Marshal(&Measures{Phases: &PhaseTimes{}}), wire.Marshal(m))
+	require.NotPanics(t, new(Measures).Reset, "without phases")
+}
+
+func TestPhasesAreAddedEachToItsOwnAndMayBeNil(t *testing.T) {
+	phases := func() *PhaseTimes {
+		return &PhaseTimes{sketchWith(1), sketchWith(2), sketchWith(3), sketchWith(4), sketchWith(5)}
+	}
+	var none *PhaseTimes
+	require.Nil(t, none.Plus(nil))
+	require.Equal(t, phases(), phases().Plus(nil))
+	other := phases()
+	sum := none.Plus(other).Plus(other)
+	require.Equal(t, phases(), other, "the sum keeps nothing of its argument")
+	want := time.Duration(0)
+	for name, sketch := range sum.All() {
+		want++
+		require.EqualValues(t, 2, sketch.Count(), name)
+		require.Equal(t, want, sketch.Mean(), name)
+	}
+}

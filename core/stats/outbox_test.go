@@ -276,3 +276,15 @@ func TestBuffersAreBoundedInBytes(t *testing.T) {
 	}
 	require.Equal(t, sent, counted, "no count is dropped")
 }
+
+func TestEntriesSayWhichChangesTheStreamFollowedAtTheirCut(t *testing.T) {
+	box, change := newTestOutbox(t, 64, 64), Followed{Changes: 1, From: 7}
+	run(box, 1)
+	box.Follow(change)
+	run(box, 2)
+	var followed []Followed
+	for _, e := range box.Batch(0, 10) {
+		followed = append(followed, e.Followed)
+	}
+	require.Equal(t, []Followed{{}, change, change}, followed)
+}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -137,4 +138,22 @@ func TestUsersWithoutAPauseStopWhenTheGateRefuses(t *testing.T) {
 	}, func() {})
 	require.ErrorIs(t, err, refused)
 	require.EqualValues(t, 5, done.Load())
+}
+
+func TestAUsersOwnPauseIsAddedToThatOfThePlan(t *testing.T) {
+	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
+	plan.Iterations, plan.Pause = 3, time.Second
+	synctest.Test(t, func(t *testing.T) {
+		var planned []time.Duration
+		a := load.Assignment{Plan: plan, Target: target()}
+		require.NoError(t, arrivals.Run(t.Context(), machine{booted: time.Now()}, a, new(load.Tally),
+			func(a arrivals.Arrival) {
+				planned = append(planned, time.Duration(a.Planned))
+				if len(planned) == 1 {
+					a.PauseAfter(5 * time.Second)
+				}
+			}, func() {}))
+		require.Equal(t, []time.Duration{0, 6 * time.Second, 7 * time.Second}, planned)
+	})
+	require.NotPanics(t, func() { arrivals.Arrival{}.PauseAfter(time.Second) }, "in an open plan")
 }

@@ -234,3 +234,17 @@ func TestARowOfUnitsIsReported(t *testing.T) {
 		require.Equal(t, line, warned, text)
 	}
 }
+
+func TestOnlyAFileBeyondTheBoundsIsTooLarge(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "users.csv")
+	require.NoError(t, os.WriteFile(path, []byte("a,b\n1,2\n1,2,3\n"), 0o600))
+	_, err := datafile.Read(path, datafile.Options{})
+	require.ErrorContains(t, err, "line 3: ")
+	require.NotErrorIs(t, err, datafile.ErrTooLarge)
+
+	require.NoError(t, os.Truncate(path, datafile.MaxFile+1))
+	_, err = datafile.Read(path, datafile.Options{})
+	require.ErrorIs(t, err, datafile.ErrTooLarge)
+	require.NotErrorIs(t, err, os.ErrNotExist)
+	require.NotContains(t, err.Error(), "line 0")
+}

@@ -99,3 +99,16 @@ func TestTypingErrorsAreExplainedAndProgramsLeftAlone(t *testing.T) {
 		require.NoError(t, err, text)
 	}
 }
+
+func TestFractionsAreEvenFromZeroToBelowOne(t *testing.T) {
+	random := generate.NewSource("seed").Iteration(0)
+	var tenths [10]int
+	for range 5000 {
+		f := random.Fraction()
+		require.True(t, 0 <= f && f < 1, f)
+		tenths[int(f*10)]++
+	}
+	for i, n := range tenths {
+		require.InDelta(t, 500, n, 100, "tenth %d", i)
+	}
+}

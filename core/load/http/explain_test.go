@@ -186,3 +186,37 @@ func TestARequestOverAKeptConnectionHasNoPhaseOfConnecting(t *testing.T) {
 	}, second.Phases)
 	require.Positive(t, second.Phases.FirstByte)
 }
+
+func TestAnAnswerIsExplainedAgainWhenItsOutcomeChanges(t *testing.T) {
+	request, err := NewRequest(load.Target{Method: "GET", URL: "http://shop.example/cart"})
+	require.NoError(t, err)
+	a := Answer{Sample: load.Sample{Status: 200}, Header: http.Header{}, Body: []byte("empty"), Whole: true}
+	a.sent, a.exchanges = request, new(load.Tally)
+	a.Explain()
+	require.Nil(t, a.Exchange, "a tally wants failures only")
+	a.Outcome, a.Cause = stats.Failed, "no value"
+	a.Explain()
+	require.NotNil(t, a.Exchange)
+	require.Equal(t, "http://shop.example/cart", a.Exchange.URL)
+	require.Equal(t, stats.Content{Body: "empty"}, a.Exchange.Answer)
+
+	a.Exchange, a.exchanges = nil, nil
+	a.Explain()
+	require.Nil(t, a.Exchange, "no recorder wants it")
+}
+
+func TestARequestOfNetHTTPIsDescribedWithoutItsPassword(t *testing.T) {
+	request, err := http.NewRequest("POST", "http://ann:secret@shop.example/cart?n=1", strings.NewReader("apple"))
+	require.NoError(t, err)
+	request.Header = http.Header{"B": {"2"}, "A": {"1"}}
+	want := stats.Exchange{Method: "POST", URL: "http://shop.example/cart?n=1", Request: stats.Content{
+		Headers: []string{"Host: shop.example", "A: 1", "B: 2"}, Body: "apple",
+	}}
+	require.Equal(t, want, Describe(request, nil, nil, false))
+
+	response := &http.Response{StatusCode: http.StatusConflict, Header: http.Header{"C": {"3"}}}
+	for _, whole := range []bool{true, false} {
+		want.Status, want.Answer = 409, stats.Content{Headers: []string{"C: 3"}, Body: "sold", Cut: !whole}
+		require.Equal(t, want, Describe(request, response, []byte("sold"), whole))
+	}
+}

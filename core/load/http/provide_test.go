@@ -202,3 +202,14 @@ func TestAnswersAreSearchedWithoutTheLock(t *testing.T) {
 	defer p.mu.Unlock()
 	p.take(&Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
 }
+
+func TestOnlyHeadersAndCookiesNeedTheHeader(t *testing.T) {
+	for provided, want := range map[load.Provide]bool{
+		{Header: "Location"}: true, {Cookie: "id"}: true, {Pointer: "/a"}: false, {Path: "$.a"}: false,
+		{Pattern: "a"}: false,
+	} {
+		e, err := NewExtractor([]load.Provide{{Pointer: "/first"}, provided})
+		require.NoError(t, err)
+		require.Equal(t, want, e.NeedsHeader(), "%+v", provided)
+	}
+}

@@ -149,3 +149,9 @@ func TestACallWithoutAnAnswerHasItsCode(t *testing.T) {
 		w.Run()
 	})
 }
+
+func TestAStreamIsRefusedAsUnimplemented(t *testing.T) {
+	stream, err := rpcgrpc.Conn{}.NewStream(t.Context(), nil, "/grpc.health.v1.Health/Watch")
+	require.Nil(t, stream)
+	require.Equal(t, codes.Unimplemented, status.Code(err))
+}
