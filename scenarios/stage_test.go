@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 	"time"
 
@@ -48,5 +49,21 @@ func TestStageKeepsAHistoryOfEveryKey(t *testing.T) {
 			require.NotNil(t, outcome.Failure)
 			require.Equal(t, invariant.JobRegistry, outcome.Failure.Key)
 		})
+	}
+}
+
+func TestEachStageHasInvariantsOfItsOwnWithDistinctNames(t *testing.T) {
+	first, second := Invariants(newStage(nil, Shape{}, nil)), Invariants(newStage(nil, Shape{}, nil))
+	byName := map[string]check.Invariant{}
+	for _, one := range first {
+		require.NotContains(t, byName, one.Name(), "a name is the key of a failure")
+		byName[one.Name()] = one
+	}
+	require.Contains(t, byName, "no push under REJECT")
+	require.Len(t, second, len(first))
+	for _, one := range second {
+		if reflect.TypeOf(one).Kind() == reflect.Pointer {
+			require.NotSame(t, byName[one.Name()], one, one.Name())
+		}
 	}
 }

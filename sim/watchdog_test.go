@@ -95,3 +95,20 @@ func TestWatchdogIsSilentWhileStepsEnd(t *testing.T) {
 	dog.add(w)
 	require.Nil(t, w.Run())
 }
+
+func TestTheStepLimitIsFiveSecondsByDefault(t *testing.T) {
+	for configured, want := range map[time.Duration]time.Duration{0: 5 * time.Second, time.Minute: time.Minute} {
+		w := NewWorld(Config{StepLimit: configured})
+		require.Equal(t, want, w.StepLimit())
+		require.Nil(t, w.Run())
+	}
+}
+
+func TestAWorldHasReturnedOnlyAfterItsRun(t *testing.T) {
+	w, during := NewWorld(Config{}), true
+	w.Workload(w.AddNode("n", func(core.Env) {}), "task", func(core.Env) { during = w.Returned() })
+	require.False(t, w.Returned())
+	require.Nil(t, w.Run())
+	require.False(t, during)
+	require.True(t, w.Returned())
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/examples/lockservice"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -106,5 +107,24 @@ func TestAFencingTokenKeepsEveryUpdate(t *testing.T) {
 	report := simtest.CheckWith(t, simtest.Options{Seeds: 400}, body)
 	if report.Runs == 400 { // not a replay, and not fewer schedules because of a flag
 		require.NotEmpty(t, report.Reached, "no old token ever came: nothing was shown")
+	}
+}
+
+func TestFactsAreAppendedInWords(t *testing.T) {
+	for want, fact := range map[string]core.Event{
+		"stored 7 under token 2":          lockservice.Stored{Token: 2, Value: 7},
+		"turned away token 2, has seen 3": lockservice.Fenced{Token: 2, Highest: 3},
+	} {
+		require.Equal(t, "store: "+want, string(fact.AppendText([]byte("store: "))))
+	}
+}
+
+func TestMessagesSurviveTheWire(t *testing.T) {
+	for sent, received := range map[wire.Message]wire.Message{
+		&lockservice.Request{Token: 1, Value: 2}: new(lockservice.Request),
+		&lockservice.Reply{Number: 3}:            new(lockservice.Reply),
+	} {
+		require.NoError(t, wire.Unmarshal(wire.Marshal(sent), received))
+		require.Equal(t, sent, received)
 	}
 }

@@ -161,3 +161,22 @@ func TestNobodyIsAskedOnceAnInvariantBroke(t *testing.T) {
 	assert.Equal(t, 1, first.seen)
 	assert.Zero(t, second.seen)
 }
+
+func TestAnAddedInvariantSeesOnlyLaterFacts(t *testing.T) {
+	judge, noted := check.NewJudge(&atMost{fact: "go", limit: 9}), check.Observation{Event: fact("go")}
+	judge.Observe(noted)
+	judge.Add(&atMost{fact: "go", limit: 1})
+	judge.Observe(noted)
+	require.Nil(t, judge.Broken())
+	judge.Observe(noted)
+	judge.Add(&atMost{fact: "never"})
+	judge.End()
+	require.EqualError(t, judge.Broken(), `invariant "few of go" broken: one too many`, "the first violation stays")
+}
+
+func TestViolationsWrapTheInvariantsError(t *testing.T) {
+	lost := errors.New("a write is lost")
+	err := &check.Broken{Invariant: "durable", Cause: &check.Earlier{Node: "n", Err: lost}}
+	require.EqualError(t, err, `invariant "durable" broken: a write is lost`)
+	require.ErrorIs(t, err, lost)
+}

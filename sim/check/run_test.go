@@ -307,3 +307,12 @@ func TestSecondWorldUnderAPickerReplaysByItsOwnNames(t *testing.T) {
 	}
 	require.NotZero(t, seconds)
 }
+
+func TestASettingIsInTheOutcomeOfAFailure(t *testing.T) {
+	o := run(func(r *check.Run) {
+		r.Setting("quorum", 2)
+		r.Setting("lease", 3*time.Second)
+		r.Errorf("it fails")
+	})
+	require.Equal(t, []explore.Setting{{Name: "quorum", Value: "2"}, {Name: "lease", Value: "3s"}}, o.Config)
+}

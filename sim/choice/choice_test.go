@@ -137,3 +137,35 @@ func BenchmarkSeededWeighted(b *testing.B) {
 		s.Ask(chooser, len(weights), weights)
 	}
 }
+
+func TestAKeySplitsAtItsLastSpace(t *testing.T) {
+	key := Choice{Kind: Fault, Stream: NewStream(Fault, "disk 2"), N: 17}.AppendKey([]byte("a "))
+	require.Equal(t, "a fault disk 2 17", string(key))
+	stream, n, ok := SplitKey("fault disk 2 17")
+	require.True(t, ok)
+	require.Equal(t, "fault disk 2", stream)
+	require.EqualValues(t, 17, n)
+	require.Equal(t, "fault disk 2 17", JoinKey(stream, n))
+	for _, invalid := range []string{"", "17", "fault disk", "fault disk ", "fault disk -1"} {
+		_, _, ok := SplitKey(invalid)
+		require.False(t, ok, invalid)
+	}
+}
+
+func TestSkippingAQuestionKeepsTheAnswersOfLaterOnes(t *testing.T) {
+	const alternatives = 1 << 30
+	asked, skipped := NewStream(Fault, "disk"), MakeStream(Fault, "disk")
+	asked.Ask(NewSeeded(1), alternatives, nil)
+	skipped.Skip()
+	require.Equal(t, asked.Ask(NewSeeded(1), alternatives, nil), skipped.Ask(NewSeeded(1), alternatives, nil))
+}
+
+func TestStepsMeetIfTheyShareSomethingOrOneTouchedEverything(t *testing.T) {
+	for _, c := range []struct {
+		a, b Touched
+		want bool
+	}{{0, 0, false}, {0b01, 0, false}, {0b01, 0b10, false}, {0b011, 0b110, true}, {Everything, 0, true}} {
+		require.Equal(t, c.want, c.a.Meets(c.b), "%b and %b", c.a, c.b)
+		require.Equal(t, c.want, c.b.Meets(c.a), "%b and %b", c.b, c.a)
+	}
+}

@@ -32,3 +32,15 @@ func TestAnswersOfAnotherProcessAreRecorded(t *testing.T) {
 	require.Equal(t, map[string]int{"stall g1 3": 2}, recorder.Answers())
 	require.Equal(t, []string{"stall g1 4"}, replayer.NeverAsked())
 }
+
+func TestASeedsScheduleIsNeverTheDefaultAndIgnoresAnswers(t *testing.T) {
+	for seed := range uint64(4) {
+		seeded := choice.NewSeeded(seed)
+		before, ok := seeded.Schedule()
+		require.True(t, ok)
+		require.NotZero(t, before.Seed)
+		seeded.Answered(choice.Choice{Stream: choice.NewStream(choice.Pick, "g1"), Alternatives: 2}, 1)
+		after, _ := seeded.Schedule()
+		require.Equal(t, choice.Schedule{Seed: before.Seed}, after)
+	}
+}

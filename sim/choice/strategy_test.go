@@ -176,3 +176,18 @@ func ExamplePicker() {
 	// ccbaa
 	// baacc
 }
+
+func TestStrategiesDecideOnlyPicksAlsoThroughARecorder(t *testing.T) {
+	for name, strategy := range strategies {
+		for seed := range uint64(10) {
+			recorder, steps := NewRecorder(strategy(seed)), []int{4, 3, 2}
+			require.NotNil(t, recorder.Picker(), name)
+			require.Equal(t, scheduled(strategy(seed), steps, true), scheduled(recorder, steps, true), name)
+		}
+		for i := range uint64(20) {
+			c := Choice{Kind: Fault, Stream: NewStream(Fault, "disk"), N: i, Alternatives: 1000}
+			require.Equal(t, NewSeeded(1).Choose(c), strategy(1).Choose(c), "%s leaves faults to its seed", name)
+		}
+	}
+	require.Nil(t, NewRecorder(NewSeeded(1)).Picker(), "a seed has no picker")
+}

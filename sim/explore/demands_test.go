@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -57,4 +58,32 @@ func TestDemandsAreReported(t *testing.T) {
 	long := explore.Demands{Sometimes: []string{strings.Repeat("x", 60), strings.Repeat("y", 60)}}
 	described = explore.DescribeDemands([]explore.Report{partly()}, []explore.Demands{long})
 	assert.Regexp(t, `(?m)^  never         x+,\n                y+$`, described)
+}
+
+func TestDemandsNameWhatWasNeverReachedOrHadNoEffect(t *testing.T) {
+	demands := explore.Demands{
+		Sometimes: []string{"seen", "zero", "absent"}, Faults: []string{"crash", "loss", "pause"},
+	}
+	report := explore.Report{
+		Reached: []explore.Count{{Name: "other", Times: 1}, {Name: "seen", Times: 1}, {Name: "zero"}},
+		Faults:  []explore.Fault{{Kind: "crash", Injected: 1, Biting: 1}, {Kind: "loss", Injected: 9}},
+	}
+	require.Equal(t, []string{"zero", "absent"}, demands.Never(report))
+	require.Equal(t, []string{"loss", "pause"}, demands.Idle(report))
+	require.Equal(t, []string{"seen", "zero", "absent"}, demands.Never(explore.Report{}), "the demands are unchanged")
+	require.Equal(t, []string{"crash", "loss", "pause"}, demands.Idle(explore.Report{}))
+}
+
+func TestARareBranchMustBeTakenInSomeScenario(t *testing.T) {
+	reports := []explore.Report{
+		{Rare: []explore.Branch{{Point: "a", Asked: 2}, {Point: "b", Asked: 3}, {Point: "unnamed", Asked: 1}}},
+		{Rare: []explore.Branch{{Point: "a", Asked: 4, Taken: 1}, {Point: "b", Asked: 5}}},
+	}
+	points := []string{"c", "b", "a"}
+	require.Equal(t, []explore.Branch{
+		{Point: "a", Asked: 6, Taken: 1}, {Point: "b", Asked: 8}, {Point: "c"}, {Point: "unnamed", Asked: 1},
+	}, explore.RareBranches(reports, points))
+	require.Equal(t, []string{
+		`rare branch "b" was never taken: asked for in 8 runs`, `rare branch "c" was never asked for`,
+	}, explore.UntakenRare(reports, points))
 }

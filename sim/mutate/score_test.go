@@ -262,3 +262,12 @@ func TestTheTableOfShrinkingHasEachMutantsFirstFailure(t *testing.T) {
 	_, rows, _ := strings.Cut(table.String(), "---|\n")
 	require.Equal(t, "| late | crash | 500 | 2 | 1 | 40 | 1.5 s |\n", rows)
 }
+
+func TestASuitePassesOnlyWithCaughtAndBluntMutants(t *testing.T) {
+	for verdict, want := range map[Verdict]bool{
+		Caught: true, Blunt: true, Survived: false, WrongInvariant: false, NotApplying: false, NotBuilding: false,
+		NotVetting: false, Unsound: false, "": false,
+	} {
+		require.Equal(t, want, Result{Verdict: verdict}.Good(), verdict)
+	}
+}

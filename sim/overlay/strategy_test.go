@@ -1,9 +1,17 @@
 package overlay
 
 import (
+	"encoding/binary"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 func TestStrategiesFitTheLengthOfATest(t *testing.T) {
@@ -26,4 +34,29 @@ func TestStrategiesFitTheLengthOfATest(t *testing.T) {
 		require.Equal(t, [3]int{8192, 4096, 4096}, [3]int{uniform, early, ranked})
 		require.Equal(t, want, rarest, "a run with %d points", points)
 	}
+}
+
+func TestEachStallIsTwiceAsLongAsTheOneBefore(t *testing.T) {
+	for kind, want := range map[Kind]time.Duration{
+		MinStall - 1: 0, MinStall: 78125 * time.Nanosecond, MinStall + 1: 156250 * time.Nanosecond,
+		MaxStall: 5 * time.Millisecond, MaxLongStall: 1280 * time.Millisecond, MaxLongStall + 1: 0,
+	} {
+		require.Equal(t, want, kind.Stall(), "kind %d", kind)
+	}
+}
+
+func TestRedrawingReplacesOnlyTheDelaysOfASchedule(t *testing.T) {
+	memory, err := os.Create(filepath.Join(t.TempDir(), "memory"))
+	require.NoError(t, err)
+	defer memory.Close()
+	schedule := shm.Schedule{Magic: 1, Seed: 2, DelaySeed: 3, Every: 4, Ranked: 5, MaxSteps: 6, Given: 7}
+	require.NoError(t, binary.Write(memory, binary.NativeEndian, schedule))
+
+	run := Run{Seed: 10, DelaySeed: 11, Strategy: Strategy{Every: 12, Early: 13, Deadline: 14}}
+	require.NoError(t, run.RedrawDelays(&exec.Cmd{ExtraFiles: []*os.File{memory}}))
+	_, err = memory.Seek(0, io.SeekStart)
+	require.NoError(t, err)
+	require.NoError(t, binary.Read(memory, binary.NativeEndian, &schedule))
+	require.Equal(t, shm.Schedule{Magic: 1, Seed: 2, DelaySeed: 11, Every: 12, Early: 13, Deadline: 14, MaxSteps: 6},
+		schedule)
 }

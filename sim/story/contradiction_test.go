@@ -86,3 +86,11 @@ func TestAStoryShowsWhatHappenedBeforeTheWrongAnswer(t *testing.T) {
 	assert.Contains(t, text, "\nthe last 2 of 2 events until +1.000s (2 later ones left out):\n"+
 		"  +0.000s  store          node   boot\n  +0.000s  store/clients  start\n")
 }
+
+func TestContradictionsAreThePartOfTheTextAboutTheHistory(t *testing.T) {
+	s := kept(func(h *check.History, _ func()) { h.Call(1, model.Get{Key: "a"}).Return(model.Some("never put")) })
+	assert.True(t, strings.HasPrefix(s.Contradictions(), "get a by client 1 returned never put; "), s.Contradictions())
+	assert.Contains(t, s.Text(), s.Contradictions())
+	s.Outcome.Failure.Key = "something else"
+	assert.Empty(t, s.Contradictions())
+}

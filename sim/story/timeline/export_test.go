@@ -199,3 +199,10 @@ func TestUnknownFormatSaysWhichThereAre(t *testing.T) {
 		require.ErrorIs(t, Export(full{}, format, described.Outcome), errFull, format)
 	}
 }
+
+func TestAnUnknownFormatIsRefusedWithTheKnownOnes(t *testing.T) {
+	for _, name := range Formats() {
+		require.NoError(t, CheckFormat(name))
+	}
+	require.EqualError(t, CheckFormat("svg"), `export: no format "svg"; there are: chrome, jsonl, porcupine, shiviz`)
+}
