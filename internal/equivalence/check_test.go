@@ -63,7 +63,8 @@ func TestValuesAreComparedByTheirOrigin(t *testing.T) {
 		},
 		"NULL": {"k|NULL", "k|" + a, "k|" + b, "k|NULL", "table t (name = k): value is NULL here, but " + a + " there"},
 		"an old token": {
-			"k|" + d, "k|" + a, "k|" + b, "k|" + d, "table t (name = k): value is " + d + " here, but " + a + " there",
+			"k|" + d, "k|" + a, "k|" + b, "k|" + d,
+			"table t (name = k): value has the old value " + d + " here, but a new one there",
 		},
 		"an empty token": {"", "k|" + a, "k|" + b, "k|", `table t (name = k): value is "" here, but ` + a + " there"},
 		"one token for two": {
@@ -179,7 +180,7 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 	secondRequest := func(r Response) func([]int, Repetition) (Run, error) {
 		return counter(func(_, request int) Response { return []Response{ok, r}[request] })
 	}
-	unauthorized := Response{Misrouted, "401"}
+	unauthorized := Response{Rejected, "401"}
 	for name, test := range map[string]struct {
 		serial              func([]int, Repetition) (Run, error)
 		after               string
@@ -197,7 +198,7 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 		"an error of no order":        {works, "n|1", errored, ServerError, NoRecovery},
 		"an error of an order":        {secondInOrder(errored), "n|1", errored, Equivalent, NeverWorks},
 		"a wrong port":                {secondRequest(refused), "n|1", refused, NeverWorks, NeverWorks},
-		"a missing token":             {secondRequest(unauthorized), "n|1", unauthorized, NeverWorks, Equivalent},
+		"a missing token":             {secondRequest(unauthorized), "n|1", unauthorized, NeverWorks, NeverWorks},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := runOf(0, "n|0", test.after, ok, test.second)

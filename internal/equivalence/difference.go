@@ -15,6 +15,7 @@ const (
 	OtherValue DifferenceKind = iota // A cell or a response has another value.
 	// OtherReference means that a cell has a fresh value that belongs elsewhere, such as the ID of another row.
 	OtherReference
+	OldValue   // A cell has a value from before the requests where the reference has a new one.
 	ExtraRow   // Only the run has the row, which is in Actual.
 	MissingRow // Only the reference has the row, which is in Expected.
 )
@@ -142,6 +143,9 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 	alone.renaming = renaming{forward: map[name]name{}, backward: map[name]name{}}
 	if alone.matchNode(expected, actual) {
 		kind = OtherReference
+	} else if actual.shape == leaf && expected.shape == leaf && expected.leafPattern().origin == token &&
+		m.isBack(expected.text, actual.text) {
+		kind = OldValue
 	}
 	return []Difference{{Kind: kind, Column: path, Actual: actual.text, Expected: expected.text}}
 }
@@ -170,6 +174,8 @@ func (d Difference) Describe(how, otherwise string) string {
 		return fmt.Sprintf("%s has the row %s %s, but not %s", subject, actual, how, otherwise)
 	case MissingRow:
 		return fmt.Sprintf("%s lacks the row %s %s, but has it %s", subject, expected, how, otherwise)
+	case OldValue:
+		return fmt.Sprintf("%s has the old value %s %s, but a new one %s", subject, actual, how, otherwise)
 	case OtherReference:
 		return fmt.Sprintf("%s is %s %s, which does not stand for the same thing as %s does %s", subject, actual, how,
 			expected, otherwise)

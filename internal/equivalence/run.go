@@ -1,8 +1,10 @@
 package equivalence
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -49,6 +51,23 @@ type Value struct {
 	Null bool
 }
 
+// MarshalText implements encoding.TextMarshaler. Unlike a string of JSON, it keeps bytes that are no UTF-8.
+func (v Value) MarshalText() ([]byte, error) {
+	if v.Null {
+		return []byte{}, nil
+	}
+	return strconv.AppendQuote(nil, v.Text), nil
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (v *Value) UnmarshalText(text []byte) (err error) {
+	*v = Value{Null: len(text) == 0}
+	if !v.Null {
+		v.Text, err = strconv.Unquote(string(text))
+	}
+	return err
+}
+
 // Outcome says how a request has ended.
 type Outcome int
 
@@ -56,7 +75,7 @@ type Outcome int
 const (
 	NotSent   Outcome = iota
 	Responded         // The response is compared.
-	Misrouted         // It is like Responded, but says that no handler has run, as the statuses 401 and 404 do.
+	Rejected          // It is like Responded, but says that the request is wrong, as the statuses 400 and 404 do.
 	Declined          // The service has refused the request, which must have no effect.
 	Errored           // The service has reported an error of its own. The request may have taken effect.
 	Unknown           // There is no response. The request may have taken effect.
@@ -68,7 +87,18 @@ type Response struct {
 	Text    string // Text is the response, or the error.
 }
 
-func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome == Misrouted }
+// MarshalText is like that of a Value.
+func (r Response) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%d %q", r.Outcome, r.Text), nil
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Response) UnmarshalText(text []byte) error {
+	_, err := fmt.Sscanf(string(text), "%d %q", &r.Outcome, &r.Text)
+	return err
+}
+
+func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome == Rejected }
 
 func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
@@ -144,6 +174,16 @@ func (r Run) hasEffect() bool { return slices.ContainsFunc(tableNames(r.Before, 
 func (r Run) drew(sequence string, value int64) bool {
 	from, to := r.Before.Sequences[sequence], r.After.Sequences[sequence]
 	return from < value && value <= to || to <= value && value < from
+}
+
+// WithoutExpiring returns the state without the rows that have a TTL.
+func (s State) WithoutExpiring() State {
+	s.Tables = maps.Clone(s.Tables)
+	for name, table := range s.Tables {
+		table.Rows = slices.DeleteFunc(slices.Clone(table.Rows), func(r Row) bool { return r.TTL > 0 })
+		s.Tables[name] = table
+	}
+	return s
 }
 
 // Changed returns the tables that differ between two states of one run. Times do not count, so that a service with a

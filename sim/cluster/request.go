@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
+	neturl "net/url"
 	"regexp"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/equivalence"
@@ -53,12 +56,15 @@ func sendHTTP(client *http.Client, method, url, body string, header http.Header)
 	}
 	defer response.Body.Close()
 	content, err := io.ReadAll(response.Body)
+	if err != nil {
+		return "", &neturl.Error{Op: method, URL: url, Err: err}
+	}
 	code := response.StatusCode
 	text := strings.TrimSpace(fmt.Sprintf("%d %s", code, content))
-	if err == nil && (code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500) {
+	if code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500 {
 		return "", statusError{fmt.Errorf("status %s", text), code}
 	}
-	return text, err
+	return text, nil
 }
 
 // statusError is a response whose status makes it an error.
@@ -69,17 +75,31 @@ type statusError struct {
 
 func (e statusError) StatusOfResponse() int { return e.code }
 
-// misrouted matches the responses of a service that has not passed a request to its handler.
-var misrouted = regexp.MustCompile(`^40[145]( |$)`)
+// rejected matches the responses with which a service says that a request is wrong.
+var rejected = regexp.MustCompile(`^4\d\d( |$)`)
+
+// isUnanswered reports whether an HTTP server has accepted a request, and then closed the connection or kept silent.
+// That is how a handler's panic or deadlock shows.
+func isUnanswered(err error) bool {
+	var failed *neturl.Error
+	var network *net.OpError
+	if !errors.As(err, &failed) || errors.As(err, &network) && network.Op == "dial" {
+		return false
+	}
+	return failed.Timeout() || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, syscall.ECONNRESET)
+}
 
 // responseOf classifies what Send has returned.
 func responseOf(text string, err error) equivalence.Response {
 	var status interface{ StatusOfResponse() int }
 	switch {
-	case err == nil && misrouted.MatchString(text):
-		return equivalence.Response{Outcome: equivalence.Misrouted, Text: text}
+	case err == nil && rejected.MatchString(text):
+		return equivalence.Response{Outcome: equivalence.Rejected, Text: text}
 	case err == nil:
 		return equivalence.Response{Outcome: equivalence.Responded, Text: text}
+	case isUnanswered(err):
+		return equivalence.Response{Outcome: equivalence.Errored, Text: "no response: " + err.Error()}
 	case !errors.As(err, &status):
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: err.Error()}
 	case status.StatusOfResponse() < http.StatusInternalServerError:

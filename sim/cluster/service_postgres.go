@@ -79,17 +79,17 @@ func (r *stateReader) readPostgres(state *equivalence.State) {
 		results[1].Values, results[2].Values, results[3].Values, results[4].Values)
 	state.Sequences[transactionIDs], r.wasOpen = number(results[0].Values[0][0]), results[0].Values[0][1] != "t"
 	relations = withoutIgnored(relations, r.ignored)
-	if r.unread == nil {
-		r.unread = map[string]bool{}
-		for _, t := range relations {
-			r.unread[t.name] = t.bytes > maxSmallTable
+	for _, t := range relations {
+		if !r.measured && t.bytes > maxSmallTable {
+			r.unread = append(r.unread, t.name)
 		}
 	}
+	r.measured = true
 	var sql strings.Builder
 	var asked []relation
 	for _, t := range relations {
 		switch {
-		case r.unread[t.name]:
+		case slices.Contains(r.unread, t.name):
 			sql.WriteString(t.countRows(r.before.Sequences))
 			t.columns = []equivalence.Column{{Name: "the number of rows"}, {Name: "the number of changed rows"}}
 		case t.bytes > maxTable:

@@ -61,7 +61,8 @@ func (w wording) explain(v equivalence.Verdict) string {
 		return describeMismatches(v.Mismatches, w.how, describeOrder)
 	case equivalence.ServerError:
 		return fmt.Sprintf("request %d has a server error %s, but in no serial order, and no fault was injected\n"+
-			"repeat its transaction in the service, or decline the request with the status 409\n", v.Request+1, w.how)
+			"after a conflict, the service should repeat its transaction, or decline with the status 409\n",
+			v.Request+1, w.how)
 	case equivalence.NoRecovery:
 		return fmt.Sprintf("request %d still fails four minutes after the faults, but works in a run without faults\n",
 			v.Request+1)

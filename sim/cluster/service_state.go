@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"net"
@@ -18,8 +17,9 @@ import (
 // check begins again and reads it.
 type stateReader struct {
 	c *Cluster
-	// unread has the large tables that no request has changed so far. It is nil until the first state is read.
-	unread map[string]bool
+	// unread has the large tables that no request has changed so far. The first read of a state finds them.
+	unread   []string
+	measured bool
 
 	// The other fields belong to the current cluster.
 	db      *Postgres
@@ -50,7 +50,7 @@ func (r *stateReader) begin(db *Postgres, shift bool) equivalence.State {
 
 // readAtRest returns the state when it has not changed for the quiet period. If that does not happen, it also returns
 // the tables that keep changing.
-func (r *stateReader) readAtRest() (state equivalence.State, restless []string, err error) {
+func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, restless []string) {
 	const maxPeriods = 5
 	r.c.t.Helper()
 	r.session, r.conn = r.db.connect()
@@ -58,7 +58,7 @@ func (r *stateReader) readAtRest() (state equivalence.State, restless []string, 
 	state = r.read(nil)
 	for range maxPeriods {
 		earlier := state
-		time.Sleep(cmp.Or(r.c.service.quiet, defaultQuietPeriod))
+		time.Sleep(quiet)
 		state = r.read(&earlier)
 		restless = equivalence.Changed(earlier, state)
 		if restless == nil {
@@ -68,13 +68,31 @@ func (r *stateReader) readAtRest() (state equivalence.State, restless []string, 
 	if pattern, ok := r.ignored.unused(); ok {
 		r.c.t.Fatalf("cluster: Ignore(%q) matches no table or column of %s", pattern, r.db.name)
 	}
-	for _, name := range equivalence.Changed(r.before, state) {
-		if r.unread[name] {
-			delete(r.unread, name)
-			err = errUnreadTable
-		}
+	return state, restless
+}
+
+// watch returns the tables that change within some time after a state, other than by keys that expire.
+func (r *stateReader) watch(state equivalence.State, d time.Duration) []string {
+	r.c.t.Helper()
+	time.Sleep(d)
+	r.session, r.conn = r.db.connect()
+	defer r.conn.Close()
+	return equivalence.Changed(state.WithoutExpiring(), r.read(&state).WithoutExpiring())
+}
+
+// noteChanges returns errUnreadTable if a run has changed tables that were only counted. They are read from now on.
+func (r *stateReader) noteChanges(run equivalence.Run) error {
+	if len(r.unread) == 0 {
+		return nil
 	}
-	return state, restless, err
+	changed, count := equivalence.Changed(run.Before, run.After), len(r.unread)
+	r.unread = slices.DeleteFunc(slices.Clone(r.unread), func(name string) bool {
+		return slices.Contains(changed, name)
+	})
+	if len(r.unread) < count {
+		return errUnreadTable
+	}
+	return nil
 }
 
 // read returns the current state. It takes the tables from an earlier one if no transaction has written since.

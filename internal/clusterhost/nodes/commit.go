@@ -55,6 +55,7 @@ func (c *cluster) drawCommitDelay(server, client *node, s *commitState, at int64
 		return 0
 	}
 	delay := commitDelays[answer-1]
+	c.slowReplies.delayed += delay
 	text := fmt.Sprintf("its commit of a statement of %s takes %v", client.name, delay)
 	fault := &overlay.Fault{Kind: slowCommit, Node: server.name, At: sinceEpoch(at), Text: text, Effects: 1}
 	c.faults = append(c.faults, fault)

@@ -150,7 +150,7 @@ func (c *cluster) boot(n *node) error {
 	c.lives[n.name]++
 	run, tag := c.Test, uint64(maxTag)
 	if n != c.test {
-		run.Seed = choice.Mix(choice.HashString(run.Seed, n.name), c.lives[n.name])
+		run.Seed = c.seedOf(n)
 		run.Folder, run.MaxSteps = n.disk.Folder, 0
 		tag = run.Seed>>32%maxTag + 1
 		if n.program.Function == 0 {
@@ -188,6 +188,11 @@ func (c *cluster) boot(n *node) error {
 	}
 	c.route(n)
 	return nil
+}
+
+// seedOf returns the seed for the random numbers of a node in its current life.
+func (c *cluster) seedOf(n *node) uint64 {
+	return choice.Mix(choice.HashString(c.Test.Seed^c.NodeSeed, n.name), c.lives[n.name])
 }
 
 // maxTag is the largest tag. That is the highest byte of the numbers of a process's goroutines, from 1 on.
@@ -236,7 +241,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 func inherited(env []string) []string {
 	own := []string{
 		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,
-		control.SecondModelVariable,
+		control.SecondModelVariable, control.SharedVariable,
 	}
 	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")

@@ -43,9 +43,9 @@ var shopBugs = map[string]string{
 
 // searchLine is a line that windtunnel test --json prints.
 type searchLine struct {
-	Type, Test, Reason, Message, File string
-	Runs                              int
-	Statements                        struct {
+	Type, Test, Reason, Message, File, Key string
+	Runs                                   int
+	Statements                             struct {
 		Shown []struct{ Text, File, Isolation string }
 	}
 }
@@ -99,6 +99,25 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 	t.Run("servers", func(t *testing.T) { require.Empty(t, s.search(t, "./servers", "--seed=1", "--seeds=1")) })
 	t.Run("corrected", func(t *testing.T) {
 		require.Empty(t, s.search(t, "--run=^TestFixed", "--seed=1", fmt.Sprint("--seeds=", *shopSeeds)))
+	})
+	t.Run("verdicts", func(t *testing.T) {
+		source := os.DirFS("internal/e2e/manual/testdata/verdicts")
+		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "verdicts"), source))
+		got := map[string]string{}
+		for _, f := range slices.Concat(
+			s.search(t, "./verdicts", "--seed=1", "--seeds=1", "--skip=TestShortTimeout"),
+			s.search(t, "./verdicts", "--seed=1", "--seeds=10", "--run=TestShortTimeout"),
+		) {
+			got[f.Test] = strings.Replace(f.Key, " in "+f.Test, "", 1)
+		}
+		require.Equal(t, map[string]string{
+			"TestUnauthorized": "retry safety: nothing was checked",
+			"TestPanic":        "serial equivalence: server error",
+			"TestHang":         "serial equivalence: server error",
+			"TestLoggedRace":   "serial equivalence",
+			"TestKeyRace":      "serial equivalence",
+			"TestQuietPeriod":  "serial equivalence",
+		}, got)
 	})
 	t.Run("bugs", func(t *testing.T) {
 		const maxRounds = 10

@@ -26,6 +26,7 @@ type Test struct {
 	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
 	Cover        *cover.Counters      // It gets the blocks that runs reach, and may be nil.
 	Plans        *Plans               // It keeps the plans of the search beyond its end, and may be nil.
+	Shared       *SharedResults       // If it is nil, each run computes them again.
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.

@@ -149,7 +149,7 @@ func (t Config) flags() []string {
 func (s *Engine) test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: s.Outside, NodePrograms: s.programs, Assertions: &s.binaries}
 	test.Plans, test.Cover, test.With = &run.Plans{}, s.counters, s.localhost
-	test.LongDelays, test.Service = s.LongDelays, s.service
+	test.LongDelays, test.Service, test.Shared = s.LongDelays, s.service, &s.shared
 	if s.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+s.Without)
 	}

@@ -1,0 +1,48 @@
+package control
+
+import (
+	"encoding/json"
+	"os"
+)
+
+// The actions of SerialEquivalence and RetrySafety.
+const (
+	// GetShared asks for a result that all runs of a test share. The first request for a Request.Shared runs the test
+	// once more, without delays and faults, to compute it: see AssignedShared. Reply.Output has the result, and
+	// Reply.Absent means that this run has left none.
+	GetShared Action = "get shared"
+	// BeginSlowReplies lets the run delay a few replies of databases, so that other requests overtake their clients.
+	BeginSlowReplies Action = "begin slow replies"
+	// EndSlowReplies ends that. Reply.Delayed is the sum of the long delays that the run has injected meanwhile.
+	EndSlowReplies Action = "end slow replies"
+)
+
+// MaxShared is the size of the largest shared result, in bytes.
+const MaxShared = 4 << 20
+
+// Shared identifies a result that all runs of a test share.
+type Shared struct {
+	Test string `json:"test"` // Test is the name of the test or subtest.
+	Key  string `json:"key"`  // Key tells the test what to compute.
+}
+
+// SharedTask tells a run to compute a shared result.
+type SharedTask struct {
+	Shared
+	File string `json:"file"` // The test writes the result to this file.
+}
+
+// SharedVariable is set in the environment of a test that has a SharedTask.
+const SharedVariable = "WINDTUNNEL_SHARED"
+
+// Variable returns the task as an environment variable, NAME=VALUE.
+func (t SharedTask) Variable() string {
+	text, _ := json.Marshal(t) // It has only strings.
+	return SharedVariable + "=" + string(text)
+}
+
+// AssignedShared returns the task of this process, if it exists only to compute a shared result.
+func AssignedShared() (t SharedTask, ok bool) {
+	text, ok := os.LookupEnv(SharedVariable)
+	return t, ok && json.Unmarshal([]byte(text), &t) == nil
+}

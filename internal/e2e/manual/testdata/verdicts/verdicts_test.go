@@ -1,0 +1,150 @@
+// Package verdicts has services whose verdicts are known. It runs in a copy of examples/shop.
+package verdicts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+const schema = `CREATE TABLE accounts (balance int); INSERT INTO accounts VALUES (0);
+	CREATE TABLE outbox (sent bool DEFAULT false); CREATE TABLE log (overlapped bool)`
+
+// serve is the service. Its argument is the interval of its background worker.
+func serve() {
+	ctx := context.Background()
+	db, err := pgxpool.New(ctx, "postgres://postgres@db/app?sslmode=disable")
+	if err != nil {
+		log.Fatal(err)
+	}
+	cache := redis.NewClient(&redis.Options{Addr: "cache:6379"})
+	var active, buffered atomic.Int64
+	// overlaps reports whether another request has been under way when this one began.
+	overlaps := func() bool {
+		defer active.Add(-1)
+		defer time.Sleep(2 * time.Second)
+		return active.Add(1) > 1
+	}
+	exec := func(sql string, args ...any) error { _, err := db.Exec(ctx, sql, args...); return err }
+	const deposit = "UPDATE accounts SET balance = balance + $1"
+	for path, handle := range map[string]func(*http.Request) error{
+		"/deposit/{amount}": func(r *http.Request) error { return exec(deposit, r.PathValue("amount")) },
+		"/set":              func(*http.Request) error { return exec("UPDATE accounts SET balance = 1") },
+		"/panic": func(*http.Request) error {
+			if overlaps() {
+				panic("not reentrant")
+			}
+			return exec(deposit, 1)
+		},
+		"/hang": func(*http.Request) error {
+			if overlaps() {
+				time.Sleep(time.Hour)
+			}
+			return exec(deposit, 1)
+		},
+		"/impatient": func(*http.Request) error {
+			ctx, cancel := context.WithTimeout(ctx, 15*time.Millisecond)
+			defer cancel()
+			_, err := db.Exec(ctx, deposit, 1)
+			return err
+		},
+		"/enqueue": func(*http.Request) error {
+			if overlaps() {
+				time.Sleep(30 * time.Second)
+			}
+			return exec("INSERT INTO outbox DEFAULT VALUES")
+		},
+		"/buffer": func(*http.Request) error {
+			count := buffered.Load()
+			overlaps()
+			buffered.Store(count + 1)
+			return nil
+		},
+		"/log": func(*http.Request) error {
+			return errors.Join(exec("INSERT INTO log VALUES ($1)", overlaps()), exec(deposit, 1))
+		},
+		"/count": func(*http.Request) error {
+			count, _ := cache.Get(ctx, "hits:all").Int()
+			overlaps()
+			return errors.Join(cache.Set(ctx, "hits:all", count+1, 0).Err(), exec(deposit, 1))
+		},
+	} {
+		http.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
+			if handle(r) != nil {
+				http.Error(w, "internal error", http.StatusInternalServerError)
+			}
+		})
+	}
+	http.HandleFunc("POST /private", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
+	interval, _ := time.ParseDuration(os.Args[1])
+	go func() {
+		for range time.Tick(interval) {
+			_ = errors.Join(exec("UPDATE outbox SET sent = true"), exec(deposit, buffered.Swap(0)))
+		}
+	}()
+	log.Fatal(http.ListenAndServe(":8080", nil))
+}
+
+type options struct {
+	worker, quiet time.Duration
+	tables, keys  []string // They are ignored.
+	redis         bool
+}
+
+func (o options) start(c *cluster.Cluster) *cluster.Postgres {
+	db := c.Postgres("db", cluster.SQL(schema))
+	db.Ignore(o.tables...)
+	if o.redis {
+		c.Redis("cache").Ignore(o.keys...)
+	}
+	if o.quiet > 0 {
+		c.QuietPeriod(o.quiet)
+	}
+	c.StartFunc("app", serve, o.worker.String()).WaitForPort(8080)
+	return db
+}
+
+func post(path string) cluster.Request { return cluster.HTTP("POST", "http://app:8080"+path, "") }
+
+func (o options) twice(t *testing.T, path string) {
+	cluster.SerialEquivalence(t, o.start, post(path), post(path))
+}
+
+func TestUnauthorized(t *testing.T) {
+	cluster.RetrySafety(t, options{}.start, post("/set"), post("/private"))
+}
+
+func TestPanic(t *testing.T)         { options{}.twice(t, "/panic") }
+func TestHang(t *testing.T)          { options{}.twice(t, "/hang") }
+func TestSlowWorker(t *testing.T)    { options{worker: 40 * time.Second}.twice(t, "/enqueue") }
+func TestLoggedRace(t *testing.T)    { options{}.twice(t, "/log") }
+func TestIgnoredColumn(t *testing.T) { options{tables: []string{"log.over*"}}.twice(t, "/log") }
+func TestKeyRace(t *testing.T)       { options{redis: true}.twice(t, "/count") }
+func TestIgnoredKey(t *testing.T)    { options{redis: true, keys: []string{"hits:*"}}.twice(t, "/count") }
+func TestShortTimeout(t *testing.T)  { options{}.twice(t, "/impatient") }
+
+func TestQuietPeriod(t *testing.T) {
+	options{worker: 7 * time.Minute, quiet: 8 * time.Minute}.twice(t, "/buffer")
+}
+
+// The shared serial runs have another amount, under the same name.
+func TestRandomAmount(t *testing.T) {
+	amount := sync.OnceValue(func() int { return 1 + rand.N(1000) })
+	deposit := cluster.Request{Name: "deposit", Send: func() (string, error) {
+		return post(fmt.Sprint("/deposit/", amount())).Send()
+	}}
+	cluster.SerialEquivalence(t, options{}.start, deposit, deposit)
+}

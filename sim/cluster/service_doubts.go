@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/equivalence"
+)
+
+// This file rules out two causes of a failure that are no fault of the service: a timeout that the search has provoked,
+// and a background worker that has not run yet.
+
+// timing is what the concurrent requests have met.
+type timing struct {
+	took      []time.Duration // took says for each request how long it has waited for its response.
+	responses []equivalence.Response
+	delayed   time.Duration // delayed is the sum of the slow replies, slow commits and long delays of goroutines.
+}
+
+var timeoutWords = regexp.MustCompile(`(?i)deadline|timeout|timed out|cancel`)
+
+// mayBeTimeout reports whether the server error of a request may come from a fault or a delay, and not from a race.
+func (s *serviceCheck) mayBeTimeout(runner serialRunner, request int, order []int) (bool, error) {
+	const (
+		maxShortDelays = 900 * time.Millisecond // Those of goroutines never add up to this. A deadlock takes a second.
+		minLongDelay   = 50 * time.Millisecond  // It may also make the other request wait too long for a lock.
+	)
+	took, delayed := s.timing.took[request], s.timing.delayed
+	switch {
+	case s.faulted:
+		return true, nil
+	case s.baseline && delayed == 0, took > maxShortDelays+2*delayed:
+		return false, nil
+	case delayed >= minLongDelay, timeoutWords.MatchString(s.timing.responses[request].Text):
+		return true, nil
+	}
+	// The error does not say what it is. A timeout also fires in a serial run whose round trips take as long.
+	plan := s.plan(order)
+	for plan.Latency = 4 * time.Millisecond; 2*plan.Latency < took; {
+		plan.Latency *= 2
+	}
+	slow, err := runner(plan)
+	return err == nil && slow.Responses[request].Outcome == equivalence.Errored, err
+}
+
+// longQuietPeriod outlasts a worker that runs every five minutes, and the retries of RetrySafety.
+const longQuietPeriod = 6 * time.Minute
+
+// awaitsSlowWorker reports whether a verdict rests only on tables that still change after the default quiet period.
+func (s *serviceCheck) awaitsSlowWorker(v equivalence.Verdict) bool {
+	s.c.t.Helper()
+	if len(v.Mismatches) == 0 || v.Finding == equivalence.UnequalStarts || v.OnlyResponses() || s.c.service.quiet > 0 {
+		return false
+	}
+	plan := s.plan(v.Mismatches[0].Order)
+	for i := range s.requests { // A request that has failed may have left work, too.
+		if !slices.Contains(plan.Order, i) {
+			plan.Order = append(slices.Clip(plan.Order), i)
+		}
+	}
+	plan.Watch = true
+	watched, err := s.getShared(plan)
+	return err == nil && slices.ContainsFunc(v.Mismatches, func(m equivalence.Mismatch) bool {
+		return !slices.ContainsFunc(m.Differences, func(d equivalence.Difference) bool {
+			return d.Table != "" && !slices.Contains(watched.Restless, d.Table)
+		})
+	})
+}

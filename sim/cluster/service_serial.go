@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/equivalence"
+)
+
+// This file has the serial runs with which a run is compared. Most are shared: the host makes each once for a search,
+// in a run of the test that exists only for that.
+
+// serialPlan says what a serial run does. In JSON, it is the key of a shared one.
+type serialPlan struct {
+	Order []int
+	Kind  equivalence.Repetition
+	// Number counts the earlier runs of the same order. Each begins later, and has other random numbers.
+	Number  int
+	Unread  []string      // Unread has the large tables whose rows are only counted.
+	Quiet   time.Duration // Quiet replaces the quiet period, unless it is 0.
+	Latency time.Duration // Latency is that of the network while the requests are sent, unless it is 0.
+	// Watch makes the run wait for longQuietPeriod at its end. Run.Restless has the tables that change meanwhile.
+	Watch bool
+}
+
+// A serialRunner makes a serial run.
+type serialRunner func(serialPlan) (equivalence.Run, error)
+
+// newComparison returns a check that gets its serial runs from a runner.
+func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
+	runs := map[string]int{} // runs counts those of each order.
+	return &equivalence.Check{
+		Requests: s.names(), VerifyRequests: s.baseline,
+		Serial: func(order []int, kind equivalence.Repetition) (equivalence.Run, error) {
+			plan := s.plan(order)
+			plan.Kind, plan.Number = kind, runs[fmt.Sprint(order)]
+			runs[fmt.Sprint(order)]++
+			return runner(plan)
+		},
+		IsExcused: func(request int, order []int) (bool, error) { return s.mayBeTimeout(runner, request, order) },
+	}
+}
+
+func (s *serviceCheck) plan(order []int) serialPlan {
+	return serialPlan{Order: order, Unread: s.reader.unread, Quiet: s.quiet}
+}
+
+func (s *serviceCheck) names() (names []string) {
+	for _, request := range s.requests {
+		names = append(names, request.Name)
+	}
+	return names
+}
+
+// runSerially sends some of the requests one by one to a new cluster.
+func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
+	s.c.t.Helper()
+	s.clear()
+	time.Sleep(time.Duration(p.Number) * (time.Minute + time.Second)) // What depends on the minute or second differs.
+	run := s.run(p.Kind, p.Quiet, func(responses []equivalence.Response) {
+		if p.Latency > 0 {
+			s.c.Latency(p.Latency, p.Latency)
+			defer s.c.Latency(time.Millisecond, time.Millisecond)
+		}
+		for _, i := range p.Order {
+			responses[i] = responseOf(s.requests[i].Send())
+		}
+	}, func() {})
+	if p.Watch {
+		run.Restless = s.reader.watch(run.After, longQuietPeriod)
+	}
+	return run, s.reader.noteChanges(run)
+}
+
+// sharedResult is a serial run, with the names of the requests that its own run of the test had.
+type sharedResult struct {
+	Requests []string
+	Run      equivalence.Run
+}
+
+// errNotShared says that there is no shared run: it is too large, it has failed, or it had other requests.
+var errNotShared = errors.New("the serial run is not shared")
+
+// getShared asks the host for a serial run.
+func (s *serviceCheck) getShared(p serialPlan) (equivalence.Run, error) {
+	s.c.t.Helper()
+	key, _ := json.Marshal(p) // It has only numbers and strings.
+	reply := s.c.do(control.Request{
+		Action: control.GetShared, Shared: &control.Shared{Test: s.c.t.Name(), Key: string(key)},
+	})
+	var result sharedResult
+	if reply.Absent || json.Unmarshal(reply.Output, &result) != nil || !slices.Equal(result.Requests, s.names()) {
+		return equivalence.Run{}, errNotShared
+	}
+	return result.Run, s.reader.noteChanges(result.Run)
+}
+
+// computeShared makes the serial run for which this process exists, and ends the test. Only the file counts, and
+// not whether the test fails.
+func (s *serviceCheck) computeShared(task control.SharedTask) {
+	s.c.t.Helper()
+	var p serialPlan
+	if task.Test != s.c.t.Name() || json.Unmarshal([]byte(task.Key), &p) != nil ||
+		slices.ContainsFunc(p.Order, func(i int) bool { return i >= len(s.requests) }) {
+		s.c.t.FailNow()
+	}
+	s.setReporting(control.Mute)
+	s.reader.unread, s.reader.measured = p.Unread, true
+	run, _ := s.runSerially(p) // Each run that uses it notes its changes.
+	if text, err := json.Marshal(sharedResult{s.names(), run}); err == nil && len(text) <= control.MaxShared {
+		_ = os.WriteFile(task.File, text, 0o600) // Without the file, each run makes serial runs of its own.
+	}
+	s.c.t.FailNow()
+}
