@@ -27,12 +27,17 @@ type Plan struct {
 // maxSimilar is the number of groups with the same routes. A recorded test suite sends most routes many times.
 const maxSimilar = 3
 
+// maxRepeatedSteps is the number of steps before a group from which on it leaves out episodes. They may have left
+// something behind, so a short journey is repeated as it is.
+const maxRepeatedSteps = 16
+
 // The likelihoods of a race, from the highest.
 const (
 	readsThenWrites = iota // Each request reads what the other one writes.
 	writesSameRows
 	writesTwice
 	oneWay // Only one request reads what the other one writes, or they share only their route.
+	otherEpisode
 	unrelated
 )
 
@@ -40,25 +45,40 @@ const (
 type candidate struct {
 	first, second int
 	likelihood    int
-	earlier       int // earlier is the number of likelier candidates with the same routes.
+	earlier       int  // earlier is the number of likelier candidates with the same routes.
+	aimed         bool // See Group.
 }
 
 // Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair of
 // which one writes what the other reads or writes.
 func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 	all := j.footprints(effects)
+	episodes := j.episodes(all)
 	var candidates []candidate
 	for first, a := range all {
 		if a.writes {
 			p.Writers++
-			candidates = append(candidates, candidate{first, first, min(a.likelihood(a), writesTwice), 0})
+			twice := candidate{first: first, second: first, likelihood: min(a.likelihood(a), writesTwice)}
+			candidates = append(candidates, twice)
 		}
 		for second := first + 1; second < len(all); second++ {
 			b := all[second]
 			// A request that only reads can leave no wrong data.
 			matters := (a.writes || b.writes) && (a.mayWrite && b.mayWrite || settings.Responses)
-			if matters && !b.uses[first] && a.likelihood(b) != unrelated {
-				candidates = append(candidates, candidate{first, second, a.likelihood(b), 0})
+			if !matters || b.uses[first] {
+				continue
+			}
+			c := candidate{first: first, second: second}
+			switch {
+			case !endsBetween(episodes, first, second):
+				c.likelihood = a.likelihood(b)
+			case j.mayAim(first, second):
+				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
+			default: // They are about different things.
+				c.likelihood = max(a.likelihood(b), otherEpisode)
+			}
+			if c.likelihood != unrelated {
+				candidates = append(candidates, c)
 			}
 		}
 	}
@@ -71,7 +91,7 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 		if c.earlier >= maxSimilar {
 			p.Similar++
 		} else {
-			p.Groups = append(p.Groups, j.group(c, all, settings.Copies))
+			p.Groups = append(p.Groups, j.group(c, all, episodes, settings.Copies))
 		}
 	}
 	return p
@@ -99,14 +119,22 @@ func ordered(candidates []candidate, all []footprint) []candidate {
 
 // group names the steps of a candidate. Of the steps between them, it needs those whose values the second one uses, and
 // those that insert rows which it touches, unless they depend on the first one.
-func (j Journey) group(c candidate, all []footprint, copies int) Group {
-	if c.first == c.second {
-		return Group{Steps: slices.Repeat([]string{j.Steps[c.first].ID}, copies)}
+func (j Journey) group(c candidate, all []footprint, episodes []episode, copies int) Group {
+	g := Group{Steps: []string{j.Steps[c.first].ID, j.Steps[c.second].ID}, Aimed: c.aimed}
+	for _, e := range episodes {
+		if e.last < c.first && c.first > maxRepeatedSteps {
+			g.Omits = append(g.Omits, [2]string{j.Steps[e.first].ID, j.Steps[e.last].ID})
+		}
 	}
-	g := Group{Steps: []string{j.Steps[c.first].ID, j.Steps[c.second].ID}}
+	if c.first == c.second {
+		g.Steps = slices.Repeat(g.Steps[:1], copies)
+	}
+	if c.first == c.second || c.aimed {
+		return g
+	}
 	needed := maps.Clone(all[c.second].uses)
 	for i := c.first + 1; i < c.second; i++ {
-		if !all[i].uses[c.first] && all[i].createsRowsOf(all[c.second]) {
+		if !all[i].uses[c.first] && !endsBetween(episodes, i, c.second) && all[i].createsRowsOf(all[c.second]) {
 			needed[i] = true
 			maps.Copy(needed, all[i].uses)
 		}
@@ -231,6 +259,10 @@ func Shape(statement string) string { return constant.ReplaceAllString(statement
 
 // route returns the method and the path of a step, without the parts that look like IDs.
 func (s Step) route() string {
+	return s.Request.Method + " " + pathVariable.ReplaceAllString(s.withoutQuery(), "*")
+}
+
+func (s Step) withoutQuery() string {
 	path, _, _ := strings.Cut(s.Path(), "?")
-	return s.Request.Method + " " + pathVariable.ReplaceAllString(path, "*")
+	return path
 }

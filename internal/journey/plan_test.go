@@ -1,6 +1,8 @@
 package journey
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -95,6 +97,30 @@ func TestPlan(t *testing.T) {
 			require.Equal(t, c.want, strings.Join(got, " "))
 		})
 	}
+}
+
+// Each test of a suite creates a feed, sends one request for it as its own user, and deletes it.
+func TestPlanOfATestSuite(t *testing.T) {
+	var steps []load.Step
+	var effects []Effect
+	for i, action := range []string{"a", "b", "c", "d", "e", "f", "edit", "refresh"} {
+		id := fmt.Sprint("id", i)
+		use, remove := step(action, "/feeds/${"+id+"}/"+action), step("delete-"+action, "/feeds/${"+id+"}")
+		use.Target.Headers = []load.Header{{Name: "Authorization", Value: "user of " + action}}
+		remove.Target.Method = "DELETE"
+		steps = append(steps, step("new-"+action, "/feeds", id), use, remove)
+		effects = append(effects, effect("INSERT feeds "+id), effect("SELECT feeds "+id, "UPDATE feeds "+id),
+			effect("DELETE feeds "+id))
+	}
+	all := journeysOf(t, steps...)
+	groups := all[0].Plan(effects, Settings{Copies: 2}).Groups
+	at := slices.IndexFunc(groups, func(g Group) bool { return g.Name() == "edit,refresh" })
+	require.GreaterOrEqual(t, at, 0)
+	script, err := all.Script(groups[at])
+	require.NoError(t, err)
+	require.Len(t, script.Journeys[0].Steps, 1, "earlier tests are not repeated")
+	require.Equal(t, "/feeds/${id6}/refresh", script.Steps[1].Path())
+	require.Equal(t, script.Steps[0].Request.Headers, script.Steps[1].Request.Headers)
 }
 
 func TestEffectsLeaveOutBackgroundWork(t *testing.T) {

@@ -11,14 +11,16 @@ import (
 // SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON.
 const SpecVariable = "WINDTUNNEL_JOURNEY"
 
-// Spec tells the driver which tests it has.
+// GroupVariable is the environment variable with the driver's only test, a Group in JSON. A run so does not depend on
+// which other groups a search has. Without it, each journey is a test that is sent once, with Marks. The name of that
+// test is the ID of its first step.
+const GroupVariable = "WINDTUNNEL_GROUP"
+
+// Spec has what the tests of the driver share.
 type Spec struct {
 	Settings Settings
 	Servers  []Server
 	Journeys Journeys
-	// Groups has one group for each test. If there are none, each journey is a test that is sent once, with Marks. Its
-	// name is the ID of its first step.
-	Groups []Group
 }
 
 // Server is a database on the localhost of the service.

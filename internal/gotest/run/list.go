@@ -22,6 +22,9 @@ const listTimeout = time.Minute
 // List returns the tests of the package that match a pattern of go test -run; see gotest.Select. The binary lists them
 // in a simulated run, because its init functions and its TestMain must not reach real servers.
 func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
+	if t.Service != nil {
+		return gotest.Select(pattern, t.Service.list()), nil
+	}
 	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list", "."), listTimeout, nil
 	if t.With != nil { // its TestMain may migrate a database
 		t.Timeout = maxReplay

@@ -8,9 +8,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // describeGroup gives the finding of a group its title, and writes its curl commands beside its file. It does nothing
@@ -104,18 +107,29 @@ func racingStatements(f explain.Finding) (all []string) {
 	return slices.Compact(all)
 }
 
-// reportResponses lists the groups that have had runs in which only the responses were those of no serial order.
-func (s *Engine) reportResponses() {
-	if s.service == nil {
-		return
-	}
-	heading := "in these groups only responses differ from a serial order, which fails with --responses:\n"
-	for _, g := range s.service.Groups {
-		for _, count := range s.result.Assertions {
-			if count.Name == g.Key(journey.ResponsesDiffer) {
-				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(count.Held, "run"))
+// summarizeGroups prints the faults that retried steps have met, and the groups with runs that have neither passed
+// nor failed.
+func (s *Engine) summarizeGroups() {
+	s.printf("%s", faultsOf(slices.DeleteFunc(slices.Clone(s.reports), func(r explore.Report) bool {
+		g, _ := s.service.Group(s.tests[r.Scenario].Name)
+		return !g.Retries()
+	})))
+	others := slices.Clone(s.result.Assertions)
+	list := func(heading string, key func(journey.Group) string) {
+		for _, g := range s.service.Groups {
+			at := slices.IndexFunc(others, func(count assertions.Count) bool { return count.Name == key(g) })
+			if at < 0 {
+				continue
+			}
+			if b, examined := s.examined[s.Races.Package()+"."+g.Name()]; examined && b.Obstacle == run.NoObstacle {
+				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(others[at].Held, "run"))
 				heading = ""
 			}
+			others = slices.Delete(others, at, at+1)
 		}
 	}
+	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
+		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
+	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
+	s.printf("%s", assertions.Describe(others, s.tally.Runs))
 }

@@ -1,14 +1,15 @@
-// Command driver is the test binary of `windtunnel races`, which builds and runs it. Its tests are the groups of a
-// journey.Spec. They are known only at run time, so it is a program and not a package with tests.
+// Command driver is the test binary of `windtunnel races`, which builds and runs it. Its test is a group of a
+// journey.Spec, which is known only at run time, so it is a program and not a package with tests.
 //
 // A group starts the databases and the service, sends the steps that lead to its state, and hands its requests to
-// package sim/cluster. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. A Spec
-// without groups has a test for each journey, which sends it once for the planner.
+// package sim/cluster. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. Without
+// a group, it has a test for each journey, which sends it once for the planner.
 //
 //simvet:outside it runs programs
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"log"
 	"os"
@@ -21,33 +22,32 @@ import (
 
 func main() {
 	var spec journey.Spec
+	var group *journey.Group
 	text, err := os.ReadFile(os.Getenv(journey.SpecVariable))
 	if err == nil {
-		err = json.Unmarshal(text, &spec)
-	}
-	if err == nil {
-		err = os.Unsetenv(journey.SpecVariable) // The service inherits the environment.
+		err = cmp.Or(json.Unmarshal(text, &spec),
+			json.Unmarshal([]byte(cmp.Or(os.Getenv(journey.GroupVariable), "null")), &group),
+			os.Unsetenv(journey.SpecVariable), os.Unsetenv(journey.GroupVariable)) // The service inherits the rest.
 	}
 	if err != nil {
 		log.Fatalf("this program is run by windtunnel races: %v", err)
 	}
-	testing.Main(regexp.MatchString, testsOf(spec), nil, nil)
+	testing.Main(regexp.MatchString, testsOf(spec, group), nil, nil)
 }
 
-func testsOf(spec journey.Spec) (tests []testing.InternalTest) {
+func testsOf(spec journey.Spec, g *journey.Group) (tests []testing.InternalTest) {
 	add := func(name string, run func(*testing.T)) {
 		tests = append(tests, testing.InternalTest{Name: name, F: func(t *testing.T) {
 			records.Exempt(true) // Only the service is delayed.
 			run(t)
 		}})
 	}
-	for _, g := range spec.Groups {
-		add(g.Name(), func(t *testing.T) { check(t, spec, g) })
+	if g != nil {
+		add(g.Name(), func(t *testing.T) { check(t, spec, *g) })
+		return tests
 	}
 	for _, j := range spec.Journeys {
-		if len(spec.Groups) == 0 {
-			add(j.Steps[0].ID, func(t *testing.T) { observe(t, spec, j) })
-		}
+		add(j.Steps[0].ID, func(t *testing.T) { observe(t, spec, j) })
 	}
 	return tests
 }

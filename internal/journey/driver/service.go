@@ -44,6 +44,10 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 	if settings.Quiet > 0 {
 		c.QuietPeriod(settings.Quiet)
 	}
+	for _, node := range settings.Nodes {
+		host, folder, _ := strings.Cut(node, "=")
+		c.Start(host, folder)
+	}
 	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
 	for i := range settings.Instances {
 		name := "service"

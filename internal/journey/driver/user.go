@@ -60,12 +60,14 @@ func (u *user) sendInGroup(request load.Target, route string) (response string, 
 	request.Checks = nil
 	cookies := slices.Clone(u.cookies)
 	answer, err := send(request, route, &cookies)
-	if err != nil {
+	if errors.Is(err, errNoResponse) { // The service listens, so its handler has panicked or hangs.
+		return "", statusError{u.mask(err.Error()), http.StatusBadGateway}
+	} else if err != nil {
 		return "", errors.New(u.mask(err.Error()))
 	}
 	text := u.mask(textOf(answer))
 	if code := answer.Status; code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500 {
-		return "", statusError{text, code}
+		return "", statusError{"status " + text, code}
 	}
 	return text, nil
 }
@@ -76,7 +78,7 @@ type statusError struct {
 	code int
 }
 
-func (e statusError) Error() string { return "status " + e.text }
+func (e statusError) Error() string { return e.text }
 
 // StatusOfResponse tells package cluster whether the request was declined.
 func (e statusError) StatusOfResponse() int { return e.code }
@@ -88,6 +90,8 @@ func textOf(a loadhttp.Answer) string {
 	}
 	return strings.TrimSpace(fmt.Sprintf("%d %s", a.Status, body))
 }
+
+var errNoResponse = errors.New("no response")
 
 // send sends a request once, on a new connection. The error means that there is no response.
 func send(t load.Target, route string, cookies *jar) (loadhttp.Answer, error) {
@@ -108,7 +112,7 @@ func send(t load.Target, route string, cookies *jar) (loadhttp.Answer, error) {
 	defer client.Close()
 	answer := client.Do(loadhttp.Call{Request: request, Planned: env.Now(), Keep: loadhttp.MaxKept, Jar: cookies})
 	if answer.Status == 0 || answer.Outcome != stats.OK && answer.Outcome != stats.Failed {
-		return answer, fmt.Errorf("no response: %w", cmp.Or(answer.Err, errors.New(answer.Cause)))
+		return answer, fmt.Errorf("%w: %w", errNoResponse, cmp.Or(answer.Err, errors.New(answer.Cause)))
 	}
 	return answer, nil
 }

@@ -68,14 +68,15 @@ func isUnneeded(path string, info fs.FileInfo) bool {
 		shards.IsFolder(path)
 }
 
-// ProgramFolder returns the absolute path of the service's main package.
+// ProgramFolder returns the absolute path of the main package of the service, or of another node.
 func ProgramFolder(program string) (string, error) {
-	const usage = "name the folder of a Go main package, as in -- ./cmd/shop"
+	const usage = "only Go programs can run: name the folder of a main package, as in ./cmd/shop"
 	if !strings.HasPrefix(program, ".") && !filepath.IsAbs(program) {
-		return "", fmt.Errorf("the service %q is no path that begins with . or /: %s", program, usage)
+		return "", fmt.Errorf("%q is no path that begins with . or /; %s", program, usage)
 	}
-	if info, err := os.Stat(program); err != nil || !info.IsDir() {
-		return "", fmt.Errorf("the service %q is no folder: %s", program, usage)
+	entries, _ := os.ReadDir(program) // A file, or a folder that is missing, has no Go files either.
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), ".go") }) {
+		return "", fmt.Errorf("%q is no folder with Go files; %s", program, usage)
 	}
 	return filepath.Abs(program)
 }

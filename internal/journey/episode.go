@@ -1,0 +1,93 @@
+package journey
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// This file is for recorded test suites. Each of their tests creates a thing, uses it in one way, and deletes it. So
+// most steps do not matter to later ones, and no two ways of using a thing meet.
+
+// An episode is the steps from one that creates a thing to the one that deletes it, if no later step needs any of them.
+type episode struct{ first, last int }
+
+func (e episode) has(step int) bool { return e.first <= step && step <= e.last }
+
+var lastPlaceholder = regexp.MustCompile(`\$\{([^}|]*)[^}]*\}/?$`)
+
+// episodes returns those of the journey that are not part of another one.
+func (j Journey) episodes(all []footprint) (found []episode) {
+	for last := len(j.Steps) - 1; last > 0; last-- {
+		name := lastPlaceholder.FindStringSubmatch(j.Steps[last].withoutQuery())
+		if name == nil || j.Steps[last].Request.Method != "DELETE" {
+			continue
+		}
+		e := episode{j.provider(last, name[1]), last}
+		isNeeded := slices.ContainsFunc(all[last+1:], func(later footprint) bool {
+			for used := range later.uses {
+				if e.has(used) {
+					return true
+				}
+			}
+			return false
+		})
+		if e.first >= 0 && !isNeeded {
+			found, last = append(found, e), e.first
+		}
+	}
+	slices.Reverse(found)
+	return found
+}
+
+// endsBetween reports whether a step belongs to an episode that is over before a later step.
+func endsBetween(episodes []episode, step, later int) bool {
+	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) && e.last < later })
+}
+
+// aimedAt returns the step for the thing that another one names, and with the credentials of that one. It is not ok
+// unless their paths begin alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.
+func (s Step) aimedAt(other Step) (_ Step, ok bool) {
+	own, others := strings.Split(s.withoutQuery(), "/"), strings.Split(other.withoutQuery(), "/")
+	for i := range min(len(own), len(others)) {
+		if strings.HasPrefix(own[i], "${") && strings.HasPrefix(others[i], "${") {
+			own[i], ok = others[i], true
+		} else if own[i] != others[i] {
+			break
+		}
+	}
+	query := strings.TrimPrefix(s.Path(), s.withoutQuery())
+	s.Request.URL = origin.FindString(s.Request.URL) + strings.Join(own, "/") + query
+	isPersonal := func(h load.Header) bool {
+		return strings.Contains(h.Value, "${") || strings.EqualFold(h.Name, "Authorization")
+	}
+	s.Request.Headers = slices.DeleteFunc(slices.Clone(s.Request.Headers), isPersonal)
+	for _, h := range other.Request.Headers {
+		if isPersonal(h) {
+			s.Request.Headers = append(s.Request.Headers, h)
+		}
+	}
+	return s, ok
+}
+
+// mayAim reports whether the second step can be aimed at the thing of the first, and then needs no step between them.
+func (j Journey) mayAim(first, second int) bool {
+	aimed, ok := j.Steps[second].aimedAt(j.Steps[first])
+	own := j.Steps[first].Request
+	isCopy := aimed.Request.Method == own.Method && aimed.Request.URL == own.URL &&
+		slices.Equal(aimed.Request.Body, own.Body)
+	return ok && !isCopy && !slices.ContainsFunc(aimed.Request.IterationPlaceholders(), func(name string) bool {
+		return j.provider(first, name) < 0 && j.provider(second, name) >= 0
+	})
+}
+
+// ofAnyRows returns the footprint without the constants that tell rows apart.
+func (a footprint) ofAnyRows() footprint {
+	a.statements = slices.Clone(a.statements)
+	for i := range a.statements {
+		a.statements[i].Values = nil
+	}
+	return a
+}
