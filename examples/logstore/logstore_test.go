@@ -38,6 +38,7 @@ func TestPowerCutsWithARenameWithoutSync(t *testing.T) {
 	cluster.Store(t, "./cmd/logstore", "-bug="+string(logstore.RenameWithoutSync))
 }
 
+// The method Store has a disk like ext4 in all runs.
 func TestPowerCutsWithAnIgnoredSyncError(t *testing.T) {
-	cluster.Store(t, "./cmd/logstore", "-bug="+string(logstore.IgnoredSyncError))
+	cluster.New(t).Store("./cmd/logstore", "-bug="+string(logstore.IgnoredSyncError))
 }
