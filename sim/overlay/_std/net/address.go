@@ -263,6 +263,9 @@ func memoryDialLocal(ctx context.Context, p memoryPlan, remote *TCPAddr) (fd *ne
 		return nil, os.NewSyscallError("connect", err), true
 	}
 	listener := memoryFind("tcp", memoryEnd{client.ip, memoryNetwork.port}, server)
+	if listener == nil {
+		seededSeeks(remote.Port)
+	}
 	switch {
 	case listener != nil:
 	case !memoryOther("tcp", remote.Port):

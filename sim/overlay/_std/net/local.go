@@ -14,6 +14,13 @@ import (
 //go:linkname seededLocal runtime.seededLocal
 func seededLocal() *shm.Local
 
+//go:linkname seededSeeks runtime.seededSeeks
+func seededSeeks(port int)
+
+//go:linkname seededSeeksSocket runtime.seededSeeksSocket
+//go:noescape
+func seededSeeksSocket(path string)
+
 func localServers() []shm.LocalServer {
 	if local := seededLocal(); local != nil {
 		return local.Servers[:local.Count]
@@ -39,6 +46,7 @@ func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, e
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err)
 	}
+	address, port := s.Address, s.Port // The entry of a container may get another one meanwhile.
 	if s.DialTime > 0 {
 		ready := time.NewTimer(time.Duration(s.DialTime))
 		defer ready.Stop()
@@ -51,7 +59,7 @@ func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, e
 	s.Dialed = 1
 	from, to := memoryRoute(p.local.ip, p.remote.ip)
 	server := memoryEnd{to, p.remote.port}
-	p.remote = memoryEnd{nodeIP(s.Address), int(s.Port)}
+	p.remote = memoryEnd{nodeIP(address), int(port)}
 	fd, err := nodeDial(ctx, p)
 	if err != nil {
 		return nil, err
@@ -61,14 +69,19 @@ func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, e
 	return fd, nil
 }
 
-// localDialUnix connects to PostgreSQL by the name of its socket, in whichever folder. It is not ok for other names.
-func localDialUnix(ctx context.Context, network, name string) (fd *netFD, err error, ok bool) {
+// localHasSocket reports whether a name is that of the Unix socket of PostgreSQL or Docker, in whichever folder.
+func localHasSocket(s *shm.LocalServer, name string) bool {
 	const postgresPort = 5432
+	return s.Port == postgresPort && stringslite.HasSuffix(name, "/.s.PGSQL."+memoryNumber(int(s.LocalPort))) ||
+		s.Port == shm.DockerPort && stringslite.HasSuffix(name, "/run/docker.sock")
+}
+
+// localDialUnix connects to a server by the name of its socket. It is not ok for other names.
+func localDialUnix(ctx context.Context, network, name string) (fd *netFD, err error, ok bool) {
 	servers := localServers()
 	for i := range servers {
 		s := &servers[i]
-		if network != "unix" || s.Port != postgresPort ||
-			!stringslite.HasSuffix(name, "/.s.PGSQL."+memoryNumber(int(s.LocalPort))) {
+		if network != "unix" || !localHasSocket(s, name) {
 			continue
 		}
 		fd, err = localDial(ctx, memoryPlan{kind: syscall.SOCK_STREAM, network: network, family: syscall.AF_INET}, s)

@@ -95,6 +95,7 @@ func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
 	case seededAllowsOutside():
 		return nil, nil, false
 	}
+	seededSeeksSocket(name)
 	return nil, memoryRefuse(network, name, syscall.ECONNREFUSED), true
 }
 

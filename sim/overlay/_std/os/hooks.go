@@ -19,6 +19,10 @@ func seededHostname() string
 //go:linkname seededInBubble runtime.seededInBubble
 func seededInBubble() bool
 
+//go:linkname seededSeeksSocket runtime.seededSeeksSocket
+//go:noescape
+func seededSeeksSocket(path string)
+
 //go:linkname seededFileChanged runtime.seededFileChanged
 func seededFileChanged(device, inode uint64)
 

@@ -17,6 +17,8 @@ type seededG struct {
 	runner   bool   // it starts the tests, and is never delayed
 	included bool   // no longer exempt: a function of the test runs, which package reflect has called
 	nested   bool   // see seededNested; also those that it starts
+	inClient bool   // its latest operation was within a call of a Docker client
+	ofClient bool   // see seededServesClient
 
 	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
 	// rank, seededYielded, or the virtual time until which timers fire first.
@@ -69,6 +71,7 @@ func seededIdentify(gp *g, b *synctestBubble) {
 	}
 	if starter != nil {
 		gp.seeded.exempt, gp.seeded.nested = starter.seeded.exempt, starter.seeded.nested
+		gp.seeded.inClient, gp.seeded.ofClient = false, seededServesClient(gp, starter)
 		seededNoteParent(gp, starter)
 	}
 	if rank := seededKind(gp, 0); rank != 0 {

@@ -77,5 +77,5 @@ func seededForgetProc() {
 	}
 	seeded.run.Points, seeded.mapped = p.points, p.mapped
 	p.initialiser.seeded.draws = p.draws + seededProcDraws
-	p.readsProc = false
+	p.readsProc, seededClientOperations = false, 0 // The package may be one of a Docker client.
 }

@@ -17,8 +17,14 @@ func seededOpens(path string)
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
 func seededRefusesChildren() bool
 
+//go:linkname seededRefusesDockerCommand runtime.seededRefusesDockerCommand
+func seededRefusesDockerCommand(program string) bool
+
 // seededMayStart reports whether the program may start another one.
 func seededMayStart(program string) bool {
+	if seededRefusesDockerCommand(program) {
+		return false
+	}
 	if seededRefusesChildren() {
 		seededNote("refused to start " + program + ", which could reach a real server")
 	}
