@@ -9,11 +9,12 @@ import (
 	"strings"
 )
 
-// Session is a connection to PostgreSQL as the user postgres, who needs no password.
+// Session is a connection to PostgreSQL as a user who needs no password.
 type Session struct {
 	conn     io.ReadWriter
 	received []byte
 	status   string // of the transaction
+	tag      string // of the latest statement
 }
 
 // Rows is the result of a statement, as text. NULL is the text NULL.
@@ -22,11 +23,24 @@ type Rows struct {
 	Values  [][]string
 }
 
-// Connect logs in to a database.
+// ServerError is an error that PostgreSQL has reported.
+type ServerError struct {
+	Code string // Code is its SQLSTATE.
+	text string
+}
+
+func (e ServerError) Error() string { return e.text }
+
+// Connect logs in to a database as the user postgres.
 func Connect(conn io.ReadWriter, database string) (*Session, error) {
+	return ConnectAs(conn, "postgres", database)
+}
+
+// ConnectAs logs in to a database.
+func ConnectAs(conn io.ReadWriter, user, database string) (*Session, error) {
 	const version3 = "\x00\x03\x00\x00"
 	s := &Session{conn: conn}
-	_, err := s.exchange(appendSized(nil, version3+"user\x00postgres\x00database\x00"+database+"\x00\x00"), Query{})
+	_, err := s.exchange(appendSized(nil, version3+"user\x00"+user+"\x00database\x00"+database+"\x00\x00"), Query{})
 	return s, err
 }
 
@@ -44,8 +58,12 @@ func (s *Session) Run(q Query) ([]Rows, error) {
 // InTransaction reports whether a transaction is open.
 func (s *Session) InTransaction() bool { return s.status != idle }
 
+// Tag returns the command tag of the last statement that the latest query has completed, such as "INSERT 0 1".
+func (s *Session) Tag() string { return s.tag }
+
 // exchange sends a message, and reads until the server is ready for the next one.
 func (s *Session) exchange(message []byte, q Query) (results []Rows, failure error) {
+	s.tag = ""
 	if _, err := s.conn.Write(message); err != nil {
 		return nil, err
 	}
@@ -58,13 +76,15 @@ func (s *Session) exchange(message []byte, q Query) (results []Rows, failure err
 			s.status = string(body)
 			return results, failure
 		case kind == gotAuthentication && body.int32() != 0:
-			return nil, errors.New("the server asks the user postgres for a password")
+			return nil, errors.New("the server asks for a password")
 		case kind == gotError:
 			failure = errorOf(body.errorFields(), q)
 		case kind == gotCopyIn:
 			if _, err := s.conn.Write(copyMessages(q)); err != nil {
 				return nil, err
 			}
+		case kind == gotComplete:
+			s.tag = body.string()
 		case kind == gotColumns:
 			names, _ := body.columns()
 			results = append(results, Rows{Columns: names})
@@ -124,5 +144,5 @@ func errorOf(e map[byte]string, q Query) error {
 	if line > 0 {
 		text = fmt.Sprintf("line %d: %s", line, text)
 	}
-	return errors.New(text)
+	return ServerError{e['C'], text}
 }

@@ -1,0 +1,101 @@
+package dockerapi
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// logEntry is a line of the log of a container.
+type logEntry struct {
+	descriptor byte
+	at         time.Time
+	text       string
+}
+
+// maxLogLines limits the log of a container. Later lines are dropped.
+const maxLogLines = 100_000
+
+func (e *Engine) print(c *container, descriptor byte, text string) {
+	for line := range strings.Lines(text) {
+		if len(c.log) < maxLogLines {
+			c.log = append(c.log, logEntry{descriptor, e.host.Now(), line})
+		}
+	}
+}
+
+const postgresReady = "LOG:  database system is ready to accept connections\n"
+
+// printStart adds the lines for which clients wait. What a server really prints as it starts describes the machine.
+func (e *Engine) printStart(c *container) {
+	switch c.image.Product {
+	case Postgres:
+		e.print(c, stderr, fmt.Sprintf("LOG:  listening on IPv4 address \"0.0.0.0\", port %d\n"+
+			"LOG:  listening on IPv6 address \"::\", port %[1]d\n%s", c.server.Port, postgresReady))
+	case reaper:
+		e.print(c, stdout, "Started!\nlevel=INFO msg=Started address=[::]:8080\n")
+	default:
+		e.print(c, stdout, "* Server initialized\n* Ready to accept connections tcp\n")
+	}
+}
+
+// readOutput adds what the running server has printed since.
+func (e *Engine) readOutput(c *container) {
+	if c.node == "" || !c.isUp() {
+		return
+	}
+	descriptor := stdout
+	if c.image.Product == Postgres {
+		descriptor = stderr
+	}
+	e.print(c, descriptor, e.host.Output(c.node))
+}
+
+// lastWords returns the end of the log, in one line.
+func (c *container) lastWords() string {
+	const maxLines = 2
+	var lines []string
+	for _, entry := range c.log[max(0, len(c.log)-maxLines):] {
+		lines = append(lines, strings.TrimSpace(entry.text))
+	}
+	return fmt.Sprintf("%.300s", strings.TrimSpace(strings.Join(lines, " ")))
+}
+
+// followInterval is how often a client that follows a log gets its new lines.
+const followInterval = time.Second
+
+func (e *Engine) logs(r *request, c *container) error {
+	out, errs := r.beginOutput(c.config.Tty)
+	writers := map[byte]io.Writer{}
+	if r.flag("stdout") {
+		writers[stdout] = out
+	}
+	if r.flag("stderr") {
+		writers[stderr] = errs
+	}
+	since, _ := strconv.ParseFloat(r.query("since"), 64) // 0: all
+	e.readOutput(c)
+	sent := 0
+	if tail, err := strconv.Atoi(r.query("tail")); err == nil && tail >= 0 {
+		sent = max(0, len(c.log)-tail)
+	}
+	for ended := !r.flag("follow"); ; {
+		for _, entry := range c.log[sent:] {
+			if r.flag("timestamps") {
+				entry.text = entry.at.UTC().Format(time.RFC3339Nano) + " " + entry.text
+			}
+			if w := writers[entry.descriptor]; w != nil && float64(entry.at.UnixMicro())/1e6 >= since {
+				fmt.Fprint(w, entry.text)
+			}
+		}
+		sent = len(c.log)
+		if ended {
+			return nil
+		}
+		isOver := func() bool { return !c.isUp() || r.conn.ended }
+		ended = !e.tasks.awaitUntil(e.host.Now().Add(followInterval), isOver) || isOver()
+		e.readOutput(c)
+	}
+}

@@ -1,0 +1,96 @@
+package dockerapi
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// binding is a port of the test's localhost.
+type binding struct {
+	HostIP   string `json:"HostIp"`
+	HostPort string
+}
+
+// The ports that the engine chooses are below those that the test's own sockets get.
+const (
+	firstPort = 15001
+	portCount = 4999
+)
+
+// exposePorts completes the exposed ports of a new container, and gives their protocol to those that lack it.
+func (c *container) exposePorts() {
+	exposed, bindings := map[string]struct{}{c.image.exposedPort(): {}}, map[string][]binding{}
+	for port := range c.config.ExposedPorts {
+		exposed[withProtocol(port)] = struct{}{}
+	}
+	for _, port := range slices.Sorted(maps.Keys(c.host.PortBindings)) {
+		exposed[withProtocol(port)], bindings[withProtocol(port)] = struct{}{}, c.host.PortBindings[port]
+	}
+	c.config.ExposedPorts, c.host.PortBindings = exposed, bindings
+}
+
+// wantedBindings returns those that a client has asked for. An empty HostPort stands for any.
+func (c *container) wantedBindings(port string) []binding {
+	wanted, isBound := c.host.PortBindings[port]
+	switch number, _, _ := strings.Cut(port, "/"); {
+	case c.host.NetworkMode == "host":
+		return []binding{{HostPort: number}}
+	case c.host.NetworkMode == "none":
+		return nil
+	case len(wanted) == 0 && (isBound || c.host.PublishAllPorts):
+		return []binding{{}}
+	}
+	return wanted
+}
+
+// publish makes ports of localhost lead to a container. As in Docker, each start has other ones, unless they are given.
+func (e *Engine) publish(c *container) error {
+	c.ports = map[string][]binding{}
+	for _, port := range slices.Sorted(maps.Keys(c.config.ExposedPorts)) {
+		c.ports[port] = nil
+		for _, b := range c.wantedBindings(port) {
+			local := leadingNumber(b.HostPort)
+			if local == 0 {
+				local = firstPort + e.ports%portCount
+				e.ports++
+			}
+			b = binding{cmp.Or(b.HostIP, "0.0.0.0"), strconv.Itoa(local)}
+			hasPort := slices.ContainsFunc(c.ports[port], func(o binding) bool { return o.HostPort == b.HostPort })
+			if strings.HasSuffix(port, "/tcp") && !hasPort {
+				if err := e.host.Publish(local, c.node, leadingNumber(port)); err != nil {
+					e.unpublish(c)
+					return err
+				}
+			}
+			c.ports[port] = append(c.ports[port], b)
+		}
+	}
+	return nil
+}
+
+func (e *Engine) unpublish(c *container) {
+	for port, bindings := range c.ports {
+		for _, b := range bindings {
+			if strings.HasSuffix(port, "/tcp") {
+				e.host.Unpublish(leadingNumber(b.HostPort))
+			}
+		}
+	}
+	c.ports = nil
+}
+
+// PortInUse returns the error of Host.Publish for a port that leads to another server.
+func PortInUse(port int) error {
+	return failure(http.StatusInternalServerError, "Bind for 0.0.0.0:%d failed: port is already allocated", port)
+}
+
+// leadingNumber returns the port of "5432/tcp", or the first one of "8000-8010", or 0.
+func leadingNumber(port string) int {
+	digits := len(port) - len(strings.TrimLeft(port, "0123456789"))
+	number, _ := strconv.Atoi(port[:digits])
+	return number
+}
