@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/dbwire"
-	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.
@@ -56,12 +54,7 @@ var snapshots memo[Snapshot]
 // Migrated returns the files of PostgreSQL after the migrations have run in the database app. They are kept in the
 // user's cache, and are the same wherever they are made: the server has a fixed seed and virtual time.
 func (p *Program) Migrated(ctx context.Context, args []string, migrations []Migration) (*Snapshot, error) {
-	info, err := os.Stat(p.binary)
-	if err != nil {
-		return nil, err
-	}
-	key := []string{p.binary, p.Version, fmt.Sprint(info.Size(), info.ModTime().Unix()), postgresConf, postgresAccess}
-	empty, err := cachedSnapshot(key, func(path string) error { return p.initialize(ctx, path) })
+	empty, key, err := p.empty(ctx, Bytes)
 	if err != nil || len(migrations) == 0 {
 		return empty, err
 	}
@@ -84,6 +77,20 @@ func (p *Program) Migrated(ctx context.Context, args []string, migrations []Migr
 		}
 		return errors.Join(err, folder.Release())
 	})
+}
+
+// empty returns the files of a new server, and their key in the cache.
+func (p *Program) empty(ctx context.Context, locale Locale) (_ *Snapshot, key []string, err error) {
+	info, err := os.Stat(p.binary)
+	if err != nil {
+		return nil, nil, err
+	}
+	key = []string{p.binary, p.Version, fmt.Sprint(info.Size(), info.ModTime().Unix()), postgresConf, postgresAccess}
+	if locale != Bytes {
+		key = append(key, string(locale))
+	}
+	snapshot, err := cachedSnapshot(key, func(path string) error { return p.initialize(ctx, locale, path) })
+	return snapshot, key, err
 }
 
 func cachedSnapshot(key []string, create func(path string) error) (*Snapshot, error) {
@@ -113,17 +120,20 @@ func Derived(key string, create func(path string) error) (*Snapshot, error) {
 	})
 }
 
+var errInitdb = errors.New("initdb fails")
+
 // initialize writes the files of a server with the usual databases and an empty one, app.
-func (p *Program) initialize(ctx context.Context, path string) error {
+func (p *Program) initialize(ctx context.Context, locale Locale, path string) error {
 	folder, err := NewFolder(nil)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(folder.path)
 	initdb := exec.CommandContext(ctx, filepath.Join(filepath.Dir(p.binary), "initdb"), "--pgdata", folder.Data(),
-		"--username=postgres", "--auth=trust", "--no-sync", "--locale=C", "--encoding=UTF8", "--wal-segsize=1")
+		"--username=postgres", "--auth=trust", "--no-sync", "--encoding=UTF8", "--wal-segsize=1")
+	initdb.Args = append(initdb.Args, strings.Fields(string(locale))...)
 	if _, err := output(asGuest(initdb, folder.path)); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errInitdb, err)
 	}
 	conf := postgresConf
 	if p.major >= 18 {
@@ -146,37 +156,27 @@ func (p *Program) initialize(ctx context.Context, path string) error {
 
 // migrate starts the server alone, runs the migrations, and shuts it down.
 func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, database string, all []Migration) error {
-	log, err := os.CreateTemp(folder.path, "log")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(log.Name())
-	defer log.Close()
-	conn := &localConn{}
-	conn.machine, err = Start(ctx, Config{
-		Program: p, Args: args, Folder: folder, Output: log, Seed: uint64(len(all)), Now: shm.Epoch,
-		Skew: int64(SetupSkew), Send: conn.receive,
-	})
-	if err != nil {
-		return err
-	}
-	defer conn.machine.Stop()
-	session, err := conn.connect(database)
-	if err != nil {
-		printed, _ := os.ReadFile(log.Name()) // the error says enough without it
-		return fmt.Errorf("%s does not start: %w\n%s", p.Name, err, bytes.TrimSpace(printed))
-	}
-	for _, m := range all {
-		for _, q := range m.Queries {
-			if _, err := session.Run(q); err != nil {
-				return fmt.Errorf("migration %s: %w", m.Name, err)
+	return p.runAlone(ctx, folder, args, uint64(len(all)), func(server *alone) error {
+		conn, err := server.dial()
+		if err != nil {
+			return err
+		}
+		session, err := dbwire.Connect(conn, database)
+		if err != nil {
+			return fmt.Errorf("log in to %s: %w", p.Name, err)
+		}
+		for _, m := range all {
+			for _, q := range m.Queries {
+				if _, err := session.Run(q); err != nil {
+					return fmt.Errorf("migration %s: %w", m.Name, err)
+				}
 			}
 		}
-	}
-	if session.InTransaction() {
-		return errors.New("the migrations leave a transaction open: add COMMIT")
-	}
-	return conn.machine.shutDown()
+		if session.InTransaction() {
+			return errors.New("the migrations leave a transaction open: add COMMIT")
+		}
+		return nil
+	})
 }
 
 // maxSetupWait is for how long, in virtual time, the host waits for a server that runs alone.
@@ -209,43 +209,6 @@ func (m *Machine) Save(path string) error {
 		return err
 	}
 	return m.config.Folder.copyTo(path)
-}
-
-// localConn is a connection from the host to a server that runs alone.
-type localConn struct {
-	machine  *Machine
-	received bytes.Buffer
-	closed   bool
-}
-
-const localConnID = 1
-
-func (c *localConn) connect(database string) (*dbwire.Session, error) {
-	const loopback, port = 127<<24 | 1, 50000
-	if !c.machine.Dial(localConnID, control.PostgresPort, loopback, port) {
-		return nil, errors.Join(c.machine.err, errors.New("it refuses the connection"))
-	}
-	c.machine.Accept()
-	return dbwire.Connect(c, database)
-}
-
-func (c *localConn) receive(e Event) {
-	c.received.Write(e.Data)
-	c.closed = c.closed || e.Kind == shm.FrameEnd || e.Kind == shm.FrameReset
-}
-
-func (c *localConn) Write(data []byte) (int, error) {
-	if !c.machine.Receive(Event{Kind: shm.FrameData, Conn: localConnID, Data: data}) {
-		return 0, io.ErrClosedPipe
-	}
-	return len(data), nil
-}
-
-func (c *localConn) Read(data []byte) (int, error) {
-	if err := c.machine.runUntil(func() bool { return c.received.Len() > 0 || c.closed }); err != nil {
-		return 0, err
-	}
-	return c.received.Read(data)
 }
 
 // DefaultIsolation returns the level that transactions have in the PostgreSQL of a folder, given its settings. It is

@@ -32,27 +32,35 @@ func FindPostgres() (*Program, error) {
 	return programs.get("postgres", func() (*Program, error) {
 		binary, err := exec.LookPath("postgres")
 		if err != nil {
-			binary = newestOf("/usr/lib/postgresql/*/bin/postgres", "/usr/pgsql-*/bin/postgres")
+			binary = newestOf(distributedPostgres...)
 		}
 		if binary == "" {
 			return nil, errors.New("PostgreSQL is not installed: install the package postgresql, " +
 				"or add the folder of the program postgres to PATH")
 		}
-		binary, err = filepath.EvalSymlinks(binary) // initdb is beside it
-		if err != nil {
-			return nil, err
-		}
-		return inspect(&Program{Name: "PostgreSQL", binary: binary, args: []string{"-D", "."}}, 14)
+		return inspectPostgres(binary)
 	})
+}
+
+func inspectPostgres(binary string) (*Program, error) {
+	binary, err := filepath.EvalSymlinks(binary) // initdb is beside it
+	if err != nil {
+		return nil, err
+	}
+	return inspect(&Program{Name: "PostgreSQL", binary: binary, args: []string{"-D", "."}}, 14)
+}
+
+func inspectRedis(binary string) (*Program, error) {
+	args := []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--save", "", "--jemalloc-bg-thread", "no"}
+	return inspect(&Program{Name: "Redis", binary: binary, args: args}, 7)
 }
 
 // FindRedis returns the Redis in PATH, or else Valkey.
 func FindRedis() (*Program, error) {
 	return programs.get("redis", func() (*Program, error) {
-		args := []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--save", "", "--jemalloc-bg-thread", "no"}
 		for _, name := range []string{"redis-server", "valkey-server"} {
 			if binary, err := exec.LookPath(name); err == nil {
-				return inspect(&Program{Name: "Redis", binary: binary, args: args}, 7)
+				return inspectRedis(binary)
 			}
 		}
 		return nil, errors.New("neither Redis nor Valkey is installed: install the package redis-server, " +

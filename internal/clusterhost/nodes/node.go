@@ -33,6 +33,7 @@ type node struct {
 	policy     *restartPolicy // policy is nil if an exit is a failure.
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
+	container  *container // container is nil unless the test has started the node through Docker.
 
 	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
 	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.
@@ -44,6 +45,7 @@ type node struct {
 	code    int             // code is the exit code of that process.
 	off     bool            // off says that the machine has no power.
 	paused  bool
+	frozen  bool // frozen says that the test has paused its container. The end of a fault does not change that.
 	ending  bool // ending says that the exit of the process is expected.
 	skew    int64
 	slow    time.Duration // slow is the sum of the delays of its slow links.
@@ -261,7 +263,7 @@ func (n *node) setenv(variables []string) error {
 // due returns when something happens next in the node: never, if it does not run.
 func (n *node) due() int64 {
 	switch {
-	case n.process == nil || n.paused:
+	case n.process == nil || n.paused || n.frozen:
 		return never
 	case len(n.pending) > 0:
 		return min(n.next, n.pending[0].at)
@@ -338,9 +340,12 @@ func (c *cluster) gone(n *node) {
 		n.code = command.ProcessState.ExitCode()
 	}
 	c.record.ended(n, false)
-	if fails {
+	switch {
+	case fails:
 		c.powerFailed(n)
-	} else if !n.ending {
+	case n.container != nil:
+		c.containerGone(n)
+	case !n.ending:
 		c.exited(n, lived)
 	}
 	if n.shutdown != nil {

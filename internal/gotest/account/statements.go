@@ -126,6 +126,11 @@ var (
 	loggedAt   = regexp.MustCompile(`^\S+\.go:\d+: `)
 )
 
+// ofDockerClient matches the lines in which testcontainers describes its engine and the life of its containers.
+var ofDockerClient = regexp.MustCompile(`(🐳|✅|🔔|🚫) (\w+ )?[cC]ontainer|(⏳|🚧) Waiting for|Connected to docker:|` +
+	`^(Server Version|API Version|Operating System|Total Memory|Testcontainers for Go Version|Resolved Docker [\w ]+|` +
+	`Test (Session|Process)ID):`)
+
 // testLog returns the last lines of a test's output, without those that the message of its failure has.
 func testLog(output, message string) (lines []string) {
 	for line := range strings.Lines(gotest.WithoutColors(output)) {
@@ -134,7 +139,7 @@ func testLog(output, message string) (lines []string) {
 			break
 		}
 		inMessage := strings.Contains("\n"+message+"\n", "\n"+loggedAt.ReplaceAllString(line, "")+"\n")
-		if !notLogged.MatchString(line) && !inMessage {
+		if !notLogged.MatchString(line) && !ofDockerClient.MatchString(line) && !inMessage {
 			lines = append(lines, shorten(line, maxStatementWidth+maxResultWidth))
 		}
 	}

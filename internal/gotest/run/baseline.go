@@ -33,6 +33,8 @@ const (
 type Baseline struct {
 	Obstacle Obstacle `json:"-"`
 	Problem  string   `json:"-"` // Problem describes the obstacle.
+	// Remedy names the servers that the test has looked for in vain, with the flags for them.
+	Remedy string `json:"remedy,omitempty"`
 	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
 	// data race, whose order it may never have, a broken assertion, which it ignores, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
@@ -102,7 +104,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 // judgeFirst returns what the first run of a test shows by itself.
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
-		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster,
+		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.remedy(r),
 		Servers: len(r.Guests) > 0, Sensitive: r.ReadsClock || r.LongWrites > 0,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}

@@ -34,6 +34,10 @@ func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
 	if len(r.Notes) > 0 {
 		output = "it wanted from outside: " + strings.Join(r.Notes, ", ") + "\n" + output
 	}
+	remedy := ""
+	if lacks := t.remedy(r); lacks != "" {
+		remedy = " (" + lacks + ")"
+	}
 	var listed []string
 	for _, entry := range r.Records.All(records.Listed) {
 		listed = append(listed, entry.Name)
@@ -44,12 +48,13 @@ func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
 	case len(listed) > 0: // a failure after the list is one of each test, too
 		return gotest.Select(pattern, listed), nil
 	case r.TimedOut:
-		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain waits",
-			t.Timeout)
+		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain "+
+			"waits%s", t.Timeout, remedy)
 	case !r.Passed:
-		return nil, fmt.Errorf("its test binary ends before the first test:\n%s", gotest.Clip(output, 20))
+		return nil, fmt.Errorf("its test binary ends before the first test%s:\n%s", remedy, gotest.Clip(output, 20))
 	case !r.Records.Has(records.Main):
-		return nil, fmt.Errorf("%w: %s", ErrSkipsAll, cmp.Or(gotest.LastLines(output, 1), "it prints nothing"))
+		last := cmp.Or(gotest.LastLines(output, 1), "it prints nothing")
+		return nil, fmt.Errorf("%w%s: %s", ErrSkipsAll, remedy, last)
 	}
 	return nil, nil
 }

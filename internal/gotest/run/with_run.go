@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
@@ -29,7 +30,7 @@ func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 	}
 	servers, _ := w.servers() // they are valid
 	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
-	local, err := nodes.PrepareLocal(ctx, servers, setup)
+	local, err := nodes.PrepareLocal(ctx, servers, w.hasDocker(), setup)
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +43,27 @@ func (l *Localhost) String() string {
 	for i, s := range l.servers {
 		all = append(all, fmt.Sprintf("localhost:%d is a simulated %s\n", s.Port, l.local.Versions[i]))
 	}
+	if l.hasDocker() {
+		all = append(all, fmt.Sprintf("Docker is simulated, with %s\n", l.local.Docker))
+	}
 	if port := l.local.Occupied; port != 0 {
 		all = append(all, fmt.Sprintf("a real program has port %d, too: tests may start no process, which could "+
 			"reach it\n", port))
 	}
 	return strings.Join(all, "")
+}
+
+// Notices returns in lines how the servers that runs have started since the previous call differ from their images.
+func (l *Localhost) Notices() string {
+	if l == nil {
+		return ""
+	}
+	return strings.Join(append(l.local.Notices(), ""), "\n")
+}
+
+// serves reports whether a port of localhost has one of the servers.
+func (l *Localhost) serves(port int) bool {
+	return l != nil && slices.ContainsFunc(l.servers, func(s nodes.LocalServer) bool { return s.Port == port })
 }
 
 // Disturbed returns the same servers with other faults.

@@ -13,6 +13,7 @@ import (
 
 // admit returns those of the examined tests that can be searched, and accounts for the others.
 func (s *Engine) admit(examined []*candidate) (searched []Searched) {
+	s.printf("%s", s.localhost.Notices())
 	for _, c := range examined {
 		test, b := c.test, *c.baseline
 		s.tally.Add(b.Assertions)
@@ -23,6 +24,7 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 			s.obstructed(test, b)
 			continue
 		}
+		s.noteVacuous(test, b)
 		test = b.Configure(test)
 		test.EndsAll = b.EndsAll || s.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
@@ -43,16 +45,33 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 	return searched
 }
 
+// noteVacuous says once for each remedy that a test passes although it has not found its server. It may have checked
+// nothing.
+func (s *Engine) noteVacuous(test run.Test, b run.Baseline) {
+	if b.Remedy != "" && len(b.Skipped) == 0 && !slices.Contains(s.remedies, b.Remedy) {
+		s.remedies = append(s.remedies, b.Remedy)
+		s.printf("%s runs without a server, as other tests may: %s\n", test.ScenarioName(), b.Remedy)
+	}
+}
+
+// withRemedy adds what a baseline knows about missing servers to a reason.
+func withRemedy(reason string, b run.Baseline) string {
+	if b.Remedy == "" {
+		return reason
+	}
+	return reason + " (" + b.Remedy + ")"
+}
+
 // obstructed accounts for a test that cannot be searched, with the cause and the remedy.
 func (s *Engine) obstructed(test run.Test, b run.Baseline) {
 	excluded := searchableOf(test, b)
 	excluded.Reason = b.Problem
 	switch b.Obstacle {
 	case run.Skips:
-		s.skip(excluded, b.Problem)
+		s.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))
 		return
 	case run.TooSlow:
-		excluded.Reason += "; use a longer --for, or select it with --run"
+		excluded.Reason = withRemedy(b.Problem, b) + "; use a longer --for, or select it with --run"
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
 	case run.AlwaysFails:
@@ -72,6 +91,8 @@ const maxPlain = 10
 // plainly says what plain go test does with a test that fails in every simulated run.
 func (s *Engine) plainly(test run.Test, b run.Baseline) string {
 	switch {
+	case b.Remedy != "":
+		return withRemedy("", b)
 	case len(b.Notes) > 0:
 		return ", perhaps because a connection is refused (see --with and --outside)"
 	case test.With != nil || s.triedPlainly == maxPlain:
@@ -140,7 +161,9 @@ func (s *Engine) skip(skipped Searchable, reason string) {
 	s.result.Tests = append(s.result.Tests, skipped)
 }
 
-func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, "it gives no reason") }
+const noReason = "it gives no reason"
+
+func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, noReason) }
 
 // reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
 func (s *Engine) reportSkipped() {
@@ -153,7 +176,8 @@ func (s *Engine) reportSkipped() {
 	tests := len(lines)
 	for _, name := range slices.Sorted(maps.Keys(s.examined)) {
 		for _, skip := range s.examined[name].Skipped {
-			lines = append(lines, s.tests[name].Package.Path+"."+skip.Test+": "+skipReason(skip.Reason))
+			reason := withRemedy(skipReason(skip.Reason), s.examined[name])
+			lines = append(lines, s.tests[name].Package.Path+"."+skip.Test+": "+reason)
 		}
 	}
 	if len(lines) == 0 {

@@ -36,6 +36,7 @@ func (s *Engine) listTests() ([]run.Test, error) {
 			}
 		}
 	}
+	s.printf("%s", s.localhost.Notices())
 	switch {
 	case !usable:
 		return nil, errors.New("none of these packages can be searched")

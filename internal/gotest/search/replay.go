@@ -39,7 +39,7 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
 	}
 	kept.File = file
-	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests)
+	replayed, err := s.replayFile(test, kept, maxSimilarTests)
 	if err := cmp.Or(s.programsErr(), err, s.ctx.Err()); err != nil {
 		return s.result, err
 	}
@@ -59,6 +59,15 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 	return s.result, err
 }
 
+// replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
+func (s *Engine) replayFile(test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
+	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, similar)
+	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
+		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
+	}
+	return replayed, err
+}
+
 // Recorded builds the test whose failure a file has, and returns both as run.Test.ForReplay does.
 func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 	if err := s.Open(file); err != nil {
@@ -70,6 +79,7 @@ func (s *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 		return test, file, cmp.Or(err, fmt.Errorf("package %s has no test %s any more", path, name))
 	}
 	test, file = test.ForReplay(s.ctx, file)
+	s.printf("%s", s.localhost.Notices())
 	return test, file, nil
 }
 
@@ -157,7 +167,7 @@ func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, a
 		return
 	}
 	test, kept.File = test.ForReplay(s.ctx, kept.File)
-	replayed, err := kept.Replay(s.ctx, test.Scenario(s.ctx).Body, maxSimilarTests/5)
+	replayed, err := s.replayFile(test, kept, maxSimilarTests/5)
 	if err != nil {
 		if s.ctx.Err() == nil {
 			s.problem(err)

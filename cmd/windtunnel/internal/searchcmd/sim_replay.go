@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -60,7 +62,10 @@ func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explo
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, err)
 	}
-	c.Printf("%s\n", answer.Explain(file))
+	if _, _, isTest := search.TestOf(file.Scenario); isTest && answer.Unjudged() && c.Ctx.Err() == nil {
+		return exitcode.With(exitcode.NotStarted, fmt.Errorf("the test cannot run: %s", answer.Outcome.Unknown[0]))
+	}
+	c.Printf("%s\n%s", answer.Explain(file), run.ChangedServers(file, answer.Outcome))
 	if c.Ctx.Err() != nil {
 		return exitcode.With(exitcode.Cancelled, nil)
 	}

@@ -1,0 +1,56 @@
+package nodes
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/dockerapi"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+)
+
+// DockerPort is where a test finds the simulated Docker on its localhost. It is not Docker's own port, at which a child
+// process might find a real engine.
+const DockerPort = 12375
+
+// container is what a node has in addition if the test has started it through Docker.
+type container struct {
+	program    control.Request // The node itself has it only while the container is up.
+	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
+	stopping   bool            // stopping says that the test has asked it to end.
+	outputRead int64           // outputRead is the offset up to which the engine has the output.
+}
+
+// dockerClient is the peer of a server for the commands that run in its container.
+var dockerClient = &node{name: "docker", address: hostAddress}
+
+// Refusal is something that a test has asked of the simulated Docker in vain.
+type Refusal struct {
+	What string        // "the image mysql:8"
+	At   time.Duration // At counts from the start of the run. It is 0 if the time is not known.
+}
+
+func (l *LocalRun) refuse(what dockerapi.Refusal, at time.Duration) {
+	if !slices.ContainsFunc(l.Refused, func(r Refusal) bool { return r.What == string(what) }) {
+		l.Refused = append(l.Refused, Refusal{string(what), at})
+	}
+}
+
+func (c *cluster) hasDocker() bool { return c.Local != nil && c.Local.images != nil }
+
+// isSpared reports whether a node gets no faults because the test is setting it up, has paused it, or is stopping it.
+func (n *node) isSpared() bool {
+	return n.container != nil && (n.container.inSetup || n.container.stopping || n.frozen)
+}
+
+// noteRequest ends the setup of a container with its first work. The faults of a test begin with the first container
+// that is ready: most tests are much shorter than their setup.
+func (c *cluster) noteRequest(server *node, setup *dbwire.Setup, f frame, inTransaction bool) {
+	if server.container == nil || !server.container.inSetup || len(c.Local.Faults) == 0 {
+		return
+	}
+	if setup.Ends(f.data, inTransaction) {
+		server.container.inSetup = false
+		c.at(f.at, c.disturbLocal)
+	}
+}

@@ -1,0 +1,100 @@
+package run
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// RefusedError is the error for a run in which the test has asked the simulated Docker for something that it lacks.
+// Such a run is neither a failure nor a pass.
+type RefusedError struct{ What []string }
+
+func (e *RefusedError) Error() string {
+	return "the simulated Docker refuses " + strings.Join(e.What, ", and ") + "; leave it out with --skip"
+}
+
+const dockerCommand = "the command docker (it serves only Go libraries)"
+
+// refusalOf returns nil if nothing was refused before the test had failed.
+func refusalOf(r overlay.Result, refused []nodes.Refusal) *RefusedError {
+	if r.DockerCommand {
+		refused = append(slices.Clip(refused), nodes.Refusal{What: dockerCommand})
+	}
+	failed, hasFailed := r.Records.First(records.Failed)
+	var what []string
+	for _, one := range refused {
+		if !hasFailed || one.At <= failed.At {
+			what = append(what, one.What)
+		}
+	}
+	if len(what) == 0 {
+		return nil
+	}
+	return &RefusedError{what}
+}
+
+// serverAt returns the value of --with for the server that usually has a port, and its name, or nothing. Compose files
+// and CI often move a database to a port nearby, or to one that ends with the usual number.
+func serverAt(port int) (flag, name string) {
+	const nearby = 10
+	isLike := func(usual int) bool { return port%10_000 >= usual && port%10_000 < usual+nearby || port/10 == usual }
+	switch {
+	case port == shm.DockerPort, port == shm.DockerPort+1: // The second is that of TLS.
+		return dockerServer, "Docker"
+	case port == control.PostgresPort:
+		return string(control.Postgres), "PostgreSQL on localhost"
+	case port == control.RedisPort:
+		return string(control.Redis), "Redis on localhost"
+	case isLike(control.PostgresPort):
+		return fmt.Sprint("postgres://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+	case isLike(control.RedisPort):
+		return fmt.Sprint("redis://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+	}
+	return "", ""
+}
+
+// namesDockerHost reports whether a note about a refused connection has the address in DOCKER_HOST.
+func namesDockerHost(note string) bool {
+	_, address, _ := strings.Cut(os.Getenv("DOCKER_HOST"), "://")
+	return address != "" && strings.HasSuffix(note, " "+address)
+}
+
+// remedy says what a test has lacked in a run, and which flag gives it that. It is empty if nothing is known.
+func (t Test) remedy(r Result) string {
+	hasDocker := t.With != nil && t.With.hasDocker()
+	var flags, names []string
+	sought := r.Sought
+	if slices.ContainsFunc(r.Notes, namesDockerHost) {
+		sought = append(slices.Clip(sought), shm.DockerPort)
+	}
+	for _, port := range sought {
+		flag, name := serverAt(port)
+		if flag == "" || flag == dockerServer && hasDocker || t.With.serves(port) {
+			continue
+		}
+		flag = "--with " + flag
+		if !slices.Contains(flags, flag) {
+			flags, names = append(flags, flag), append(names, name)
+		}
+	}
+	var all []string
+	if !r.Passed || r.Failure != nil || len(r.Skipped) > 0 { // Otherwise the test has expected these exits.
+		all = slices.Clone(r.exits)
+	}
+	if len(flags) > 0 {
+		all = append(all, "it looks for "+strings.Join(names, " and ")+": add "+strings.Join(flags, " "))
+	}
+	if r.DockerCommand && !hasDocker {
+		all = append(all, "it runs the command docker, which reaches no engine here: --with docker serves only Go "+
+			"libraries such as testcontainers")
+	}
+	return strings.Join(all, "; ")
+}

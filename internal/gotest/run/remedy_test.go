@@ -1,0 +1,48 @@
+package run
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+func TestRemedyNamesTheMissingFlags(t *testing.T) {
+	t.Setenv("DOCKER_HOST", "tcp://192.0.2.1:4243")
+	remedy := func(test Test, r overlay.Result) string { return test.remedy(Result{Result: r}) }
+	require.Empty(t, remedy(Test{}, overlay.Result{Sought: []int{1, 8080}}))
+	require.Equal(t, "it looks for Docker and a server at localhost:15432 and Redis on localhost: "+
+		"add --with docker --with postgres://localhost:15432 --with redis",
+		remedy(Test{}, overlay.Result{Sought: []int{2375, 2376, 15432, 6379}}))
+	require.Contains(t, remedy(Test{}, overlay.Result{Notes: []string{"refused tcp 192.0.2.1:4243"}}), "--with docker")
+	with := Test{With: &Localhost{With: With{Servers: []string{"docker"}}}}
+	require.Equal(t, "it looks for PostgreSQL on localhost: add --with postgres",
+		remedy(with, overlay.Result{Sought: []int{2375, 5432}}))
+}
+
+func TestOnlyARefusalAfterAFailureLeavesAVerdict(t *testing.T) {
+	refused := []nodes.Refusal{{What: "the program pg_dump", At: 2 * time.Second}}
+	failedAt := func(at time.Duration) overlay.Result {
+		return overlay.Result{Records: records.Log{Entries: []records.Entry{{Kind: records.Failed, At: at}}}}
+	}
+	require.Nil(t, refusalOf(failedAt(time.Second), refused))
+	require.ErrorContains(t, refusalOf(failedAt(3*time.Second), refused), "refuses the program pg_dump")
+	require.NotNil(t, refusalOf(overlay.Result{Passed: true}, refused))
+}
+
+func TestWithDockerHidesTheRealEngine(t *testing.T) {
+	w := With{Servers: []string{"redis,docker"}}
+	require.NoError(t, w.Validate())
+	env := []string{"DOCKER_HOST=ssh://prod", "HOME=/h", "DOCKER_TLS_VERIFY=1", "TESTCONTAINERS_HOST_OVERRIDE=x"}
+	require.Equal(t, []string{
+		"HOME=/h", "DOCKER_HOST=tcp://127.0.0.1:12375", "DOCKER_CONFIG=/nonexistent",
+		"TESTCONTAINERS_RYUK_DISABLED=true",
+	}, w.environ(env, nil))
+	require.ErrorContains(t, With{Servers: []string{"docker"}, Setup: "true"}.Validate(), "--setup needs")
+	_, err := With{Servers: []string{"postgres,docker"}}.ServiceServers()
+	require.ErrorContains(t, err, "only for windtunnel test")
+}
