@@ -72,7 +72,8 @@ func TestServersGetTheirSafeArguments(t *testing.T) {
 	c := newContainer(t, "postgres:13", "postgres -N 7 -c fsync=off -p 5433", "TZ=Asia/Tokyo", "LANG=C")
 	s, err := c.postgresServer()
 	require.NoError(t, err)
-	assert.Equal(t, strings.Fields("password_encryption=md5 timezone=Asia/Tokyo max_connections=7 port=5433"), s.Settings)
+	want := strings.Fields("password_encryption=md5 timezone=Asia/Tokyo max_connections=7 port=5433")
+	assert.Equal(t, want, s.Settings)
 	assert.Equal(t, 5433, s.Port)
 	assert.Equal(t, Bytes, s.Locale)
 
