@@ -111,6 +111,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
+	case r.Refused != nil:
+		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case r.TimedOut:

@@ -43,6 +43,8 @@ func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
 		listed = append(listed, entry.Name)
 	}
 	switch {
+	case r.Refused != nil:
+		return nil, fmt.Errorf("in its TestMain or an init function, %w", r.Refused)
 	case err != nil:
 		return nil, err
 	case len(listed) > 0: // a failure after the list is one of each test, too

@@ -18,7 +18,7 @@ import (
 type RefusedError struct{ What []string }
 
 func (e *RefusedError) Error() string {
-	return "the simulated Docker refuses " + strings.Join(e.What, ", and ") + "; leave it out with --skip"
+	return "the simulated Docker refuses " + strings.Join(e.What, ", and ")
 }
 
 const dockerCommand = "the command docker (it serves only Go libraries)"

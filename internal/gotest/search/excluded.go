@@ -50,7 +50,8 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 func (s *Engine) noteVacuous(test run.Test, b run.Baseline) {
 	if b.Remedy != "" && len(b.Skipped) == 0 && !slices.Contains(s.remedies, b.Remedy) {
 		s.remedies = append(s.remedies, b.Remedy)
-		s.printf("%s runs without a server, as other tests may: %s\n", test.ScenarioName(), b.Remedy)
+		s.printf("%s may check less than it should: %s (said only for the first such test)\n",
+			test.ScenarioName(), b.Remedy)
 	}
 }
 
