@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/control"
@@ -118,7 +119,7 @@ func (p *Program) runInitialization(ctx context.Context, folder *Folder, in Init
 	if err := os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(in.Access), 0o600); err != nil {
 		return "", err
 	}
-	args := append(in.Args[:len(in.Args):len(in.Args)], "-c", fmt.Sprint("port=", control.PostgresPort))
+	args := slices.Concat(in.Args, []string{"-c", fmt.Sprint("port=", control.PostgresPort)})
 	err = p.runAlone(ctx, folder, args, 0, func(server *alone) (err error) {
 		log, err = in.Run(server.dial)
 		return err
