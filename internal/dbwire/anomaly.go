@@ -15,6 +15,7 @@ const (
 	LostUpdate    AnomalyKind = "lost update"
 	WriteSkew     AnomalyKind = "write skew"
 	CheckThenAct  AnomalyKind = "check-then-act"
+	DuplicateKey  AnomalyKind = "duplicate key"
 	UnknownCommit AnomalyKind = "unknown commit"
 )
 
@@ -25,6 +26,7 @@ func (k AnomalyKind) Explanation() string {
 		LostUpdate:    "a client overwrites a value that another one has changed since it was read",
 		WriteSkew:     "two transactions each change what the other has read",
 		CheckThenAct:  "a client writes after a read whose result another one has changed meanwhile",
+		DuplicateKey:  "a client writes a key that another one has written since it was looked for",
 		UnknownCommit: "a change has taken effect, but its client has not received the reply",
 	}[k]
 }
@@ -40,7 +42,7 @@ const maxCompared = 200
 
 // finders return the anomaly of a transaction with some of the others, or the zero value.
 var finders = []func(t *Transaction, near []*Transaction) Anomaly{
-	deadlock, lostUpdate, writeSkew, unknownCommit,
+	deadlock, duplicateKey, lostUpdate, writeSkew, unknownCommit,
 }
 
 // FindAnomalies looks at transactions that are sorted by their beginning.
@@ -147,7 +149,7 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 // latestRead returns where the value that a statement overwrites was read: in its transaction, by its goroutine, or
 // else by its client.
 func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *Transaction, read *Statement) {
-	for _, candidates := range [][]*Transaction{{t}, t.recent(), near} {
+	for _, candidates := range [][]*Transaction{{t}, t.recent(maxCompared), near} {
 		for _, candidate := range candidates {
 			for _, s := range candidate.Statements {
 				precedes := candidate.Client == t.Client && s.Done != 0 && s.Done <= write.At

@@ -160,7 +160,11 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 			tag, status[client] = command, next
 		}
 		log.Request(conn, client, []byte(message('Q', sql+"\x00")), at)
-		log.Reply(conn, []byte(complete(tag)+message('Z', status[client])), at)
+		reply := complete(tag)
+		if strings.HasSuffix(sql, "-- fails") {
+			reply = message('E', "SERROR\x00C23505\x00Mduplicate key\x00\x00")
+		}
+		log.Reply(conn, []byte(reply+message('Z', status[client])), at)
 	}
 	for _, t := range log.Transactions {
 		t.Client, t.Goroutine = "app", uint32(t.Conn)
@@ -203,6 +207,11 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 		reads + "b: UPDATE t SET v = 6 WHERE k = 1":                                         nil,
 		"a: SELECT FROM t; b: DELETE FROM u; b: DELETE FROM t; a: INSERT INTO u VALUES (1)": {CheckThenAct},
 		"a: SELECT FROM t FOR SHARE; b: DELETE FROM t; a: INSERT INTO t VALUES (1)":         nil,
+
+		"a: SELECT FROM t; b: INSERT INTO t VALUES (1); a: INSERT INTO t VALUES (1) -- fails": {DuplicateKey},
+		"b: INSERT INTO t VALUES (1); a: SELECT FROM t; a: INSERT INTO t VALUES (1) -- fails": nil,
+
+		reads + strings.Repeat("a: SELECT FROM u; ", 20) + "b: SELECT v FROM t; a: UPDATE t SET v = 5": {LostUpdate},
 	} {
 		require.Equal(t, want, anomaliesOf(schedule), schedule)
 	}

@@ -1,6 +1,9 @@
 package dbwire
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // This file finds writes that rest on a read which another client has outdated. The read may be in the transaction of
 // the write, in its statement, or in an earlier transaction of its goroutine.
@@ -28,9 +31,9 @@ func (t *Transaction) sameGoroutine(other *Transaction) bool {
 	return t.Goroutine != 0 && t.Goroutine == other.Goroutine && t.Client == other.Client
 }
 
-// recent returns the transaction and the earlier ones of its goroutine, the latest first.
-func (t *Transaction) recent() (all []*Transaction) {
-	for ; t != nil && len(all) <= maxEarlier; t = t.previous {
+// recent returns the transaction and some earlier ones of its goroutine, the latest first.
+func (t *Transaction) recent(earlier int) (all []*Transaction) {
+	for ; t != nil && len(all) <= earlier; t = t.previous {
 		all = append(all, t)
 	}
 	return all
@@ -54,7 +57,7 @@ func missedBy(t, writer *Transaction) *Transaction {
 		return nil
 	}
 	var repeated []string
-	for _, reader := range t.recent() {
+	for _, reader := range t.recent(maxEarlier) {
 		for _, read := range reader.Statements {
 			changes := func(write *Statement) bool { return write.rows > 0 && read.reads().Conflicts(write.Access) }
 			if reader.sees(read) < writer.Last().Done && !slices.Contains(repeated, read.Text) &&
@@ -99,9 +102,32 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 		if reader == nil {
 			continue
 		}
-		touched := slices.DeleteFunc(other.recent(), func(o *Transaction) bool { return !anyPair(t, o, writesTo) })
+		touched := slices.DeleteFunc(other.recent(maxEarlier), func(o *Transaction) bool {
+			return !anyPair(t, o, writesTo)
+		})
 		if len(touched) > 0 {
 			return Anomaly{CheckThenAct, append([]*Transaction{t, reader, other}, touched...)}
+		}
+	}
+	return Anomaly{}
+}
+
+// duplicateKey looks for a write that violates a unique constraint, after a read that has missed the other row.
+func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
+	at := slices.IndexFunc(t.Statements, func(s *Statement) bool {
+		return s.Failed && strings.HasPrefix(s.Result, "ERROR 23505")
+	})
+	if at < 0 {
+		return Anomaly{}
+	}
+	failed := t.Statements[at]
+	writesTable := func(s *Statement) bool { return s.rows > 0 && overlap(s.Written, failed.Written) }
+	for _, other := range slices.Backward(near) {
+		if other.Last().Done > failed.Done || !slices.ContainsFunc(other.Statements, writesTable) {
+			continue
+		}
+		if reader := missedBy(t, other); reader != nil {
+			return Anomaly{DuplicateKey, []*Transaction{t, reader, other}}
 		}
 	}
 	return Anomaly{}
