@@ -18,7 +18,11 @@ type timing struct {
 	delayed   time.Duration // delayed is the sum of the slow replies, slow commits and long delays of goroutines.
 }
 
-var timeoutWords = regexp.MustCompile(`(?i)deadline|timeout|timed out|cancel`)
+// The words by which an error may show its cause.
+var (
+	timeoutWords  = regexp.MustCompile(`(?i)deadline|timeout|timed out|cancel`)
+	conflictWords = regexp.MustCompile(`deadlock detected|could not serialize|violates (unique|foreign key) constraint`)
+)
 
 // mayBeTimeout reports whether the server error of a request may come from a fault or a delay, and not from a race.
 func (s *serviceCheck) mayBeTimeout(runner serialRunner, request int, order []int) (bool, error) {
@@ -26,13 +30,13 @@ func (s *serviceCheck) mayBeTimeout(runner serialRunner, request int, order []in
 		maxShortDelays = 900 * time.Millisecond // Those of goroutines never add up to this. A deadlock takes a second.
 		minLongDelay   = 50 * time.Millisecond  // It may also make the other request wait too long for a lock.
 	)
-	took, delayed := s.timing.took[request], s.timing.delayed
+	took, delayed, text := s.timing.took[request], s.timing.delayed, s.timing.responses[request].Text
 	switch {
 	case s.faulted:
 		return true, nil
-	case s.baseline && delayed == 0, took > maxShortDelays+2*delayed:
+	case s.baseline && delayed == 0, took > maxShortDelays+2*delayed, conflictWords.MatchString(text):
 		return false, nil
-	case delayed >= minLongDelay, timeoutWords.MatchString(s.timing.responses[request].Text):
+	case delayed >= minLongDelay, timeoutWords.MatchString(text):
 		return true, nil
 	}
 	// The error does not say what it is. A timeout also fires in a serial run whose round trips take as long.

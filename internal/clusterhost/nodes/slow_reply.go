@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -21,7 +22,7 @@ var slowReplyDelays = [...]time.Duration{
 }
 
 // slowReplyRarities says one in how many replies is slow. Each run has one of them, as requests have 2 to 200 replies.
-var slowReplyRarities = [...]uint32{4, 10, 30}
+var slowReplyRarities = [...]uint32{3, 6, 24}
 
 const maxSlowReplies = 3
 
@@ -50,8 +51,11 @@ func (c *cluster) drawSlowReply(conn *connection, f frame) {
 		return
 	}
 	r := c.replyOf(conn, f)
-	weights := []uint32{0, 1, 3, 3, 1}
+	weights := []uint32{0, 1, 2, 3, 2}
 	weights[0] = 8 * (slowReplyRarities[c.Test.Seed%uint64(len(slowReplyRarities))] - 1)
+	if r.class == dbwire.Handshake { // It only makes a request begin later.
+		weights[0] *= 4
+	}
 	stream := c.stream(choice.Fault, fmt.Sprintf("slow reply/%s>%s %s", r.server.name, r.client.name, r.name+r.shape))
 	answer := stream.Ask(c.Chooser, len(weights), weights)
 	if answer == 0 {
