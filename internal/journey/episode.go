@@ -47,6 +47,26 @@ func endsBetween(episodes []episode, step, later int) bool {
 	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) && e.last < later })
 }
 
+func belongsTo(episodes []episode, step int) bool {
+	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) })
+}
+
+// createsUser reports whether a step begins an episode in which a later step has other credentials. These are probably
+// those of the user that it has created, although no placeholder says so.
+func (j Journey) createsUser(episodes []episode, step, later int) bool {
+	credentials := func(step int) []load.Header {
+		return slices.DeleteFunc(slices.Clone(j.Steps[step].Request.Headers), func(h load.Header) bool {
+			return !isPersonal(h)
+		})
+	}
+	return slices.ContainsFunc(episodes, func(e episode) bool { return e.first == step && e.has(later) }) &&
+		!slices.Equal(credentials(step), credentials(later))
+}
+
+func isPersonal(h load.Header) bool {
+	return strings.Contains(h.Value, "${") || strings.EqualFold(h.Name, "Authorization")
+}
+
 // aimedAt returns the step for the thing that another one names, and with the credentials of that one. It is not ok
 // unless their paths begin alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.
 func (s Step) aimedAt(other Step) (_ Step, ok bool) {
@@ -60,9 +80,6 @@ func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 	}
 	query := strings.TrimPrefix(s.Path(), s.withoutQuery())
 	s.Request.URL = origin.FindString(s.Request.URL) + strings.Join(own, "/") + query
-	isPersonal := func(h load.Header) bool {
-		return strings.Contains(h.Value, "${") || strings.EqualFold(h.Name, "Authorization")
-	}
 	s.Request.Headers = slices.DeleteFunc(slices.Clone(s.Request.Headers), isPersonal)
 	for _, h := range other.Request.Headers {
 		if isPersonal(h) {

@@ -70,11 +70,15 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			}
 			c := candidate{first: first, second: second}
 			switch {
+			case j.createsUser(episodes, first, second):
+				c.likelihood = unrelated
 			case !endsBetween(episodes, first, second):
 				c.likelihood = a.likelihood(b)
 			case j.mayAim(first, second):
 				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
-			default: // They are about different things.
+			case len(all) > maxRepeatedSteps && a.route != b.route && belongsTo(episodes, second):
+				c.likelihood = unrelated // They belong to different tests of a suite.
+			default:
 				c.likelihood = max(a.likelihood(b), otherEpisode)
 			}
 			if c.likelihood != unrelated {

@@ -116,6 +116,7 @@ func TestPlanOfATestSuite(t *testing.T) {
 	groups := all[0].Plan(effects, Settings{Copies: 2}).Groups
 	at := slices.IndexFunc(groups, func(g Group) bool { return g.Name() == "edit,refresh" })
 	require.GreaterOrEqual(t, at, 0)
+	require.False(t, slices.ContainsFunc(groups, func(g Group) bool { return g.Name() == "edit,new-refresh" }))
 	script, err := all.Script(groups[at])
 	require.NoError(t, err)
 	require.Len(t, script.Journeys[0].Steps, 1, "earlier tests are not repeated")

@@ -82,6 +82,7 @@ func (s *Engine) examine(tests []*candidate, first bool) {
 				b := c.test.Examine(s.ctx, limit)
 				c.baseline, c.limit = &b, limit
 				ran.Store(true)
+				s.sayExamined(c)
 			}
 		})
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -105,6 +107,31 @@ func racingStatements(f explain.Finding) (all []string) {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// sayExamined prints the progress of the first runs of groups, which take long: they wait for their serial runs.
+func (s *Engine) sayExamined(c *candidate) {
+	if s.service == nil {
+		return
+	}
+	s.progress.Lock()
+	defer s.progress.Unlock()
+	s.progress.groups++
+	elapsed := time.Since(s.began).Round(time.Second)
+	if found := c.baseline.Found; found != nil {
+		fmt.Fprintf(s.Err, "new failure after %v: %s\n", elapsed, found.Outcome.Failure.Key)
+	} else if elapsed-s.progress.printed >= 5*time.Second {
+		s.progress.printed = elapsed
+		fmt.Fprintf(s.Err, "%v: the first runs of %s are done\n", elapsed,
+			campaign.Plural(s.progress.groups, "group"))
+	}
+}
+
+// groupProgress is the state of sayExamined, which runs concurrently.
+type groupProgress struct {
+	sync.Mutex
+	groups  int
+	printed time.Duration
 }
 
 // summarizeGroups prints the faults that retried steps have met, and the groups with runs that have neither passed
