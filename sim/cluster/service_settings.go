@@ -12,6 +12,7 @@ import (
 // service is what the function that starts a service has set up in the current cluster.
 type service struct {
 	redis   []control.Request   // redis has the requests that have started Redis servers.
+	nodes   []string            // nodes has those on which a program was started.
 	ignored map[string][]string // ignored has the arguments of Ignore, by node.
 	quiet   time.Duration       // quiet is the argument of QuietPeriod, or 0.
 	faulted bool                // faulted says that the test has injected a fault of its own.
@@ -26,6 +27,9 @@ func (s *service) note(r control.Request) {
 	case control.Clear:
 		*s = service{}
 	case control.Start:
+		if !slices.Contains(s.nodes, r.Node) {
+			s.nodes = append(s.nodes, r.Node)
+		}
 		if r.Guest != nil && r.Guest.Kind == control.Redis {
 			s.redis = append(s.redis, r)
 		}
@@ -34,6 +38,24 @@ func (s *service) note(r control.Request) {
 		s.faulted = true
 	default:
 	}
+}
+
+// retryTargets returns the nodes that RetrySafety disturbs, or nil for all. It spares a Redis that does not sync each
+// write: the keys that a crash takes from it are no fault of the service.
+func (c *Cluster) retryTargets() (targets []*Node) {
+	for _, name := range c.service.nodes {
+		if !slices.ContainsFunc(c.service.redis, func(r control.Request) bool {
+			args := strings.Join(r.Args, " ")
+			return r.Node == name &&
+				(!strings.Contains(args, "--appendonly yes") || !strings.Contains(args, "--appendfsync always"))
+		}) {
+			targets = append(targets, &Node{c, name})
+		}
+	}
+	if len(targets) == len(c.service.nodes) {
+		return nil
+	}
+	return targets
 }
 
 // defaultQuietPeriod outlasts a worker that runs every ten seconds.

@@ -105,8 +105,8 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "verdicts"), source))
 		got := map[string]string{}
 		for _, f := range slices.Concat(
-			s.search(t, "./verdicts", "--seed=1", "--seeds=1", "--skip=TestShortTimeout"),
-			s.search(t, "./verdicts", "--seed=1", "--seeds=10", "--run=TestShortTimeout"),
+			s.search(t, "./verdicts", "--seed=1", "--seeds=1", "--skip=Timeout|Volatile"),
+			s.search(t, "./verdicts", "--seed=1", "--seeds=10", "--run=Timeout|Volatile"),
 		) {
 			got[f.Test] = strings.Replace(f.Key, " in "+f.Test, "", 1)
 		}

@@ -43,6 +43,7 @@ func serve() {
 	for path, handle := range map[string]func(*http.Request) error{
 		"/deposit/{amount}": func(r *http.Request) error { return exec(deposit, r.PathValue("amount")) },
 		"/set":              func(*http.Request) error { return exec("UPDATE accounts SET balance = 1") },
+		"/reset":            func(*http.Request) error { return exec("UPDATE accounts SET balance = 0") },
 		"/panic": func(*http.Request) error {
 			if overlaps() {
 				panic("not reentrant")
@@ -125,6 +126,17 @@ func (o options) twice(t *testing.T, path string) {
 
 func TestUnauthorized(t *testing.T) {
 	cluster.RetrySafety(t, options{}.start, post("/set"), post("/private"))
+}
+
+// A crash of this Redis would take the key that the start has written.
+func TestVolatileKey(t *testing.T) {
+	cluster.RetrySafety(t, func(c *cluster.Cluster) *cluster.Postgres {
+		db := options{redis: true}.start(c)
+		if _, err := post("/count").Send(); err != nil {
+			t.Fatal(err)
+		}
+		return db
+	}, post("/reset"))
 }
 
 func TestPanic(t *testing.T)         { options{}.twice(t, "/panic") }
