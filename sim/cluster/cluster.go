@@ -20,7 +20,7 @@ type Cluster struct {
 	authority *authority // nil: UseTLS was not called
 
 	checkedHistory atomic.Bool // checkedHistory says that Linearizable has had a history with a response.
-	service        service     // service is what SerialEquivalence and RetrySafety need to know of the nodes.
+	service        *service    // service is what SerialEquivalence and RetrySafety need to know of the nodes.
 }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
@@ -44,7 +44,7 @@ func New(t testing.TB) *Cluster {
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())
 	}
-	c := &Cluster{t: t}
+	c := &Cluster{t: t, service: &service{}}
 	if takeTurn(t) > 1 {
 		c.do(control.Request{Action: control.Clear})
 	}

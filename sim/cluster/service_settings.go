@@ -83,7 +83,7 @@ func (p *Postgres) Ignore(names ...string) { p.ignore(names) }
 func (r *Redis) Ignore(keys ...string) { r.ignore(keys) }
 
 func (n *Node) ignore(patterns []string) {
-	s := &n.c.service
+	s := n.c.service
 	if s.ignored == nil {
 		s.ignored = map[string][]string{}
 	}
