@@ -127,7 +127,7 @@ func (d Demands) describe(b *strings.Builder, r Report) {
 		}
 	}
 	for _, f := range r.Faults {
-		faults = append(faults, fmt.Sprintf("%s %d of %d", f.Kind, f.Biting, f.Injected))
+		faults = append(faults, fmt.Sprintf("%s %d of %d effective", f.Kind, f.Biting, f.Injected))
 	}
 	for _, kind := range d.Faults {
 		if r.fault(kind).Injected == 0 {

@@ -51,7 +51,7 @@ func TestDemandsAreReported(t *testing.T) {
 	assert.Equal(t, `s, 7 runs
   reached       a 3
   never         b
-  faults        cut 0 of 4, loss 1 of 2, crash 0 of 0
+  faults        cut 0 of 4 effective, loss 1 of 2 effective, crash 0 of 0
   eventually    progress: held in 0 runs, excused in 5, not yet due at the end of 2
 `, described)
 

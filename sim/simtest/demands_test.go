@@ -52,7 +52,7 @@ func TestFaultWithoutEffectFailsTheCheckThatListsIt(t *testing.T) {
 	assert.False(t, passed, output)
 	assert.Regexp(t, `TestFixtureIdleFault, in 70 schedules: fault "pause" never did anything: `+
 		`injected \d\d times, took effect 0 times\n`, output)
-	assert.Regexp(t, `faults +pause 0 of \d\d\n`, output)
+	assert.Regexp(t, `faults +pause 0 of \d\d effective\n`, output)
 
 	output, passed = goTest(t, module(t), "idle", "-test.run=^TestFixtureIdleFault$", "-sim.seed=7")
 	assert.True(t, passed, "what a flag chose only reports: %s", output)

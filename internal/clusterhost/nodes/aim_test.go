@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -65,4 +66,13 @@ func TestFormOfAnotherTestGivesValidAnswers(t *testing.T) {
 		answer, _ := aim.Answer(choice.Choice{Kind: choice.Fault, Stream: stream, Alternatives: 3})
 		require.Equal(t, want, answer)
 	}
+}
+
+func TestAReportHasNoRawByteOfARequestToADatabase(t *testing.T) {
+	db := &node{name: "db", program: control.Request{Guest: &control.Guest{Kind: control.Postgres}}}
+	e := triggerEvent{peer: db, kind: guessKind([]byte("B\x00\x00")), timing: AfterSending}
+	require.Equal(t, "after sending a request to db", e.describe())
+	require.Equal(t, "after sending 0x42 (under 4 bytes) to db", e.String())
+	e.peer = &node{name: "peer"}
+	require.Equal(t, e.String(), e.describe())
 }

@@ -116,7 +116,7 @@ func (b bank) findsLostUpdate(t *testing.T) {
 	elsewhere.folder = filepath.Join(b.folder, "absent")
 	require.Regexp(t, `replay: windtunnel test --replay .* --setup='sh setup.sh'`, printed)
 	_, printed = elsewhere.run(t, 3, "replay", file)
-	require.Contains(t, printed, "--setup='sh setup.sh'")
+	require.Regexp(t, `windtunnel test --replay \S+\.json .*--setup='sh setup.sh'`, printed)
 	require.Equal(t, "ran\n", b.read(t, "setups.txt"), "the file has run its command")
 	_, printed = elsewhere.run(t, 1, append([]string{"test", "--replay", file}, bankFlags...)...)
 	require.Contains(t, printed, "identical")

@@ -134,7 +134,7 @@ func (s *Engine) sayProgram(program string) (done func(error)) {
 	}
 }
 
-const firstBuild = "; the first time, that includes the standard library and takes a minute or more"
+const firstBuild = "; the first time, that includes all dependencies and takes a minute or more"
 
 // flags returns the flags of go test for the build.
 func (t Config) flags() []string {

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -35,6 +36,9 @@ const maxSimilarTests = 100
 // whose flags are dlvFlags. An error means that it could not run.
 func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 	test, file, err := s.Recorded(kept.File)
+	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
+		return s.result, untrustedSetup{kept.Path, untrusted.flags}
+	}
 	if err != nil {
 		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
 	}

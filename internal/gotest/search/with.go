@@ -43,8 +43,7 @@ func (s *Engine) prepareRecordedServers(file explore.File, p gotest.Package) err
 	case s.With.IsSet():
 		s.With.Disturb = recorded.Disturb
 	case recorded.Setup != "":
-		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, use\n"+
-			"  windtunnel test --replay FILE%s", recorded.Flags())
+		return untrustedSetup{file: "FILE", flags: recorded.Flags()}
 	case recorded.IsSet() && s.Outside:
 		return ErrOutside
 	default:
@@ -54,6 +53,14 @@ func (s *Engine) prepareRecordedServers(file explore.File, p gotest.Package) err
 		s.With.Folder = filepath.Join(p.Folder, filepath.FromSlash(recorded.Folder))
 	}
 	return s.prepareServers()
+}
+
+// untrustedSetup is the error for a failure file whose setup command no flag names.
+type untrustedSetup struct{ file, flags string }
+
+func (e untrustedSetup) Error() string {
+	return "a failure file does not run its setup command by itself; if you trust it, use\n" +
+		"  windtunnel test --replay " + findings.ShellQuote(e.file) + e.flags
 }
 
 // ErrOutside is the error for Config.Outside with servers.
