@@ -144,7 +144,7 @@ func TestTableListsMissingCoverage(t *testing.T) {
 	require.Contains(t, b.String(), "stale-level: \"level | fell\" ")
 	require.Contains(t, b.String(), "stale-level: fault \"cut\" ")
 	require.Contains(t, b.String(), "stale-level, 53 runs\n  reached ")
-	require.Contains(t, b.String(), "  loss 4 of 9, cut 0 of 2\n")
+	require.Contains(t, b.String(), "  loss 4 of 9 effective, cut 0 of 2 effective\n")
 	require.Contains(t, b.String(),
 		"highest lateness, ms: 40 in stale-level (seed 9)\nhighest queued: 2 in stale-level (seed 7)\n")
 	require.Contains(t, b.String(), "failures: 3\n")

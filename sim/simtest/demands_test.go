@@ -60,7 +60,7 @@ func TestFaultWithoutEffectFailsTheCheckThatListsIt(t *testing.T) {
 	args := []string{"-test.run=^TestFixtureIdleFault$", "-test.v"}
 	output, passed = goTest(t, module(t), "idle,disturbed", args...)
 	assert.True(t, passed, output)
-	assert.Regexp(t, `faults +pause [1-9]\d* of \d+\n`, output)
+	assert.Regexp(t, `faults +pause [1-9]\d* of \d+ effective\n`, output)
 }
 
 func TestRareStateIsLookedForFurther(t *testing.T) {
