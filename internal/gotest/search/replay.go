@@ -36,11 +36,8 @@ const maxSimilarTests = 100
 // whose flags are dlvFlags. An error means that it could not run.
 func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 	test, file, err := s.Recorded(kept.File)
-	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
-		return s.result, untrustedSetup{kept.Path, untrusted.flags}
-	}
 	if err != nil {
-		return s.result, fmt.Errorf("%s: %w", kept.Path, err)
+		return s.result, ErrorIn(kept.Path, err)
 	}
 	kept.File = file
 	replayed, err := s.replayFile(test, kept, maxSimilarTests)
@@ -61,6 +58,14 @@ func (s *Engine) Replay(kept findings.Kept, dlvFlags []string) (Result, error) {
 		err = s.debug(test, replayed.Choices, finding, dlvFlags)
 	}
 	return s.result, err
+}
+
+// ErrorIn adds the path of a failure file to an error of Recorded.
+func ErrorIn(path string, err error) error {
+	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
+		return untrustedSetup{path, untrusted.flags}
+	}
+	return fmt.Errorf("%s: %w", path, err)
 }
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.

@@ -59,7 +59,7 @@ func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error 
 	defer engine.Close()
 	test, file, err := engine.Recorded(file)
 	if err != nil {
-		return exitcode.With(exitcode.NotStarted, fmt.Errorf("%s: %w", r.Failure, err))
+		return exitcode.With(exitcode.NotStarted, search.ErrorIn(r.Failure, err))
 	}
 	body := test.Scenario(c.Ctx).Body
 	if r.point().IsSet() {
