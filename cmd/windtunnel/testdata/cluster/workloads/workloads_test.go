@@ -218,12 +218,13 @@ func TestNoWriteAfterFaults(t *testing.T) { set(t, "no writes after a restart", 
 
 func TestNoDelivery(t *testing.T) {
 	c, servers := start(t, "no deliveries")
+	began := time.Now()
 	c.CheckQueue(cluster.Queue{
 		Servers: servers, For: lasts, Enqueue: add,
 		Dequeue: func(ctx context.Context, server string) (int, bool, error) {
 			_, err := ask(ctx, server, "take")
-			if time.Now().Unix()%2 == 0 {
-				err = nil // The queue seems to be empty.
+			if time.Since(began) > 100*time.Second {
+				err = nil // The queue seems to be empty, after enough failures to explain every loss.
 			}
 			return 0, false, err
 		},
