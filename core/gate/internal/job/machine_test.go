@@ -176,7 +176,7 @@ func (m *machine) crash(*rapid.T) {
 // dispatch asks a datacenter for the next split of a start.
 func (m *machine) dispatch(t *rapid.T) {
 	if len(m.queue) == 0 || m.world.Failure != nil {
-		t.Skip()
+		return
 	}
 	s := rapid.SampledFrom(m.queue).Draw(t, "start")
 	split := Split{Start: s, Share: m.pending[s][0], Split: &protocol.Split{}}
@@ -205,7 +205,7 @@ func (m *machine) dispatch(t *rapid.T) {
 // waitInQueue tells the job why a start has to wait.
 func (m *machine) waitInQueue(t *rapid.T) {
 	if len(m.queue) == 0 {
-		t.Skip()
+		return
 	}
 	m.do(Queued{Start: m.queue[0], Place: 1, Why: "no cores", Missing: rapid.Bool().Draw(t, "missing")})
 }
@@ -226,11 +226,13 @@ func (m *machine) replaceManager(t *rapid.T) {
 	m.do(ManagerReplaced{datacenter})
 }
 
-func (m *machine) drawWorker(t *rapid.T) *worker {
-	if len(m.attempts) == 0 {
-		t.Skip()
+// withWorker returns an action that happens to one of the workers, if there is any.
+func (m *machine) withWorker(action func(*rapid.T, *worker)) func(*rapid.T) {
+	return func(t *rapid.T) {
+		if len(m.attempts) > 0 {
+			action(t, m.attempts[rapid.IntRange(0, len(m.attempts)-1).Draw(t, "attempt")])
+		}
 	}
-	return m.attempts[rapid.IntRange(0, len(m.attempts)-1).Draw(t, "attempt")]
 }
 
 // cut has a worker send what is due, and make an entry of that.
@@ -252,8 +254,7 @@ func (m *machine) deliver(w *worker, entries []stats.Entry) {
 }
 
 // report delivers any run of a worker's entries: some are lost, and some come twice.
-func (m *machine) report(t *rapid.T) {
-	w := m.drawWorker(t)
+func (m *machine) report(t *rapid.T, w *worker) {
 	m.cut(w, false)
 	if len(w.entries) > 0 {
 		from := rapid.IntRange(0, len(w.entries)-1).Draw(t, "from")
@@ -262,8 +263,8 @@ func (m *machine) report(t *rapid.T) {
 }
 
 // finish ends the load of a share, and delivers its entries and its result.
-func (m *machine) finish(t *rapid.T) {
-	share := m.drawWorker(t).stream
+func (m *machine) finish(_ *rapid.T, of *worker) {
+	share := of.stream
 	result := &protocol.Result{
 		Job: "j", Workflow: share.Workflow, Datacenter: share.Datacenter, Token: Token, Send: 1,
 		Incarnation: m.world.Managers[share.Datacenter].Incarnation, Count: uint64(len(m.attempts)),
@@ -285,8 +286,7 @@ func (m *machine) finish(t *rapid.T) {
 }
 
 // loseWorker closes an attempt whose last entries may not have arrived, and asks for its successor.
-func (m *machine) loseWorker(t *rapid.T) {
-	w := m.drawWorker(t)
+func (m *machine) loseWorker(t *rapid.T, w *worker) {
 	m.cut(w, false)
 	w.stopped = true
 	m.do(Request{&protocol.CloseStream{
@@ -304,10 +304,9 @@ func (m *machine) loseWorker(t *rapid.T) {
 }
 
 // returnWorker has a worker that was given up report all that it has sent.
-func (m *machine) returnWorker(t *rapid.T) {
-	w := m.drawWorker(t)
+func (m *machine) returnWorker(_ *rapid.T, w *worker) {
 	if !w.stopped {
-		t.Skip()
+		return
 	}
 	sent := w.sent(len(w.entries))
 	m.do(Request{&protocol.Refused{
@@ -316,8 +315,10 @@ func (m *machine) returnWorker(t *rapid.T) {
 	}})
 }
 
-// actions returns what can happen. A second name makes an action more frequent.
+// actions returns what can happen. A second name makes an action more frequent. An action that does not apply has no
+// effect. It must not skip: rapid fails after 100 skips in a row, and a fuzzer finds such an input.
 func (m *machine) actions() map[string]func(*rapid.T) {
+	report, finish := m.withWorker(m.report), m.withWorker(m.finish)
 	wait := func(of ...time.Duration) func(*rapid.T) {
 		return func(t *rapid.T) {
 			m.world.Time = m.world.Time.Add(rapid.SampledFrom(of).Draw(t, "wait"))
@@ -326,9 +327,9 @@ func (m *machine) actions() map[string]func(*rapid.T) {
 	}
 	return map[string]func(*rapid.T){
 		"": m.check, "checkpoint": m.checkpoint, "crash": m.crash, "dispatch": m.dispatch, "start": m.start,
-		"report": m.report, "report again": m.report, "finish": m.finish, "finish again": m.finish,
-		"lose a worker": m.loseWorker, "replace a manager": m.replaceManager,
-		"a worker returns": m.returnWorker, "wait in the queue": m.waitInQueue,
+		"report": report, "report again": report, "finish": finish, "finish again": finish,
+		"lose a worker": m.withWorker(m.loseWorker), "replace a manager": m.replaceManager,
+		"a worker returns": m.withWorker(m.returnWorker), "wait in the queue": m.waitInQueue,
 		"wait": wait(0, 300*time.Millisecond, 2*time.Second), "wait long": wait(5*time.Second, 29*time.Second),
 		"change": func(t *rapid.T) {
 			change := rapid.SampledFrom([]protocol.Change{faster, pause, resume}).Draw(t, "change")

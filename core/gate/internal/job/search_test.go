@@ -1,6 +1,7 @@
 package job
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -26,6 +27,9 @@ func FuzzStep(f *testing.F) {
 		_, err := rand.NewChaCha8([32]byte{seed}).Read(choices)
 		require.NoError(f, err)
 		f.Add(choices)
+	}
+	for repeated := range byte(12) { // One action again and again, whether it applies or not.
+		f.Add(bytes.Repeat([]byte{repeated}, 8<<10))
 	}
 	f.Fuzz(rapid.MakeFuzz(searchStep))
 }
