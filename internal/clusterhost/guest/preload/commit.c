@@ -19,7 +19,7 @@ void note_open(int fd, const char *path) {
 // await_commit asks the host how long the commit takes. The host responds by the deadline of the task.
 static void await_commit(void) {
 	served->reports_commit = false;
-	self->commits_for = served - world->connections + 1;
+	self->commits_for = served - world->network.connections + 1;
 	park(NEVER, self);
 	for (int64_t end = self->deadline; world->now < end;) park(end, self);
 }

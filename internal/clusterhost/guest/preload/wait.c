@@ -21,7 +21,7 @@ void watch(int fd) {
 	if (!self) return;
 	if (kind_of(fd) == LISTENER) self->listens = true;
 	if (kind_of(fd) != CONNECTION) return;
-	served = &world->connections[descriptors[fd].slot];
+	served = &world->network.connections[descriptors[fd].slot];
 	served->owner = self->pid;
 }
 

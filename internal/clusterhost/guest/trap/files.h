@@ -1,0 +1,11 @@
+// Files. trap.h includes this.
+
+// What the library knows of a descriptor whose file is on the disk.
+struct open_file {
+	uint64_t inode;
+	bool syncs;  // it was opened with O_DSYNC
+	bool is_log; // it is a segment of PostgreSQL's log
+};
+
+void start_disk(void);
+long file_call(struct call *c);
