@@ -8,6 +8,7 @@ type Protocol string
 // The protocols.
 const (
 	Postgres Protocol = "postgres"
+	MySQL    Protocol = "mysql" // MariaDB speaks it, too.
 	Redis    Protocol = "redis"
 )
 

@@ -23,7 +23,7 @@ type Rows struct {
 	Values  [][]string
 }
 
-// ServerError is an error that PostgreSQL has reported.
+// ServerError is an error that PostgreSQL or MySQL has reported.
 type ServerError struct {
 	Code string // Code is its SQLSTATE.
 	text string

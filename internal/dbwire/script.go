@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Query is SQL that is sent to PostgreSQL as one message. Several statements in it form one transaction.
+// Query is SQL that is sent as one message. In PostgreSQL, several statements in it form one transaction.
 type Query struct {
 	SQL   string
 	Line  int    // Line is where it begins in its file, or 0 if it is the whole file.

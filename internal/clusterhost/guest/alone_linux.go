@@ -15,10 +15,12 @@ import (
 // ErrNoStart is the error for a server that exits at once, as for a wrong setting.
 var ErrNoStart = errors.New("does not start")
 
-// alone is a PostgreSQL that runs outside of a cluster. Its time passes while the host waits for it.
+// alone is a PostgreSQL or a MySQL that runs outside of a cluster. Its time passes while the host waits for it.
 type alone struct {
 	machine *Machine
 	conns   []*localConn // The ID of each is its index plus 1.
+
+	hasResponded bool
 }
 
 // runAlone starts the server, lets a function use it, and shuts it down.
@@ -38,27 +40,30 @@ func (p *Program) runAlone(ctx context.Context, f *Folder, args []string, seed u
 		return err
 	}
 	defer server.machine.Stop()
-	if server.machine.Ended() && server.machine.err == nil {
-		printed, _ := os.ReadFile(log.Name()) // the error says enough without it
-		return fmt.Errorf("%s %w:\n%s", p.Name, ErrNoStart, bytes.TrimSpace(printed))
-	}
 	err = use(server)
-	if server.machine.err != nil { // That is the cause of whatever else has failed.
+	switch {
+	case server.machine.err != nil: // That is the cause of whatever else has failed.
 		return server.machine.err
-	}
-	if err != nil {
+	case server.machine.Ended() && !server.hasResponded:
+		printed, _ := os.ReadFile(log.Name()) // The error says enough without it.
+		return fmt.Errorf("%s %w:\n%s", p.Name, ErrNoStart, bytes.TrimSpace(printed))
+	case err != nil:
 		return err
 	}
 	return server.machine.shutDown()
 }
 
-// dial connects to the server from 127.0.0.1.
+// dial connects to the server from 127.0.0.1, as soon as it listens.
 func (a *alone) dial() (io.ReadWriteCloser, error) {
 	const loopback, port = 127<<24 | 1, 50000
 	conn := &localConn{machine: a.machine, id: uint64(len(a.conns) + 1)}
 	a.conns = append(a.conns, conn)
-	if !a.machine.Dial(conn.id, control.PostgresPort, loopback, port) {
-		return nil, errors.Join(a.machine.err, errors.New("the server refuses the connection"))
+	serverPort := uint32(control.PostgresPort)
+	if a.machine.config.Program.IsMySQL() {
+		serverPort = control.MySQLPort
+	}
+	if err := a.machine.runUntil(func() bool { return a.machine.Dial(conn.id, serverPort, loopback, port) }); err != nil {
+		return nil, err
 	}
 	a.machine.Accept()
 	return conn, nil
@@ -67,6 +72,7 @@ func (a *alone) dial() (io.ReadWriteCloser, error) {
 func (a *alone) receive(e Event) {
 	c := a.conns[e.Conn-1]
 	c.received.Write(e.Data)
+	a.hasResponded = a.hasResponded || len(e.Data) > 0
 	c.closed = c.closed || e.Kind == shm.FrameEnd || e.Kind == shm.FrameReset
 }
 

@@ -26,10 +26,14 @@ type MigrationReader struct {
 	// SecondModel selects the snapshots with which failures of the second model were recorded: the files are sorted by
 	// their names, and each is one query that ends at its first down section.
 	SecondModel bool
+	MySQL       bool // MySQL says that the scripts are for MySQL, and not for PostgreSQL.
 }
 
 // Text returns the migration that a script is.
 func (r MigrationReader) Text(name, script string) (Migration, error) {
+	if r.MySQL {
+		return Migration{name, mysqlQueriesOf(decodeText(script))}, nil
+	}
 	if r.SecondModel {
 		return singleQuery(name, script), nil
 	}

@@ -90,6 +90,22 @@ func queriesOf(script string) (all []dbwire.Query, err error) {
 	return all, nil
 }
 
+// mysqlQueriesOf is queriesOf for MySQL. Only goose and sql-migrate open a transaction, which the first statement that
+// changes the schema commits.
+func mysqlQueriesOf(script string) (all []dbwire.Query) {
+	splits := splittingTool.MatchString(script)
+	if splits {
+		script = strings.ReplaceAll(script, "\r\n", "\n")
+	}
+	for _, s := range upSections(script) {
+		all = append(all, dbwire.SplitMySQLScript(s.text, s.line)...)
+	}
+	if splits && !noTransaction.MatchString(script) {
+		all = slices.Concat([]dbwire.Query{{SQL: "BEGIN"}}, all, []dbwire.Query{{SQL: "COMMIT"}})
+	}
+	return all
+}
+
 // outsideTransaction matches the statements that PostgreSQL refuses within a transaction.
 var outsideTransaction = regexp.MustCompile(`(?is)^((create|drop)\s+(unique\s+)?index\s+concurrently|` +
 	`(create|drop)\s+(database|tablespace|subscription)|alter\s+system|vacuum|discard\s+all|` +

@@ -82,7 +82,7 @@ func TestMigrationsAreInOrderAndWithoutTheirDownParts(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(script), 0o600))
 	}
 	for secondModel, want := range map[bool]string{false: "a|b|c|d", true: "a|b|c"} {
-		all, err := MigrationReader{folder, secondModel}.Files("*.sql")
+		all, err := MigrationReader{Folder: folder, SecondModel: secondModel}.Files("*.sql")
 		require.NoError(t, err)
 		require.Equal(t, want, sent(all...))
 	}

@@ -94,7 +94,7 @@ func (p *Program) empty(ctx context.Context, locale Locale) (_ *Snapshot, key []
 }
 
 func cachedSnapshot(key []string, create func(path string) error) (*Snapshot, error) {
-	name := "postgres-" + digest(append(slices.Clone(key), libraryDigest())...)
+	name := "files-" + digest(append(slices.Clone(key), libraryDigest())...)
 	return snapshots.get(name, func() (*Snapshot, error) {
 		path, err := cached(name, create)
 		if err != nil {
@@ -197,9 +197,13 @@ func (m *Machine) runUntil(done func() bool) error {
 	return m.err
 }
 
-// shutDown ends PostgreSQL cleanly, so that its next start needs no recovery.
+// shutDown ends PostgreSQL or MySQL cleanly, so that its next start needs no recovery.
 func (m *Machine) shutDown() error {
-	m.Signal(syscall.SIGINT)
+	if m.config.Program.IsMySQL() {
+		m.Signal(syscall.SIGTERM)
+	} else {
+		m.Signal(syscall.SIGINT)
+	}
 	return m.runUntil(m.Ended)
 }
 

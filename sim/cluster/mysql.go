@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
+)
+
+// MySQL is a node that runs the installed MySQL or MariaDB.
+type MySQL struct {
+	*Node
+	database string
+}
+
+// DatabaseOption is a setting of PostgreSQL or MySQL, or something that prepares its data.
+type DatabaseOption = PostgresOption
+
+// MySQL adds a machine and starts the installed MySQL or MariaDB on it, as StartServer does. It accepts connections on
+// port 3306 when this returns, and has a database named app. The user root needs no password; other users need theirs.
+//
+// The options are Setting, Migrations, SQL and MigrateFunc, whose function gets the DSN with multiStatements and
+// parseTime turned on. Migrations run in app, in the order of the options, and only once: each run starts from a
+// snapshot, which is cached until they change. An error in them or in a setting stops the search of the test.
+func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
+	c.t.Helper()
+	guest := &control.Guest{Kind: control.MySQL}
+	var functions []func(string) error
+	for _, o := range options {
+		if o.primary != "" {
+			c.t.Fatalf("cluster: start %s: StandbyOf is an option of PostgreSQL only", name)
+		}
+		guest.Settings = append(guest.Settings, o.settings...)
+		guest.Migrations = append(guest.Migrations, o.migrations...)
+		if o.function != nil {
+			_, file, line, _ := runtime.Caller(1)
+			guest.Function = fmt.Sprintf("%s %s %s:%d", c.t.Name(), name, file, line)
+			functions = append(functions, o.function)
+		}
+	}
+	m := &MySQL{Node: c.Add(name)}
+	reply := m.do(control.Request{Action: control.Start, Guest: guest})
+	m.database = cmp.Or(reply.Database, control.Database)
+	m.WaitForPort(control.MySQLPort)
+	if reply.Absent {
+		for _, migrate := range functions {
+			if err := migrate(m.DSN() + "?multiStatements=true&parseTime=true"); err != nil {
+				c.t.Fatalf("cluster: migrate %s: %v", name, err)
+			}
+		}
+		m.do(control.Request{Action: control.Snapshot, Guest: guest})
+	}
+	return m
+}
+
+// Address returns "NAME:3306".
+func (m *MySQL) Address() string { return net.JoinHostPort(m.name, strconv.Itoa(control.MySQLPort)) }
+
+// DSN returns "root@tcp(NAME:3306)/app", for github.com/go-sql-driver/mysql. Append parameters such as
+// "?parseTime=true".
+func (m *MySQL) DSN() string { return fmt.Sprintf("root@tcp(%s)/%s", m.Address(), m.database) }
+
+// URL returns "mysql://root@NAME:3306/app".
+func (m *MySQL) URL() string { return fmt.Sprintf("mysql://root@%s/%s", m.Address(), m.database) }
+
+// Query runs statements in the database app, on a new connection. It returns the rows of the last one that has a
+// result, as the server formats their values; NULL is "NULL". An error ends the test, so call Calm first.
+func (m *MySQL) Query(sql string) [][]string {
+	m.c.t.Helper()
+	session, _ := m.connect()
+	defer session.Close()
+	results, err := session.Query(sql)
+	if err != nil {
+		m.c.t.Fatalf("cluster: query %s: %v", m.name, err)
+	}
+	if len(results) == 0 {
+		return nil
+	}
+	return results[len(results)-1].Values
+}
+
+// connect also waits for a server that is starting.
+func (m *MySQL) connect() (*dbwire.MySQLSession, net.Conn) {
+	m.c.t.Helper()
+	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(100 * time.Millisecond) {
+		conn, err := net.DialTimeout("tcp", m.Address(), recoveryTime)
+		if err == nil {
+			_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+			var session *dbwire.MySQLSession
+			if session, err = dbwire.ConnectMySQL(conn, m.database); err == nil {
+				return session, conn
+			}
+			conn.Close()
+		}
+		if time.Now().After(deadline) {
+			m.c.t.Fatalf("cluster: connect to %s: %v", m.name, err)
+		}
+	}
+}
