@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestHeaderIsReadAsItWasWritten(t *testing.T) {
@@ -164,12 +165,14 @@ func TestFramesOutOfPlaceAreRefused(t *testing.T) {
 }
 
 func FuzzFrames(f *testing.F) {
-	f.Add(header{kindWhole, core.High, 2}.append(nil))
-	f.Add(append(header{kindWhole, core.High, 2}.append(nil), "ok"...))
-	f.Add(header{kindBegin, core.Low, fragmentSize + 5}.append(nil))
 	b := newBatcher(1 << 20)
 	b.queues[core.Low].refill([][]byte{make([]byte, fragmentSize+1), []byte("short")})
-	f.Add(b.fill(nil))
+	effort.AddSeeds(f,
+		header{kindWhole, core.High, 2}.append(nil),
+		append(header{kindWhole, core.High, 2}.append(nil), "ok"...),
+		header{kindBegin, core.Low, fragmentSize + 5}.append(nil),
+		b.fill(nil),
+	)
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		const limit, window = 100_000, 200_000
 		messages, err := decode(stream, limit, window)
@@ -206,8 +209,7 @@ func recode(t *testing.T, messages []core.Message) []core.Message {
 }
 
 func FuzzHello(f *testing.F) {
-	f.Add(plainHello().append(nil))
-	f.Add([]byte(helloMagic))
+	effort.AddSeeds(f, plainHello().append(nil), []byte(helloMagic))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		h, err := parseHello(b)
 		if err != nil {

@@ -9,11 +9,13 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
 // Whatever one peer sends, calls of other peers still work.
 func FuzzMessage(f *testing.F) {
+	seeds := [][]byte{{0xff}}
 	for _, p := range []packet{
 		{ID: 1, Timeout: time.Second, Method: "echo", Body: []byte{1}},
 		{Kind: notification, Method: "echo", Body: []byte{1}},
@@ -23,9 +25,9 @@ func FuzzMessage(f *testing.F) {
 		{ID: 1, Timeout: 1<<63 - 1, Method: "name", Body: []byte{0xff}},
 		{Kind: 9},
 	} {
-		f.Add(wireBytes(p))
+		seeds = append(seeds, wireBytes(p))
 	}
-	f.Add([]byte{0xff})
+	effort.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, message []byte) {
 		w := sim.NewWorld(sim.Config{})
 		w.AddNode("b", func(env core.Env) {

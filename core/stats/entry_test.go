@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {
@@ -30,12 +31,14 @@ func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 }
 
 func FuzzWhateverDecodesAsAnEntryIsAppliedOrRefused(f *testing.F) {
+	var seeds [][]byte
 	s := reporter{stream: testStream(0)}
 	for n := range uint64(4) {
 		e := s.report(int64(n), n)
 		e.Final = n == 3
-		f.Add(wire.Marshal(e))
+		seeds = append(seeds, wire.Marshal(e))
 	}
+	effort.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var e, again Entry
 		if wire.Unmarshal(b, &e) != nil {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 // anyDuration covers all magnitudes evenly, including 0 and durations beyond the bins.
@@ -160,14 +162,16 @@ func TestSketchResetKeepsNothingButMemory(t *testing.T) {
 }
 
 func FuzzSketchDecodesOnlyWhatASketchWrites(f *testing.F) {
+	var seeds [][]byte
 	for _, d := range [][]time.Duration{{}, {0}, {1}, {5, 1 << 40}, {0, 7, 7, 9, math.MaxInt64}} {
 		var s Sketch
 		for _, x := range d {
 			s.Add(x)
 		}
 		b, _ := s.AppendBinary(nil)
-		f.Add(b)
+		seeds = append(seeds, b)
 	}
+	effort.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var s Sketch
 		if s.UnmarshalBinary(b) != nil {

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestProgramsAreReadAsTheyAreWritten(t *testing.T) {
@@ -62,8 +64,7 @@ func TestOrdersKeepThatOfEachGoroutine(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add("before:TryPut.1,100xPut;Put.1.2,Len;Close;after:Len")
-	f.Add("12@Acquire.0")
+	effort.AddSeeds(f, "before:TryPut.1,100xPut;Put.1.2,Len;Close;after:Len", "12@Acquire.0")
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := Parse(text)
 		if err != nil {

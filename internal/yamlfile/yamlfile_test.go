@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/yamlfile"
 )
 
@@ -204,9 +205,11 @@ func TestAFileThatIsTooLongIsRefusedAtOnce(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add("a: &x {b: *x}\n<<: *x\n")
-	f.Add("%YAML 1.2\n---\n{\"a\": \"\\ud83d\\ude00\"}\n")
-	f.Add("\xff\xfea\x00:\x00")
+	effort.AddSeeds(f,
+		"a: &x {b: *x}\n<<: *x\n",
+		"%YAML 1.2\n---\n{\"a\": \"\\ud83d\\ude00\"}\n",
+		"\xff\xfea\x00:\x00",
+	)
 	f.Fuzz(func(t *testing.T, file string) {
 		root, err := yamlfile.Parse("f", []byte(file))
 		var mistake *yamlfile.Error

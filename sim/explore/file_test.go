@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -133,7 +134,7 @@ func TestChoicesSurviveTheFile(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add([]byte(sampleText))
+	effort.AddSeeds(f, []byte(sampleText))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := explore.Decode(data)
 		if err != nil {

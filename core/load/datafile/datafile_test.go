@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/windtunnel/windtunnel/core/load/datafile"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 const clean = "name,city,price\nMüller,\"Köln, Süd\",12.50\n\"5\"\" pipe\",,3\nBo,Rom,-0.75\n"
@@ -194,11 +195,13 @@ func TestAFileThatIsTooLargeIsRefusedBeforeItIsRead(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
+	var seeds [][]byte
 	for _, text := range []string{
 		clean, "a;b\n1,5;x", "[{\"a\":1}]", "{\"a\":1}\n{}", "sep=\t\na\tb\n1\t2", "\"", "a\r\r\nb",
 	} {
-		f.Add([]byte(text))
+		seeds = append(seeds, []byte(text))
 	}
+	effort.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := datafile.Parse(data, datafile.Options{})
 		if err != nil {

@@ -3,11 +3,15 @@ package http
 import (
 	"bufio"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 // The rest of a connection must begin at the same place for both readers.
@@ -78,8 +82,6 @@ func TestABriefReaderTakesOnlyPlainAnswers(t *testing.T) {
 }
 
 func FuzzBriefAnswer(f *testing.F) {
-	for answer := range briefAnswers {
-		f.Add(answer)
-	}
+	effort.AddSeeds(f, slices.Sorted(maps.Keys(briefAnswers))...)
 	f.Fuzz(func(t *testing.T, answer string) { checkBrief(t, answer) })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/effort"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
@@ -346,9 +347,11 @@ func TestFilesAreNamedFromTheFolderOfTheJob(t *testing.T) {
 }
 
 func FuzzCurl(f *testing.F) {
-	f.Add(`curl 'http://127.0.0.1/a' -H 'a: b' --data-raw $'x\n' -F 'a=@b;type=c'`)
-	f.Add("curl ^\"http://127.0.0.1/^\" ^\n -d ^\"\\^\"a\\\\^\"")
-	f.Add(`curl $'0\0'`)
+	effort.AddSeeds(f,
+		`curl 'http://127.0.0.1/a' -H 'a: b' --data-raw $'x\n' -F 'a=@b;type=c'`,
+		"curl ^\"http://127.0.0.1/^\" ^\n -d ^\"\\^\"a\\\\^\"",
+		`curl $'0\0'`,
+	)
 	f.Fuzz(func(t *testing.T, text string) {
 		file, err := Curl(text, "", "")
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 const good = `name: quickstart
@@ -329,10 +330,7 @@ func TestTenMegabytesOfWorkflowsAreRefused(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(good)
-	f.Add(second(whole + "http: {headers: {a b: c}}"))
-	f.Add(dependent)
-	f.Add("a: &x {b: *x}\n<<: *x\n")
+	effort.AddSeeds(f, good, second(whole+"http: {headers: {a b: c}}"), dependent, "a: &x {b: *x}\n<<: *x\n")
 	f.Fuzz(func(t *testing.T, file string) {
 		job, err := Parse("f", []byte(file))
 		if (job == nil) == (err == nil) {
