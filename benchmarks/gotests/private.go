@@ -17,7 +17,7 @@ func private(ctx context.Context, folder string, args ...string) *exec.Cmd {
 	inside := append([]string{"--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, args...)
 	command := exec.CommandContext(ctx, "unshare", inside...)
 	command.Dir = folder
-	command.Env = append(os.Environ(), "GOPROXY=off", "GOFLAGS=-mod=mod", "GOWORK=off")
+	command.Env = append(os.Environ(), "GOPROXY=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod", "GOWORK=off")
 	command.WaitDelay = time.Second
 	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
 	return command

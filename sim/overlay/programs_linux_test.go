@@ -120,7 +120,7 @@ func TestDelaysApplyAfterOtherInitialisation(t *testing.T) {
 
 // Reports name lines, and sleeps are inserted into files, whatever GOFLAGS says.
 func TestStacksHaveTheFilesOfTheMachine(t *testing.T) {
-	t.Setenv("GOFLAGS", "-trimpath")
+	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath")
 	run := buildPrograms(t)
 	run.Test, run.Describe = "^TestLosesUpdate$", true
 	result, err := run.Start(t.Context())

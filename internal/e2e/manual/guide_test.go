@@ -5,6 +5,7 @@ import (
 	"archive/zip"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path"
@@ -155,7 +156,8 @@ func steady(output string) string {
 	return regexp.MustCompile(`(?m)(?:\s+\d+\.\d+s)?[ \t]*$`).ReplaceAllString(output, "")
 }
 
-// outside returns the environment of a user's go command: no workspace, none of our settings, no network.
+// outside returns the environment of a user's go command: no workspace, no network. It keeps the module cache and the
+// build flags: with others, all dependencies would be compiled again.
 func outside(t *testing.T) []string {
 	t.Helper()
 	// go test has fetched only what this package's test needs; the command needs more modules.
@@ -171,23 +173,38 @@ func outside(t *testing.T) []string {
 	}
 	out, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	require.NoError(t, err)
-	cache := filepath.ToSlash(strings.TrimSpace(string(out))) + "/cache/download"
+	cache := strings.TrimSpace(string(out))
+	t.Cleanup(func() { removeServed(t, cache) })
 	proxy := filepath.ToSlash(t.TempDir())
 	serve(t, proxy, ".", sources(t))
 	serve(t, proxy, "assert", []string{"assert.go", "doc.go", "go.mod"})
 	commands := t.TempDir()
 	return append(os.Environ(), "GOBIN="+commands, "PATH="+commands+string(os.PathListSeparator)+os.Getenv("PATH"),
-		"GOPROXY=file://"+proxy+",file://"+cache, "GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOENV=off",
-		"GOFLAGS=-modcacherw", "GOWORK=off", "GOTOOLCHAIN=local")
+		"GOPROXY=file://"+proxy+",file://"+filepath.ToSlash(cache)+"/cache/download", "GOMODCACHE="+cache,
+		"GOSUMDB=off", "GOENV=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw", "GOWORK=off", "GOTOOLCHAIN=local")
 }
 
-// servedVersion is the only version of our modules that a guide can get.
-const servedVersion = "v0.0.1"
+// servedVersion is the only version of our modules that a guide can get. It is new each time, because the module cache
+// assumes that a version never changes.
+var servedVersion = fmt.Sprint("v0.0.", rand.Uint32())
+
+// removeServed removes servedVersion from the module cache.
+func removeServed(t *testing.T, cache string) {
+	for _, served := range []string{module, module + "/assert"} {
+		require.NoError(t, os.RemoveAll(filepath.Join(cache, served+"@"+servedVersion)))
+		downloads := filepath.Join(cache, "cache", "download", served, "@v")
+		files, err := filepath.Glob(filepath.Join(downloads, servedVersion+".*"))
+		require.NoError(t, err)
+		for _, file := range append(files, filepath.Join(downloads, "list")) { // The go command writes the list again.
+			require.NoError(t, os.RemoveAll(file))
+		}
+	}
+}
 
 // serve writes files of the module in root to a folder in the layout of a module proxy.
 func serve(t *testing.T, proxy, root string, files []string) {
 	t.Helper()
-	const version = servedVersion
+	version := servedVersion
 	served := path.Join(module, root)
 	folder := filepath.Join(proxy, filepath.FromSlash(served), "@v")
 	require.NoError(t, os.MkdirAll(folder, 0o750))
