@@ -18,7 +18,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz cross mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -48,8 +48,11 @@ one-hash: ## one seed of three raft servers with power cuts gives one hash: RUNS
 	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/raft" \
 		-repeat.test TestEntriesAreKept -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
 
-fuzz: ## whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
+fuzz: ## coverage-guided fuzzing of whatever decodes bytes, FUZZ_RUNS inputs each (1000000x)
 	FUZZ_RUNS=$(FUZZ_RUNS) .ci/run fuzz
+
+cross: ## compile everything for macOS and Windows
+	.ci/run cross
 
 mutants: ## reintroduce every mutant; which are caught, after how many schedules by each strategy
 	go run ./sim/mutate/mutants $(SIDE_BY_SIDE)
