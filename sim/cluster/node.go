@@ -26,6 +26,8 @@ func (n *Node) Name() string { return n.name }
 // another release. The program has the environment of the test, and finds the files that earlier ones have left: to
 // upgrade a node, end its program and start the next release.
 //
+// The name of an installed program that is not written in Go, or the path of a script, starts that as StartServer does.
+//
 // The test fails at once if the program ends by itself, and shows what it has printed; see RestartOnExit.
 func (n *Node) Start(program string, args ...string) {
 	n.c.t.Helper()

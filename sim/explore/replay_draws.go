@@ -59,6 +59,11 @@ func (w *drawWatcher) unfit(settings []Setting) (unfit []draw) {
 			unfit = append(unfit, d)
 		}
 	}
+	for _, s := range settings { // A model is the version of a part of the simulation.
+		if strings.HasSuffix(s.Name, " model") && w.file.Config[s.Name] != s.Value {
+			unfit = append(unfit, draw{setting: s.Name})
+		}
+	}
 	return unfit
 }
 

@@ -13,6 +13,8 @@ type Guest struct {
 	Traffic  []Segment // if the run was described, by time
 	// Isolation is the default level of PostgreSQL when it starts: "read committed". It is empty if that is not known.
 	Isolation string
+	// Warnings say what the server has used that is not simulated, and what the real machine lacks for it.
+	Warnings []string
 }
 
 // Segment is what a connection of a Guest has carried at one moment. One without data is the end of the connection, as

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"debug/buildinfo"
 	"debug/elf"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type Program struct {
 	library string
 	major   int
 	args    []string // that precede those of the user
+	// ignoresProcessor says that nothing of what the server does depends on addresses, its cycle counter or cpuid.
+	ignoresProcessor bool
 }
 
 var programs memo[Program]
@@ -47,12 +50,12 @@ func inspectPostgres(binary string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return inspect(&Program{Name: "PostgreSQL", binary: binary, args: []string{"-D", "."}}, 14)
+	return inspect(&Program{Name: "PostgreSQL", binary: binary, args: []string{"-D", "."}, ignoresProcessor: true}, 14)
 }
 
 func inspectRedis(binary string) (*Program, error) {
 	args := []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--save", "", "--jemalloc-bg-thread", "no"}
-	return inspect(&Program{Name: "Redis", binary: binary, args: args}, 7)
+	return inspect(&Program{Name: "Redis", binary: binary, args: args, ignoresProcessor: true}, 7)
 }
 
 // FindRedis returns the Redis in PATH, or else Valkey.
@@ -73,18 +76,45 @@ func Find(name, folder string) (*Program, error) {
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		name = filepath.Join(folder, name)
 	}
-	return programs.get("program "+name, func() (*Program, error) {
-		binary, err := exec.LookPath(name)
+	return programs.get("program "+name+" "+folder, func() (*Program, error) {
+		binary, err := lookUp(name)
 		if err != nil {
-			return nil, fmt.Errorf("%s is not installed: install it, or add its folder to PATH", name)
+			return nil, err
 		}
 		content, err := os.ReadFile(binary)
 		if err != nil {
 			return nil, err
 		}
 		p := &Program{Name: filepath.Base(name), Version: digest(string(content)), binary: binary}
+		if err := p.findInterpreter(content, folder); err != nil {
+			return nil, err
+		}
 		return p, p.checkPreload()
 	})
+}
+
+func lookUp(name string) (string, error) {
+	binary, err := exec.LookPath(name)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return "", fmt.Errorf("%s is not executable: use chmod +x, or start its interpreter", name)
+	case err != nil:
+		return "", fmt.Errorf("%s is not installed: install it, or add its folder to PATH", name)
+	}
+	return binary, nil
+}
+
+// IsInstalled reports whether Find may find a program.
+func IsInstalled(name, folder string) bool {
+	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
+		name = filepath.Join(folder, name)
+	}
+	binary, err := exec.LookPath(name)
+	if err != nil {
+		return false
+	}
+	_, err = buildinfo.ReadFile(binary)
+	return err != nil // It is not written in Go.
 }
 
 var versionPattern = regexp.MustCompile(`(\d+)(\.\d+)*(beta\d+|rc\d+|devel)?`)
@@ -160,7 +190,7 @@ func (p *Program) checkPreload() (err error) {
 func unsuitable(binary string) string {
 	file, err := elf.Open(binary)
 	if err != nil {
-		return "it is a script, or no program for Linux"
+		return "it is no program for Linux, and no script that begins with #!"
 	}
 	defer func() { _ = file.Close() }()      // it was only read
 	libraries, _ := file.ImportedLibraries() // a static program has none
@@ -179,5 +209,8 @@ func unsuitable(binary string) string {
 func (p *Program) command(folder string, args []string) *exec.Cmd {
 	command := asGuest(exec.Command(p.binary, slices.Concat(p.args, args)...), folder)
 	command.Env = append(command.Env, "LD_PRELOAD="+p.library)
+	if own := filepath.Dir(p.binary); own != "/usr/bin" && own != "/bin" { // It may start the programs beside it.
+		command.Env = append(command.Env, "PATH="+own+":"+guestPath)
+	}
 	return command
 }

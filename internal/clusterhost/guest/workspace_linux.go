@@ -23,13 +23,27 @@ func isRoot() bool { return os.Geteuid() == 0 }
 
 // asGuest makes a command run as the user of guests, with an environment that is the same on all machines.
 func asGuest(command *exec.Cmd, folder string) *exec.Cmd {
-	command.Dir, command.Env = folder, []string{"TZ=UTC", "LC_ALL=C", "PATH=/usr/bin:/bin"}
+	command.Dir, command.Env = folder, []string{"TZ=UTC", "LC_ALL=C", "PATH=" + guestPath}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if isRoot() {
 		command.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+		command.SysProcAttr.AmbientCaps = readingCapabilities()
 	}
 	return command
 }
+
+const guestPath = "/usr/bin:/bin"
+
+// readingCapabilities lets nobody read what root can, such as a program or a test in root's home, if the host may grant
+// that. In a container it usually may not.
+var readingCapabilities = sync.OnceValue(func() []uintptr {
+	var sets [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	if err != nil || !trapsCalls || sets[0].Permitted&(1<<unix.CAP_DAC_READ_SEARCH) == 0 {
+		return nil
+	}
+	return []uintptr{unix.CAP_DAC_READ_SEARCH}
+})
 
 // handOver gives a file to the user of guests.
 func handOver(path string) error {

@@ -14,6 +14,8 @@ func (*cluster) actOnGuest(control.Request) (control.Reply, error) {
 	return control.Reply{}, errors.ErrUnsupported
 }
 
+func isInstalledProgram(name, folder string) bool { return false }
+
 func (*cluster) bootGuest(*node) error             { return errors.ErrUnsupported }
 func (*cluster) noteDeparture(*node, frame, int64) {}
 func (*cluster) freeGuest(*node)                   {}

@@ -16,6 +16,8 @@ type Conditions struct {
 	// Began is the time at which the run began. It is zero if that is the usual one, or if nothing has read the clock.
 	Began      time.Time   `json:"began,omitzero"`
 	ShortReads []ShortRead `json:"short_reads,omitempty"` // It has the first one of each line.
+	// Warnings say what of its installed servers is not simulated, which may be the cause of the failure.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ShortRead is a read from a TCP connection that has returned only a part of a write.
@@ -29,6 +31,7 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 	if r.ClockShift != 0 && r.ReadsClock {
 		c.Began = time.Unix(0, shm.Epoch).Add(r.ClockShift).UTC()
 	}
+	c.Warnings = gotest.WarningsOf(r.Guests)
 	for _, read := range r.ShortReads {
 		operation, at := t.Package.CallSite(read.Stack)
 		place := t.Package.Place(source, operation, at)
@@ -53,5 +56,8 @@ func (c Conditions) Print(w io.Writer) {
 			fmt.Fprintf(w, ", at %s  %s", read.Place, read.Text)
 		}
 		fmt.Fprintln(w)
+	}
+	for _, warning := range c.Warnings {
+		fmt.Fprintln(w, "warning:", warning)
 	}
 }

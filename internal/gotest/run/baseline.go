@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/records"
@@ -48,7 +49,8 @@ type Baseline struct {
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
 	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
 	// Servers reports that some of its nodes run installed servers.
-	Servers bool `json:"servers,omitempty"`
+	Servers  bool     `json:"servers,omitempty"`
+	Warnings []string `json:"warnings,omitempty"` // Warnings are about those.
 	// Sensitive reports that the time of day or a short read may change its result.
 	Sensitive bool `json:"sensitive,omitempty"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
@@ -105,8 +107,9 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.remedy(r),
-		Servers: len(r.Guests) > 0, Sensitive: r.ReadsClock || r.LongWrites > 0,
-		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
+		Servers: len(r.Guests) > 0, Warnings: gotest.WarningsOf(r.Guests),
+		Sensitive: r.ReadsClock || r.LongWrites > 0,
+		Cluster:   r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })

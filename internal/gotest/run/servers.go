@@ -12,6 +12,10 @@ import (
 // serverSetting begins the names of the settings that have the version of the installed server on a node.
 const serverSetting = "server "
 
+// guestModel is the version of the simulation of installed servers. Files without it were recorded when these had other
+// timings and no disks. Their choices may no longer lead to their failures, so a replay that passes proves nothing.
+var guestModel = explore.Setting{Name: "guest model", Value: "2"}
+
 // serverSettings returns what the failure file of a run says about its installed servers.
 func serverSettings(guests []overlay.Guest) (settings []explore.Setting) {
 	for _, g := range guests {
@@ -19,6 +23,9 @@ func serverSettings(guests []overlay.Guest) (settings []explore.Setting) {
 		if !slices.Contains(settings, setting) {
 			settings = append(settings, setting)
 		}
+	}
+	if len(guests) > 0 {
+		settings = append(settings, guestModel)
 	}
 	return settings
 }

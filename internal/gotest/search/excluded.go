@@ -20,6 +20,7 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 		if len(b.Notes) > 0 {
 			s.printf("%s wanted from outside: %s\n", test.ScenarioName(), strings.Join(b.Notes, ", "))
 		}
+		s.warn(b.Warnings)
 		if b.Obstacle != run.NoObstacle {
 			s.obstructed(test, b)
 			continue
@@ -48,10 +49,20 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 // noteVacuous says once for each remedy that a test passes although it has not found its server. It may have checked
 // nothing.
 func (s *Engine) noteVacuous(test run.Test, b run.Baseline) {
-	if b.Remedy != "" && len(b.Skipped) == 0 && !slices.Contains(s.remedies, b.Remedy) {
-		s.remedies = append(s.remedies, b.Remedy)
+	if b.Remedy != "" && len(b.Skipped) == 0 && !slices.Contains(s.said, b.Remedy) {
+		s.said = append(s.said, b.Remedy)
 		s.printf("%s may check less than it should: %s (said only for the first such test)\n",
 			test.ScenarioName(), b.Remedy)
+	}
+}
+
+// warn prints each warning once in a search.
+func (s *Engine) warn(warnings []string) {
+	for _, warning := range warnings {
+		if !slices.Contains(s.said, warning) {
+			s.said = append(s.said, warning)
+			s.printf("warning: %s\n", warning)
+		}
 	}
 }
 

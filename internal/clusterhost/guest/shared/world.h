@@ -7,9 +7,19 @@
 #define NEVER INT64_MAX
 #define SECOND 1000000000LL
 
-enum { MAX_TASKS = 1024 };
+// Knuth's constants for a linear congruential generator.
+#define LCG_FACTOR 6364136223846793005ULL
+#define LCG_INCREMENT 1442695040888963407ULL
+
+enum { MAX_TASKS = 1024, MAX_REFUSALS = 8 };
 enum { WORLD_FD = 3, TURN_FD = 4, LIFELINE_FD = 5 };
 enum task_state { FREE, READY, WAITING };
+
+// What a machine may lack. lack_linux.go says what each means.
+enum lack { NO_DISPATCH = 1, NO_SECCOMP = 2, SEALED_VDSO = 4, NO_LANDLOCK = 8, NO_CPUID_FAULT = 16 };
+
+// The classes of system calls before which the search can delay a task.
+enum call_class { NO_CLASS, READS, WRITES, FILE_OPERATIONS, LOCKS };
 
 // A task is a process or a thread. Times are virtual, in ns since 1970.
 struct task {
@@ -25,6 +35,15 @@ struct task {
 	uint64_t object;     // the address of what it waits for; 0: descriptors or time
 	uint32_t futex_bits; // 0: it waits for no futex, or was woken
 	int32_t tid;         // the real ID of its thread
+	int32_t group;       // of its process, as the guest sees it
+	uint8_t signaled_by_host;
+	uint8_t delayed_call; // it asks the host whether its system call is delayed
+};
+
+// A child is a process for which its parent has not waited yet.
+struct child {
+	int32_t pid;
+	int32_t id, parent, group; // id is 0 in a free entry
 };
 
 struct world {
@@ -33,12 +52,17 @@ struct world {
 	int32_t last_id, used_tasks;
 	char folder[96]; // for the unix sockets that stand for TCP ports
 	char name[64];   // of the node
-	uint64_t calls;  // system calls so far
-	uint64_t trace;  // a hash of their numbers, tasks and moments
-	uint64_t switches;
-	uint32_t unknown; // the latest system call that is not simulated
+	uint64_t trace;  // a hash of which task has waited when
+	uint64_t order;  // random numbers for the order of turns; 0: round robin
+	int32_t running; // the index of the task that has the turn
+	int32_t used_children;
+	uint32_t lacks;
+	uint32_t delayed_calls; // a class
+	uint8_t catches_instructions, padding[7];
+	char refusals[MAX_REFUSALS][128]; // what the guest has used that is not simulated
 	struct network network;
 	struct task tasks[MAX_TASKS];
+	struct child children[MAX_TASKS];
 };
 
 _Static_assert(sizeof(struct world) == WORLD_SIZE, "the host has another layout");

@@ -8,4 +8,6 @@ struct open_file {
 };
 
 void start_disk(void);
+const char *disk_root(void);
+long real_path(const char *path, char into[PATH_MAX]);
 long file_call(struct call *c);

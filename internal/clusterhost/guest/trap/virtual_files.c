@@ -1,26 +1,68 @@
-// Files that describe the machine. A guest sees fixed ones.
+// The files that describe the machine. A guest sees fixed ones, and does not find the others.
 #include "trap.h"
 
 #include <sys/mman.h>
 
-static long fixed_file(const char *path) {
-	static const char *const files[][2] = {
-		{"/proc/meminfo", "MemTotal: 16777216 kB\nMemFree: 8388608 kB\nMemAvailable: 8388608 kB\n"},
-		{"/proc/cpuinfo", ""}, {"/sys/devices/system/cpu/online", "0-1\n"}, {"/sys/devices/system/cpu/possible", "0-1\n"},
-	};
-	for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-		if (strcmp(path, files[i][0])) continue;
-		long fd = KERNEL(memfd_create, "fixed", MFD_CLOEXEC);
-		KERNEL(pwrite64, fd, files[i][1], strlen(files[i][1]), 0);
-		return set_kind(fd, PLAIN);
-	}
-	return -ENOENT;
+static const char *const fixed_files[][2] = {
+	{"/proc/meminfo", "MemTotal: 16777216 kB\nMemFree: 8388608 kB\nMemAvailable: 8388608 kB\n"
+	                  "Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n"},
+	// A server that knows the model of its processor may take the time from the cycle counter, as Valkey does.
+	{"/proc/cpuinfo", "processor\t: 0\n\nprocessor\t: 1\n\n"},
+	{"/proc/stat", "cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\ncpu1 0 0 0 0 0 0 0 0 0 0\nbtime 0\n"},
+	{"/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
+	{"/proc/uptime", "3600.00 7200.00\n"},
+	{"/proc/self/statm", "16384 4096 1024 256 0 2048 0\n"},
+	{"/proc/self/stat", "1 (guest) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 67108864 4096 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0\n"},
+	{"/sys/devices/system/cpu/online", "0-1\n"},
+	{"/sys/devices/system/cpu/possible", "0-1\n"},
+	{"/sys/devices/system/cpu/present", "0-1\n"},
+};
+_Static_assert(CPUS == 2, "the files above count the processors");
+
+// Programs need these to find their stacks, their descriptors and themselves.
+static const char *const real_files[] = {"/proc/self/maps", "/proc/self/fd", "/proc/self/exe", "/proc/self/cmdline"};
+
+static bool is_below(const char *path, const char *folder) {
+	return !strncmp(path, folder, strlen(folder)) && path[strlen(folder)] == '/';
+}
+
+static long open_text(const char *text, const char *end, int flags) {
+	if ((flags & O_ACCMODE) != O_RDONLY) return -EACCES;
+	long fd = KERNEL(memfd_create, "fixed", flags & O_CLOEXEC ? MFD_CLOEXEC : 0);
+	KERNEL(pwrite64, fd, text, strlen(text), 0);
+	if (*end) KERNEL(pwrite64, fd, end, strlen(end), strlen(text));
+	return set_kind(fd, PLAIN);
+}
+
+// descriptor_in returns the descriptor that a path such as /dev/stderr or /dev/fd/63 names, or -1.
+static int descriptor_in(const char *path) {
+	static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
+	for (size_t fd = 0; fd < COUNT(standard); fd++)
+		if (!strcmp(path, standard[fd])) return fd;
+	if (!is_below(path, "/dev/fd") && !is_below(path, "/proc/self/fd")) return -1;
+	const char *digits = strrchr(path, '/') + 1;
+	if (!*digits || digits[strspn(digits, "0123456789")] || strlen(digits) > 5) return -1;
+	int fd = 0;
+	while (*digits) fd = 10 * fd + *digits++ - '0';
+	return fd;
 }
 
 long open_virtual(const char *path, int flags) {
-	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random")) return set_kind(KERNEL(open, "/dev/zero", flags), RANDOM);
-	if ((!strncmp(path, "/proc/", 6) || !strncmp(path, "/sys/", 5)) && strcmp(path, "/proc/self/maps") &&
-	    strcmp(path, "/proc/self/fd") && strcmp(path, "/proc/self/exe"))
-		return fixed_file(path);
-	return NOT_MINE;
+	if (!strcmp(path, "/etc/hostname")) return open_text(world->name, "\n", flags);
+	if (!is_below(path, "/dev") && !is_below(path, "/proc") && !is_below(path, "/sys")) return NOT_MINE;
+	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
+		return set_kind(KERNEL(openat, AT_FDCWD, "/dev/zero", flags), RANDOM);
+	int fd = descriptor_in(path);
+	if (fd >= 0) { // The file of the output lies outside of the node, where it could not be opened again.
+		struct call duplicate = {SYS_fcntl, {fd, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD}, NULL};
+		long copy = socket_call(&duplicate);
+		return copy == -EBADF ? -ENOENT : copy;
+	}
+	if (is_below(path, "/dev")) return NOT_MINE;
+	if (!strcmp(path, "/proc/sys/kernel/hostname")) return open_text(world->name, "\n", flags);
+	for (size_t i = 0; i < COUNT(fixed_files); i++)
+		if (!strcmp(path, fixed_files[i][0])) return open_text(fixed_files[i][1], "", flags);
+	for (size_t i = 0; i < COUNT(real_files); i++)
+		if (!strcmp(path, real_files[i])) return NOT_MINE;
+	return -ENOENT;
 }

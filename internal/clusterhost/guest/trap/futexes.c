@@ -1,0 +1,82 @@
+// Futexes, on which all locks, conditions and semaphores of threads rest; see futex(2).
+#include "trap.h"
+
+#include <linux/futex.h>
+
+// key_of returns what the waiters of a futex have as their object. Processes may map a shared futex at different
+// addresses, so it is known only by its place in a page. No private futex lies at such a low address.
+static uint64_t key_of(uint64_t address, bool private) {
+	enum { PAGE = 4096 };
+	return private ? address : PAGE + address % PAGE;
+}
+
+static bool waits_for(const struct task *t, uint64_t key, bool private, uint32_t bits) {
+	return t->object == key && t->futex_bits & bits && (!private || t->pid == self->pid);
+}
+
+// wake_futex returns how many tasks it has woken. Another shared futex may have the same key, so all waiters of that
+// wake: they must expect to wake in vain.
+long wake_futex(uint64_t address, bool private, long count, uint32_t bits) {
+	long woken = 0;
+	EACH_TASK(t) {
+		if (!waits_for(t, key_of(address, private), private, bits)) continue;
+		t->state = READY;
+		t->futex_bits = 0;
+		if (++woken >= count && private) break;
+	}
+	return woken < count ? woken : count;
+}
+
+// requeue_futex wakes some waiters, and moves some more to another futex.
+static long requeue_futex(const struct call *c, bool private) {
+	long count = (int)c->a[2], movable = (int)c->a[3];
+	long done = count > 0 ? wake_futex(c->a[0], private, count, FUTEX_BITSET_MATCH_ANY) : 0;
+	EACH_TASK(t) {
+		if (!waits_for(t, key_of(c->a[0], private), private, FUTEX_BITSET_MATCH_ANY) || movable-- <= 0) continue;
+		t->object = key_of(c->a[4], private);
+		done++;
+	}
+	return done;
+}
+
+static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint32_t bits) {
+	if (!bits) return -EINVAL;
+	if (*(uint32_t *)c->a[0] != (uint32_t)c->a[2]) return -EAGAIN;
+	self->object = key_of(c->a[0], private);
+	self->futex_bits = bits;
+	long result = 0;
+	while (self->futex_bits && !result) {
+		if (world->now >= deadline) {
+			result = -ETIMEDOUT;
+			break;
+		}
+		park(deadline, self->object);
+		if (self->futex_bits) result = interruption(c, deadline == NEVER);
+	}
+	self->futex_bits = 0;
+	return result;
+}
+
+long futex_call(struct call *c) {
+	if (c->number != SYS_futex) return NOT_MINE;
+	int operation = (int)c->a[1] & FUTEX_CMD_MASK;
+	int clock = c->a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+	bool private = c->a[1] & FUTEX_PRIVATE_FLAG;
+	const struct timespec *time = (void *)c->a[3];
+	switch (operation) {
+	case FUTEX_WAKE:
+		return wake_futex(c->a[0], private, (int)c->a[2], FUTEX_BITSET_MATCH_ANY);
+	case FUTEX_WAKE_BITSET:
+		return wake_futex(c->a[0], private, (int)c->a[2], c->a[5]);
+	case FUTEX_CMP_REQUEUE:
+		return *(uint32_t *)c->a[0] == (uint32_t)c->a[5] ? requeue_futex(c, private) : -EAGAIN;
+	case FUTEX_REQUEUE:
+		return requeue_futex(c, private);
+	case FUTEX_WAIT:
+		return wait_for_futex(c, private, after(nanoseconds(time)), FUTEX_BITSET_MATCH_ANY);
+	case FUTEX_WAIT_BITSET:
+		return wait_for_futex(c, private, moment_of(clock, time), c->a[5]);
+	default:
+		return refuse_call(ENOSYS, "futex operation", operation, -1);
+	}
+}

@@ -1,0 +1,69 @@
+// Memory is real. Segments of System V would outlive a guest that is killed, so they are shared mappings, which only the
+// process that has created them and its children know.
+#include "trap.h"
+
+#include <sys/mman.h>
+#include <sys/shm.h>
+
+static struct segment {
+	long address;
+	size_t size;
+	key_t key;
+} segments[32];
+
+static struct segment *segment_of(int id) {
+	return id >= 0 && id < (int)COUNT(segments) && segments[id].address ? &segments[id] : NULL;
+}
+
+static long get_segment(key_t key, size_t size, int flags) {
+	int unused = -1;
+	for (int id = COUNT(segments) - 1; id >= 0; id--) {
+		if (!segment_of(id)) unused = id;
+		else if (key != IPC_PRIVATE && segments[id].key == key) return flags & IPC_EXCL ? -EEXIST : id;
+	}
+	if (key != IPC_PRIVATE && !(flags & IPC_CREAT)) return -ENOENT;
+	if (unused < 0) return refuse_call(ENOSPC, "more segments of shared memory than", COUNT(segments), -1);
+	long address = KERNEL(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (address < 0) return address;
+	segments[unused] = (struct segment){address, size, key};
+	return unused;
+}
+
+// control_segment keeps the mapping of a segment that is removed, because it may still be attached.
+static long control_segment(int id, int command, struct shmid_ds *status) {
+	struct segment *s = segment_of(id);
+	if (!s) return -EINVAL;
+	if (command == IPC_RMID) *s = (struct segment){0};
+	else if (command == IPC_STAT) *status = (struct shmid_ds){.shm_segsz = s->size, .shm_nattch = 1};
+	else return refuse_call(EINVAL, "shmctl command", command, -1);
+	return 0;
+}
+
+long memory_call(struct call *c) {
+	enum { PAGE = 4096 };
+	long error;
+	switch (c->number) {
+	case SYS_mmap: case SYS_munmap: case SYS_mprotect: case SYS_mremap: case SYS_brk:
+		return pass(c);
+	case SYS_madvise: // The kernel would decide when it takes pages that are only offered.
+		if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
+		return pass(c);
+	case SYS_mincore:
+		error = pass(c);
+		if (!error) memset((void *)c->a[2], 1, (c->a[1] + PAGE - 1) / PAGE);
+		return error;
+	case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall: case SYS_msync:
+		return 0;
+	case SYS_shmget:
+		return get_segment(c->a[0], c->a[1], c->a[2]);
+	case SYS_shmat:
+		if (c->a[1]) return refuse_call(EINVAL, "shmat at a given address", -1, -1);
+		return segment_of(c->a[0]) ? segment_of(c->a[0])->address : -EINVAL;
+	case SYS_shmdt:
+		return 0;
+	case SYS_shmctl:
+		return control_segment(c->a[0], c->a[1] & 0xff, (void *)c->a[2]);
+	default:
+		return NOT_MINE;
+	}
+}

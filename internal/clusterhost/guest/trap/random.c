@@ -1,0 +1,19 @@
+// Random numbers, from the seed of the run.
+#include "trap.h"
+
+// fill_random takes the highest byte of each step of a linear congruential generator.
+void fill_random(void *buffer, size_t size) {
+	for (size_t i = 0; i < size; i++) {
+		world->random = world->random * LCG_FACTOR + LCG_INCREMENT;
+		((uint8_t *)buffer)[i] = world->random >> 56;
+	}
+}
+
+// OpenSSL would mix in the cycle counter and addresses, which not every machine can fix. It is also slow to start.
+EXPORTED int RAND_bytes(unsigned char *buffer, int size) {
+	fill_random(buffer, size);
+	return 1;
+}
+
+EXPORTED int RAND_status(void) { return 1; }
+EXPORTED int RAND_poll(void) { return 1; }

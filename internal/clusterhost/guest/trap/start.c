@@ -1,0 +1,81 @@
+// The start of a process: of the first one of a guest, and of each that has executed another program.
+#include "trap.h"
+
+#include <sys/auxv.h>
+#include <sys/mman.h>
+
+struct world *world;
+char preload_variable[256];
+
+// give_up ends a guest that cannot be simulated on this machine. The host says why.
+void give_up(enum lack why) {
+	world->lacks |= why;
+	KERNEL(kill, 0, SIGKILL);
+	__builtin_trap();
+}
+
+// move_descriptors reports whether this is the first process, whose descriptors are where the host has put them.
+static bool move_descriptors(void) {
+	if (KERNEL(fcntl, OWN(WORLD_FD), F_GETFD) >= 0) return false;
+	for (int fd = WORLD_FD; fd < WORLD_FD + OWN_COUNT; fd++)
+		if (KERNEL(dup3, fd, OWN(fd), 0) >= 0) KERNEL(close, fd);
+	return true;
+}
+
+// die_with_host makes the kernel kill all processes of the guest when the host's end of the lifeline is closed.
+static void die_with_host(int group) {
+	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETOWN, -group);
+	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETSIG, SIGKILL);
+	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETFL, O_ASYNC);
+}
+
+// find_task continues the turn of the thread that has called execve as that of the main thread. The others have ended.
+static void find_task(int pid) {
+	EACH_TASK(t) {
+		if (t->pid != pid) continue;
+		if (t->is_thread) t->state = FREE;
+		else process = self = t;
+	}
+	self->tid = pid;
+	self->state = READY;
+	self->turn = 1;
+	self->futex_bits = 0;
+	world->running = self - world->tasks;
+}
+
+// hide_preload keeps the path of the library, which differs from run to run, from the program.
+static void hide_preload(char **environment) {
+	for (char **variable = environment; *variable; variable++) {
+		if (strncmp(*variable, "LD_PRELOAD=", strlen("LD_PRELOAD="))) continue;
+		memcpy(preload_variable, *variable, strnlen(*variable, sizeof preload_variable - 1));
+		*variable = "LD_PRELOAD=";
+	}
+}
+
+// The library is linked with -z initfirst, so this runs before the constructors of all others, also that of libc.
+__attribute__((constructor)) static void start(int count, char **arguments, char **environment) {
+	(void)count;
+	(void)arguments;
+	if (!open_gate()) __builtin_trap();
+	bool first = move_descriptors();
+	long mapped = KERNEL(mmap, 0, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(WORLD_FD), 0);
+	if (mapped < 0) __builtin_trap();
+	world = (struct world *)mapped;
+	int pid = KERNEL(getpid);
+	if (first) {
+		world->tasks[0].pid = pid;
+		die_with_host(pid);
+	}
+	find_task(pid);
+	prepare_first_thread();
+	hide_preload(environment);
+	fill_random((void *)getauxval(AT_RANDOM), 16);
+	start_disk();
+	if (first) confine();
+	start_machine();
+	start_timers();
+	patch_vdso();
+	start_signals();
+	catch_instructions(true);
+	start_dispatch();
+}

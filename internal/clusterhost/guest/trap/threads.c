@@ -1,0 +1,70 @@
+// Threads are real, but have IDs that are the same in each run.
+#include "trap.h"
+
+#include <linux/futex.h>
+#include <sched.h>
+
+// The kernel would clear this word after the last turn of the thread, so the library does it.
+static THREAD_LOCAL int *cleared_at_exit;
+
+// start_thread returns the real ID of the new thread.
+long start_thread(struct call *c, struct task *t) {
+	enum { ID_FLAGS = CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID };
+	long flags = c->a[0];
+	int *child_id = (int *)c->a[3];
+	if (!(flags & CLONE_SETTLS)) return refuse_call(EINVAL, "a thread without thread-local storage", -1, -1);
+	t->pid = self->pid;
+	t->is_thread = true;
+	if (flags & CLONE_CHILD_SETTID) *child_id = t->id;
+	struct thread_start start = {t, flags & CLONE_CHILD_CLEARTID ? child_id : NULL};
+	t->tid = clone_thread(c, flags & ~ID_FLAGS, start);
+	return t->tid;
+}
+
+void begin_thread(const struct thread_start *start) {
+	self = start->task;
+	cleared_at_exit = start->cleared_at_exit;
+	catch_calls();
+	await_turn();
+}
+
+static bool has_other_threads(void) {
+	EACH_TASK(t) {
+		if (t->pid == self->pid && t != self) return true;
+	}
+	return false;
+}
+
+static _Noreturn void end_thread(int code) {
+	if (cleared_at_exit) {
+		*cleared_at_exit = 0;
+		wake_futex((uint64_t)cleared_at_exit, false, INT_MAX, FUTEX_BITSET_MATCH_ANY);
+		wake_futex((uint64_t)cleared_at_exit, true, INT_MAX, FUTEX_BITSET_MATCH_ANY);
+	}
+	if (self == process) { // Its task has the timers and the children of the process, so it stays until the end.
+		while (has_other_threads()) park(NEVER, CHILDREN);
+		KERNEL(exit_group, code);
+	}
+	if (process->object == CHILDREN) process->state = READY;
+	self->state = FREE;
+	end_turn_and_exit();
+}
+
+long thread_call(struct call *c) {
+	switch (c->number) {
+	case SYS_exit:
+		end_thread(c->a[0]);
+	case SYS_set_tid_address:
+		cleared_at_exit = (int *)c->a[0];
+		return self->id;
+	case SYS_gettid:
+		return self->id;
+	case SYS_sched_yield:
+		yield();
+		return 0;
+	case SYS_set_robust_list: // The kernel would compare the real ID with those in mutexes.
+		return 0;
+	default:
+		return NOT_MINE;
+	}
+}

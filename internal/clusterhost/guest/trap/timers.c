@@ -1,0 +1,207 @@
+// The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the first
+// one is due.
+#include "trap.h"
+
+#include <poll.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
+
+enum timer_kind { UNUSED, ALARM, POSIX, DESCRIPTOR };
+
+struct timer {
+	enum timer_kind kind;
+	int clock;
+	int64_t due, interval;
+	int fd; // an eventfd, which counts as a timer descriptor does
+	int signal, thread;
+	union sigval value;
+};
+
+// The first one is the alarm. The index of a POSIX timer is its ID.
+static struct timer timers[256];
+static int used_timers;
+
+#define EACH_TIMER(t) for (struct timer *t = timers; t < timers + used_timers; t++)
+
+static void tell_host(void) {
+	process->alarm = NEVER;
+	EACH_TIMER(t) {
+		if (t->kind != UNUSED && t->due < process->alarm) process->alarm = t->due;
+	}
+}
+
+// start_timers forgets all timers but an alarm that the process had before it executed this program.
+void start_timers(void) {
+	timers[0] = (struct timer){.kind = ALARM, .due = process->alarm, .interval = process->alarm_interval};
+	used_timers = 1;
+}
+
+// keep_only_alarm prepares for execve, or undoes that.
+void keep_only_alarm(bool only) {
+	process->alarm = timers[0].due;
+	process->alarm_interval = timers[0].interval;
+	if (!only) tell_host();
+}
+
+static void send_signal(const struct timer *timer, uint64_t expirations) {
+	siginfo_t info = {.si_signo = timer->signal, .si_code = SI_TIMER};
+	info.si_timerid = timer - timers;
+	info.si_overrun = expirations - 1;
+	info.si_value = timer->value;
+	if (!timer->thread) {
+		KERNEL(rt_sigqueueinfo, self->pid, timer->signal, &info);
+		mark_signaled(process, true);
+	}
+	EACH_TASK(t) {
+		if (t->id != timer->thread) continue;
+		KERNEL(rt_tgsigqueueinfo, t->pid, t->tid, timer->signal, &info);
+		mark_signaled(t, false);
+	}
+}
+
+static void fire(struct timer *t) {
+	uint64_t expirations = t->interval ? 1 + (world->now - t->due) / t->interval : 1;
+	bool again = t->interval && t->interval < NEVER - world->now;
+	t->due = again ? t->due + (int64_t)expirations * t->interval : NEVER;
+	if (t->kind == ALARM) {
+		KERNEL(kill, self->pid, SIGALRM);
+		mark_signaled(process, true);
+	} else if (t->kind == DESCRIPTOR) {
+		KERNEL(write, t->fd, &expirations, sizeof expirations);
+		wake_descriptors(false);
+	} else if (t->signal) {
+		send_signal(t, expirations);
+	}
+}
+
+void fire_timers(void) {
+	EACH_TIMER(t) {
+		if (t->kind != UNUSED && t->due <= world->now) fire(t);
+	}
+	tell_host();
+}
+
+static int64_t time_left(const struct timer *t) {
+	return t->due == NEVER ? 0 : t->due > world->now ? t->due - world->now : 1;
+}
+
+// set_timer also tells the old setting. Both may be NULL.
+static long set_timer(struct timer *t, bool absolute, const struct itimerspec *wanted, struct itimerspec *old) {
+	if (!t) return -EINVAL;
+	struct itimerspec before = {timespec_of(t->interval), timespec_of(time_left(t))};
+	if (wanted) {
+		int64_t first = nanoseconds(&wanted->it_value);
+		t->due = !first ? NEVER : absolute ? moment_of(t->clock, &wanted->it_value) : after(first);
+		t->interval = nanoseconds(&wanted->it_interval);
+		if (t->due <= world->now) fire(t);
+		tell_host();
+	}
+	if (old) *old = before;
+	return 0;
+}
+
+static struct timespec precise(struct timeval t) { return (struct timespec){t.tv_sec, t.tv_usec * 1000}; }
+static struct timeval coarse(struct timespec t) { return (struct timeval){t.tv_sec, t.tv_nsec / 1000}; }
+
+static long set_alarm(int which, const struct itimerval *wanted, struct itimerval *old) {
+	struct itimerspec setting = {0}, before = {0};
+	if (wanted) setting = (struct itimerspec){precise(wanted->it_interval), precise(wanted->it_value)};
+	if (which == ITIMER_REAL) set_timer(timers, false, wanted ? &setting : NULL, &before); // No CPU time passes.
+	if (old) *old = (struct itimerval){coarse(before.it_interval), coarse(before.it_value)};
+	return 0;
+}
+
+static struct timer *new_timer(enum timer_kind kind, int clock) {
+	int i = 0;
+	while (i < used_timers && timers[i].kind != UNUSED) i++;
+	if (i == COUNT(timers)) return NULL;
+	if (i == used_timers) used_timers++;
+	timers[i] = (struct timer){.kind = kind, .clock = clock, .due = NEVER};
+	return &timers[i];
+}
+
+static long delete_timer(struct timer *t) {
+	if (!t) return -EINVAL;
+	t->kind = UNUSED;
+	tell_host();
+	return 0;
+}
+
+static struct timer *posix_timer(int id) { return id >= 0 && id < used_timers && timers[id].kind == POSIX ? &timers[id] : NULL; }
+
+static long create_posix_timer(int clock, const struct sigevent *event, int *id) {
+	struct timer *t = new_timer(POSIX, clock);
+	if (!t) return refuse_call(EAGAIN, "more timers than", COUNT(timers), -1);
+	*id = t - timers;
+	t->signal = !event ? SIGALRM : event->sigev_notify == SIGEV_NONE ? 0 : event->sigev_signo;
+	t->value = event ? event->sigev_value : (union sigval){.sival_int = *id};
+	if (event && event->sigev_notify & SIGEV_THREAD_ID) t->thread = event->_sigev_un._tid;
+	if (clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) t->signal = 0;
+	return 0;
+}
+
+static long create_descriptor(int clock, int flags) {
+	struct timer *t = new_timer(DESCRIPTOR, clock);
+	if (!t) return refuse_call(EMFILE, "more timers than", COUNT(timers), -1);
+	t->fd = set_kind(KERNEL(eventfd2, 0, flags), PIPE);
+	if (t->fd < 0) t->kind = UNUSED;
+	return t->fd;
+}
+
+static long set_descriptor(int fd, int flags, const struct itimerspec *wanted, struct itimerspec *old) {
+	EACH_TIMER(t) {
+		if (t->kind != DESCRIPTOR || t->fd != fd) continue;
+		if (wanted && KERNEL(ppoll, (&(struct pollfd){fd, POLLIN, 0}), 1, &(struct timespec){0}, NULL, 0) == 1)
+			KERNEL(read, fd, &(uint64_t){0}, sizeof(uint64_t)); // Earlier expirations no longer count.
+		return set_timer(t, flags & TFD_TIMER_ABSTIME, wanted, old);
+	}
+	return refuse_call(EINVAL, "a timer descriptor that was duplicated or inherited", -1, -1);
+}
+
+// note_closing leaves the call to the file that handles descriptors.
+static long note_closing(unsigned first, unsigned last) {
+	EACH_TIMER(t) {
+		if (t->kind == DESCRIPTOR && (unsigned)t->fd >= first && (unsigned)t->fd <= last) delete_timer(t);
+	}
+	return NOT_MINE;
+}
+
+long timer_call(struct call *c) {
+	long *a = c->a;
+	switch (c->number) {
+#ifdef SYS_alarm
+	case SYS_alarm: {
+		long left = (time_left(timers) + SECOND - 1) / SECOND;
+		set_timer(timers, false, &(struct itimerspec){.it_value = {(unsigned)a[0], 0}}, NULL);
+		return left;
+	}
+	case SYS_dup2:
+#endif
+	case SYS_dup3:
+		return (int)a[0] == (int)a[1] ? NOT_MINE : note_closing(a[1], a[1]);
+	case SYS_close:
+		return note_closing(a[0], a[0]);
+	case SYS_close_range:
+		return (int)a[2] ? NOT_MINE : note_closing(a[0], a[1]);
+	case SYS_setitimer:
+		return set_alarm(a[0], (void *)a[1], (void *)a[2]);
+	case SYS_getitimer:
+		return set_alarm(a[0], NULL, (void *)a[1]);
+	case SYS_timer_create:
+		return create_posix_timer(a[0], (void *)a[1], (int *)a[2]);
+	case SYS_timer_settime:
+		return set_timer(posix_timer(a[0]), a[1] & TIMER_ABSTIME, (void *)a[2], (void *)a[3]);
+	case SYS_timer_gettime:
+		return set_timer(posix_timer(a[0]), false, NULL, (void *)a[1]);
+	case SYS_timer_delete:
+		return delete_timer(posix_timer(a[0]));
+	case SYS_timerfd_create:
+		return create_descriptor(a[0], a[1]);
+	case SYS_timerfd_settime:
+		return set_descriptor(a[0], a[1], (void *)a[2], (void *)a[3]);
+	case SYS_timerfd_gettime:
+		return set_descriptor(a[0], 0, NULL, (void *)a[1]);
+	default:
+		return NOT_MINE;
+	}
+}

@@ -1,0 +1,168 @@
+package guest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// settle gives turns until all tasks wait, and all that they have sent is taken.
+func (m *Machine) settle() {
+	for turns := 0; !m.Ended(); {
+		m.flushAll()
+		ran := false
+		for i := m.nextReady(); i >= 0 && !m.Ended(); i = m.nextReady() {
+			m.giveTurn(i)
+			ran = true
+			if turns++; turns%1000 == 0 && m.err == nil {
+				m.err = m.checkTurns(turns)
+			}
+		}
+		m.collect()
+		if !ran && m.nextReady() < 0 {
+			return
+		}
+	}
+}
+
+// maxTurns is how many turns the tasks of a guest may take at one moment of virtual time.
+const maxTurns = 1_000_000
+
+func (m *Machine) checkTurns(turns int) error {
+	if turns >= maxTurns {
+		return fmt.Errorf("the threads of %s have woken each other %d times without waiting for time or input",
+			m.config.Program.Name, turns)
+	}
+	return m.ctx.Err()
+}
+
+// nextReady returns the task that runs next, or -1.
+func (m *Machine) nextReady() int {
+	tasks, from := m.tasks(), int(m.world.running)
+	if m.world.order != 0 { // The library does the same for the threads of a process.
+		m.world.order = m.world.order*6364136223846793005 + 1442695040888963407
+		from = int(m.world.order >> 33)
+	}
+	for step := 1; step <= len(tasks); step++ {
+		if i := (from + step) % len(tasks); tasks[i].state == ready {
+			return i
+		}
+	}
+	return -1
+}
+
+// giveTurn lets a task run until it waits, or its process has exited. It may hand the turn on to other threads.
+func (m *Machine) giveTurn(i int) {
+	const futexWake = 1
+	for continues := true; continues; continues = m.respond() {
+		t := &m.world.tasks[i]
+		pid := t.pid
+		m.world.running, t.state, t.turn = int32(i), ready, 1
+		_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&t.turn)), futexWake, 1)
+		m.await(i, pid)
+		i = int(m.world.running)
+	}
+}
+
+// maxTurn is for how long a task may compute in one turn, and for how long it may wait in real time.
+const maxTurn = 20 * time.Second
+
+func (m *Machine) await(i int, pid int32) {
+	events := []unix.PollFd{{Fd: int32(m.turns), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
+	var stall stall
+	for m.err == nil {
+		n, err := unix.Poll(events, int(time.Second.Milliseconds()))
+		switch {
+		case errors.Is(err, unix.EINTR):
+		case err != nil:
+			m.err = os.NewSyscallError("poll", err)
+		case n == 0:
+			m.err = errors.Join(m.ctx.Err(), stall.check(m.config.Program.Name, cpuTime(pid)))
+		case events[0].Revents&unix.POLLIN != 0:
+			_, _ = unix.Read(m.turns, m.buffer[:1]) // the byte is there
+			return
+		case events[1].Revents != 0:
+			m.noteExit(i, pid)
+			return
+		default: // the pipe is closed a moment before the last process has exited
+			events[0].Fd = -1
+		}
+	}
+}
+
+// stall watches a turn that takes long. A busy machine alone never makes it give up.
+type stall struct {
+	seconds, idle int
+	first, latest time.Duration // CPU time of the process
+}
+
+// check is called once a second.
+func (s *stall) check(program string, used time.Duration) error {
+	if s.seconds == 0 {
+		s.first = used
+	}
+	s.seconds++
+	s.idle++
+	if used != s.latest {
+		s.latest, s.idle = used, 0
+	}
+	switch {
+	case used-s.first > maxTurn:
+		return fmt.Errorf("%s has computed for %v without waiting: a query is too slow, or its threads wait for each "+
+			"other in a loop", program, maxTurn)
+	case time.Duration(s.idle)*time.Second > maxTurn:
+		return fmt.Errorf("%s has waited for %v in real time, by a call that cannot be simulated", program, maxTurn)
+	}
+	return nil
+}
+
+// cpuTime returns what a process has used, or 0. The clock is that of clock_getcpuclockid(3).
+func cpuTime(pid int32) time.Duration {
+	var used unix.Timespec
+	_ = unix.ClockGettime(^pid<<3|2, &used)
+	return time.Duration(used.Nano())
+}
+
+func (m *Machine) pidfd(pid int32) int {
+	if fd, ok := m.pidfds[pid]; ok {
+		return fd
+	}
+	fd, err := unix.PidfdOpen(int(pid), 0)
+	if err != nil {
+		m.err = fmt.Errorf("servers need Linux 5.3 or later: %w", os.NewSyscallError("pidfd_open", err))
+		return -1
+	}
+	m.pidfds[pid] = fd
+	return fd
+}
+
+// noteExit frees the tasks of a process that has exited in a task's turn, and wakes its parent.
+func (m *Machine) noteExit(i int, pid int32) {
+	_ = unix.Close(m.pidfds[pid])
+	delete(m.pidfds, pid)
+	parent := m.world.tasks[i].parent
+	m.world.tasks[i].state = free
+	for j, t := range m.tasks() {
+		if t.pid == pid && t.state != free {
+			m.world.tasks[j].state = free
+			if !t.isThread {
+				parent = t.parent
+			}
+		}
+	}
+	for j, t := range m.tasks() {
+		if t.id == parent && t.state != free {
+			m.world.tasks[j].state, m.world.tasks[j].endedChild = ready, pid
+			return
+		}
+	}
+	for j, t := range m.tasks() { // It was an orphan, and others may wait for the end of its pipes.
+		if t.state == waiting && t.object == 0 {
+			m.world.tasks[j].state = ready
+		}
+	}
+}
