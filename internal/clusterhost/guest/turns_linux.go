@@ -61,6 +61,7 @@ func (m *Machine) giveTurn(i int) {
 	for continues := true; continues; continues = m.respond() {
 		t := &m.world.tasks[i]
 		pid := t.pid
+		m.pidfd(pid) // Afterwards the process may be gone at once, if its parent ignores SIGCHLD.
 		m.world.running, t.state, t.turn = int32(i), ready, 1
 		_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&t.turn)), futexWake, 1)
 		m.await(i, pid)

@@ -53,6 +53,7 @@ static long start_process(struct call *c, struct task *t) {
 	await_turn();
 	start_timers();
 	if (flags & CLONE_CHILD_SETTID) *(int *)c->a[3] = t->id;
+	cleared_at_exit = flags & CLONE_CHILD_CLEARTID ? (int *)c->a[3] : NULL;
 	if (c->a[1]) set_stack(c, c->a[1]);
 	return 0;
 }

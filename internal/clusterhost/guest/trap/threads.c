@@ -5,7 +5,7 @@
 #include <sched.h>
 
 // The kernel would clear this word after the last turn of the thread, so the library does it.
-static THREAD_LOCAL int *cleared_at_exit;
+THREAD_LOCAL int *cleared_at_exit;
 
 // start_thread returns the real ID of the new thread.
 long start_thread(struct call *c, struct task *t) {

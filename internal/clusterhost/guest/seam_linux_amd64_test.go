@@ -1,0 +1,121 @@
+package guest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+var lacking = flag.Bool("lacking", false, "print what this machine lacks for a guest; for another test")
+
+// compileProgram compiles a file of testdata, and returns the path of the program.
+func compileProgram(t *testing.T, name string, flags ...string) string {
+	needServers(t)
+	path := filepath.Join(publicFolder(t), name)
+	_, err := output(exec.Command("cc", append([]string{"-w", "-o", path, "testdata/" + name + ".c", "-pthread"}, flags...)...))
+	require.NoError(t, err)
+	return path
+}
+
+// runToEnd runs a program as a guest, and returns what it has printed, and the warnings.
+func runToEnd(t *testing.T, path string, config Config) (printed string, warnings []string) {
+	var err error
+	config.Program, err = Find(path, "/")
+	require.NoError(t, err)
+	config.Now, config.IsClient = shm.Epoch, true
+	m := start(t, config, nil)
+	ended := m.runUntil(m.Ended)
+	content, err := os.ReadFile(m.config.Output.Name())
+	require.NoError(t, err)
+	require.NoError(t, ended, "%s", content)
+	return string(content), m.Warnings()
+}
+
+func TestThreadsProcessesSignalsAndTimersBehaveAsOnLinux(t *testing.T) {
+	path := compileProgram(t, "processes")
+	native := exec.Command(path)
+	native.Dir = t.TempDir()
+	want, err := output(native)
+	require.NoError(t, err)
+	require.Contains(t, want, "[from a thread] alarm 1, ignores 1")
+	for seed := range uint64(8) {
+		got, warnings := runToEnd(t, path, Config{Seed: seed, Shuffle: seed > 0})
+		require.Equal(t, want, got, "seed %d", seed)
+		require.NotContains(t, strings.Join(warnings, "\n"), "not simulated")
+	}
+}
+
+func TestTheKernelKeepsAGuestOnItsNode(t *testing.T) {
+	folder := publicFolder(t)
+	args := []string{folder, compileProgram(t, "outside", "-static")}
+	printed, warnings := runToEnd(t, compileProgram(t, "outside"), Config{Args: args})
+	require.Subset(t, strings.Split(printed, "\n"), []string{
+		"socket: Operation not permitted", "execute: Permission denied", "unknown: Function not implemented",
+		"static socket: Operation not permitted", "static file: Operation not permitted",
+	})
+	require.Subset(t, warnings, []string{
+		"outside got an error for what is not simulated: outside, which is static or written in Go",
+		"outside got an error for what is not simulated: system call acct",
+	})
+	if strings.Contains(warnings[0], "no Landlock") {
+		t.Skip(warnings[0])
+	}
+	require.Contains(t, printed, "\nfile: Permission denied\nfolder: Permission denied\n")
+	require.NoFileExists(t, filepath.Join(folder, "escaped"))
+}
+
+func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {
+	path := compileProgram(t, "deposits")
+	seen := map[string]bool{}
+	for seed := range uint64(12) {
+		printed, _ := runToEnd(t, path, Config{Seed: seed, Shuffle: true})
+		again, _ := runToEnd(t, path, Config{Seed: seed, Shuffle: true})
+		require.Equal(t, printed, again)
+		seen[printed] = true
+	}
+	require.Equal(t, map[string]bool{"ab 20": true, "ba 20": true}, seen)
+
+	delay := func(int32, int64) time.Duration { return time.Millisecond }
+	printed, _ := runToEnd(t, path, Config{Delayed: locks, Delay: delay})
+	require.Equal(t, "ab 10", printed)
+}
+
+// TestLacking is the process that TestWhatAMachineLacksIsSaid starts.
+func TestLacking(t *testing.T) {
+	if !*lacking {
+		t.Skip("another test runs it")
+	}
+	program, err := Find("true", "/")
+	require.NoError(t, err)
+	m := start(t, Config{Program: program}, nil)
+	fmt.Println(m.Err(), m.Warnings())
+}
+
+func TestWhatAMachineLacksIsSaid(t *testing.T) {
+	const noRandomize, setCPUID = 0x40000, 0x1012
+	without := compileProgram(t, "without")
+	self, err := os.Executable()
+	require.NoError(t, err)
+	for want, call := range map[string][2]int{
+		"^this kernel cannot hand the system calls.* Linux 5.11": {unix.SYS_PRCTL, unix.PR_SET_SYSCALL_USER_DISPATCH},
+		"^this kernel has no seccomp":                            {unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER},
+		"^<nil> .*no Landlock":                                   {unix.SYS_LANDLOCK_CREATE_RULESET, 0},
+		"^<nil> .*flag cpuid_fault":                              {unix.SYS_ARCH_PRCTL, setCPUID},
+		"^<nil> .*fixed addresses.*seccomp=unconfined":           {unix.SYS_PERSONALITY, noRandomize},
+	} {
+		printed, err := output(exec.Command(without, fmt.Sprint(call[0]), fmt.Sprint(call[1]),
+			self, "-test.run=^TestLacking$", "-lacking"))
+		require.NoError(t, err)
+		require.Regexp(t, want, printed)
+	}
+}
