@@ -12,6 +12,9 @@ const (
 	Redis    Protocol = "redis"
 )
 
+// ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these out.
+const ProbeColumn = "windtunnel_probe"
+
 // Statement is an SQL statement or a Redis command, with its result.
 type Statement struct {
 	Text   string // on one line, with the values of its parameters

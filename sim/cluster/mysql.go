@@ -32,7 +32,7 @@ func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 	guest := &control.Guest{Kind: control.MySQL}
 	var functions []func(string) error
 	for _, o := range options {
-		if o.primary != "" {
+		if len(o.primaries) > 0 {
 			c.t.Fatalf("cluster: start %s: StandbyOf is an option of PostgreSQL only", name)
 		}
 		guest.Settings = append(guest.Settings, o.settings...)

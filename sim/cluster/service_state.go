@@ -105,7 +105,8 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 		r.readPostgres(&state)
 	}
 	for _, server := range r.c.service.redis {
-		if ignored := r.c.service.ignored[server.Node]; !slices.Contains(ignored, "*") {
+		ownsKeys := server.Guest.Primary == "" // A replica has those of its primary, and a Sentinel has none.
+		if ignored := r.c.service.ignored[server.Node]; ownsKeys && !slices.Contains(ignored, "*") {
 			state.Tables[server.Node+" (Redis)"] = r.c.readRedis(server, newNameFilter(ignored))
 		}
 	}

@@ -120,7 +120,7 @@ func (p *Program) runInitialization(ctx context.Context, folder *Folder, in Init
 		return "", err
 	}
 	args := slices.Concat(in.Args, []string{"-c", fmt.Sprint("port=", control.PostgresPort)})
-	err = p.runAlone(ctx, folder, args, 0, func(server *alone) (err error) {
+	err = p.runAlone(ctx, folder, WithoutStandbys(args), 0, func(server *alone) (err error) {
 		log, err = in.Run(server.dial)
 		return err
 	})

@@ -20,6 +20,7 @@ import (
 )
 
 // postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.
+// The server keeps its WAL for standbys, which start from its first files and may be away for long.
 const postgresConf = `listen_addresses = '0.0.0.0'
 unix_socket_directories = ''
 dynamic_shared_memory_type = mmap
@@ -31,6 +32,7 @@ autovacuum = off
 jit = off
 fsync = off
 wal_init_zero = off
+wal_keep_size = 1GB
 update_process_title = off
 log_checkpoints = off
 log_line_prefix = ''
@@ -55,7 +57,7 @@ var snapshots memo[Snapshot]
 // user's cache, and are the same wherever they are made: the server has a fixed seed and virtual time.
 func (p *Program) Migrated(ctx context.Context, args []string, migrations []Migration) (*Snapshot, error) {
 	empty, key, err := p.empty(ctx, Bytes)
-	if err != nil || len(migrations) == 0 {
+	if err != nil || len(migrations) == 0 && !limitsStandbys(args) {
 		return empty, err
 	}
 	key = append(key, strconv.Itoa(len(args)))
@@ -156,7 +158,7 @@ func (p *Program) initialize(ctx context.Context, locale Locale, path string) er
 
 // migrate starts the server alone, runs the migrations, and shuts it down.
 func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, database string, all []Migration) error {
-	return p.runAlone(ctx, folder, args, uint64(len(all)), func(server *alone) error {
+	return p.runAlone(ctx, folder, WithoutStandbys(args), uint64(len(all)), func(server *alone) error {
 		conn, err := server.dial()
 		if err != nil {
 			return err

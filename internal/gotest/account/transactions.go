@@ -34,8 +34,9 @@ func deliveriesOf(events []trace.Event) deliveries {
 	return d
 }
 
-// keepAlive matches what drivers send to check a connection.
-var keepAlive = regexp.MustCompile(`(?i)^(;|ping|select 1;?|)$`)
+// probe matches what drivers send to check a connection, and what a test sends while it waits for replication.
+var probe = regexp.MustCompile(
+	`(?i)^(;|ping|select 1;?|info replication|sentinel master \S+|.* AS ` + dbwire.ProbeColumn + `.*|)$`)
 
 // transactionsOf returns those of a server, by their beginning, without the muted ones.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
@@ -63,7 +64,7 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	}
 	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {
 		_, reported := senders[moment{t.Conn, t.Last().At}]
-		return !reported || len(t.Statements) == 1 && keepAlive.MatchString(t.Last().Text)
+		return !reported || len(t.Statements) == 1 && probe.MatchString(t.Last().Text)
 	})
 }
 
