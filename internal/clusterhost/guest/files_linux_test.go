@@ -38,7 +38,8 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	snapshot, err := readSnapshot(folderWith(t, files))
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
-	require.NoError(t, snapshot.restore("."))
+	_, err = snapshot.restore(".")
+	require.NoError(t, err)
 	require.NoError(t, os.Link("kept", "../link"))
 
 	require.NoError(t, os.WriteFile("written", []byte("x"), 0o600))
@@ -47,7 +48,8 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	require.NoError(t, os.Remove("base/gone"))
 	require.NoError(t, os.RemoveAll("a"))
 	require.NoError(t, os.WriteFile("a", nil, 0o600))
-	require.NoError(t, snapshot.restore("."))
+	_, err = snapshot.restore(".")
+	require.NoError(t, err)
 	require.Equal(t, files, filesIn(t, "."))
 
 	kept, _ := os.Stat("kept")

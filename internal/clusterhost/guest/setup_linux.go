@@ -135,7 +135,7 @@ func NewSmallFolder(s *Snapshot) (*Folder, error) {
 	if err != nil || s == nil {
 		return f, err
 	}
-	return f, s.restore(f.Data())
+	return f, f.restore(s)
 }
 
 // bridge joins real connections to servers on virtual time. The goroutine that calls serve owns it, and the servers.

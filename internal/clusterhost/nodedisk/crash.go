@@ -146,7 +146,7 @@ func (c *crash) leave(i *inode, name string) *inode {
 	}
 	mode, extended := c.leaveAttributes(i, name)
 	left := newInode(mode, i.modified)
-	left.target, left.extended = i.target, extended
+	left.target, left.extended, left.original, left.source = i.target, extended, i.original, i.source
 	c.left[i] = left
 	if i.isFile() {
 		left.disk = c.leaveContent(i, name)

@@ -54,7 +54,7 @@ type Disk struct {
 
 	node    string // its name, for those of choices
 	options Options
-	memory  *memfile.Shared[shm.Disk]
+	memory  *memfile.Shared[memory]
 	shared  *shm.Disk // in the memory; nil after Close
 	streams map[string]*choice.Stream
 	lock    sync.Mutex // for what follows: a process asks to have its records read at any moment
@@ -62,6 +62,10 @@ type Disk struct {
 	latest  *powerCut // nil before the first
 	failed  error     // to read records
 	pipes   []*os.File
+
+	hasGuest bool      // the latest program was given the disk by PrepareGuest
+	owner    int       // of the files that the host writes; see Guest.Owner
+	original *Original // what the state lacks until records are read; nil: nothing
 }
 
 // Validate returns an error if there is no such disk.
@@ -105,10 +109,10 @@ func New(folder, node string, options Options) (*Disk, error) {
 	if int(settings.RootLen) < len(d.Folder) {
 		return nil, fmt.Errorf("the path %s is too long for a disk", d.Folder)
 	}
-	if d.memory, err = memfile.Share[shm.Disk]("disk"); err != nil {
+	if d.memory, err = memfile.Share[memory]("disk"); err != nil {
 		return nil, err
 	}
-	d.shared = d.memory.Value
+	d.shared = &d.memory.Value.Disk
 	d.shared.DiskSettings = settings
 	return d, nil
 }
@@ -141,6 +145,16 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	if err := d.compare(func(string) {}); err != nil {
 		return err
 	}
+	d.hasGuest = false
+	first := 3 + len(command.ExtraFiles)
+	command.Dir = d.Folder
+	command.Env = append(command.Environ(), shm.DiskVariable+"="+strconv.Itoa(first),
+		"PWD=/", "HOME=/", "TMPDIR=/tmp")
+	return d.connect(command)
+}
+
+// connect gives a command the memory of the disk, and the pipes by which it asks the host to read the records.
+func (d *Disk) connect(command *exec.Cmd) error {
 	d.disconnect()
 	request, requests, err := os.Pipe()
 	if err != nil {
@@ -153,9 +167,6 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	d.pipes = []*os.File{request, requests, answers, answer}
 	first := 3 + len(command.ExtraFiles)
 	command.ExtraFiles = append(command.ExtraFiles, d.memory.File, requests, answers)
-	command.Dir = d.Folder
-	command.Env = append(command.Environ(), shm.DiskVariable+"="+strconv.Itoa(first),
-		"PWD=/", "HOME=/", "TMPDIR=/tmp")
 	d.shared.Request, d.shared.Answer, d.shared.Cut = uint64(first+1), uint64(first+2), 0
 	go d.serve(request, answer)
 	return nil
@@ -180,10 +191,13 @@ func (d *Disk) serve(request, answer *os.File) {
 }
 
 // Follow reads the records so far. The process must not run meanwhile. It only saves time: the process then writes its
-// next records to memory that it has touched before.
+// next records to memory that it has touched before. Those of a guest are left until they are needed.
 func (d *Disk) Follow() error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
+	if d.hasGuest {
+		return nil
+	}
 	return d.read()
 }
 
@@ -192,6 +206,10 @@ func (d *Disk) read() (err error) {
 	if d.shared.Used > shm.MaxRecordBytes {
 		return fmt.Errorf("the disk has %d bytes of records, must be at most %d", d.shared.Used, shm.MaxRecordBytes)
 	}
+	if d.original != nil {
+		d.state.adopt(d.state.root, *d.original, "")
+		d.original = nil
+	}
 	records := d.shared.Records[:d.shared.Used]
 	d.shared.Used = 0
 	for len(records) > 0 && err == nil {
@@ -199,16 +217,27 @@ func (d *Disk) read() (err error) {
 		if r, records, err = cutRecord(records); err != nil {
 			break
 		}
-		switch r.Kind {
-		case shm.Changed:
-			err = d.readFile(r)
-		case shm.Borrowed:
-			err = d.copyBorrowed(r)
-		default:
-			d.state.apply(r)
-		}
+		err = d.apply(r)
 	}
 	return err
+}
+
+// apply follows one record.
+func (d *Disk) apply(r record) error {
+	changesContent := r.Kind == shm.Written || r.Kind == shm.Changed || r.Kind == shm.Resized
+	if file := d.state.inodes[r.File]; file != nil && changesContent {
+		if err := file.load(); err != nil {
+			return err
+		}
+	}
+	switch r.Kind {
+	case shm.Changed:
+		return d.readFile(r)
+	case shm.Borrowed:
+		return d.copyBorrowed(r)
+	}
+	d.state.apply(r)
+	return nil
 }
 
 // readFile follows a change whose data is in the file only.
@@ -249,7 +278,7 @@ func (d *Disk) openInode(r record, file *inode) (*os.File, error) {
 }
 
 func (d *Disk) compare(outside func(name string)) error {
-	return comparer{d.state, outside}.compare(d.state.root, d.Folder)
+	return comparer{state: d.state, outside: outside}.compare(d.state.root, d.Folder)
 }
 
 // SetFaults sets what is wrong with the disk from now on.
@@ -325,6 +354,9 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 	}
 	if !file.isFile() || offset < 0 || offset >= file.now.size {
 		return nil
+	}
+	if err := file.load(); err != nil {
+		return err
 	}
 	sector := int64(d.options.Sector)
 	data := file.now.invert(offset/sector*sector, sector)

@@ -78,6 +78,8 @@ type comparer struct {
 	state *state
 	// outside is called with each file that something else has changed.
 	outside func(name string)
+	skipped string // a path that is left out
+	owner   int    // who gets each file; see Guest.Owner
 }
 
 // compare compares a folder with what is known of it, and takes over the differences.
@@ -104,7 +106,13 @@ func (c comparer) compare(folder *inode, path string) error {
 }
 
 func (c comparer) compareEntry(folder *inode, name, path string) error {
+	if path == c.skipped {
+		return nil
+	}
 	info, err := os.Lstat(path)
+	if err == nil {
+		err = chown(path, c.owner)
+	}
 	if err != nil {
 		return err
 	}
@@ -133,6 +141,9 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 	case !file.isFile() || !file.mapped && file.modified == modified && file.now.size == info.Size():
 		return nil
 	}
+	if err := file.load(); err != nil {
+		return err
+	}
 	live, err := os.Open(path)
 	if err != nil {
 		return err
@@ -159,15 +170,20 @@ type writer struct {
 	inodes  map[uint64]*inode // their numbers there
 	// Absolute links lead to from: they are changed to lead to to.
 	from, to string
+	owner    int  // who gets each file; see Guest.Owner
+	patches  bool // a file that exists gets only the pages that differ
 }
 
 func newWriter(linksFrom, linksTo string) writer {
-	return writer{map[*inode]string{}, map[uint64]*inode{}, linksFrom, linksTo}
+	return writer{written: map[*inode]string{}, inodes: map[uint64]*inode{}, from: linksFrom, to: linksTo}
 }
 
 // replace writes a file or folder where the machine has an old one. Either may be nil. A folder that both have stays,
 // because to remove and make folders is most of the cost of a power cut.
 func (w writer) replace(old, i *inode, path string) error {
+	if w.patches && old != nil && i != nil && old.isPlainFile() && i.isPlainFile() {
+		return w.patch(old, i, path)
+	}
 	if old == nil || i == nil || !old.isPlainFolder() || !i.isPlainFolder() {
 		if old != nil {
 			if err := os.RemoveAll(path); err != nil {
@@ -189,6 +205,22 @@ func (w writer) replace(old, i *inode, path string) error {
 	return w.finish(i, path)
 }
 
+// patch turns a file of the machine into another one. A database has many files, or large ones, and a power cut changes
+// little of them.
+func (w writer) patch(old, i *inode, path string) error {
+	if i.original != 0 && i.original == old.original && i.mode == old.mode && i.modified == old.modified {
+		w.inodes[i.original] = i
+		return nil
+	}
+	if err := errors.Join(old.load(), i.load()); err != nil {
+		return err
+	}
+	if err := writeFile(path, &old.now, &i.disk); err != nil {
+		return err
+	}
+	return w.finish(i, path)
+}
+
 // write writes a file or folder where the machine has none.
 func (w writer) write(i *inode, path string) error {
 	if first := w.written[i]; first != "" {
@@ -205,17 +237,19 @@ func (w writer) write(i *inode, path string) error {
 			}
 		}
 	case i.isFile():
-		err = writeFile(path, &i.disk)
+		if err = i.load(); err == nil {
+			err = writeFile(path, &content{}, &i.disk)
+		}
 	case i.mode&typeMask == typeLink:
-		target := i.target
-		if rest, ok := strings.CutPrefix(target, w.from); ok {
-			target = w.to + rest
+		if rest, ok := strings.CutPrefix(i.target, w.from); ok {
+			i.target = w.to + rest
 		}
-		if err := os.Symlink(target, path); err != nil {
-			return err
-		}
+		err = os.Symlink(i.target, path)
 	default:
 		err = makeSpecial(path, i.mode)
+	}
+	if err == nil {
+		err = chown(path, w.owner)
 	}
 	if err != nil {
 		return err
@@ -247,8 +281,9 @@ func (w writer) finish(i *inode, path string) error {
 	return setModified(path, i.modified)
 }
 
-func writeFile(path string, c *content) error {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+// writeFile gives a file a content in place of an old one. It creates a file that does not exist.
+func writeFile(path string, old, c *content) error {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -256,9 +291,17 @@ func writeFile(path string, c *content) error {
 	if err := file.Truncate(c.size); err != nil {
 		return err
 	}
-	for _, number := range slices.Sorted(maps.Keys(c.pages)) {
-		offset := number * pageSize
-		if _, err := file.WriteAt(c.pages[number][:min(pageSize, c.size-offset)], offset); err != nil {
+	numbers := slices.AppendSeq(slices.Collect(maps.Keys(old.pages)), maps.Keys(c.pages))
+	slices.Sort(numbers)
+	for _, number := range slices.Compact(numbers) {
+		offset, p := number*pageSize, c.pages[number]
+		if offset >= c.size || p == old.pages[number] {
+			continue
+		}
+		if p == nil {
+			p = new(page)
+		}
+		if _, err := file.WriteAt(p[:min(pageSize, c.size-offset)], offset); err != nil {
 			return err
 		}
 	}

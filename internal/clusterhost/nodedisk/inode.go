@@ -36,6 +36,9 @@ type inode struct {
 	changes []change
 	mapped  bool // programs change it through their memory, too
 
+	original uint64 // the number on the machine of an Original whose content is unchanged, or 0
+	source   string // the file of the machine that has this content; now and disk have only the size until load
+
 	// The numbers of the latest operations that changed the inode itself, and that changed it so that the data could
 	// not be found without the change. See state.sync.
 	touched, allocated uint64
@@ -59,6 +62,11 @@ func (i *inode) isFile() bool   { return i.mode&typeMask == typeFile }
 // isPlainFolder reports whether it is a folder that its owner may change, without extended attributes.
 func (i *inode) isPlainFolder() bool {
 	return i.isFolder() && i.mode&0o700 == 0o700 && len(i.extended) == 0
+}
+
+// isPlainFile reports whether it is a file with one name that its owner may change, without extended attributes.
+func (i *inode) isPlainFile() bool {
+	return i.isFile() && i.mode&0o200 != 0 && !i.linked && len(i.extended) == 0
 }
 
 func (i *inode) permissions() fs.FileMode {

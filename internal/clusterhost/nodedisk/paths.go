@@ -73,10 +73,14 @@ func (d *Disk) makeFolders(names ...string) error {
 	return nil
 }
 
-// touch sets the time of a file with a resolved name, and of all folders above it.
+// touch sets the time of a file with a resolved name, and of all folders above it. A guest gets them.
 func (d *Disk) touch(name string, now time.Time) error {
 	for ; ; name = path.Dir(name) {
-		if err := setModified(filepath.Join(d.Folder, name), now.UnixNano()); err != nil || name == "/" {
+		file := filepath.Join(d.Folder, name)
+		if d.hasGuest {
+			d.memory.Value.guest.forgetTime(file)
+		}
+		if err := errors.Join(chown(file, d.owner), setModified(file, now.UnixNano())); err != nil || name == "/" {
 			return err
 		}
 	}

@@ -60,7 +60,9 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 		label += fmt.Sprintf("state %d/", cut.draws)
 	}
 	left, lost := cut.state.crash(&chances{chooser, label, d.streams}, int64(d.options.Sector))
-	lost.Outside = cut.outside
+	if !d.hasGuest || !d.memory.Value.guest.unrecorded {
+		lost.Outside = cut.outside
+	}
 	digest := sha256.New()
 	left.digest(digest)
 	key := string(digest.Sum(nil))
@@ -74,6 +76,7 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 // digest adds the names and contents that the disk has of a file or folder to a hash.
 func (i *inode) digest(to hash.Hash) {
 	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.extended, i.disk.size, len(i.disk.pages), len(i.stored))
+	fmt.Fprintln(to, i.source)
 	for _, number := range slices.Sorted(maps.Keys(i.disk.pages)) {
 		fmt.Fprintln(to, number)
 		to.Write(i.disk.pages[number][:])
@@ -87,10 +90,12 @@ func (i *inode) digest(to hash.Hash) {
 // replace replaces all files of the disk. The state must have caught up with them.
 func (d *Disk) replace(root *inode) error {
 	w := newWriter("", "")
+	w.owner, w.patches = d.owner, d.hasGuest
 	if err := w.replace(d.state.root, root, d.Folder); err != nil {
 		return err
 	}
 	d.state = newState(root, w.inodes, d.options.Strict)
+	d.memory.Value.guest.forgetFiles()
 	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0
 	return d.makeFolders("/tmp", "/etc")
 }
@@ -99,12 +104,19 @@ func (d *Disk) replace(root *inode) error {
 func (d *Disk) Copy(folder string) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
+	_, _, err := d.copyTo(folder)
+	return err
+}
+
+// copyTo also returns the root of the copy, and the writer that knows the numbers of its files.
+func (d *Disk) copyTo(folder string) (*inode, writer, error) {
+	w := newWriter(d.Folder, folder)
 	if _, err := d.catchUp(); err != nil {
-		return err
+		return nil, w, err
 	}
 	nothing := &chances{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
 	whole, _ := d.state.crash(nothing, int64(d.options.Sector))
-	return newWriter(d.Folder, folder).write(whole, folder)
+	return whole, w, w.write(whole, folder)
 }
 
 // catchUp follows the records and compares the files with them. It returns those that something else has changed.

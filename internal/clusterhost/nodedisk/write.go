@@ -18,7 +18,11 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 }
 
 // copyBorrowed puts a copy of a file of the machine on the disk, for a program that is about to write to it.
+// A guest makes the copy by itself, and names no file.
 func (d *Disk) copyBorrowed(r record) error {
+	if r.name == "" {
+		return d.compare(func(string) {})
+	}
 	data, err := os.ReadFile(r.name)
 	if err != nil {
 		return nil //nolint:nilerr // the program's own call fails

@@ -1,9 +1,14 @@
-// Files. trap.h includes this.
+// The files of a guest, and its user. trap.h includes this; disk.h has what the parts share among themselves.
 
-// What the library knows of a descriptor whose file is on the disk.
+enum { GUEST_USER = 1000 }; // the user and the group that a guest sees, whoever runs it
+
+// What the library knows of a descriptor that is no socket. It is all zero until something needs it.
 struct open_file {
-	uint64_t inode;
-	bool syncs;  // it was opened with O_DSYNC
+	struct shown_file *shown;
+	uint8_t layer;     // an enum layer
+	uint8_t emulated;  // the flags that the kernel was not given; see file_of
+	bool is_examined;  // the fields that follow are valid, and so are shown and emulated
+	bool is_regular, is_writable, appends;
 	bool is_log; // it is a segment of PostgreSQL's log
 };
 
@@ -11,3 +16,17 @@ void start_disk(void);
 const char *disk_root(void);
 long real_path(const char *path, char into[PATH_MAX]);
 long file_call(struct call *c);
+
+// control_file is fcntl, for all commands that do not duplicate a descriptor.
+long control_file(struct call *c);
+
+// disk_root returns the folder of the machine that the guest takes for its root, or NULL. It is valid after start_disk.
+const char *disk_root(void);
+
+// real_path finds the path on the machine from which a path of the guest is read. It returns 0 or an error, negated.
+long real_path(const char *path, char into[PATH_MAX]);
+
+// socket_path is real_path for a unix socket, which is always on the disk. If binds is set, the socket need not exist,
+// and note_socket must follow a bind that has succeeded.
+long socket_path(const char *path, bool binds, char into[PATH_MAX]);
+void note_socket(const char *path);

@@ -34,30 +34,11 @@ static long open_text(const char *text, const char *end, int flags) {
 	return set_kind(fd, PLAIN);
 }
 
-// descriptor_in returns the descriptor that a path such as /dev/stderr or /dev/fd/63 names, or -1.
-static int descriptor_in(const char *path) {
-	static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
-	for (size_t fd = 0; fd < COUNT(standard); fd++)
-		if (!strcmp(path, standard[fd])) return fd;
-	if (!is_below(path, "/dev/fd") && !is_below(path, "/proc/self/fd")) return -1;
-	const char *digits = strrchr(path, '/') + 1;
-	if (!*digits || digits[strspn(digits, "0123456789")] || strlen(digits) > 5) return -1;
-	int fd = 0;
-	while (*digits) fd = 10 * fd + *digits++ - '0';
-	return fd;
-}
-
 long open_virtual(const char *path, int flags) {
 	if (!strcmp(path, "/etc/hostname")) return open_text(world->name, "\n", flags);
 	if (!is_below(path, "/dev") && !is_below(path, "/proc") && !is_below(path, "/sys")) return NOT_MINE;
 	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
 		return set_kind(KERNEL(openat, AT_FDCWD, "/dev/zero", flags), RANDOM);
-	int fd = descriptor_in(path);
-	if (fd >= 0) { // The file of the output lies outside of the node, where it could not be opened again.
-		struct call duplicate = {SYS_fcntl, {fd, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD}, NULL};
-		long copy = socket_call(&duplicate);
-		return copy == -EBADF ? -ENOENT : copy;
-	}
 	if (is_below(path, "/dev")) return NOT_MINE;
 	if (!strcmp(path, "/proc/sys/kernel/hostname")) return open_text(world->name, "\n", flags);
 	for (size_t i = 0; i < COUNT(fixed_files); i++)

@@ -1,0 +1,128 @@
+package guest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+)
+
+// Files says where a guest finds its files.
+type Files struct {
+	// Disk is its root. It must be the same in all lives, and belongs to the Folder until that is released. Without
+	// one, only the working folder outlives the Machine, and syncs take no time.
+	Disk *nodedisk.Disk
+	// TestFolder is set for a program of the test, which works in the root, and finds there what this folder has. It is
+	// empty for a known server, which works in /data. The syncs of that take no time unless the disk is slow: the host
+	// decides how long its commits take.
+	TestFolder string
+}
+
+// scratchDisk is the disk of a guest that is no node. It records nothing.
+type scratchDisk struct{ *nodedisk.Disk }
+
+func (s *scratchDisk) create(f *Folder) (err error) {
+	if s.Disk, err = nodedisk.New(f.path, "", nodedisk.Options{}); err != nil {
+		return err
+	}
+	return s.MakeStandardFolders()
+}
+
+func (s *scratchDisk) release(f *Folder) {
+	if s.Disk != nil {
+		_ = f.detach() // What is left is removed with the workspace.
+		s.Close()
+		s.Disk = nil
+	}
+}
+
+// useDisk gives the command its working folder and the descriptors of its disk.
+func (m *Machine) useDisk() error {
+	files, folder := m.config.Files, m.config.Folder
+	isServer := files.TestFolder == ""
+	g := nodedisk.Guest{
+		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
+		Unrecorded: files.Disk == nil || !trapsCalls,
+	}
+	if isRoot() {
+		g.Owner = nobody
+	}
+	if files.Disk == nil {
+		if err := m.scratch.create(folder); err != nil {
+			return err
+		}
+		files.Disk = m.scratch.Disk
+	}
+	err := folder.attach(files.Disk, isServer)
+	if err != nil {
+		return err
+	}
+	m.command.Dir = folder.Data()
+	if !isServer {
+		m.command.Dir = files.Disk.Folder
+		if g.TestFolder, err = canonical(files.TestFolder); err != nil {
+			return err
+		}
+		g.Installed = slices.Concat(g.Installed, []string{g.TestFolder}, installedInPath())
+	}
+	if !trapsCalls { // That library knows nothing of the descriptors.
+		return files.Disk.PrepareGuest(&exec.Cmd{}, g)
+	}
+	return files.Disk.PrepareGuest(m.command, g)
+}
+
+// canonical returns the path that the system has for a file.
+func canonical(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(path)
+}
+
+// installation returns the folders in which the program is installed: more than one if it is a link.
+func (p *Program) installation() []string {
+	target, err := canonical(p.binary)
+	if err != nil {
+		target = p.binary // It does not start.
+	}
+	return slices.Compact([]string{prefixOf(p.binary), prefixOf(target)})
+}
+
+// installedInPath returns the installations in PATH that a guest would not see otherwise.
+func installedInPath() (folders []string) {
+	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
+		if folder = filepath.Clean(folder); slices.ContainsFunc(stateFolders, isAbove(folder)) {
+			folders = append(folders, prefixOf(filepath.Join(folder, "program")))
+		}
+	}
+	return folders
+}
+
+// stateFolders are the folders of the machine that hold its state. trap/layers.c hides them.
+var stateFolders = []string{"/tmp", "/run", "/data", "/var/tmp", "/var/lib", "/var/cache"}
+
+func isAbove(path string) func(folder string) bool {
+	return func(folder string) bool {
+		rest, err := filepath.Rel(folder, path)
+		return err == nil && rest != "." && filepath.IsLocal(rest)
+	}
+}
+
+// prefixOf returns the folder that has a program with its libraries, such as /opt/x for /opt/x/bin/x. That is never all
+// of a folder such as /tmp.
+func prefixOf(binary string) string {
+	tooWide := func(folder string) bool {
+		return folder == "/" || folder == "/var" || slices.Contains(stateFolders, folder)
+	}
+	folder := filepath.Dir(binary)
+	switch above := filepath.Dir(folder); {
+	case tooWide(folder):
+		return binary
+	case slices.Contains([]string{"bin", "sbin", "libexec"}, filepath.Base(folder)) && !tooWide(above):
+		return above
+	}
+	return folder
+}

@@ -1,0 +1,101 @@
+// The memory of the disk: the records for the host, and the faults that it has set.
+#include "disk.h"
+
+#include <poll.h>
+#include <sys/mman.h>
+
+enum { MAX_RECORD_BYTES = 8 << 20 };
+
+struct disk *disk;
+struct guest_disk *guest_disk;
+
+void start_disk(void) {
+	size_t size = DISK_RECORDS + MAX_RECORD_BYTES + sizeof *guest_disk;
+	long mapped = KERNEL(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(DISK_FD), 0);
+	if (mapped < 0) KERNEL(exit_group, 125);
+	disk = (struct disk *)mapped;
+	guest_disk = (struct guest_disk *)(mapped + DISK_RECORDS + MAX_RECORD_BYTES);
+	if (!guest_disk->started) KERNEL(umask, 022); // in place of that of the user
+	guest_disk->started = true;
+}
+
+const char *disk_root(void) { return disk ? disk->root : NULL; }
+
+// await_host returns when the host has read all records.
+void await_host(void) {
+	char signal = 0;
+	if (guest_disk->unrecorded) return;
+	disk->pid = KERNEL(getpid);
+	KERNEL(write, OWN(DISK_REQUEST_FD), &signal, 1);
+	struct pollfd answer = {.fd = OWN(DISK_ANSWER_FD), .events = POLLIN};
+	while (KERNEL(read, answer.fd, &signal, 1) == -EAGAIN) KERNEL(ppoll, &answer, 1, NULL, NULL);
+}
+
+// record adds a record of the current operation, unless it has a number. r.data is the size of the data.
+void record(struct record r, const char *name, const char *second, const void *data) {
+	if (guest_disk->is_watched) wake_descriptors(true);
+	if (guest_disk->unrecorded) return;
+	r.name = strlen(name);
+	r.second = strlen(second);
+	r.time = wall_time();
+	r.size = (sizeof r + r.name + r.second + r.data + 7) & ~7ULL;
+	if (!r.number) r.number = disk->operations;
+	if (disk->used + r.size > MAX_RECORD_BYTES) await_host();
+	char *end = mempcpy((char *)disk + DISK_RECORDS + disk->used, &r, sizeof r);
+	end = mempcpy(end, name, r.name);
+	end = mempcpy(end, second, r.second);
+	if (r.data) memcpy(end, data, r.data);
+	disk->used += r.size;
+}
+
+// record_from_file has the host read a part of a file that may have changed. fd has it open, unless it is 0.
+void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length) {
+	struct record r = {.kind = CHANGED, .file = file->inode, .offset = offset, .length = length, .open = fd};
+	record(r, "", "", NULL);
+	await_host();
+}
+
+static void lose_power(void) {
+	disk->cut = 1;
+	world->tasks[0].state = FREE;
+	KERNEL(kill, 0, SIGKILL);
+}
+
+// begin_operation counts a moment at which the power may fail, and returns its number.
+uint64_t begin_operation(void) {
+	if (++disk->operations == disk->cut_at && !disk->cut_after) lose_power();
+	return disk->operations;
+}
+
+// check_power is called when an operation has had its effect.
+void check_power(uint64_t operation) {
+	if (operation == disk->cut_at) lose_power();
+}
+
+// end_change ends an operation during which no other task has run, and returns its result.
+long end_change(long result) {
+	check_power(disk->operations);
+	if (result >= 0) delay_if_slow();
+	return result;
+}
+
+// delay lets other tasks run for a while. As on Linux, no signal interrupts a wait for the disk.
+void delay(int64_t duration) {
+	for (int64_t end = after(duration); world->now < end;) park(end, NOTHING);
+}
+
+void delay_if_slow(void) {
+	if (!disk->slow) return;
+	disk->slowed++;
+	delay(disk->slow);
+}
+
+// disk_fails reports whether a read, a write or a sync fails.
+bool disk_fails(void) {
+	if (!disk->failing) return false;
+	uint32_t drawn;
+	fill_random(&drawn, sizeof drawn);
+	if (drawn % 1000 >= disk->failing) return false;
+	disk->failed++;
+	return true;
+}

@@ -1,0 +1,179 @@
+// What the parts that handle files share.
+//
+// Files are real. Those of the disk are below a folder that the guest takes for its root. Each change is recorded, as
+// the runtime of a Go node does it, and package nodedisk works out from the records what a power cut takes. Nothing is
+// ever synced. What the disk lacks is read from the layers below it: the folder of the test, and the machine.
+//
+// Only one task runs at a time, so large buffers are static. None is valid after a task has parked.
+#ifndef WINDTUNNEL_DISK_H
+#define WINDTUNNEL_DISK_H
+
+#include "trap.h"
+
+#include <sys/stat.h>
+
+#pragma GCC visibility push(hidden)
+
+// The start of shm.Disk, which explains the fields.
+struct disk {
+	uint64_t magic, request, answer, device, describe, cut_at, cut_after, cut_sync, fail_sync, cut_later, failing, full;
+	uint64_t slow, sync_time, root_length;
+	char root[1024];
+	uint64_t operations, syncs, cut, slowed, failed, denied, pid, used;
+};
+
+// shm.Record, with its kinds and the modes of a sync.
+struct record {
+	uint64_t size, kind, number, time, file, folder, target, offset, length, mode, open, name, second, place, data;
+};
+enum {
+	WRITTEN = 1, CHANGED, RESIZED, OPENED, LINKED, RENAMED, REMOVED, SET, SYNCED, ALL_SYNCED, ATTRIBUTE_SET,
+	ATTRIBUTE_REMOVED, BORROWED,
+};
+enum { SYNC_ALL, SYNC_DATA, SYNC_FAILED };
+#define WHOLE_FILE (1ULL << 62) // a length
+
+// What the guest sees of a file in place of its real number and time.
+struct shown_file {
+	uint64_t device, inode;
+	int64_t modified; // valid if has_time is set
+	uint32_t number;
+	uint32_t next; // 1 + the index of the next file of its bucket, or 0
+	bool has_time;
+	bool is_removed; // so the machine may give its inode to another file
+	bool is_mapped;  // the guest may change it through its memory
+};
+
+enum { FILE_BUCKETS = 2560, MAX_SHOWN_FILES = 1 << 20 };
+
+// The memory that follows shm.Disk. It outlives the processes. nodedisk/guest.go has the same layout.
+struct guest_disk {
+	bool started;       // the first process of this life has run
+	bool unrecorded;    // the host wants no records
+	bool instant_syncs; // a sync takes no time unless the disk is slow
+	bool has_fifos, has_maps, is_watched;
+	uint32_t used_files, last_number;
+	char folders[2032]; // strings: the folder of the test, which may be empty, installed folders, and an empty one
+	uint32_t buckets[FILE_BUCKETS];
+	struct shown_file files[MAX_SHOWN_FILES];
+};
+
+// disk.c
+extern struct disk *disk;
+extern struct guest_disk *guest_disk;
+static inline int64_t wall_time(void) { return world->now + world->skew; }
+void record(struct record r, const char *name, const char *second, const void *data);
+void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length);
+void await_host(void);
+uint64_t begin_operation(void);
+void check_power(uint64_t operation);
+long end_change(long result);
+void delay(int64_t duration);
+void delay_if_slow(void);
+bool disk_fails(void);
+
+// paths.c
+enum layer {
+	NO_LAYER, // the file is missing, or it is not known yet where it is
+	IN_DISK,
+	IN_TEST,
+	IN_MACHINE,
+	IN_LIBRARY,    // a virtual file
+	IN_DESCRIPTOR, // what is open and not on the disk: the output, a pipe, a file in memory
+};
+
+// What a call does if the last name of a path is a symbolic link.
+enum last_link {
+	FOLLOW,
+	FOLLOW_IF_SLASH,     // as lstat does
+	FOLLOW_UNLESS_SLASH, // as open does if it may create the file
+	KEEP_LINK,           // it creates, renames or removes the link itself
+};
+
+// How a path ends. Calls that change names treat these differently.
+enum ending { ENDS_IN_NAME, ENDS_IN_SLASH, ENDS_IN_DOT, ENDS_IN_DOTS, ENDS_IN_ROOT };
+
+// A path of the guest, after it was resolved.
+struct path {
+	enum layer layer;
+	enum ending ending;
+	bool has_folder;    // the folder that has its last name is on the disk
+	int fd;             // the descriptor that it names, or -1
+	struct stat status; // valid unless the file is missing
+	size_t length;      // of text
+	char text[PATH_MAX];  // the root of the disk, and then names without links, "." and ".."
+	char lower[PATH_MAX]; // the path on the machine, if text is not
+};
+
+extern struct path first_path, second_path;
+long find_path(struct path *p, int base, const char *text, enum last_link last);
+long find_existing(struct path *p, int base, const char *text, enum last_link last);
+long find_open(struct path *p, int fd);
+long find_target(struct path *p, int base, const char *text, int flags);
+const char *name_of(struct path *p);
+const char *on_disk(struct path *p);
+const char *on_machine(struct path *p);
+long real_path_of(int fd, char into[PATH_MAX]);
+const char *guest_name(const char *real, enum layer *layer);
+const char *rest_below(const char *path, const char *folder);
+
+// layers.c
+long look_below(struct path *p, bool follows);
+bool is_of_kernel(const char *name);
+bool is_listed_from_machine(const char *name);
+bool is_hidden_in_test(const char *name);
+long open_in_library(const char *name, int flags);
+long prepare_folder(struct path *p);
+long copy_to_disk(struct path *p);
+
+// file_status.c
+struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name);
+struct shown_file *shown_file_of(const struct stat *status);
+struct shown_file *show_new_file(const struct stat *status);
+void touch(struct shown_file *file);
+int64_t modified_time(const struct stat *status, enum layer layer);
+long get_status(int base, const char *text, struct stat *into, int flags);
+long get_extended_status(int base, const char *text, int flags, void *into);
+long get_file_system(long error, void *into);
+long check_access(int base, const char *text, int mode, int flags);
+
+// file_open.c
+enum { EMULATES_DSYNC = 1, EMULATES_SYNC = 2, EMULATES_DIRECT = 4 };
+struct open_file *file_of(int fd);
+static inline bool is_disk_file(const struct open_file *f) { return f->layer == IN_DISK && f->is_regular; }
+long open_path(int base, const char *text, int flags, int mode);
+long change_folder(int base, const char *text);
+long get_folder(char *into, size_t size);
+long watch_path(int fd, const char *text, uint32_t mask);
+
+// file_names.c
+void record_creation(struct path *p, const char *target);
+long make_file(int base, const char *text, int mode, const char *target);
+long remove_name(int base, const char *text, int flags);
+long link_name(int base, const char *text, int to_base, const char *to_text, int flags);
+long rename_file(int base, const char *text, int to_base, const char *to_text, int flags);
+long read_link(int base, const char *text, char *into, int size);
+
+// file_list.c
+long list_folder(int fd, char *into, unsigned size);
+
+// file_attributes.c
+long attribute_call(struct call *c);
+
+// file_data.c
+void record_size(const struct stat *status);
+long data_call(struct call *c);
+
+// file_sync.c
+long sync_call(struct call *c);
+
+// file_control.c
+void set_emulated(int fd, int flags);
+long lock_file(struct call *c);
+
+// user.c
+long open_accounts(const char *name, int flags); // NOT_MINE for other files than /etc/passwd and /etc/group
+long user_call(struct call *c);
+
+#pragma GCC visibility pop
+#endif

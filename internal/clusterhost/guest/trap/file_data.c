@@ -1,0 +1,220 @@
+// Calls that read or change the content of a file.
+#include "disk.h"
+
+#include <linux/falloc.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+enum { MAX_RECORD_DATA = 1 << 20, AT_POSITION = -1 };
+
+static bool is_file(int fd) { return descriptor(fd)->kind == PLAIN || descriptor(fd)->kind == ON_DISK; }
+
+static off_t size_of(int fd) {
+	struct stat status;
+	return KERNEL(fstat, fd, &status) ? 0 : status.st_size;
+}
+
+static long read_random(const struct iovec *parts, int count) {
+	long total = 0;
+	for (int i = 0; i < count; i++) {
+		fill_random(parts[i].iov_base, parts[i].iov_len);
+		total += parts[i].iov_len;
+	}
+	return total;
+}
+
+static long read_file(struct call *c, const struct iovec *parts, int count) {
+	if (descriptor(c->a[0])->kind == RANDOM) return read_random(parts, count);
+	if (!(disk->failing || disk->slow) || !is_disk_file(file_of(c->a[0]))) return pass(c);
+	long result = disk_fails() ? -EIO : pass(c);
+	delay_if_slow();
+	return result;
+}
+
+// A write, or a call that copies to a file.
+struct write {
+	int fd;
+	off_t offset; // or AT_POSITION
+	size_t size;
+	int flags; // of pwritev2
+};
+
+static bool appends(struct write w) { return file_of(w.fd)->appends || w.flags & RWF_APPEND; }
+
+static bool grows_file(struct write w) {
+	if (!w.size || appends(w)) return w.size > 0;
+	off_t offset = w.offset == AT_POSITION ? KERNEL(lseek, w.fd, 0, SEEK_CUR) : w.offset;
+	return offset + (off_t)w.size > size_of(w.fd);
+}
+
+// fault_of returns the error that a fault of the disk causes, or 0.
+static long fault_of(struct write w) {
+	if (disk_fails()) return -EIO;
+	if (!disk->full || !grows_file(w)) return 0;
+	disk->denied++;
+	return -ENOSPC;
+}
+
+// start_of returns the offset at which some bytes were just written.
+static off_t start_of(struct write w, long written) {
+	if (w.offset == AT_POSITION) return KERNEL(lseek, w.fd, 0, SEEK_CUR) - written;
+	return appends(w) ? size_of(w.fd) - written : w.offset;
+}
+
+// finish_write syncs what was written, if the flags ask for that. Other parts of the file are not synced.
+static void finish_write(struct write w, off_t start, long written) {
+	const struct open_file *f = file_of(w.fd);
+	bool syncs_all = f->emulated & EMULATES_SYNC || w.flags & RWF_SYNC;
+	touch(f->shown);
+	if (!syncs_all && !(f->emulated & EMULATES_DSYNC) && !(w.flags & RWF_DSYNC)) return;
+	struct record r = {.kind = SYNCED, .file = f->shown->inode, .offset = start, .length = written};
+	r.mode = syncs_all ? SYNC_ALL : SYNC_DATA;
+	record(r, "", "", NULL);
+}
+
+static void record_data(uint64_t inode, off_t offset, const struct iovec *part, size_t left) {
+	for (size_t at = 0; left > 0;) {
+		size_t size = part->iov_len - at;
+		if (size > left) size = left;
+		if (size > MAX_RECORD_DATA) size = MAX_RECORD_DATA;
+		struct record r = {.kind = WRITTEN, .file = inode, .offset = offset, .length = size, .data = size};
+		if (size) record(r, "", "", (char *)part->iov_base + at);
+		offset += size;
+		left -= size;
+		at += size;
+		if (at < part->iov_len) continue;
+		part++;
+		at = 0;
+	}
+}
+
+// print is a write to something that is not on the disk. The power may fail there, too.
+static long print(struct call *c) {
+	uint64_t operation = begin_operation();
+	long result = pass(c);
+	check_power(operation);
+	return result;
+}
+
+static long write_file(struct call *c, const struct iovec *parts, int count, off_t offset, int flags) {
+	struct write w = {.fd = c->a[0], .offset = offset, .flags = flags};
+	if (!is_disk_file(file_of(w.fd))) return print(c);
+	if (file_of(w.fd)->is_log) await_commit();
+	if (!file_of(w.fd)->is_writable || count < 0 || count > UIO_MAXIOV) return pass(c); // it fails
+	for (int i = 0; i < count; i++) w.size += parts[i].iov_len;
+	begin_operation();
+	long written = fault_of(w) ?: pass(c);
+	if (written > 0) {
+		off_t start = start_of(w, written);
+		record_data(file_of(w.fd)->shown->inode, start, parts, written);
+		finish_write(w, start, written);
+	}
+	return end_change(written);
+}
+
+static long write_with_flags(struct call *c) {
+	struct call unsynced = *c;
+	unsynced.a[5] &= ~(RWF_SYNC | RWF_DSYNC);
+	return write_file(&unsynced, (struct iovec *)c->a[1], c->a[2], c->a[3], c->a[5]);
+}
+
+// copy_data is a call by which the kernel copies from one file to another. The host reads the result.
+static long copy_data(struct call *c, int from, int to, const off_t *offset, size_t size) {
+	struct write w = {.fd = to, .offset = offset ? *offset : AT_POSITION, .size = size};
+	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then read and write
+	if (!is_disk_file(file_of(to))) return print(c);
+	begin_operation();
+	long copied = fault_of(w) ?: pass(c);
+	if (copied > 0) {
+		off_t start = start_of(w, copied);
+		record_from_file(file_of(to)->shown, to, start, copied);
+		finish_write(w, start, copied);
+	}
+	return end_change(copied);
+}
+
+// copy_range does not depend on which layers the machine has on one file system.
+static long copy_range(struct call *c) {
+	int from = c->a[0], to = c->a[2];
+	bool has_both = file_of(from)->layer == IN_DISK && file_of(to)->layer == IN_DISK;
+	if (!has_both && file_of(from)->is_regular && file_of(to)->is_regular) return -EXDEV;
+	return copy_data(c, from, to, (off_t *)c->a[3], c->a[4]);
+}
+
+// record_size records that a file has the size in its status.
+void record_size(const struct stat *status) {
+	touch(shown_file_of(status));
+	record((struct record){.kind = RESIZED, .file = status->st_ino, .length = status->st_size}, "", "", NULL);
+}
+
+static long resize_file(struct call *c) {
+	struct stat status;
+	if (!is_disk_file(file_of(c->a[0]))) return pass(c);
+	begin_operation();
+	long error = pass(c) ?: KERNEL(fstat, c->a[0], &status);
+	if (!error) record_size(&status);
+	return end_change(error);
+}
+
+static long resize_path(const char *text, off_t size) {
+	struct path *p = &first_path;
+	if (size < 0) return -EINVAL;
+	long error = find_existing(p, AT_FDCWD, text, FOLLOW);
+	if (!error && !S_ISREG(p->status.st_mode)) error = S_ISDIR(p->status.st_mode) ? -EISDIR : -EINVAL;
+	if (error || (error = copy_to_disk(p))) return error;
+	begin_operation();
+	p->status.st_size = size;
+	if (!(error = KERNEL(truncate, on_machine(p), size))) record_size(&p->status);
+	return end_change(error);
+}
+
+// allocate is fallocate, with the modes that do not move data.
+static long allocate(struct call *c) {
+	enum { ZEROES = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE };
+	int fd = c->a[0], mode = c->a[1];
+	struct stat status;
+	if (!is_disk_file(file_of(fd))) return pass(c);
+	if (mode & ~(ZEROES | FALLOC_FL_KEEP_SIZE)) return -EOPNOTSUPP;
+	struct write w = {.fd = fd, .offset = c->a[2], .size = mode & FALLOC_FL_PUNCH_HOLE ? 0 : c->a[3]};
+	begin_operation();
+	long error = fault_of(w) ?: pass(c) ?: KERNEL(fstat, fd, &status);
+	if (!error) record_size(&status);
+	if (!error && mode & ZEROES) record_from_file(file_of(fd)->shown, fd, c->a[2], c->a[3]);
+	return end_change(error);
+}
+
+// seek shows no holes, since each file system has others.
+static long seek(struct call *c) {
+	int fd = c->a[0], whence = c->a[2];
+	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || !file_of(fd)->is_regular) return pass(c);
+	off_t size = size_of(fd);
+	if (c->a[1] < 0 || c->a[1] >= size) return -ENXIO;
+	return KERNEL(lseek, fd, whence == SEEK_DATA ? c->a[1] : size, SEEK_SET);
+}
+
+long data_call(struct call *c) {
+	const long *a = c->a;
+	struct iovec one = {(void *)a[1], a[2]}, *several = (struct iovec *)a[1];
+	switch (c->number) {
+	case SYS_read:
+	case SYS_pread64: return read_file(c, &one, 1);
+	case SYS_readv:
+	case SYS_preadv:
+	case SYS_preadv2: return read_file(c, several, a[2]);
+	case SYS_write: return write_file(c, &one, 1, AT_POSITION, 0);
+	case SYS_writev: return write_file(c, several, a[2], AT_POSITION, 0);
+	case SYS_pwrite64: return write_file(c, &one, 1, a[3], 0);
+	case SYS_pwritev: return write_file(c, several, a[2], a[3], 0);
+	case SYS_pwritev2: return write_with_flags(c);
+	case SYS_sendfile: return copy_data(c, a[1], a[0], NULL, a[3]);
+	case SYS_copy_file_range: return copy_range(c);
+	case SYS_splice: return -EINVAL; // programs then read and write
+	case SYS_ftruncate: return resize_file(c);
+	case SYS_truncate: return resize_path((char *)a[0], a[1]);
+	case SYS_fallocate: return allocate(c);
+	case SYS_lseek: return seek(c);
+	case SYS_fadvise64:
+	case SYS_readahead: return 0;
+	}
+	return NOT_MINE;
+}

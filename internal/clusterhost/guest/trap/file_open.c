@@ -1,0 +1,169 @@
+// Opening files, and the working folder.
+#include "disk.h"
+
+#include <linux/openat2.h>
+#include <sys/inotify.h>
+
+// The kernel is not given these: nothing is synced, and not all file systems have O_DIRECT.
+enum { EMULATED_FLAGS = O_SYNC | O_DSYNC | O_DIRECT };
+
+static char real_text[PATH_MAX];
+static enum layer working_layer; // of the working folder, once that is known
+
+// file_of returns what is known of a descriptor. It asks the kernel once, so it also knows those that were inherited.
+struct open_file *file_of(int fd) {
+	static struct open_file other;
+	struct descriptor *d = descriptor(fd);
+	struct open_file *f = &d->file;
+	struct stat status;
+	other = (struct open_file){.layer = IN_DESCRIPTOR};
+	if (d->kind != PLAIN && d->kind != ON_DISK) return &other;
+	if (f->is_examined) return f;
+	if (KERNEL(fstat, fd, &status)) return &other;
+	if (f->layer == NO_LAYER) {
+		enum layer layer = IN_DESCRIPTOR;
+		if (!real_path_of(fd, real_text)) guest_name(real_text, &layer);
+		f->layer = layer == IN_MACHINE ? IN_DESCRIPTOR : layer;
+	}
+	f->is_examined = true;
+	f->is_regular = S_ISREG(status.st_mode);
+	if (f->layer != IN_DISK) return f;
+	long flags = KERNEL(fcntl, fd, F_GETFL);
+	f->is_writable = (flags & O_ACCMODE) != O_RDONLY;
+	f->appends = flags & O_APPEND;
+	f->emulated = flags & O_PATH ? 0 : KERNEL(fcntl, fd, F_GETSIG);
+	f->shown = shown_file_of(&status);
+	return f;
+}
+
+static long opened(long fd, enum layer layer) {
+	fd = set_kind(fd, layer == IN_DISK ? ON_DISK : PLAIN);
+	if (fd >= 0) descriptor(fd)->file.layer = layer;
+	return fd;
+}
+
+static bool is_on_disk(int base) {
+	if (base != AT_FDCWD) return descriptor(base)->kind == ON_DISK;
+	if (working_layer == NO_LAYER && !real_path_of(AT_FDCWD, real_text)) guest_name(real_text, &working_layer);
+	return working_layer == IN_DISK;
+}
+
+// open_directly is the usual case, with one system call: a relative path without links to a file on the disk.
+static long open_directly(int base, const char *text, int flags) {
+	struct open_how how = {.flags = flags, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+	if (!text || *text == '/' || guest_disk->has_fifos || !is_on_disk(base)) return -ENOENT;
+	return opened(KERNEL(openat2, base, text, &how, sizeof how), IN_DISK);
+}
+
+// open_again opens what a descriptor has open. The output is shared with it: the guest must not truncate that.
+static long open_again(struct path *p, int flags) {
+	if (S_ISSOCK(p->status.st_mode)) return -ENXIO;
+	if (S_ISREG(p->status.st_mode) && p->status.st_nlink == 0) // a file in memory
+		return opened(KERNEL(openat, AT_FDCWD, p->lower, flags & ~O_CREAT), IN_DESCRIPTOR);
+	struct call duplicate = {SYS_fcntl, {p->fd, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD}, NULL};
+	return socket_call(&duplicate);
+}
+
+// open_fifo lets a writer wait for a reader in virtual time. A reader waits in its first read.
+static long open_fifo(struct path *p, int flags) {
+	long place = KERNEL(openat, AT_FDCWD, on_machine(p), O_PATH | O_CLOEXEC), fd = place;
+	while (place >= 0 && !(fd = find_open(p, place))) {
+		fd = KERNEL(openat, AT_FDCWD, p->lower, (flags & ~(O_CREAT | O_NOFOLLOW)) | O_NONBLOCK);
+		if (fd != -ENXIO || flags & O_NONBLOCK) break;
+		park(NEVER, DESCRIPTORS);
+	}
+	if (place >= 0) KERNEL(close, set_kind(place, UNKNOWN));
+	if (fd >= 0) KERNEL(fcntl, fd, F_SETFL, flags);
+	wake_descriptors(true);
+	return set_kind(fd, PIPE);
+}
+
+static bool is_nameless(int flags) { return (flags & O_TMPFILE) == O_TMPFILE; }
+static bool changes_file(int flags) { return flags & (O_CREAT | O_TRUNC) || is_nameless(flags); }
+
+static long open_on_disk(struct path *p, int flags, int mode) {
+	if (!changes_file(flags)) return opened(KERNEL(openat, AT_FDCWD, on_machine(p), flags), IN_DISK);
+	bool is_new = p->layer == NO_LAYER;
+	begin_operation();
+	long fd = opened(KERNEL(openat, AT_FDCWD, is_new ? on_disk(p) : on_machine(p), flags, mode), IN_DISK);
+	if (fd < 0 || KERNEL(fstat, fd, &p->status)) return end_change(fd);
+	if (is_nameless(flags)) {
+		show_new_file(&p->status);
+		record((struct record){.kind = OPENED, .file = p->status.st_ino, .mode = p->status.st_mode}, "", "", NULL);
+	} else if (is_new) {
+		record_creation(p, "");
+	} else if (flags & O_TRUNC) {
+		record_size(&p->status);
+	}
+	return end_change(fd);
+}
+
+static long open_below(struct path *p, int flags, int mode) {
+	mode_t type = p->status.st_mode & S_IFMT;
+	bool writes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
+	if (flags & O_CREAT && flags & O_EXCL) return -EEXIST;
+	if (flags & O_DIRECTORY && type != S_IFDIR) return -ENOTDIR;
+	if (p->layer == IN_DESCRIPTOR) return open_again(p, flags);
+	if (type == S_IFLNK && !(flags & O_PATH)) return -ELOOP;
+	if (type == S_IFDIR && (writes || flags & O_CREAT) && !is_nameless(flags)) return -EISDIR;
+	if (type == S_IFIFO || type == S_IFSOCK || type == S_IFBLK) return -EACCES;
+	if (writes && type != S_IFCHR) return copy_to_disk(p) ?: open_on_disk(p, flags, mode);
+	flags &= ~(O_CREAT | O_TRUNC);
+	if (p->layer != IN_LIBRARY) return opened(KERNEL(openat, AT_FDCWD, p->lower, flags), p->layer);
+	long fd = open_in_library(name_of(p), flags);
+	if (fd >= 0) descriptor(fd)->file.layer = IN_LIBRARY;
+	return fd;
+}
+
+static enum last_link last_link_of(int flags) {
+	if (!(flags & O_CREAT)) return flags & O_NOFOLLOW ? FOLLOW_IF_SLASH : FOLLOW;
+	return flags & (O_NOFOLLOW | O_EXCL) ? KEEP_LINK : FOLLOW_UNLESS_SLASH;
+}
+
+static long open_resolved(int base, const char *text, int flags, int mode) {
+	struct path *p = &first_path;
+	long error = (flags & O_CREAT ? find_path : find_existing)(p, base, text, last_link_of(flags));
+	if (error) return error;
+	if (p->layer == NO_LAYER) return prepare_folder(p) ?: open_on_disk(p, flags, mode);
+	if (p->layer != IN_DISK) return open_below(p, flags, mode);
+	if (S_ISFIFO(p->status.st_mode) && !(flags & (O_PATH | O_DIRECTORY | O_EXCL))) return open_fifo(p, flags);
+	return open_on_disk(p, flags, mode);
+}
+
+long open_path(int base, const char *text, int flags, int mode) {
+	if (flags & O_PATH) flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
+	int given = flags & ~(EMULATED_FLAGS | O_NOATIME);
+	long fd = changes_file(flags) ? -ENOENT : open_directly(base, text, given);
+	if (fd < 0) fd = open_resolved(base, text, given, mode);
+	if (fd < 0 || descriptor(fd)->kind != ON_DISK) return fd;
+	if (flags & EMULATED_FLAGS) set_emulated(fd, flags);
+	descriptor(fd)->file.is_log = !strncmp(text, "pg_wal/0", 8); // the name begins with the timeline
+	return fd;
+}
+
+// change_folder is chdir, or fchdir for an empty path.
+long change_folder(int base, const char *text) {
+	struct path *p = &first_path;
+	long error = base == AT_FDCWD ? find_existing(p, base, text, FOLLOW) : find_open(p, base);
+	if (error || !S_ISDIR(p->status.st_mode)) return error ?: -ENOTDIR;
+	if (p->layer == IN_LIBRARY) return -EACCES;
+	working_layer = NO_LAYER;
+	return KERNEL(chdir, on_machine(p));
+}
+
+long get_folder(char *into, size_t size) {
+	long error = real_path_of(AT_FDCWD, real_text);
+	if (error) return error;
+	const char *name = guest_name(real_text, &working_layer);
+	if (strlen(name) >= size) return -ERANGE;
+	return stpcpy(into, name) + 1 - into;
+}
+
+// watch_path is inotify_add_watch. It watches a copy on the disk, so that nothing on the machine causes an event.
+long watch_path(int fd, const char *text, uint32_t mask) {
+	struct path *p = &first_path;
+	long error = find_existing(p, AT_FDCWD, text, mask & IN_DONT_FOLLOW ? FOLLOW_IF_SLASH : FOLLOW) ?: copy_to_disk(p);
+	if (error) return error;
+	guest_disk->is_watched = true;
+	return KERNEL(inotify_add_watch, fd, on_machine(p), mask);
+}

@@ -1,0 +1,154 @@
+// What a guest learns about files. It is the same in each run, for each user, and on each file system.
+#include "disk.h"
+
+#include <linux/magic.h>
+#include <sys/statfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+enum { DEVICE_MAJOR = 8, DEVICE_MINOR = 1, BLOCK = 4096, FIRST_NUMBER = 100 };
+#define OLD_TIME (1000000000 * SECOND) // of what has no time of its own; the folders of a snapshot have it, too
+
+static struct shown_file *renumber(struct shown_file *file) {
+	*file = (struct shown_file){.device = file->device, .inode = file->inode, .next = file->next};
+	file->number = FIRST_NUMBER + ++guest_disk->last_number;
+	return file;
+}
+
+// shown_file returns the entry of a file. Files are numbered in the order in which the guest meets them.
+struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name) {
+	uint32_t *bucket = &guest_disk->buckets[(inode + device * 1009) % FILE_BUCKETS];
+	for (uint32_t at = *bucket; at; at = guest_disk->files[at - 1].next) {
+		struct shown_file *file = &guest_disk->files[at - 1];
+		if (file->inode == inode && file->device == device) return file->is_removed && has_name ? renumber(file) : file;
+	}
+	if (guest_disk->used_files == MAX_SHOWN_FILES) {
+		refuse_call(ENFILE, "more than a million files", -1, -1);
+		KERNEL(exit_group, 125);
+	}
+	struct shown_file *file = &guest_disk->files[guest_disk->used_files++];
+	*file = (struct shown_file){.device = device, .inode = inode, .next = *bucket};
+	*bucket = guest_disk->used_files;
+	return renumber(file);
+}
+
+struct shown_file *shown_file_of(const struct stat *status) {
+	return shown_file(status->st_dev, status->st_ino, status->st_nlink > 0);
+}
+
+// show_new_file is shown_file_of for a file that was just created, whose inode an earlier one may have had.
+struct shown_file *show_new_file(const struct stat *status) {
+	uint32_t last_number = guest_disk->last_number;
+	struct shown_file *file = shown_file_of(status);
+	if (guest_disk->last_number == last_number) renumber(file);
+	file->is_removed = status->st_nlink == 0;
+	touch(file);
+	return file;
+}
+
+// touch notes that a file has changed now. That costs no system call, and causes no event of inotify.
+void touch(struct shown_file *file) {
+	file->modified = wall_time();
+	file->has_time = true;
+}
+
+// Installed files keep their times, by which Python and Java check their caches. Those of the test's folder would differ
+// between its copies. On the disk, the host has set the time of each file that the guest has not changed.
+int64_t modified_time(const struct stat *status, enum layer layer) {
+	if (layer == IN_DISK && shown_file_of(status)->has_time) return shown_file_of(status)->modified;
+	bool has_own = layer == IN_DISK || (layer == IN_MACHINE && S_ISREG(status->st_mode) && status->st_size > 0);
+	return has_own ? status->st_mtim.tv_sec * SECOND + status->st_mtim.tv_nsec : OLD_TIME;
+}
+
+static mode_t shown_mode(mode_t mode, enum layer layer) {
+	if (layer == IN_LIBRARY && S_ISREG(mode)) return S_IFREG | 0444;
+	if (layer != IN_TEST || S_ISLNK(mode)) return mode;
+	return (mode & S_IFMT) | (mode & S_IXUSR ? 0755 : 0644); // whatever the umask of the user was
+}
+
+static struct stat shown_status(const struct path *p) {
+	const struct stat *real = &p->status;
+	bool is_folder = S_ISDIR(real->st_mode), is_root = p->layer == IN_MACHINE || p->layer == IN_LIBRARY;
+	int64_t modified = modified_time(real, p->layer);
+	struct timespec time = timespec_of(modified);
+	if (time.tv_nsec < 0) time = (struct timespec){time.tv_sec - 1, time.tv_nsec + SECOND};
+	off_t size = is_folder ? BLOCK : real->st_size;
+	return (struct stat){
+		.st_dev = makedev(DEVICE_MAJOR, DEVICE_MINOR),
+		.st_ino = shown_file_of(real)->number,
+		.st_mode = shown_mode(real->st_mode, p->layer),
+		.st_nlink = p->layer == IN_DISK && !is_folder ? real->st_nlink : p->layer != IN_DISK || real->st_nlink,
+		.st_uid = is_root ? 0 : GUEST_USER,
+		.st_gid = is_root ? 0 : GUEST_USER,
+		.st_rdev = real->st_rdev,
+		.st_size = size,
+		.st_blksize = BLOCK,
+		.st_blocks = (size + BLOCK - 1) / BLOCK * (BLOCK / 512),
+		.st_atim = time,
+		.st_mtim = time,
+		.st_ctim = time,
+	};
+}
+
+long get_status(int base, const char *text, struct stat *into, int flags) {
+	long error = find_target(&first_path, base, text, flags);
+	if (error || !into) return error ?: -EFAULT;
+	*into = shown_status(&first_path);
+	return 0;
+}
+
+long get_extended_status(int base, const char *text, int flags, void *into) {
+	struct stat s;
+	long error = get_status(base, text, &s, flags);
+	if (error || !into) return error ?: -EFAULT;
+	struct statx_timestamp time = {.tv_sec = s.st_mtim.tv_sec, .tv_nsec = s.st_mtim.tv_nsec};
+	*(struct statx *)into = (struct statx){
+		.stx_mask = STATX_BASIC_STATS | STATX_BTIME,
+		.stx_blksize = s.st_blksize,
+		.stx_nlink = s.st_nlink,
+		.stx_uid = s.st_uid,
+		.stx_gid = s.st_gid,
+		.stx_mode = s.st_mode,
+		.stx_ino = s.st_ino,
+		.stx_size = s.st_size,
+		.stx_blocks = s.st_blocks,
+		.stx_atime = time,
+		.stx_btime = time,
+		.stx_ctime = time,
+		.stx_mtime = time,
+		.stx_rdev_major = major(s.st_rdev),
+		.stx_rdev_minor = minor(s.st_rdev),
+		.stx_dev_major = DEVICE_MAJOR,
+		.stx_dev_minor = DEVICE_MINOR,
+	};
+	return 0;
+}
+
+// get_file_system is statfs, given the result of looking for the file. The disk has 100 GiB, as that of a Go node has.
+long get_file_system(long error, void *into) {
+	enum { BLOCKS = (100LL << 30) / BLOCK, FLAGS_ARE_VALID = 0x20 };
+	if (error || !into) return error ?: -EFAULT;
+	*(struct statfs *)into = (struct statfs){
+		.f_type = EXT4_SUPER_MAGIC,
+		.f_bsize = BLOCK,
+		.f_frsize = BLOCK,
+		.f_blocks = BLOCKS,
+		.f_bfree = disk->full ? 0 : BLOCKS / 2,
+		.f_bavail = disk->full ? 0 : BLOCKS / 2,
+		.f_files = 1 << 20,
+		.f_ffree = 1 << 19,
+		.f_namelen = NAME_MAX,
+		.f_flags = FLAGS_ARE_VALID,
+	};
+	return 0;
+}
+
+long check_access(int base, const char *text, int mode, int flags) {
+	struct path *p = &first_path;
+	if (mode & ~(R_OK | W_OK | X_OK)) return -EINVAL;
+	long error = find_target(p, base, text, flags);
+	if (error || mode == F_OK || S_ISLNK(p->status.st_mode)) return error;
+	if (p->layer == IN_LIBRARY || p->layer == IN_DESCRIPTOR) return mode & X_OK && !S_ISDIR(p->status.st_mode) ? -EACCES : 0;
+	if (p->layer != IN_DISK) mode &= ~W_OK; // the disk would get a copy
+	return KERNEL(faccessat, AT_FDCWD, on_machine(p), mode);
+}

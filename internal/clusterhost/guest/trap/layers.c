@@ -1,0 +1,175 @@
+// What the disk lacks is read from below it: virtual files, the folder of the test, and the machine. None of these is
+// ever changed. Before a guest changes such a file, or adds a name to such a folder, the disk gets a copy.
+#include "disk.h"
+
+static bool is_below_any(const char *name, const char *const folders[], size_t count) {
+	for (size_t i = 0; i < count; i++)
+		if (rest_below(name, folders[i])) return true;
+	return false;
+}
+
+// is_of_kernel reports whether a name is one that the disk cannot have.
+bool is_of_kernel(const char *name) {
+	static const char *const folders[] = {"/dev", "/proc", "/sys"};
+	return is_below_any(name, folders, COUNT(folders)) && !rest_below(name, "/dev/shm");
+}
+
+// is_state reports whether the machine keeps its state there, which must not make runs differ.
+static bool is_state(const char *name) {
+	static const char *const folders[] = {
+		"/tmp", "/run", "/data", "/dev", "/var/tmp", "/var/run", "/var/lock", "/var/log", "/var/cache", "/var/spool",
+		"/var/lib",
+	};
+	static const char *const exceptions[] = {
+		"/dev/null", "/dev/zero", "/dev/full", "/dev/fd", "/dev/stdin", "/dev/stdout", "/dev/stderr", "/var/lib/gems",
+	};
+	return is_below_any(name, folders, COUNT(folders)) && !is_below_any(name, exceptions, COUNT(exceptions));
+}
+
+// is_installed reports whether a name is in a folder that the host has named, or with or_above on the way to one.
+static bool is_installed(const char *name, bool or_above) {
+	const char *folder = guest_disk->folders;
+	while (*(folder += strlen(folder) + 1))
+		if (rest_below(name, folder) || (or_above && rest_below(folder, name))) return true;
+	return false;
+}
+
+// is_listed_from_machine reports whether the list of a folder has the names that the machine has there.
+bool is_listed_from_machine(const char *name) {
+	return strcmp(name, "/") && !is_of_kernel(name) && (!is_state(name) || is_installed(name, false));
+}
+
+// is_hidden_in_test reports whether a name is one that only some copies of the test's folder have.
+bool is_hidden_in_test(const char *name) { return strstr(name, "__pycache__"); }
+
+// descriptor_named returns the descriptor for which a name such as /dev/stdout stands, or -1.
+static int descriptor_named(const char *name) {
+	static const char *const streams[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
+	for (size_t fd = 0; fd < COUNT(streams); fd++)
+		if (!strcmp(name, streams[fd])) return fd;
+	const char *digits = rest_below(name, "/dev/fd") ?: rest_below(name, "/proc/self/fd");
+	if (!digits || !*digits++ || strlen(digits) > 6 || digits[strspn(digits, "0123456789")]) return -1;
+	int fd = 0;
+	while (*digits) fd = 10 * fd + *digits++ - '0';
+	return fd;
+}
+
+long open_in_library(const char *name, int flags) {
+	long fd = open_accounts(name, flags);
+	return fd == NOT_MINE ? open_virtual(name, flags) : fd;
+}
+
+static bool look_in(struct path *p, enum layer layer, const char *folder, bool follows) {
+	const char *name = name_of(p);
+	if (strlen(folder) + strlen(name) >= PATH_MAX) return false;
+	strcpy(stpcpy(p->lower, folder), name);
+	if (KERNEL(newfstatat, AT_FDCWD, p->lower, &p->status, follows ? 0 : AT_SYMLINK_NOFOLLOW)) return false;
+	p->layer = layer;
+	return true;
+}
+
+// look_below looks for a path that the disk lacks. The kernel follows the links of these layers.
+long look_below(struct path *p, bool follows) {
+	const char *name = name_of(p);
+	p->layer = NO_LAYER;
+	long fd = descriptor_named(name);
+	if (fd >= 0 && follows) {
+		bool is_own = fd >= OWN_FDS && fd < OWN_FDS + OWN_COUNT;
+		return is_own || find_open(p, fd) ? -ENOENT : 0;
+	}
+	fd = fd >= 0 ? NOT_MINE : open_in_library(name, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		KERNEL(fstat, fd, &p->status);
+		KERNEL(close, set_kind(fd, UNKNOWN));
+		p->layer = IN_LIBRARY;
+	}
+	if (fd != NOT_MINE) return fd >= 0 || fd == -ENOENT ? 0 : fd;
+	bool may_be_in_test = *guest_disk->folders && !is_of_kernel(name) && !is_hidden_in_test(name);
+	if (may_be_in_test && look_in(p, IN_TEST, guest_disk->folders, follows)) return 0;
+	if (!is_state(name) || is_installed(name, true)) look_in(p, IN_MACHINE, "", follows);
+	return 0;
+}
+
+static void set_time(const char *path, int64_t time) {
+	struct timespec times[2] = {timespec_of(time), timespec_of(time)};
+	KERNEL(utimensat, AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
+}
+
+static void touch_path(const char *path) {
+	struct stat status;
+	if (!KERNEL(newfstatat, AT_FDCWD, path, &status, AT_SYMLINK_NOFOLLOW)) touch(shown_file_of(&status));
+}
+
+// make_folders adds the missing folders above a path to the disk.
+static long make_folders(struct path *p) {
+	name_of(p);
+	for (char *slash = p->text + disk->root_length; slash; slash = strchr(slash + 1, '/')) {
+		*slash = 0;
+		long error = KERNEL(mkdirat, AT_FDCWD, p->text, 0755);
+		*slash = '/';
+		if (error && error != -EEXIST) return error;
+	}
+	return 0;
+}
+
+// finish_copy gives a time to the folders above a path, and has the host take over what is new. No power cut takes it.
+static void finish_copy(struct path *p) {
+	name_of(p);
+	for (char *slash = p->text + disk->root_length; slash; slash = strchr(slash + 1, '/')) {
+		*slash = 0;
+		set_time(p->text, wall_time());
+		touch_path(p->text);
+		*slash = '/';
+	}
+	record((struct record){.kind = BORROWED}, "", "", NULL);
+	await_host();
+}
+
+// prepare_folder makes sure that the disk has the folder in which a path is about to get a new name.
+long prepare_folder(struct path *p) {
+	if (p->fd >= 0 || is_of_kernel(name_of(p))) return -EROFS;
+	if (p->has_folder) return 0;
+	size_t length = p->length;
+	p->length = (char *)memrchr(p->text, '/', length) - p->text;
+	size_t folder_length = p->length;
+	long error = look_below(p, true);
+	p->text[folder_length] = '/';
+	p->length = length;
+	if (error || p->layer == NO_LAYER) return error ?: -ENOENT;
+	if (!S_ISDIR(p->status.st_mode)) return -ENOTDIR;
+	p->layer = NO_LAYER;
+	if ((error = make_folders(p))) return error;
+	finish_copy(p);
+	p->has_folder = true;
+	return 0;
+}
+
+static long copy_content(int from, const char *path, int mode) {
+	long to = KERNEL(openat, AT_FDCWD, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	if (to < 0) return to;
+	long copied = 1;
+	while (copied > 0) copied = KERNEL(sendfile, to, from, NULL, 1 << 30);
+	KERNEL(close, to);
+	return copied;
+}
+
+// copy_to_disk makes sure that the disk has a file or folder that exists.
+long copy_to_disk(struct path *p) {
+	if (p->layer == IN_DISK) return 0;
+	bool is_folder = S_ISDIR(p->status.st_mode);
+	if (p->fd >= 0 || is_of_kernel(name_of(p)) || !(is_folder || S_ISREG(p->status.st_mode))) return -EROFS;
+	int mode = is_folder || (p->layer != IN_LIBRARY && p->status.st_mode & S_IXUSR) ? 0755 : 0644;
+	int64_t modified = modified_time(&p->status, p->layer);
+	long from = p->layer == IN_LIBRARY ? open_in_library(name_of(p), O_RDONLY | O_CLOEXEC)
+	                                   : KERNEL(openat, AT_FDCWD, p->lower, O_RDONLY | O_CLOEXEC);
+	if (from < 0) return from;
+	long error = make_folders(p);
+	if (!error) error = is_folder ? KERNEL(mkdirat, AT_FDCWD, p->text, mode) : copy_content(from, p->text, mode);
+	KERNEL(close, set_kind(from, UNKNOWN));
+	if (error) return error;
+	set_time(p->text, modified);
+	finish_copy(p);
+	p->layer = IN_DISK;
+	p->has_folder = true;
+	return KERNEL(newfstatat, AT_FDCWD, p->text, &p->status, AT_SYMLINK_NOFOLLOW);
+}

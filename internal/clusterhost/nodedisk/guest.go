@@ -1,0 +1,208 @@
+package nodedisk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// memory is what a disk shares with its processes. Go programs map only the first part.
+type memory struct {
+	shm.Disk
+	guest guestMemory
+}
+
+// guestMemory is the part that only guests use. guest/trap/disk.h has the same layout, and explains the fields.
+type guestMemory struct {
+	started, unrecorded, instantSyncs bool
+	_                                 [3]bool
+	usedFiles, _                      uint32
+	folders                           [2032]byte
+	buckets                           [2560]uint32
+	files                             [1 << 20]shownFile
+}
+
+// shownFile is what a guest sees of a file in place of its real number and time.
+type shownFile struct {
+	device, inode uint64
+	modified      int64
+	_, _          uint32
+	hasTime       bool
+	_             [7]byte
+}
+
+// forgetFiles is called when the files of the disk get other numbers on the machine.
+func (g *guestMemory) forgetFiles() {
+	if g.usedFiles > 0 {
+		g.usedFiles = 0
+		clear(g.buckets[:])
+	}
+}
+
+// forgetTime lets a guest see the time that the host has given to a file.
+func (g *guestMemory) forgetTime(path string) {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return
+	}
+	device, number, _ := identify(info)
+	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
+		if file := &g.files[i]; file.device == device && file.inode == number {
+			file.hasTime = false
+		}
+	}
+}
+
+// Guest says how a program that is not written in Go uses a disk.
+type Guest struct {
+	// Owner is the real user and group of the program. It gets all files. 0 stands for the user of this process.
+	Owner int
+	// TestFolder is where the program finds what the disk lacks, before it looks at the machine. It may be empty.
+	TestFolder string
+	// Installed has folders of the machine that the program may read even if they are below /tmp or the like.
+	Installed []string
+	// InstantSyncs says that a sync takes no time, unless the disk is slow.
+	InstantSyncs bool
+	// Unrecorded says that the program records no changes, so that a power cut takes nothing.
+	Unrecorded bool
+}
+
+// PrepareGuest is Prepare for a guest. It only adds three descriptors to the command: the memory, and the pipes for
+// requests and answers. It reads neither records nor files: most runs never need them.
+func (d *Disk) PrepareGuest(command *exec.Cmd, g Guest) error {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	if !d.hasGuest {
+		if err := d.handOver(g.Owner); err != nil {
+			return err
+		}
+	}
+	shared := &d.memory.Value.guest
+	folders := strings.Join(append([]string{g.TestFolder}, g.Installed...), "\x00") + "\x00\x00"
+	if copy(shared.folders[:], folders) < len(folders) {
+		return fmt.Errorf("the paths of the test and of the program have %d bytes, must have at most %d",
+			len(folders), len(shared.folders))
+	}
+	shared.started, shared.unrecorded, shared.instantSyncs = false, g.Unrecorded, g.InstantSyncs
+	return d.connect(command)
+}
+
+// handOver learns what is on the disk, except for an Original, and gives it to the user of a guest.
+func (d *Disk) handOver(owner int) error {
+	original := d.original
+	d.original, d.hasGuest, d.owner = nil, true, owner
+	defer func() { d.original = original }()
+	d.memory.Value.guest.forgetFiles()
+	if err := d.read(); err != nil {
+		return err
+	}
+	c := comparer{state: d.state, outside: func(string) {}, owner: owner}
+	if original != nil {
+		c.skipped = filepath.Join(d.Folder, original.Info.Name())
+	}
+	return errors.Join(chown(d.Folder, owner), c.compare(d.state.root, d.Folder))
+}
+
+// chown gives a file to a user and to the group with the same number. It does nothing for 0.
+func chown(path string, owner int) error {
+	if owner == 0 {
+		return nil
+	}
+	return os.Lchown(path, owner, owner)
+}
+
+// Move moves the files of the disk to a folder that does not exist yet. No process may use the disk.
+func (d *Disk) Move(folder string) error {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	if folder == d.Folder {
+		return nil
+	}
+	if len(folder) >= len(d.shared.Root) {
+		return fmt.Errorf("the path %s is too long for a disk", folder)
+	}
+	// Links that a Go program has made contain the old folder. The new one may also be on another file system.
+	if d.shared.Operations > 0 || os.Rename(d.Folder, folder) != nil {
+		root, w, err := d.copyTo(folder)
+		if err == nil {
+			err = os.RemoveAll(d.Folder)
+		}
+		if err != nil {
+			return err
+		}
+		d.state = newState(root, w.inodes, d.options.Strict)
+	}
+	info, err := os.Stat(folder)
+	if err != nil {
+		return err
+	}
+	d.Folder = folder
+	d.shared.Device, _, _ = identify(info)
+	clear(d.shared.Root[:])
+	d.shared.RootLen = uint64(copy(d.shared.Root[:], folder))
+	return nil
+}
+
+// Original is a file or folder as it was before a program could change it.
+type Original struct {
+	Info fs.FileInfo
+	// Source is a folder of the machine that has the files of this folder, and never changes.
+	Source  string
+	Entries []Original
+	// Data is the content of a file that Source lacks. It is nil for all others.
+	Data []byte
+}
+
+// Adopt is called after a folder was moved to the root of the disk, and before PrepareGuest. The disk learns about its
+// files when it first reads records, and about the content of a file when that changes.
+func (d *Disk) Adopt(folder Original) {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	d.original = &folder
+}
+
+// adopt adds an Original to a folder. No crash takes it.
+func (s *state) adopt(folder *inode, o Original, source string) {
+	_, number, mode := identify(o.Info)
+	file, name := newInode(mode, o.Info.ModTime().UnixNano()), o.Info.Name()
+	file.folder, file.name, file.original = folder, name, number
+	folder.names[name], folder.stored[name], s.inodes[number] = file, file, file
+	switch {
+	case file.isFolder():
+		for _, entry := range o.Entries {
+			s.adopt(file, entry, o.Source)
+		}
+	case o.Data != nil:
+		file.now.write(0, o.Data)
+		file.disk = file.now.clone()
+	default:
+		file.source = source + "/" + name
+		file.now.size, file.disk.size = o.Info.Size(), o.Info.Size()
+	}
+}
+
+// load is called before the content of a file changes. An Original is read then. It also gets another time, because a
+// snapshot takes a file that still has its time for unchanged.
+func (i *inode) load() error {
+	if i.original != 0 {
+		i.original = 0
+		i.modified++
+	}
+	if i.source == "" {
+		return nil
+	}
+	source, err := os.Open(i.source)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	_, _, i.now.pages, err = differences(source, &content{}, 0, 1<<62)
+	i.disk, i.source = i.now.clone(), ""
+	return err
+}
