@@ -24,7 +24,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 test: ## all tests, with the rules of the house and of determinism
-	go test ./...
+	go test -tags=long ./...
 
 race: ## the packages that run real goroutines, under the race detector
 	.ci/run race
@@ -79,8 +79,8 @@ mutants-shrink: ## how small the failures of the scenarios' mutants become; for 
 	go run ./sim/mutate/mutants -bases 1 -shrink 10s \
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
 
-mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch; a quarter of an hour
-	WINDTUNNEL_LONG= go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
+mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch
+	go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
 		./core/gate/... ./core/manager ./core/worker ./core/client ./core/stats
 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback

@@ -2,7 +2,7 @@
 //
 // With WINDTUNNEL_LONG=1, which CI and the Makefile set, tests try more cases, and those run that take seconds. A
 // mutant that names a test may need that, too. Tests that need other programs, or compile some, have flags and steps of
-// their own in .ci/run.
+// their own in .ci/run. A test file that alone imports a large library has the build tag "long".
 //
 //simvet:outside it reads the environment of a test
 package effort

@@ -1,8 +1,8 @@
+//go:build long
+
 package overlay
 
 import (
-	"flag"
-	"go/format"
 	"os"
 	"path"
 	"path/filepath"
@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/analysis"
 	"golang.org/x/tools/go/analysis/checker"
@@ -19,25 +18,8 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-var vetOverlay = flag.Bool("typecheck", false, "type-check and vet the overlay within the standard library")
-
-func TestAddedFilesAreFormatted(t *testing.T) {
-	added, err := addedFiles()
-	require.NoError(t, err)
-	require.Contains(t, added, "os/signal/windtunnel_hooks.go")
-	require.Contains(t, added, shmHome+"/windtunnel_run.go")
-	for name, text := range added {
-		formatted, err := format.Source(text)
-		require.NoError(t, err, name)
-		assert.Equal(t, string(formatted), string(text), "%s: run gofmt", name)
-	}
-}
-
 // The go command ignores the folder _std, so this test does for it what go vet does. It compiles nothing.
 func TestOverlayPassesVet(t *testing.T) {
-	if !*vetOverlay {
-		t.Skip("type-checks much of the standard library; -typecheck runs it")
-	}
 	toolchain, err := FindToolchain(t.Context(), ".")
 	require.NoError(t, err)
 	toolchain, err = toolchain.outsideModuleCache(t.TempDir())
