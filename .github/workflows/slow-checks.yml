@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, cross]
+        step: [fuzz, cross, comparisons]
     steps:
       - uses: actions/checkout@v4
         with:
