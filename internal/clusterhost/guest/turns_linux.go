@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -13,17 +14,14 @@ import (
 // settle gives turns until all tasks wait, and all that they have sent is taken.
 func (m *Machine) settle() {
 	for turns := 0; !m.Ended(); {
-		m.flushAll()
-		ran := false
 		for i := m.nextReady(); i >= 0 && !m.Ended(); i = m.nextReady() {
 			m.giveTurn(i)
-			ran = true
 			if turns++; turns%1000 == 0 && m.err == nil {
 				m.err = m.checkTurns(turns)
 			}
 		}
-		m.collect()
-		if !ran && m.nextReady() < 0 {
+		m.network.exchange()
+		if !slices.ContainsFunc(m.tasks(), func(t task) bool { return t.state == ready }) {
 			return
 		}
 	}
@@ -84,7 +82,7 @@ func (m *Machine) await(i int, pid int32) {
 		case n == 0:
 			m.err = errors.Join(m.ctx.Err(), stall.check(m.config.Program.Name, cpuTime(pid)))
 		case events[0].Revents&unix.POLLIN != 0:
-			_, _ = unix.Read(m.turns, m.buffer[:1]) // the byte is there
+			_, _ = unix.Read(m.turns, make([]byte, 1)) // the byte is there
 			return
 		case events[1].Revents != 0:
 			m.noteExit(i, pid)

@@ -12,7 +12,7 @@
 #define LCG_INCREMENT 1442695040888963407ULL
 
 enum { MAX_TASKS = 1024, MAX_REFUSALS = 8 };
-enum { WORLD_FD = 3, TURN_FD = 4, LIFELINE_FD = 5 };
+enum { WORLD_FD = 3, TURN_FD = 4, LIFELINE_FD = 5, NETWORK_FD = 6 };
 enum task_state { FREE, READY, WAITING };
 
 // What a machine may lack. lack_linux.go says what each means.
@@ -50,7 +50,7 @@ struct world {
 	int64_t now, skew;
 	uint64_t random;
 	int32_t last_id, used_tasks;
-	char folder[96]; // for the unix sockets that stand for TCP ports
+	char folder[96]; // of the node, on the real machine
 	char name[64];   // of the node
 	uint64_t trace;  // a hash of which task has waited when
 	uint64_t order;  // random numbers for the order of turns; 0: round robin

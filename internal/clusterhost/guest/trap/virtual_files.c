@@ -36,6 +36,7 @@ static long open_text(const char *text, const char *end, int flags) {
 
 long open_virtual(const char *path, int flags) {
 	if (!strcmp(path, "/etc/hostname")) return open_text(world->name, "\n", flags);
+	if (resolver_file(path)) return open_text(resolver_file(path), "", flags);
 	if (!is_below(path, "/dev") && !is_below(path, "/proc") && !is_below(path, "/sys")) return NOT_MINE;
 	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
 		return set_kind(KERNEL(openat, AT_FDCWD, "/dev/zero", flags), RANDOM);

@@ -1,0 +1,82 @@
+package guest
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// Event is what passes between a guest and another node, in either direction. It stands for a shm.Frame.
+type Event struct {
+	Kind uint64
+	At   int64 // set by the guest
+	Conn uint64
+	Data []byte
+
+	Address, Port, From uint32        // the Peer, Port and From of the frame
+	Timeouts            shm.Timeouts  // of a FrameTimeouts
+	Patience            time.Duration // of a FrameDial: how long the guest waits for the reply
+	// ReportsCommit asks for a call of Config.Commit if PostgreSQL commits because of this data.
+	ReportsCommit bool
+}
+
+// network is the host's side of the sockets of a guest. Each of the two libraries has its own. No method gives a turn.
+type network interface {
+	// dial adds a connection to those that a port accepts, and reports whether it listens.
+	dial(id uint64, port, peerAddress, peerPort uint32) bool
+	// receive reports whether the event has a socket.
+	receive(e Event) bool
+	// exchange takes what the guest has sent, gives it what it has room for, and wakes the tasks that this concerns.
+	exchange()
+	// connAt returns the connection in a slot of the world.
+	connAt(slot int) (id uint64, exists bool)
+	refusals() []string
+	close()
+}
+
+// confirmedAt is how many bytes a program reads before its peer may send more, as on a Go node.
+const confirmedAt = 16 << 10
+
+// linuxTimeouts are the defaults of tcp(7).
+var linuxTimeouts = shm.Timeouts{Idle: 7200, Interval: 75, Count: 9}
+
+// Dial opens a connection to a port of the guest, and reports whether it listens there. Call Accept next. A connection
+// from 127.0.0.1 is the host's own: neither side confirms what it has read.
+func (m *Machine) Dial(id uint64, port, peerAddress, peerPort uint32) bool {
+	return !m.Ended() && m.network.dial(id, port, peerAddress, peerPort)
+}
+
+// Accept lets the guest take the connections that were dialed.
+func (m *Machine) Accept() { m.settle() }
+
+// Receive delivers what another node has done, and lets the guest run until it waits. It reports whether the guest has
+// a socket for that.
+func (m *Machine) Receive(e Event) bool {
+	if !m.network.receive(e) {
+		return false
+	}
+	m.settle()
+	return true
+}
+
+// Refusals returns what the guest has wanted from outside the cluster, such as "tcp 192.0.2.1:80".
+func (m *Machine) Refusals() []string { return m.network.refusals() }
+
+// startNetwork is called when the world exists, and the guest does not run yet.
+func (m *Machine) startNetwork() error {
+	if !trapsCalls {
+		m.network = &preloadNetwork{m: m}
+		return nil
+	}
+	s, inherited, err := newStack(m)
+	if err != nil {
+		return err
+	}
+	m.network, m.command.ExtraFiles = s, append(m.command.ExtraFiles, inherited)
+	return nil
+}
+
+func (m *Machine) send(e Event) {
+	e.At = m.now
+	m.config.Send(e)
+}

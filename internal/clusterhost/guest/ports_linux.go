@@ -1,0 +1,184 @@
+package guest
+
+import (
+	"encoding/binary"
+	"net/netip"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// This file has the addresses of a guest's sockets: which one may have a port, and which one gets what is sent to it.
+
+// The ephemeral ports are those of an unchanged Linux.
+const firstEphemeral, ephemeralPorts = 32768, 28232
+
+var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+func addrOf(address uint32) netip.Addr {
+	return netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, address)))
+}
+
+// numberOf is for an IPv4 address.
+func numberOf(address netip.Addr) uint32 { return binary.BigEndian.Uint32(address.AsSlice()) }
+
+func (s *stack) isLocal(address netip.Addr) bool { return address.IsLoopback() || address == s.address }
+
+// isNode reports whether the guest may send to an address of another machine.
+func (s *stack) isNode(address netip.Addr) bool {
+	return s.m.config.NameOf != nil && address.Is4() && address.As4()[0] == 10 &&
+		uint64(numberOf(address)) != shm.AddressOf(shm.HostName)
+}
+
+// covers reports whether a socket has an address, or all of its family.
+func (k *socket) covers(address netip.Addr) bool {
+	switch own := k.own.addr(); {
+	case !own.IsUnspecified():
+		return own == address
+	case own.Is4():
+		return address.Is4()
+	}
+	return address.Is6() || k.options.onlyIPv6 == 0
+}
+
+// sharesPort reports whether another socket has the port that a socket has, or wants.
+func (k *socket) sharesPort(other *socket, port uint32) bool {
+	return other != k && other.protocol == k.protocol && other.own.Port == port && other.holdsPort()
+}
+
+// holdsPort is false for an ephemeral port after the end of a connection, although the socket still shows that.
+func (k *socket) holdsPort() bool { return k.own.Port != 0 && (k.state != ended || k.boundPort) }
+
+// collides reports whether the address of a socket is taken.
+func (s *stack) collides(k *socket) bool {
+	for _, other := range s.sockets {
+		switch a, b := &k.options, &other.options; {
+		case !k.sharesPort(other, k.own.Port), a.reusesPort != 0 && b.reusesPort != 0:
+		case a.reusesAddress != 0 && b.reusesAddress != 0 && other.state != listening:
+		case k.covers(other.own.addr()), other.covers(k.own.addr()):
+			return true
+		}
+	}
+	return false
+}
+
+// ensurePort gives a socket that has no port a free one.
+func (s *stack) ensurePort(k *socket) {
+	for k.own.Port == 0 { // there are more ports than sockets
+		k.own.Port = firstEphemeral + s.ports%ephemeralPorts
+		s.ports++
+		for _, other := range s.sockets {
+			if k.sharesPort(other, k.own.Port) {
+				k.own.Port = 0
+				break
+			}
+		}
+	}
+}
+
+func (s *stack) bind(k *socket, to endpoint) unix.Errno {
+	address := to.addr()
+	switch {
+	case k.isIPv6 && address.Is4() && k.options.onlyIPv6 != 0:
+		return unix.EINVAL
+	case !address.IsUnspecified() && !s.isLocal(address):
+		return unix.EADDRNOTAVAIL
+	case k.holdsPort() || k.state != unconnected && k.state != ended:
+		return unix.EINVAL
+	}
+	before := k.own
+	k.own = to
+	if to.Port != 0 && s.collides(k) {
+		k.own = before
+		return unix.EADDRINUSE
+	}
+	s.ensurePort(k)
+	k.boundAddress, k.boundPort = !address.IsUnspecified(), to.Port != 0
+	if k.boundAddress && address.Is6() {
+		k.options.onlyIPv6 = 1
+	}
+	return 0
+}
+
+// unbind gives up the parts of an address that the program has not chosen.
+func (k *socket) unbind() {
+	switch {
+	case k.boundAddress:
+	case k.isIPv6:
+		k.own.Address = netip.IPv6Unspecified().As16()
+	default:
+		k.own.Address = netip.IPv4Unspecified().As16()
+	}
+	if !k.boundPort {
+		k.own.Port = 0
+	}
+}
+
+// route returns the addresses of what a socket with a port sends somewhere. It refuses what lies outside the cluster.
+func (s *stack) route(k *socket, wanted endpoint) (from, to endpoint, err unix.Errno) {
+	source, target := k.own.addr(), wanted.addr()
+	switch {
+	case !target.IsUnspecified():
+	case target.Is4() && source.Is4() && !source.IsUnspecified():
+		target = source
+	case target.Is4() || source.Is4():
+		target = loopback4
+	default:
+		target = netip.IPv6Loopback()
+	}
+	switch {
+	case target.Is4() && k.options.onlyIPv6 != 0:
+		return from, to, unix.ENETUNREACH
+	case target.Is6() && source.Is4():
+		return from, to, unix.EAFNOSUPPORT
+	case !s.isLocal(target) && !s.isNode(target):
+		s.refuse(map[protocol]string{tcp: "tcp ", udp: "udp "}[k.protocol] + wanted.String())
+		return from, to, unix.ENETUNREACH
+	case !s.isLocal(target) && source.IsLoopback():
+		return from, to, unix.EINVAL
+	case !source.IsUnspecified():
+	case target.Is6():
+		source = target
+	case target.IsLoopback():
+		source = loopback4
+	default:
+		source = s.address
+	}
+	return endpointOf(source, k.own.Port), endpointOf(target, wanted.Port), 0
+}
+
+// rank says how well a socket fits what is sent from one address to another: 0 if it does not receive it.
+func (k *socket) rank(p protocol, from, to endpoint) int {
+	switch {
+	case k.protocol != p, k.own.Port != to.Port, k.own.Port == 0, !k.covers(to.addr()):
+		return 0
+	case p == tcp && k.state != listening, k.state == connected && k.peer != from:
+		return 0
+	case k.state == connected:
+		return 4
+	case !k.own.addr().IsUnspecified():
+		return 3
+	case !k.isIPv6:
+		return 2
+	}
+	return 1
+}
+
+// find returns the socket that receives what is sent to an address, or nil. As on a Go node, the sender's port selects
+// one of several that share it.
+func (s *stack) find(p protocol, from, to endpoint) *socket {
+	var found []*socket
+	best := 1
+	for _, k := range s.sockets {
+		if rank := k.rank(p, from, to); rank > best {
+			found, best = append(found[:0], k), rank
+		} else if rank == best {
+			found = append(found, k)
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return found[int(from.Port)%len(found)]
+}

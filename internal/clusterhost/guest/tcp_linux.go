@@ -1,0 +1,348 @@
+package guest
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+// conn is the guest's end of a TCP connection, from the dial until its socket is closed or has ended.
+type conn struct {
+	id     uint64
+	socket *socket
+	peer   peerKind
+
+	unsent   []byte // that the guest has written since the last exchange
+	withheld []byte // that has arrived, and for which the inbox has no room yet
+	ending   bool   // the peer sends nothing after that
+
+	// The cluster was told these.
+	timeouts shm.Timeouts
+	unread   bool
+}
+
+type peerKind int
+
+const (
+	otherNode peerKind = iota
+	sameGuest          // the IDs of the two ends differ in their lowest bit
+	theHost
+)
+
+// localIDs is the first ID of the connections within a guest. Those of others begin with an address in 10.0.0.0/8.
+const localIDs = 127 << 56
+
+func (s *stack) addConn(id uint64, k *socket, peer peerKind) *conn {
+	c := &conn{id: id, socket: k, peer: peer, timeouts: linuxTimeouts}
+	s.conns[id], s.bySocket[k] = c, c
+	k.isLocal = peer == sameGuest
+	return c
+}
+
+func (s *stack) removeConn(c *conn) {
+	delete(s.conns, c.id)
+	delete(s.bySocket, c.socket)
+}
+
+func (s *stack) connAt(slot int) (uint64, bool) {
+	if c := s.bySocket[&s.shared.sockets[slot%maxSockets]]; c != nil {
+		return c.id, true
+	}
+	return 0, false
+}
+
+// emit sends something to the other end of a connection.
+func (s *stack) emit(c *conn, e Event) {
+	e.Conn = c.id
+	if c.peer != sameGuest {
+		s.m.send(e)
+		return
+	}
+	e.Conn ^= 1
+	s.local = append(s.local, e)
+}
+
+// deliverLocal carries what is on its way over loopback, and what that provokes.
+func (s *stack) deliverLocal() {
+	for i := 0; i < len(s.local); i++ {
+		if e := s.local[i]; !s.receiveSegment(e) && e.Kind == shm.FrameData {
+			s.local = append(s.local, Event{Kind: shm.FrameReset, Conn: e.Conn ^ 1})
+		}
+	}
+	s.local = nil
+}
+
+func (s *stack) listen(k *socket) unix.Errno {
+	switch {
+	case k.state != unconnected && k.state != listening:
+		return unix.EINVAL
+	case k.state == unconnected && k.own.Port != 0 && s.collides(k):
+		return unix.EADDRINUSE
+	}
+	s.ensurePort(k)
+	k.state = listening
+	return 0
+}
+
+func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
+	from := endpointOf(addrOf(peerAddress), peerPort)
+	if from.addr().IsLoopback() {
+		return s.enqueue(id, from, endpointOf(loopback4, port), theHost)
+	}
+	return s.enqueue(id, from, endpointOf(s.address, port), otherNode)
+}
+
+// enqueue adds a connection to the queue of the socket that listens at an address, and reports whether there is one.
+func (s *stack) enqueue(id uint64, from, to endpoint, peer peerKind) bool {
+	listener := s.find(tcp, from, to)
+	if listener == nil {
+		return false
+	}
+	k := s.add(socket{
+		protocol: tcp, state: connected, isIPv6: listener.isIPv6, isIncoming: true, listener: listener.serial,
+		own: to, peer: from, options: listener.options, patience: listener.patience,
+	})
+	if k == nil {
+		return false
+	}
+	s.addConn(id, k, peer)
+	listener.queued++
+	s.notify(listener, inputEdge)
+	return true
+}
+
+// resetQueue ends the connections that a socket has not accepted.
+func (s *stack) resetQueue(listener *socket) {
+	if listener.queued == 0 {
+		return
+	}
+	for _, k := range s.sockets {
+		if k.listener == listener.serial {
+			s.disconnect(k)
+			s.closeSocket(k)
+		}
+	}
+	listener.queued = 0
+}
+
+func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
+	if k.state != unconnected {
+		return unix.EISCONN
+	}
+	from, to, err := s.route(k, wanted)
+	if err != 0 {
+		return err
+	}
+	k.own, k.peer = from, to
+	s.ensurePort(k)
+	k.state, k.pendingError, k.readShut, k.writeShut = connecting, 0, false, false
+	s.dials++
+	if !s.isLocal(to.addr()) {
+		config := &s.m.config // The ID is made as that of a Go node.
+		id := uint64(config.Address)<<32 | uint64(config.Life)<<20&0xfff00000 | s.dials&0xfffff
+		s.emit(s.addConn(id, k, otherNode), Event{
+			Kind: shm.FrameDial, Address: numberOf(to.addr()), Port: to.Port, From: k.own.Port,
+			Patience: k.options.dialTime(),
+		})
+		return 0
+	}
+	reply := Event{Kind: shm.FrameRefused, Conn: s.addConn(localIDs+2*s.dials, k, sameGuest).id}
+	if s.enqueue(reply.Conn^1, k.own, to, sameGuest) {
+		reply.Kind = shm.FrameAccepted
+	}
+	s.local = append(s.local, reply)
+	return 0
+}
+
+// dialTime returns how long a socket tries to connect. Its pauses double from a second to two minutes.
+func (o *socketOptions) dialTime() (total time.Duration) {
+	for attempt := range min(max(o.synCount, 0), 127) + 1 {
+		total += min(time.Second<<min(attempt, 7), 2*time.Minute)
+	}
+	if o.userTimeout > 0 {
+		return min(total, time.Duration(o.userTimeout)*time.Millisecond)
+	}
+	return total
+}
+
+// receiveSegment takes what the other end of a connection has done.
+func (s *stack) receiveSegment(e Event) bool {
+	c := s.conns[e.Conn]
+	if c == nil {
+		return false
+	}
+	switch k := c.socket; e.Kind {
+	case shm.FrameAccepted:
+		k.state = connected
+		s.notify(k, stateEdge)
+	case shm.FrameData:
+		if k.readShut && k.writeShut {
+			s.emit(c, Event{Kind: shm.FrameReset})
+			s.end(c, unix.ECONNRESET)
+			break
+		}
+		c.withheld, k.reportsCommit = append(c.withheld, e.Data...), e.ReportsCommit
+		s.fill(c)
+	case shm.FrameTaken:
+		s.confirm(k, e.Port)
+	case shm.FrameEnd:
+		c.ending = true
+		s.fill(c)
+	case shm.FrameTimedOut:
+		s.end(c, unix.ETIMEDOUT)
+	case shm.FrameReset, shm.FrameRefused:
+		s.end(c, k.resetError())
+	}
+	return true
+}
+
+func (k *socket) resetError() unix.Errno {
+	switch {
+	case k.state == connecting:
+		return unix.ECONNREFUSED
+	case k.peerEnded:
+		return unix.EPIPE
+	}
+	return unix.ECONNRESET
+}
+
+// confirm notes that the peer has read some bytes.
+func (s *stack) confirm(k *socket, size uint32) {
+	k.inFlight -= min(size, k.inFlight)
+	if k.wantsRoom {
+		k.wantsRoom = false
+		s.notify(k, outputEdge)
+	}
+}
+
+// fill moves to the inbox what it has room for. The end of the stream follows the last byte.
+func (s *stack) fill(c *conn) {
+	k := c.socket
+	if len(c.withheld) > 0 {
+		size := copy(s.room(k), c.withheld)
+		k.end += uint32(size)
+		c.withheld = c.withheld[size:]
+		if size > 0 {
+			s.notify(k, inputEdge)
+		}
+	}
+	if len(c.withheld) > 0 || !c.ending || k.peerEnded {
+		return
+	}
+	k.peerEnded, k.readShut = true, true
+	s.notify(k, stateEdge)
+	if k.writeShut {
+		s.end(c, 0)
+	}
+}
+
+// end leaves the socket of a connection with what is in its inbox, and then an error or none.
+func (s *stack) end(c *conn, err unix.Errno) {
+	k := c.socket
+	k.state, k.pendingError, k.readShut, k.writeShut = ended, int32(err), true, true
+	s.removeConn(c)
+	s.notify(k, stateEdge)
+}
+
+func (s *stack) sendBytes(k *socket, data []byte) {
+	if c := s.bySocket[k]; c != nil {
+		c.unsent = append(c.unsent, data...)
+	}
+}
+
+// flushConns passes on what the guest has written and read, in the order of the slots.
+func (s *stack) flushConns() {
+	for _, k := range s.sockets {
+		if c := s.bySocket[k]; c != nil && k.state == connected {
+			s.flushConn(c)
+		}
+	}
+	s.deliverLocal()
+}
+
+func (s *stack) flushConn(c *conn) {
+	k := c.socket
+	if timeouts := k.options.timeouts(); c.peer == otherNode && timeouts != c.timeouts {
+		c.timeouts = timeouts
+		s.emit(c, Event{Kind: shm.FrameTimeouts, Timeouts: timeouts})
+	}
+	if unread := c.hasUnread(); c.peer == otherNode && unread != c.unread {
+		c.unread = unread
+		e := Event{Kind: shm.FrameUnread}
+		if unread {
+			e.Port = 1
+		}
+		s.emit(c, e)
+	}
+	if k.taken >= confirmedAt {
+		if c.peer != theHost {
+			s.emit(c, Event{Kind: shm.FrameTaken, Port: k.taken})
+		}
+		k.taken = 0
+	}
+	if len(c.unsent) > 0 {
+		s.emit(c, Event{Kind: shm.FrameData, Data: c.unsent})
+		c.unsent = nil
+		if c.peer == theHost {
+			s.confirm(k, k.inFlight)
+		}
+	}
+	s.fill(c)
+}
+
+func (c *conn) hasUnread() bool { return c.socket.begin < c.socket.end || len(c.withheld) > 0 }
+
+// shutDown is for all protocols. As in Linux, it marks even a socket that is not connected.
+func (s *stack) shutDown(k *socket, reading, writing bool) unix.Errno {
+	switch {
+	case k.state == listening && !reading:
+		return 0
+	case k.state == listening, k.state == connecting:
+		s.disconnect(k)
+		return 0
+	}
+	c, wasConnected := s.bySocket[k], k.state == connected
+	if c != nil && writing && !k.writeShut {
+		s.emit(c, Event{Kind: shm.FrameEnd})
+	}
+	k.readShut, k.writeShut = k.readShut || reading, k.writeShut || writing
+	s.notify(k, stateEdge)
+	if c != nil && k.writeShut && k.peerEnded {
+		s.end(c, 0)
+	}
+	if !wasConnected {
+		return unix.ENOTCONN
+	}
+	return 0
+}
+
+// disconnect makes a socket of any protocol one that can listen or connect again.
+func (s *stack) disconnect(k *socket) {
+	if c := s.bySocket[k]; c != nil {
+		s.emit(c, Event{Kind: shm.FrameReset})
+		s.end(c, unix.ECONNRESET)
+	}
+	s.resetQueue(k)
+	if k.protocol == tcp {
+		k.readShut, k.writeShut, k.peerEnded, k.connectPending = false, false, false, false
+		k.begin, k.end, k.taken, k.inFlight = 0, 0, 0, 0
+	}
+	k.state = unconnected
+	k.unbind()
+	s.notify(k, stateEdge)
+}
+
+// closeConn tells the peer that a socket is closed.
+func (s *stack) closeConn(c *conn) {
+	k := c.socket
+	switch aborts := k.options.lingers != 0 && k.options.lingerTime == 0; {
+	case k.state == connecting: // the reply will find no socket
+	case aborts, c.hasUnread():
+		s.emit(c, Event{Kind: shm.FrameReset})
+	case !k.writeShut:
+		s.emit(c, Event{Kind: shm.FrameEnd})
+	}
+	s.removeConn(c)
+}

@@ -1,0 +1,96 @@
+package guest
+
+import (
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
+)
+
+const maxDatagram4, maxDatagram6 = 65507, 65527 // bytes
+
+// associate connects a UDP socket.
+func (s *stack) associate(k *socket, wanted endpoint) unix.Errno {
+	s.ensurePort(k)
+	from, to, err := s.route(k, wanted)
+	if err == 0 {
+		k.state, k.own, k.peer = connected, from, to
+	}
+	return err
+}
+
+func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno {
+	s.ensurePort(k)
+	if wanted.Port == 0 {
+		return unix.EDESTADDRREQ
+	}
+	from, to, err := s.route(k, wanted)
+	switch {
+	case err != 0:
+		return err
+	case len(data) > maxDatagram6, len(data) > maxDatagram4 && to.addr().Is4():
+		return unix.EMSGSIZE
+	case k.pendingError != 0:
+		err, k.pendingError = unix.Errno(k.pendingError), 0
+		return err
+	case k.writeShut:
+		return unix.EPIPE
+	}
+	learnsOfRefusal := k.state == connected && k.peer == to
+	if !s.isLocal(to.addr()) {
+		e := Event{
+			Kind: shm.FrameDatagram, Address: numberOf(to.addr()), Port: to.Port, From: from.Port, Data: slices.Clone(data),
+		}
+		if learnsOfRefusal {
+			e.Conn = shm.Connected
+		}
+		s.m.send(e)
+		return 0
+	}
+	switch receiver := s.find(udp, from, to); {
+	case receiver != nil:
+		s.addDatagram(receiver, from, to, data)
+	case to.Port == namePort && to.addr().IsLoopback():
+		if response := s.respondToQuery(data); response != nil {
+			s.addDatagram(k, to, from, response)
+		}
+	case learnsOfRefusal:
+		s.refuseDatagram(k)
+	}
+	return 0
+}
+
+// receiveDatagram takes a datagram from another node, or the reply that one had no receiver.
+func (s *stack) receiveDatagram(e Event) bool {
+	from, to := endpointOf(addrOf(e.Address), e.From), endpointOf(s.address, e.Port)
+	k := s.find(udp, from, to)
+	switch {
+	case k == nil:
+		return false
+	case e.Kind == shm.FrameDatagram:
+		s.addDatagram(k, from, to, e.Data)
+	case k.state == connected:
+		s.refuseDatagram(k)
+	}
+	return true
+}
+
+func (s *stack) refuseDatagram(k *socket) {
+	k.pendingError = int32(unix.ECONNREFUSED)
+	s.notify(k, stateEdge)
+}
+
+// addDatagram drops one for which the inbox has no room.
+func (s *stack) addDatagram(k *socket, from, to endpoint, data []byte) {
+	const head = int(unsafe.Sizeof(datagramHead{}))
+	room, size := s.room(k), head+(len(data)+3)&^3
+	if size > len(room) {
+		return
+	}
+	*(*datagramHead)(unsafe.Pointer(&room[0])) = datagramHead{uint32(len(data)), from, to}
+	copy(room[head:], data)
+	k.end += uint32(size)
+	s.notify(k, inputEdge)
+}
