@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 
 // The children of this process that it has not waited for.
-static struct child {
+static struct own_child {
 	int pid, id;
 } children[MAX_TASKS];
 
@@ -27,7 +27,7 @@ int setpgid(pid_t id, pid_t group) {
 	return 0;
 }
 
-static struct child *free_child(void) {
+static struct own_child *free_child(void) {
 	for (int i = 0; i < MAX_TASKS; i++)
 		if (!children[i].pid) return &children[i];
 	return NULL;
@@ -35,7 +35,7 @@ static struct child *free_child(void) {
 
 pid_t fork(void) {
 	if (!self) return REAL(fork)();
-	struct child *child = free_child();
+	struct own_child *child = free_child();
 	struct task *t = child ? new_task() : NULL;
 	if (!t) return fail(EAGAIN);
 	sigset_t before;
@@ -50,7 +50,7 @@ pid_t fork(void) {
 	} else if (pid > 0) {
 		self = parent;
 		t->pid = pid;
-		*child = (struct child){pid, t->id};
+		*child = (struct own_child){pid, t->id};
 	} else {
 		self = parent;
 		t->state = FREE;
@@ -87,7 +87,7 @@ pid_t waitpid(pid_t id, int *status, int options) {
 	if (!self) return syscall(SYS_wait4, id, status, options, NULL);
 	for (;; park(NEVER, NULL)) {
 		bool exists = false;
-		for (struct child *child = children; child < children + MAX_TASKS; child++) {
+		for (struct own_child *child = children; child < children + MAX_TASKS; child++) {
 			if (!child->pid || (id > 0 && child->id != id)) continue;
 			exists = true;
 			if (!has_exited(child->pid)) continue;
