@@ -24,6 +24,8 @@ type Event struct {
 type network interface {
 	// dial adds a connection to those that a port accepts, and reports whether it listens.
 	dial(id uint64, port, peerAddress, peerPort uint32) bool
+	// listens reports whether some port accepts connections.
+	listens() bool
 	// receive reports whether the event has a socket.
 	receive(e Event) bool
 	// exchange takes what the guest has sent, gives it what it has room for, and wakes the tasks that this concerns.

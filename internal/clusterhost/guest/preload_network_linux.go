@@ -244,3 +244,7 @@ func (p *preloadNetwork) drain(slot int) {
 		}
 	}
 }
+
+func (p *preloadNetwork) listens() bool {
+	return slices.ContainsFunc(p.m.tasks(), func(t task) bool { return t.state != free && t.listens })
+}

@@ -124,9 +124,7 @@ func (s *SetupServer) stop() error {
 
 // AwaitListener lets time pass for a server that has just started, until it accepts connections. Valkey sleeps first.
 func (m *Machine) AwaitListener() error {
-	return m.runUntil(func() bool {
-		return slices.ContainsFunc(m.tasks(), func(t task) bool { return t.state != free && t.listens })
-	})
+	return m.runUntil(m.network.listens)
 }
 
 // NewSmallFolder is NewFolder for a snapshot with few files, or nil. It leaves the spare folders to PostgreSQL.

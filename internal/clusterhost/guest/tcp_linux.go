@@ -113,6 +113,15 @@ func (s *stack) enqueue(id uint64, from, to endpoint, peer peerKind) bool {
 	return true
 }
 
+func (s *stack) listens() bool {
+	for _, k := range s.sockets {
+		if k.state == listening {
+			return true
+		}
+	}
+	return false
+}
+
 // resetQueue ends the connections that a socket has not accepted.
 func (s *stack) resetQueue(listener *socket) {
 	if listener.queued == 0 {
