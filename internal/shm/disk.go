@@ -49,6 +49,7 @@ type DiskStatus struct {
 	Denied     uint64 // the same for Full
 	Pid        uint64 // the number that the kernel has for the latest process
 	Used       uint64 // bytes of records
+	Watched    uint64 // 1: the process uses inotify, so the files that it changes have real times
 	Place      Point  // the latest operation, if it is described, or the one at which the power has failed
 }
 

@@ -9,7 +9,8 @@ import (
 
 // Disk is the disk of a node. The program takes it for the whole file system, and absolute paths lead there. Only /dev,
 // /proc and /sys are those of the machine that runs the test. What the disk lacks of /etc, /usr, /bin and /lib can be
-// read from there, too.
+// read from there, too. An installed server also reads the folder of the test and other installed files; see
+// Node.StartServer. Postgres, MySQL and Redis keep their data in /data.
 //
 // A power cut takes what was not synced, as on ext4: names are lost in the order in which they were changed, and a
 // sync of a file keeps those that were changed before the file. Data is lost by pages of 4 KiB, in any order, and a

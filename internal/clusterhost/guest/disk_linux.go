@@ -126,3 +126,13 @@ func prefixOf(binary string) string {
 	}
 	return folder
 }
+
+// wakeAll lets the tasks that wait for descriptors run. The host may have changed a file that one of them watches.
+func (m *Machine) wakeAll() {
+	for i, t := range m.tasks() {
+		if t.state == waiting && t.object == 0 {
+			m.world.tasks[i].state = ready
+		}
+	}
+	m.settle()
+}

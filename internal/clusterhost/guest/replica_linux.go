@@ -21,7 +21,7 @@ const standbyConf = "primary_conninfo = 'host=%s application_name=%s user=postgr
 func (f *Folder) MakeStandby(name, primary string) error {
 	slots, err := filepath.Glob(filepath.Join(f.Data(), "pg_replslot", "*")) // A base backup has none.
 	for _, slot := range slots {
-		err = errors.Join(err, os.RemoveAll(slot))
+		err, f.used = errors.Join(err, os.RemoveAll(slot)), true
 	}
 	return errors.Join(err, f.appendFile("standby.signal", ""),
 		f.appendFile("postgresql.auto.conf", fmt.Sprintf(standbyConf, primary, name)))

@@ -1,6 +1,7 @@
 package nodedisk
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -44,6 +45,8 @@ type Status struct {
 	Cut                    bool   // the power has failed, at the operation that CutPower says
 	After                  bool   // when the operation had taken effect
 	Stack                  string // of the program then, as overlay.ParseStack reads it
+	Operation              string // of a guest then, which has no stack: "a write to /log"
+	Watched                bool   // a guest uses inotify
 	Slowed, Failed, Denied uint64 // operations that faults have affected
 }
 
@@ -142,10 +145,11 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	if err := d.read(); err != nil {
 		return err
 	}
-	if err := d.compare(func(string) {}); err != nil {
+	c := comparer{state: d.state, outside: func(string) {}, setsTimes: d.hasGuest || d.shared.Watched != 0}
+	if err := c.compare(d.state.root, d.Folder); err != nil {
 		return err
 	}
-	d.hasGuest = false
+	d.hasGuest, d.shared.Watched = false, 0
 	first := 3 + len(command.ExtraFiles)
 	command.Dir = d.Folder
 	command.Env = append(command.Environ(), shm.DiskVariable+"="+strconv.Itoa(first),
@@ -167,6 +171,7 @@ func (d *Disk) connect(command *exec.Cmd) error {
 	d.pipes = []*os.File{request, requests, answers, answer}
 	first := 3 + len(command.ExtraFiles)
 	command.ExtraFiles = append(command.ExtraFiles, d.memory.File, requests, answers)
+	d.memory.Value.guest.operation[0], d.memory.Value.guest.watched = 0, false
 	d.shared.Request, d.shared.Answer, d.shared.Cut = uint64(first+1), uint64(first+2), 0
 	go d.serve(request, answer)
 	return nil
@@ -327,9 +332,11 @@ func flag(is bool) uint64 {
 func (d *Disk) Status() Status {
 	s := d.shared
 	place := string(s.Place.Text[:min(s.Place.TextLen, uint64(len(s.Place.Text)))])
+	guest := &d.memory.Value.guest
+	operation, _, _ := bytes.Cut(guest.operation[:], []byte{0})
 	return Status{
 		Operations: s.Operations, Syncs: s.Syncs, Cut: s.Cut != 0, After: s.CutAfter != 0, Stack: place,
-		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied,
+		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied, Operation: string(operation), Watched: guest.watched,
 	}
 }
 

@@ -4,11 +4,13 @@
 //	Options  what kind of disk it is
 //	Faults   what is wrong with it, and at which file operation the power fails
 //	Lost     what a loss of power has taken
+//	Guest    how a program that is not written in Go uses a disk
+//	Original the files of a snapshot, about which a disk learns only when it needs them
 //
-// The programs are built with an overlay of package overlay. They work on the files at full speed, and record in
-// shared memory what they do. From the records, this package knows what was synced. After a loss of power it writes
-// what is left to the folder: what was synced, and of the rest what a chooser decides. Data is kept or lost in
-// sectors, and a file may have grown without its data.
+// The programs are built with an overlay of package overlay, or load the library of package guest. They work on the
+// files at full speed, and record in shared memory what they do. From the records, this package knows what was synced.
+// After a loss of power it writes what is left to the folder: what was synced, and of the rest what a chooser decides.
+// Data is kept or lost in sectors, and a file may have grown without its data.
 //
 // What a disk does not see is found by a comparison and kept as it is: C code and other programs that change files.
 //

@@ -80,6 +80,8 @@ type comparer struct {
 	outside func(name string)
 	skipped string // a path that is left out
 	owner   int    // who gets each file; see Guest.Owner
+	// setsTimes gives the files the times of their records, after a program that has left them real ones.
+	setsTimes bool
 }
 
 // compare compares a folder with what is known of it, and takes over the differences.
@@ -95,6 +97,9 @@ func (c comparer) compare(folder *inode, path string) error {
 			return err
 		}
 	}
+	if err := c.setTimes(folder, path, list); err != nil {
+		return err
+	}
 	for name := range folder.names {
 		if !found[name] {
 			c.outside(filepath.Join(path, name))
@@ -103,6 +108,19 @@ func (c comparer) compare(folder *inode, path string) error {
 		}
 	}
 	return nil
+}
+
+func (c comparer) setTimes(folder *inode, path string, list []os.DirEntry) error {
+	if !c.setsTimes {
+		return nil
+	}
+	err := setModified(path, folder.modified)
+	for _, entry := range list {
+		if file := folder.names[entry.Name()]; file != nil {
+			err = errors.Join(err, setModified(filepath.Join(path, entry.Name()), file.modified))
+		}
+	}
+	return err
 }
 
 func (c comparer) compareEntry(folder *inode, name, path string) error {

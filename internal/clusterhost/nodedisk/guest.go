@@ -21,23 +21,37 @@ type memory struct {
 // guestMemory is the part that only guests use. guest/trap/disk.h has the same layout, and explains the fields.
 type guestMemory struct {
 	started, unrecorded, instantSyncs bool
-	_                                 [3]bool
+	_, _, watched                     bool
+	_                                 [2]bool
 	usedFiles, _                      uint32
 	folders                           [2032]byte
+	operation                         [256]byte
 	buckets                           [2560]uint32
 	files                             [1 << 20]shownFile
 }
 
 // shownFile is what a guest sees of a file in place of its real number and time.
 type shownFile struct {
-	device, inode uint64
-	modified      int64
-	_, _          uint32
-	hasTime       bool
-	_             [7]byte
+	device, inode            uint64
+	modified                 int64
+	_, _                     uint32
+	hasTime, removed, mapped bool
+	_                        [5]byte
 }
 
-// forgetFiles is called when the files of the disk get other numbers on the machine.
+// keepFiles is called when a writer has replaced the files of a state. All have their times on the machine now. Those
+// that it has changed in place keep the numbers that a guest has seen.
+func (g *guestMemory) keepFiles(device uint64, old *state, w writer) {
+	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
+		file := &g.files[i]
+		file.hasTime, file.mapped = false, false
+		if now := w.inodes[file.inode]; file.device == device && old.inodes[file.inode] != nil {
+			file.removed = now == nil || w.written[now] != ""
+		}
+	}
+}
+
+// forgetFiles is called when a guest follows another kind of program.
 func (g *guestMemory) forgetFiles() {
 	if g.usedFiles > 0 {
 		g.usedFiles = 0
@@ -102,7 +116,7 @@ func (d *Disk) handOver(owner int) error {
 	if err := d.read(); err != nil {
 		return err
 	}
-	c := comparer{state: d.state, outside: func(string) {}, owner: owner}
+	c := comparer{state: d.state, outside: func(string) {}, owner: owner, setsTimes: d.shared.Watched != 0}
 	if original != nil {
 		c.skipped = filepath.Join(d.Folder, original.Info.Name())
 	}

@@ -76,12 +76,18 @@ type comparison struct {
 	*testing.T
 	binary, kind string
 	simulate     func(c comparison, input []byte) string
+	marshal      func([]sequence) ([]byte, error)
+	native       syscall.SysProcAttr // of the run with the kernel
 }
+
+func marshalJSON(all []sequence) ([]byte, error) { return json.Marshal(all) }
+
+var ownNetwork = syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 
 // File operations have the results that they have after chroot, and what they have synced survives a power cut.
 func TestFilesAsInTheKernel(t *testing.T) {
 	if binary := isolate(t, "sequences"); binary != "" {
-		comparison{t, binary, "files", simulateFiles}.run()
+		comparison{t, binary, "files", simulateFiles, marshalJSON, ownNetwork}.run()
 	}
 }
 
@@ -91,7 +97,7 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 		t.Skip("this kernel has no IPv6")
 	}
 	if binary := isolate(t, "sequences"); binary != "" {
-		comparison{t, binary, "sockets", simulateSockets}.run()
+		comparison{t, binary, "sockets", simulateSockets, marshalJSON, ownNetwork}.run()
 	}
 }
 
@@ -150,7 +156,7 @@ func (c comparison) confirm(s sequence, got string) (same bool) {
 }
 
 func (c comparison) encode(all []sequence) []byte {
-	input, err := json.Marshal(all)
+	input, err := c.marshal(all)
 	require.NoError(c, err)
 	return input
 }
@@ -173,7 +179,7 @@ func (c comparison) natively(all ...sequence) (steps, printed []string) {
 	folder, remove := c.folder(c.encode(all))
 	defer remove()
 	command := exec.CommandContext(c.Context(), c.binary, c.kind, "natively", "input")
-	command.Dir, command.SysProcAttr = folder, &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	command.Dir, command.SysProcAttr = folder, &c.native
 	output, err := command.CombinedOutput()
 	require.NoError(c, err, "%s", output[max(0, len(output)-4000):])
 	return c.split(string(output), len(all))
@@ -184,29 +190,34 @@ func (c comparison) simulated(all ...sequence) []string {
 	return printed
 }
 
-// simulateFiles returns what the program prints, with a line for each durable fact that a power cut has taken.
 func simulateFiles(c comparison, input []byte) string {
+	return simulateOnDisk(c, input, func(disk *nodedisk.Disk, args ...string) string {
+		return node{c.T, c.binary, 1, disk}.run(args...)
+	})
+}
+
+// simulateOnDisk returns what the program prints, with a line for each durable fact that a power cut has taken.
+func simulateOnDisk(c comparison, input []byte, run func(disk *nodedisk.Disk, args ...string) string) string {
 	seed := choice.HashString(0, string(input[:min(len(input), 20)])) // that has the number of the first sequence
 	folder, remove := c.folder(nil)
 	defer remove()
 	disk, err := nodedisk.New(folder, "a", nodedisk.Options{Strict: seed%2 == 0})
 	require.NoError(c, err)
 	defer disk.Close()
-	n := node{c.T, c.binary, 1, disk}
-	require.NoError(c, n.WriteFile("/input", input, time.Unix(1, 0)))
-	output := n.run("files", "simulated", "/input")
+	require.NoError(c, disk.WriteFile("/input", input, time.Unix(1, 0)))
+	output := run(disk, "files", "simulated", "/input")
 
-	lost, err := n.Crash(everythingLost{})
+	lost, err := disk.Crash(everythingLost{})
 	require.NoError(c, err)
 	require.Empty(c, lost.Outside, "changes that the records lack")
 	survived := map[string]int{}
 	count := func() {
-		for fact := range strings.Lines(n.run("kept")) {
+		for fact := range strings.Lines(run(disk, "kept")) {
 			survived[fact]++
 		}
 	}
 	count()
-	_, _, err = n.CrashAgain(choice.NewSeeded(seed))
+	_, _, err = disk.CrashAgain(choice.NewSeeded(seed))
 	require.NoError(c, err)
 	count()
 

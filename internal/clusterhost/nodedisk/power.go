@@ -94,8 +94,8 @@ func (d *Disk) replace(root *inode) error {
 	if err := w.replace(d.state.root, root, d.Folder); err != nil {
 		return err
 	}
+	d.memory.Value.guest.keepFiles(d.shared.Device, d.state, w)
 	d.state = newState(root, w.inodes, d.options.Strict)
-	d.memory.Value.guest.forgetFiles()
 	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0
 	return d.makeFolders("/tmp", "/etc")
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -204,4 +205,22 @@ done
 	require.NoError(t, n.Copy(whole))
 	out, err := exec.CommandContext(t.Context(), "diff", "-r", "--no-dereference", n.Folder, whole).CombinedOutput()
 	require.Regexp(t, `^(Symbolic links \S+/absolute and \S+/absolute differ\n)?$`, string(out), "%v", err)
+}
+
+func TestInotifyHasTheEventsOfTheKernel(t *testing.T) {
+	n := newNode(t, build(t, "watches"), 1, nodedisk.Options{})
+	native := exec.CommandContext(t.Context(), n.binary, "events")
+	native.Dir = t.TempDir()
+	want, err := native.CombinedOutput()
+	require.NoError(t, err, "%s", want)
+	require.Equal(t, string(want), n.run("events"))
+	require.Equal(t, 3, strings.Count(n.run("times"), "true"), "in the next life")
+}
+
+func TestASyncOfMemoryCoversItWhileOthersWrite(t *testing.T) {
+	n := newNode(t, build(t, "watches"), 1, nodedisk.Options{})
+	require.Equal(t, "meanwhile\n", n.run("mapped"))
+	_, err := n.Crash(everythingLost{})
+	require.NoError(t, err)
+	require.Equal(t, "new", read(t, n.Disk, "mapped"))
 }

@@ -62,6 +62,12 @@ func TestTheFilesOfGuests(t *testing.T) {
 			}
 		})
 	}
+	t.Run("in the report", func(t *testing.T) {
+		faults := run(t, "TestThePowerFailsAtAnOperation", all.Test.Folder, losesAll{}).Faults
+		require.Len(t, faults, 1)
+		require.Equal(t, "the power fails after a write to /b", faults[0].Text)
+		require.Equal(t, []overlay.Loss{{What: "the creation of /b is lost"}}, faults[0].Lost)
+	})
 	t.Run("in two folders", func(t *testing.T) {
 		const name = "TestNothingOfTheMachineShows"
 		first := run(t, name, all.Test.Folder, choice.NewSeeded(1))

@@ -61,9 +61,22 @@ static void lose_power(void) {
 	KERNEL(kill, 0, SIGKILL);
 }
 
-// begin_operation counts a moment at which the power may fail, and returns its number.
-uint64_t begin_operation(void) {
-	if (++disk->operations == disk->cut_at && !disk->cut_after) lose_power();
+static void describe_operation(const char *what, int fd) {
+	enum layer layer;
+	const char *name = fd == FIRST_PATH ? name_of(&first_path) : "";
+	if (fd >= 0 && !real_path_of(fd, second_path.lower)) name = guest_name(second_path.lower, &layer);
+	if (strstr(name, " (deleted)")) name = "a file without a name"; // the kernel shows its real number
+	char *end = stpcpy(guest_disk->operation, what);
+	size_t room = guest_disk->operation + sizeof guest_disk->operation - 1 - end;
+	*(char *)mempcpy(end, name, strnlen(name, room)) = 0;
+}
+
+// begin_operation counts a moment at which the power may fail, and returns its number. In a report, the name of the file
+// follows what, such as "a write to ".
+uint64_t begin_operation(const char *what, int fd) {
+	if (++disk->operations != disk->cut_at) return disk->operations;
+	describe_operation(what, fd);
+	if (!disk->cut_after) lose_power();
 	return disk->operations;
 }
 

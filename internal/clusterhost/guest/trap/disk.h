@@ -54,6 +54,7 @@ struct guest_disk {
 	bool has_fifos, has_maps, is_watched;
 	uint32_t used_files, last_number;
 	char folders[2032]; // strings: the folder of the test, which may be empty, installed folders, and an empty one
+	char operation[256]; // at which the power fails, for the report
 	uint32_t buckets[FILE_BUCKETS];
 	struct shown_file files[MAX_SHOWN_FILES];
 };
@@ -65,7 +66,8 @@ static inline int64_t wall_time(void) { return world->now + world->skew; }
 void record(struct record r, const char *name, const char *second, const void *data);
 void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length);
 void await_host(void);
-uint64_t begin_operation(void);
+enum { FIRST_PATH = -1, NO_FILE = -2 }; // in place of a descriptor; the first is also the fd of a path that names none
+uint64_t begin_operation(const char *what, int fd);
 void check_power(uint64_t operation);
 long end_change(long result);
 void delay(int64_t duration);

@@ -41,7 +41,7 @@ static long change_mode(struct target t, int mode) {
 	if (error || !is_kept(p)) return error;
 	if (S_ISLNK(p->status.st_mode)) return -EOPNOTSUPP;
 	if ((error = copy_to_disk(p))) return error;
-	begin_operation();
+	begin_operation("a change of the permissions of ", p->fd);
 	if (!(error = KERNEL(fchmodat, AT_FDCWD, on_machine(p), mode))) record_mode_and_time(p);
 	return end_change(error);
 }
@@ -64,7 +64,7 @@ static long change_time(struct target t, const struct timespec given[2]) {
 	struct timespec time = timespec_of(wall_time());
 	if (given && given[1].tv_nsec != UTIME_NOW) time = given[1];
 	struct timespec times[2] = {time, time};
-	begin_operation();
+	begin_operation("a change of the time of ", p->fd);
 	error = KERNEL(utimensat, AT_FDCWD, on_machine(p), times, follows(p) ? 0 : AT_SYMLINK_NOFOLLOW);
 	if (error) return end_change(error);
 	struct shown_file *file = shown_file_of(&p->status);
@@ -92,7 +92,7 @@ static long change_extended(struct target t, const long *a, bool sets) {
 	long error = find(t) ?: is_kept(p) ? copy_to_disk(p) : -EOPNOTSUPP;
 	if (error) return error;
 	long number = follows(p) ? (sets ? SYS_setxattr : SYS_removexattr) : (sets ? SYS_lsetxattr : SYS_lremovexattr);
-	begin_operation();
+	begin_operation("a change of the attributes of ", p->fd);
 	error = kernel(number, (long)on_machine(p), a[1], a[2], a[3], a[4], 0);
 	struct record r = {.kind = sets ? ATTRIBUTE_SET : ATTRIBUTE_REMOVED, .file = p->status.st_ino, .data = sets ? a[3] : 0};
 	if (!error) record(r, (char *)a[1], "", (void *)a[2]);

@@ -90,7 +90,7 @@ static void record_data(uint64_t inode, off_t offset, const struct iovec *part, 
 
 // print is a write to something that is not on the disk. The power may fail there, too.
 static long print(struct call *c) {
-	uint64_t operation = begin_operation();
+	uint64_t operation = begin_operation("it prints", NO_FILE);
 	long result = pass(c);
 	check_power(operation);
 	return result;
@@ -102,7 +102,7 @@ static long write_file(struct call *c, const struct iovec *parts, int count, off
 	if (file_of(w.fd)->is_log) await_commit();
 	if (!file_of(w.fd)->is_writable || count < 0 || count > UIO_MAXIOV) return pass(c); // it fails
 	for (int i = 0; i < count; i++) w.size += parts[i].iov_len;
-	begin_operation();
+	begin_operation("a write to ", w.fd);
 	long written = fault_of(w) ?: pass(c);
 	if (written > 0) {
 		off_t start = start_of(w, written);
@@ -123,7 +123,7 @@ static long copy_data(struct call *c, int from, int to, const off_t *offset, siz
 	struct write w = {.fd = to, .offset = offset ? *offset : AT_POSITION, .size = size};
 	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then read and write
 	if (!is_disk_file(file_of(to))) return print(c);
-	begin_operation();
+	begin_operation("a write to ", to);
 	long copied = fault_of(w) ?: pass(c);
 	if (copied > 0) {
 		off_t start = start_of(w, copied);
@@ -150,7 +150,7 @@ void record_size(const struct stat *status) {
 static long resize_file(struct call *c) {
 	struct stat status;
 	if (!is_disk_file(file_of(c->a[0]))) return pass(c);
-	begin_operation();
+	begin_operation("a change of the size of ", c->a[0]);
 	long error = pass(c) ?: KERNEL(fstat, c->a[0], &status);
 	if (!error) record_size(&status);
 	return end_change(error);
@@ -162,7 +162,7 @@ static long resize_path(const char *text, off_t size) {
 	long error = find_existing(p, AT_FDCWD, text, FOLLOW);
 	if (!error && !S_ISREG(p->status.st_mode)) error = S_ISDIR(p->status.st_mode) ? -EISDIR : -EINVAL;
 	if (error || (error = copy_to_disk(p))) return error;
-	begin_operation();
+	begin_operation("a change of the size of ", p->fd);
 	p->status.st_size = size;
 	if (!(error = KERNEL(truncate, on_machine(p), size))) record_size(&p->status);
 	return end_change(error);
@@ -176,7 +176,7 @@ static long allocate(struct call *c) {
 	if (!is_disk_file(file_of(fd))) return pass(c);
 	if (mode & ~(ZEROES | FALLOC_FL_KEEP_SIZE)) return -EOPNOTSUPP;
 	struct write w = {.fd = fd, .offset = c->a[2], .size = mode & FALLOC_FL_PUNCH_HOLE ? 0 : c->a[3]};
-	begin_operation();
+	begin_operation("a change of the size of ", fd);
 	long error = fault_of(w) ?: pass(c) ?: KERNEL(fstat, fd, &status);
 	if (!error) record_size(&status);
 	if (!error && mode & ZEROES) record_from_file(file_of(fd)->shown, fd, c->a[2], c->a[3]);

@@ -52,7 +52,7 @@ long make_file(int base, const char *text, int mode, const char *target) {
 	if (S_ISLNK(mode) && !*target) return -ENOENT;
 	long error = find_new(p, base, text);
 	if (error || S_ISCHR(mode) || S_ISBLK(mode)) return error ?: -EPERM;
-	begin_operation();
+	begin_operation("the creation of ", FIRST_PATH);
 	if (S_ISDIR(mode)) error = KERNEL(mkdirat, AT_FDCWD, on_disk(p), mode & ~S_IFMT);
 	else if (S_ISLNK(mode)) error = KERNEL(symlinkat, target, AT_FDCWD, on_disk(p));
 	else error = KERNEL(mknodat, AT_FDCWD, on_disk(p), mode, 0);
@@ -67,7 +67,7 @@ long remove_name(int base, const char *text, int flags) {
 	if (error) return error;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_ROOT) return -EBUSY;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_DOTS) return -ENOTEMPTY;
-	begin_operation();
+	begin_operation("the removal of ", FIRST_PATH);
 	if ((error = KERNEL(unlinkat, AT_FDCWD, on_disk(p), flags))) return end_change(error);
 	note_name_lost(&p->status);
 	struct record r = {.kind = REMOVED, .folder = touch_folder(p)};
@@ -83,7 +83,7 @@ long link_name(int base, const char *text, int to_base, const char *to_text, int
 	if (to->ending == ENDS_IN_SLASH) return -ENOENT;
 	if (S_ISDIR(from->status.st_mode)) return -EPERM;
 	if (from->layer != IN_DISK) return -EXDEV;
-	begin_operation();
+	begin_operation("a link to ", from->fd);
 	error = KERNEL(linkat, AT_FDCWD, on_machine(from), AT_FDCWD, on_disk(to), from->fd >= 0 ? AT_SYMLINK_FOLLOW : 0);
 	if (error) return end_change(error);
 	shown_file_of(&from->status)->is_removed = false;
@@ -106,7 +106,7 @@ long rename_file(int base, const char *text, int to_base, const char *to_text, i
 	if (flags & ~(RENAME_NOREPLACE | RENAME_EXCHANGE)) return -EINVAL;
 	long error = find_old(from, base, text) ?: find_replaced(to, to_base, to_text, flags);
 	if (error) return error;
-	begin_operation();
+	begin_operation("the renaming of ", FIRST_PATH);
 	if ((error = KERNEL(renameat2, AT_FDCWD, on_disk(from), AT_FDCWD, on_disk(to), flags))) return end_change(error);
 	if (to->layer == IN_DISK && !(flags & RENAME_EXCHANGE) && to->status.st_ino != from->status.st_ino)
 		note_name_lost(&to->status);
@@ -157,7 +157,7 @@ long socket_path(const char *path, bool binds, char into[PATH_MAX]) {
 
 void note_socket(const char *path) {
 	if (find_existing(&first_path, AT_FDCWD, path, KEEP_LINK)) return;
-	begin_operation();
+	begin_operation("the creation of ", FIRST_PATH);
 	record_creation(&first_path, "");
 	end_change(0);
 }

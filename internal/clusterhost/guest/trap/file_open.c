@@ -84,7 +84,7 @@ static bool changes_file(int flags) { return flags & (O_CREAT | O_TRUNC) || is_n
 static long open_on_disk(struct path *p, int flags, int mode) {
 	if (!changes_file(flags)) return opened(KERNEL(openat, AT_FDCWD, on_machine(p), flags), IN_DISK);
 	bool is_new = p->layer == NO_LAYER;
-	begin_operation();
+	begin_operation(is_new ? "the creation of " : "the opening of ", p->fd);
 	long fd = opened(KERNEL(openat, AT_FDCWD, is_new ? on_disk(p) : on_machine(p), flags, mode), IN_DISK);
 	if (fd < 0 || KERNEL(fstat, fd, &p->status)) return end_change(fd);
 	if (is_nameless(flags)) {

@@ -5,12 +5,12 @@
 #include <sys/mman.h>
 
 // begin_sync is begin_operation for a sync.
-static uint64_t begin_sync(void) {
+static uint64_t begin_sync(const char *what, int fd) {
 	if (disk->cut_sync == disk->syncs + 1) {
 		disk->cut_at = disk->operations + 1;
 		disk->cut_after = false;
 	}
-	return begin_operation();
+	return begin_operation(what, fd);
 }
 
 // finish_sync takes time, in which other tasks run. What they write meanwhile is not synced.
@@ -30,7 +30,7 @@ static long finish_sync(struct record r) {
 // sync_part syncs a part of a file. fd has it open, unless it is 0.
 static long sync_part(const struct shown_file *file, int fd, uint64_t offset, uint64_t length, int mode) {
 	struct record r = {.kind = SYNCED, .file = file->inode, .offset = offset, .length = length, .mode = mode};
-	r.number = begin_sync();
+	r.number = fd ? begin_sync("a sync of ", fd) : begin_sync("a sync of a mapped file", NO_FILE);
 	if (file->is_mapped) record_from_file(file, fd, offset, length);
 	return finish_sync(r);
 }
@@ -43,7 +43,7 @@ static long sync_file(int fd, int mode) {
 }
 
 static long sync_disk(void) {
-	struct record r = {.kind = ALL_SYNCED, .number = begin_sync()};
+	struct record r = {.kind = ALL_SYNCED, .number = begin_sync("a sync of all files", NO_FILE)};
 	for (uint32_t i = 0; guest_disk->has_maps && i < guest_disk->used_files; i++) {
 		const struct shown_file *file = &guest_disk->files[i];
 		if (file->is_mapped && !file->is_removed) record_from_file(file, 0, 0, WHOLE_FILE);

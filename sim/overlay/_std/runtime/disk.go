@@ -300,7 +300,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	switch call[0] {
 	case sys_sync, sys_syncfs:
 		r.Kind = shm.AllSynced
-		seededDiskReadMaps(0, 0)
+		seededDiskReadMaps(0, 0, begun)
 	case sys_msync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {
@@ -310,7 +310,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 		r.Offset, r.Length = uint64(call[1]-mapped.address+mapped.offset), uint64(call[2])
 		if mapped.writable {
 			changed := seededDiskRecord{Kind: shm.Changed, File: r.File, Offset: r.Offset, Length: r.Length}
-			changed.Open = uint64(mapped.fd)
+			changed.Number, changed.Open = begun, uint64(mapped.fd)
 			changed.add("", "", nil, 0)
 			seededDiskAwaitHost()
 		}
@@ -320,7 +320,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 		if call[0] == sys_fdatasync {
 			r.Mode = shm.SyncData
 		}
-		seededDiskReadMaps(r.File, call[1])
+		seededDiskReadMaps(r.File, call[1], begun)
 	}
 	failed := m.Syncs == m.FailSync
 	if failed {

@@ -85,7 +85,7 @@ func seededDiskMunmap(address, size uintptr) {
 			continue
 		}
 		if m.writable {
-			seededDiskReadMaps(m.file, 0)
+			seededDiskReadMaps(m.file, 0, seededDisk.memory.Operations)
 		}
 		tail := *m
 		m.size = max(address, m.address) - m.address
@@ -107,8 +107,9 @@ func seededDiskMprotect(address, size, protection uintptr) {
 }
 
 // seededDiskReadMaps has the host read what the program has changed through its memory: of one file, or of all for 0.
-// fd has the file open, unless it is 0.
-func seededDiskReadMaps(file uint64, fd uintptr) {
+// fd has the file open, unless it is 0. The changes count as those of an operation, so that a sync covers them even if
+// other goroutines have written while it waited.
+func seededDiskReadMaps(file uint64, fd uintptr, operation uint64) {
 	found := false
 	for i := range seededDisk.mapsUsed {
 		m := &seededDisk.maps[i]
@@ -116,7 +117,7 @@ func seededDiskReadMaps(file uint64, fd uintptr) {
 			continue
 		}
 		r := seededDiskRecord{Kind: shm.Changed, File: m.file, Offset: uint64(m.offset), Length: uint64(m.size)}
-		r.Open = uint64(m.fd)
+		r.Number, r.Open = operation, uint64(m.fd)
 		if fd != 0 {
 			r.Open = uint64(fd)
 		}

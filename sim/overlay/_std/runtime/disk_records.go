@@ -121,6 +121,8 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 		r.add(name, "", nil, 0)
 	case sys_fchmod, sys_fchmodat, sys_fchmodat2, sys_utimensat:
 		r.set(call)
+	case sys_inotify_add_watch:
+		seededDisk.memory.Watched = 1
 	case sys_mmap:
 		seededDiskMmap(call, result)
 	case sys_mremap:
@@ -283,6 +285,7 @@ func (r *seededDiskRecord) set(call *[7]uintptr) {
 	if !s.isOnDisk() {
 		return
 	}
+	seededDiskTimes(&s)
 	r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
 	if call[0] == sys_utimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == linux_UTIME_NOW) {
 		seededDiskTouch(call[1], path)

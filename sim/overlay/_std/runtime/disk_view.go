@@ -86,17 +86,6 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 	return s[1], text[start:end]
 }
 
-// seededDiskTouch sets the times of a file to the virtual time. If path is 0, the file is the one that from has open.
-func seededDiskTouch(from, path uintptr) {
-	now := seededMachineTime()
-	times := [4]int64{now / 1e9, now % 1e9, now / 1e9, now % 1e9}
-	flags := uintptr(0)
-	if path != 0 {
-		flags = linux_AT_SYMLINK_NOFOLLOW // The path is already resolved.
-	}
-	seededSystemCall(sys_utimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
-}
-
 // seededDiskShow changes what a system call says about the disk to what it says in each run, and returns its result.
 func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	switch call[0] {
@@ -133,14 +122,6 @@ func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	return result
 }
 
-// seededDiskTimes replaces st_atime and st_ctime, which are real times, by st_mtime.
-func seededDiskTimes(s *seededStat) {
-	if s.isOnDisk() {
-		s[9], s[10] = s[11], s[12]
-		s[13], s[14] = s[11], s[12]
-	}
-}
-
 // seededDiskShowStatx does for statx what seededDiskShow does for fstatat.
 func seededDiskShowStatx(call *[7]uintptr) {
 	const size, accessed, modified = 5, 8, 14 // stx_btime and stx_ctime are between stx_atime and stx_mtime.
@@ -153,8 +134,9 @@ func seededDiskShowStatx(call *[7]uintptr) {
 		return
 	}
 	shown := (*[modified + 2]uint64)(unsafe.Pointer(call[5]))
-	for at := accessed; at < modified; at += 2 {
-		shown[at], shown[at+1] = shown[modified], shown[modified+1]
+	seededDiskTimes(&s)
+	for at := accessed; at <= modified; at += 2 {
+		shown[at], shown[at+1] = s[11], s[12]
 	}
 	if s.mode()&linux_S_IFMT == linux_S_IFLNK {
 		shown[size] = uint64(len(seededDiskShowLink(call[1], call[2])))

@@ -113,10 +113,10 @@ func TestOnlyWhatIsSyncedSurvivesEachPowerCut(t *testing.T) {
 func TestThePowerFailsAtAnOperation(t *testing.T) {
 	c := cluster.New(t)
 	n := c.Add("n")
-	n.StartServer("sh", "-c", "sleep 1; echo a; echo b; echo c; sleep 1000")
-	n.CutPowerAt(2, true)
+	n.StartServer("sh", "-c", "sleep 1; echo a; echo b > b; echo c; sleep 1000")
+	n.CutPowerAt(3, true)
 	n.Wait()
-	expect(t, n.Output(), "a", "b")
+	expect(t, n.Output(), "a")
 }
 
 func TestFaultsOfTheDiskReachAGuest(t *testing.T) {
@@ -143,6 +143,25 @@ func TestLocksAndNamedPipesWaitInVirtualTime(t *testing.T) {
 		flock lock sh -c 'sleep 30; echo first' & sleep 1; flock -n lock true || echo busy; flock lock echo second
 		mkfifo pipe; echo piped > pipe & sleep 1; cat pipe`),
 		"busy", "first", "second", "piped")
+}
+
+func TestAFileKeepsItsNumberOverAPowerCut(t *testing.T) {
+	c := cluster.New(t)
+	n := c.Add("n")
+	before := shell(c, n, "touch a b; stat -c '%i %y' b a; sync")
+	n.PowerOff()
+	expect(t, shell(c, n, "ls > /dev/null; stat -c '%i %y' b a"), strings.TrimSpace(before))
+}
+
+// Without inotify, tail would look at the file only once an hour.
+func TestInotifyReportsChangesOfTheGuestAndOfTheTest(t *testing.T) {
+	c := cluster.New(t)
+	n := c.Add("n")
+	n.StartServer("sh", "-c", ": > log; (sleep 1; echo 1 >> log; sleep 5000) & tail -f -s 3600 log")
+	time.Sleep(2 * time.Second)
+	expect(t, n.Output(), "1")
+	n.Disk().WriteFile("log", []byte("1\nEND\n"))
+	expect(t, finish(c, n), "1")
 }
 
 func TestAGuestSeesWhenTheTestChangesAFile(t *testing.T) {

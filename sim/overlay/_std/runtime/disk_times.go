@@ -1,0 +1,66 @@
+// Added to package runtime by windtunnel: the times of files on the disk, which are virtual.
+//
+// A file gets its time by a system call after each change. A program that uses inotify would get an event for that
+// call. So from its first watch on, the times are only remembered here, and the host sets them before the next start.
+
+package runtime
+
+import "unsafe"
+
+// seededDiskTime is the virtual time of a file, for as long as the file has the same real one.
+type seededDiskTime struct{ inode, real, virtual uint64 }
+
+// seededDiskDeferred has the times that were not set. When it is full, times are set again.
+var seededDiskDeferred struct {
+	times [1 << 14]seededDiskTime
+	used  int
+}
+
+func seededDiskDeferredTime(inode uint64) *seededDiskTime {
+	for i := seededDiskDeferred.used - 1; i >= 0; i-- {
+		if t := &seededDiskDeferred.times[i]; t.inode == inode {
+			return t
+		}
+	}
+	return nil
+}
+
+// seededDiskTouch sets the times of a file to the virtual time. If path is 0, the file is the one that from has open.
+func seededDiskTouch(from, path uintptr) {
+	now := seededMachineTime()
+	if seededDisk.memory.Watched != 0 && seededDiskDefer(seededDiskStatEither(from, path, false), uint64(now)) {
+		return
+	}
+	times := [4]int64{now / 1e9, now % 1e9, now / 1e9, now % 1e9}
+	flags := uintptr(0)
+	if path != 0 {
+		flags = linux_AT_SYMLINK_NOFOLLOW // The path is already resolved.
+	}
+	seededSystemCall(sys_utimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
+}
+
+// seededDiskDefer remembers the time of a file, and reports whether there was room.
+func seededDiskDefer(s seededStat, now uint64) bool {
+	all, t := &seededDiskDeferred, seededDiskDeferredTime(s[1])
+	if t == nil {
+		if all.used == len(all.times) {
+			return false
+		}
+		t = &all.times[all.used]
+		all.used++
+	}
+	*t = seededDiskTime{s[1], s.modified(), now}
+	return true
+}
+
+// seededDiskTimes gives the status of a file its virtual st_mtime, also in place of st_atime and st_ctime.
+func seededDiskTimes(s *seededStat) {
+	if !s.isOnDisk() {
+		return
+	}
+	if t := seededDiskDeferredTime(s[1]); t != nil && t.real == s.modified() {
+		s[11], s[12] = t.virtual/1e9, t.virtual%1e9
+	}
+	s[9], s[10] = s[11], s[12]
+	s[13], s[14] = s[11], s[12]
+}
