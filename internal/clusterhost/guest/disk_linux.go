@@ -16,7 +16,7 @@ type Files struct {
 	Disk *nodedisk.Disk
 	// TestFolder is set for a program of the test, which works in the root, and finds there what this folder has. It is
 	// empty for a known server, which works in /data. The syncs of that take no time unless the disk is slow: the host
-	// decides how long its commits take.
+	// decides how long its commits take. Its files never grow without their data, or Redis would not start again.
 	TestFolder string
 }
 
@@ -44,7 +44,7 @@ func (m *Machine) useDisk() error {
 	isServer := files.TestFolder == ""
 	g := nodedisk.Guest{
 		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
-		Unrecorded: files.Disk == nil || !trapsCalls,
+		OrderedData: isServer, Unrecorded: files.Disk == nil || !trapsCalls,
 	}
 	if isRoot() {
 		g.Owner = nobody

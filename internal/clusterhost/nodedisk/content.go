@@ -90,6 +90,11 @@ type change struct {
 // end returns the offset behind the pages, or the end of the file.
 func (c *change) end() int64 { return min(c.size, (c.first+int64(len(c.pages)))*pageSize) }
 
+// grows reports whether the change makes a file of a size longer.
+func (c *change) grows(size int64) bool {
+	return c.resizes && c.size > size || !c.resizes && c.end() > size
+}
+
 // applyAll makes the whole change.
 func (c *change) applyAll(to *content) (allocates bool) {
 	return c.apply(to, c.first*pageSize, c.end())

@@ -87,7 +87,7 @@ const (
 // is.
 func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
 	c := crash{
-		decide: decide, sector: sector, outcome: decide.choose("power", 1, 1, 6),
+		decide: decide, sector: sector, ordered: s.ordered, outcome: decide.choose("power", 1, 1, 6),
 		folders: map[*inode]map[string]*inode{}, left: map[*inode]*inode{},
 	}
 	c.lost.Losses = slices.Clone(s.failed)
@@ -98,6 +98,7 @@ func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
 type crash struct {
 	decide    *chances
 	sector    int64
+	ordered   bool
 	outcome   int
 	folders   map[*inode]map[string]*inode // names in folders, where they differ from those that are stored
 	left      map[*inode]*inode            // the new file for each old one
@@ -188,6 +189,7 @@ func (c *crash) leaveContent(i *inode, name string) content {
 	case filePrefix:
 		whole = len(i.changes) - 1 - c.decide.choose("end of "+name, evenly(len(i.changes))...)
 	}
+	hasGap := false // something is lost at the end of the file
 	for at, change := range i.changes {
 		outcome := changeLost
 		switch {
@@ -195,6 +197,12 @@ func (c *crash) leaveContent(i *inode, name string) content {
 			outcome = changeWhole
 		case file == fileMixed || file == filePrefix && at == whole:
 			outcome = c.decide.choose("changes of "+name, change.outcomes(c.sector)...)
+		}
+		if c.ordered && change.grows(disk.size) {
+			if hasGap || outcome == changeEmpty || outcome == changeEnded {
+				outcome = changeLost
+			}
+			hasGap = outcome != changeWhole
 		}
 		c.leaveChange(&disk, change, outcome, name)
 	}

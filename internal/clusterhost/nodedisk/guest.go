@@ -83,6 +83,8 @@ type Guest struct {
 	Installed []string
 	// InstantSyncs says that a sync takes no time, unless the disk is slow.
 	InstantSyncs bool
+	// OrderedData says that no file grows without its data, as on ext4 by default. It has no effect on a strict disk.
+	OrderedData bool
 	// Unrecorded says that the program records no changes, so that a power cut takes nothing.
 	Unrecorded bool
 }
@@ -97,6 +99,7 @@ func (d *Disk) PrepareGuest(command *exec.Cmd, g Guest) error {
 			return err
 		}
 	}
+	d.state.ordered = g.OrderedData && !d.options.Strict
 	shared := &d.memory.Value.guest
 	folders := strings.Join(append([]string{g.TestFolder}, g.Installed...), "\x00") + "\x00\x00"
 	if copy(shared.folders[:], folders) < len(folders) {

@@ -95,7 +95,9 @@ func (d *Disk) replace(root *inode) error {
 		return err
 	}
 	d.memory.Value.guest.keepFiles(d.shared.Device, d.state, w)
+	ordered := d.state.ordered
 	d.state = newState(root, w.inodes, d.options.Strict)
+	d.state.ordered = ordered
 	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0
 	return d.makeFolders("/tmp", "/etc")
 }

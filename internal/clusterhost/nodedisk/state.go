@@ -13,6 +13,7 @@ const maxNameChanges = 4096
 // state is what programs have done to the disk of a node: what they see, and what of it has reached the disk.
 type state struct {
 	strict    bool // see Options.Strict
+	ordered   bool // see Guest.OrderedData
 	root      *inode
 	inodes    map[uint64]*inode // by the number that the files have on this machine
 	names     []nameChange      // not on the disk, the oldest first

@@ -1,9 +1,12 @@
 package nodedisk
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 // WriteFile puts a file on the disk at a moment of virtual time, with the folders that it needs. No crash takes it. The
@@ -15,6 +18,24 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 		return err
 	}
 	return d.writeFile(name, data, now)
+}
+
+// RemoveIfEmpty removes a file that exists and has no content. No crash takes that back. No process may use the disk.
+func (d *Disk) RemoveIfEmpty(name string) error {
+	d.lock.Lock()
+	defer d.lock.Unlock()
+	name, err := d.resolve(name)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(d.Folder, name)
+	if info, err := os.Lstat(path); err != nil || info.Size() > 0 {
+		return nil //nolint:nilerr // there is no such file
+	}
+	if err := errors.Join(d.read(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch))); err != nil {
+		return err
+	}
+	return d.compare(func(string) {})
 }
 
 // copyBorrowed puts a copy of a file of the machine on the disk, for a program that is about to write to it.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // folderOf returns the folder for a server that starts on a node. It finds the files that earlier ones have left.
@@ -12,6 +13,16 @@ func (c *cluster) folderOf(n *node, files *snapshot) (*guest.Folder, error) {
 		return earlier.folder, nil
 	}
 	return c.newFolder(n, files)
+}
+
+// prepareDisk is called before each start of a server.
+func (c *cluster) prepareDisk(n *node) error {
+	n.diskErrors = c.diskErrors(n)
+	if n.program.Guest.Kind != control.Postgres || c.lives[n.name] == 0 {
+		return nil
+	}
+	// If the power has failed while PostgreSQL created this file, it refuses to start until an operator removes it.
+	return n.disk.RemoveIfEmpty("/data/postmaster.pid")
 }
 
 // filesOf says where the server of a node finds its files.
