@@ -18,7 +18,7 @@ func (c *cluster) folderOf(n *node, files *snapshot) (*guest.Folder, error) {
 // prepareDisk is called before each start of a server.
 func (c *cluster) prepareDisk(n *node) error {
 	n.diskErrors = c.diskErrors(n)
-	if n.program.Guest.Kind != control.Postgres || c.lives[n.name] == 0 {
+	if n.program.Guest.Kind != control.Postgres {
 		return nil
 	}
 	// If the power has failed while PostgreSQL created this file, it refuses to start until an operator removes it.
