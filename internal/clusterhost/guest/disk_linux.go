@@ -1,10 +1,12 @@
 package guest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 )
@@ -20,26 +22,32 @@ type Files struct {
 	TestFolder string
 }
 
-// scratchDisk is the disk of a guest that is no node. It records nothing.
-type scratchDisk struct{ *nodedisk.Disk }
-
-func (s *scratchDisk) create(f *Folder) (err error) {
-	if s.Disk, err = nodedisk.New(f.path, "", nodedisk.Options{}); err != nil {
-		return err
-	}
-	return s.MakeStandardFolders()
+// openFiles is what a Machine keeps open for its files. Each may be nil.
+type openFiles struct {
+	scratch    *nodedisk.Disk // scratch is the disk of a guest that is no node. It records nothing.
+	testFolder *os.File
 }
 
-func (s *scratchDisk) release(f *Folder) {
-	if s.Disk != nil {
-		_ = f.detach() // What is left is removed with the workspace.
-		s.Close()
-		s.Disk = nil
+func (o *openFiles) createScratch(f *Folder) (_ *nodedisk.Disk, err error) {
+	if o.scratch, err = nodedisk.New(f.path, "", nodedisk.Options{}); err != nil {
+		return nil, err
 	}
+	return o.scratch, o.scratch.MakeStandardFolders()
+}
+
+func (o *openFiles) release(f *Folder) {
+	if o.scratch != nil {
+		_ = f.detach() // What is left is removed with the workspace.
+		o.scratch.Close()
+	}
+	if o.testFolder != nil {
+		o.testFolder.Close()
+	}
+	*o = openFiles{}
 }
 
 // useDisk gives the command its working folder and the descriptors of its disk.
-func (m *Machine) useDisk() error {
+func (m *Machine) useDisk() (err error) {
 	files, folder := m.config.Files, m.config.Folder
 	isServer := files.TestFolder == ""
 	g := nodedisk.Guest{
@@ -50,13 +58,11 @@ func (m *Machine) useDisk() error {
 		g.Owner = nobody
 	}
 	if files.Disk == nil {
-		if err := m.scratch.create(folder); err != nil {
+		if files.Disk, err = m.files.createScratch(folder); err != nil {
 			return err
 		}
-		files.Disk = m.scratch.Disk
 	}
-	err := folder.attach(files.Disk, isServer)
-	if err != nil {
+	if err := folder.attach(files.Disk, isServer); err != nil {
 		return err
 	}
 	m.command.Dir = folder.Data()
@@ -70,7 +76,33 @@ func (m *Machine) useDisk() error {
 	if !trapsCalls { // That library knows nothing of the descriptors.
 		return files.Disk.PrepareGuest(&exec.Cmd{}, g)
 	}
-	return files.Disk.PrepareGuest(m.command, g)
+	if err := files.Disk.PrepareGuest(m.command, g); err != nil || isServer {
+		return err
+	}
+	return m.useTestFolder()
+}
+
+// useTestFolder gives the command a descriptor of the folder of the test. A program that is in there gets the name that
+// it has for the guest, so that runs do not depend on where the folder is. An environment, as of Python, keeps its real
+// name: under that, its files have the times that its caches expect.
+func (m *Machine) useTestFolder() (err error) {
+	command, folder := m.command, m.config.Files.TestFolder
+	if m.files.testFolder, err = os.Open(folder); err != nil {
+		return err
+	}
+	command.ExtraFiles = append(command.ExtraFiles, m.files.testFolder)
+	name, inFolder := strings.CutPrefix(command.Path, folder+"/")
+	prefix := prefixOf(command.Path)
+	if _, err := os.Stat(filepath.Join(prefix, "lib")); !inFolder || err == nil && prefix != folder {
+		return nil
+	}
+	for i, variable := range command.Env {
+		if rest, ok := strings.CutPrefix(variable, "PATH="+filepath.Dir(command.Path)+":"); ok {
+			command.Env[i] = "PATH=" + filepath.Dir("/"+name) + ":" + rest
+		}
+	}
+	command.Path, command.Args[0] = fmt.Sprintf("/proc/self/fd/%d/%s", 2+len(command.ExtraFiles), name), "/"+name
+	return nil
 }
 
 // canonical returns the path that the system has for a file.

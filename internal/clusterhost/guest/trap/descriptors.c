@@ -85,6 +85,9 @@ static bool forget(int fd) {
 	case SIMULATED:
 		world->network.has_closed = true;
 		return s->is_local || s->queued;
+	case ON_DISK:
+		note_file_event();
+		return false;
 	case EPOLL:
 		if (!has_epoll(closed.epoll)) forget_epoll(&closed);
 		return false;

@@ -21,6 +21,10 @@ void start_disk(void) {
 
 const char *disk_root(void) { return disk ? disk->root : NULL; }
 
+void note_file_event(void) {
+	if (guest_disk->is_watched) note_kernel_change();
+}
+
 // await_host returns when the host has read all records.
 void await_host(void) {
 	char signal = 0;
@@ -33,7 +37,7 @@ void await_host(void) {
 
 // record adds a record of the current operation, unless it has a number. r.data is the size of the data.
 void record(struct record r, const char *name, const char *second, const void *data) {
-	if (guest_disk->is_watched) wake_descriptors(true);
+	note_file_event();
 	if (guest_disk->unrecorded) return;
 	r.name = strlen(name);
 	r.second = strlen(second);
@@ -71,8 +75,8 @@ static void describe_operation(const char *what, int fd) {
 	*(char *)mempcpy(end, name, strnlen(name, room)) = 0;
 }
 
-// begin_operation counts a moment at which the power may fail, and returns its number. In a report, the name of the file
-// follows what, such as "a write to ".
+// begin_operation counts a moment at which the power may fail, and returns its number. In a report, the name of the
+// file follows what, such as "a write to ".
 uint64_t begin_operation(const char *what, int fd) {
 	if (++disk->operations != disk->cut_at) return disk->operations;
 	describe_operation(what, fd);

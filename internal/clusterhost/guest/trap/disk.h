@@ -120,6 +120,11 @@ const char *guest_name(const char *real, enum layer *layer);
 const char *rest_below(const char *path, const char *folder);
 
 // layers.c
+
+// The folder of the test is read through a descriptor, because the user of guests may not enter the folders above it.
+#define TEST_FOLDER "/proc/self/fd/1007"
+_Static_assert(OWN(TEST_FOLDER_FD) == 1007, "TEST_FOLDER names it");
+
 long look_below(struct path *p, bool follows);
 bool is_of_kernel(const char *name);
 bool is_listed_from_machine(const char *name);

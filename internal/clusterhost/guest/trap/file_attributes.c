@@ -94,7 +94,8 @@ static long change_extended(struct target t, const long *a, bool sets) {
 	long number = follows(p) ? (sets ? SYS_setxattr : SYS_removexattr) : (sets ? SYS_lsetxattr : SYS_lremovexattr);
 	begin_operation("a change of the attributes of ", p->fd);
 	error = kernel(number, (long)on_machine(p), a[1], a[2], a[3], a[4], 0);
-	struct record r = {.kind = sets ? ATTRIBUTE_SET : ATTRIBUTE_REMOVED, .file = p->status.st_ino, .data = sets ? a[3] : 0};
+	struct record r = {.kind = sets ? ATTRIBUTE_SET : ATTRIBUTE_REMOVED, .file = p->status.st_ino};
+	if (sets) r.data = a[3];
 	if (!error) record(r, (char *)a[1], "", (void *)a[2]);
 	return end_change(error);
 }
@@ -117,7 +118,8 @@ long attribute_call(struct call *c) {
 	case SYS_lchown: return change_owner(by_link(a[0]), a[1], a[2]);
 	case SYS_utime: return change_time_in_seconds(by_name(a[0]), (void *)a[1]);
 	case SYS_utimes: return change_time_in_microseconds(by_name(a[0]), (void *)a[1]);
-	case SYS_futimesat: return change_time_in_microseconds(a[1] ? at(a[0], a[1], 0) : by_descriptor(a[0]), (void *)a[2]);
+	case SYS_futimesat:
+		return change_time_in_microseconds(a[1] ? at(a[0], a[1], 0) : by_descriptor(a[0]), (void *)a[2]);
 #endif
 	case SYS_fchmod: return change_mode(by_descriptor(a[0]), a[1]);
 	case SYS_fchmodat: return change_mode(at(a[0], a[1], 0), a[2]);

@@ -208,7 +208,6 @@ long data_call(struct call *c) {
 	case SYS_pwritev2: return write_with_flags(c);
 	case SYS_sendfile: return copy_data(c, a[1], a[0], NULL, a[3]);
 	case SYS_copy_file_range: return copy_range(c);
-	case SYS_splice: return -EINVAL; // programs then read and write
 	case SYS_ftruncate: return resize_file(c);
 	case SYS_truncate: return resize_path((char *)a[0], a[1]);
 	case SYS_fallocate: return allocate(c);

@@ -81,7 +81,7 @@ static long collect(struct path *p, uint32_t position) {
 	count = 0;
 	if (p->layer == IN_DISK) error = add_layer(IN_DISK, disk->root, name, position);
 	if (!error && *guest_disk->folders && !is_of_kernel(name) && !is_hidden_in_test(name))
-		error = add_layer(IN_TEST, guest_disk->folders, name, position);
+		error = add_layer(IN_TEST, TEST_FOLDER, name, position);
 	if (!error && is_listed_from_machine(name)) error = add_layer(IN_MACHINE, "", name, position);
 	sort_keys();
 	return error;

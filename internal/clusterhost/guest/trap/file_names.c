@@ -57,7 +57,8 @@ long make_file(int base, const char *text, int mode, const char *target) {
 	else if (S_ISLNK(mode)) error = KERNEL(symlinkat, target, AT_FDCWD, on_disk(p));
 	else error = KERNEL(mknodat, AT_FDCWD, on_disk(p), mode, 0);
 	if (S_ISFIFO(mode)) guest_disk->has_fifos = true;
-	if (!error && !KERNEL(newfstatat, AT_FDCWD, on_disk(p), &p->status, AT_SYMLINK_NOFOLLOW)) record_creation(p, target);
+	if (!error) error = KERNEL(newfstatat, AT_FDCWD, on_disk(p), &p->status, AT_SYMLINK_NOFOLLOW);
+	if (!error) record_creation(p, target);
 	return end_change(error);
 }
 
@@ -137,8 +138,10 @@ long read_link(int base, const char *text, char *into, int size) {
 	target[length] = 0;
 	enum layer layer;
 	const char *shown = guest_name(target, &layer);
-	if (p->layer == IN_TEST && p->fd < 0 && leaves_root(name_of(p), target) && strlen(p->lower) + length < PATH_MAX) {
-		strcpy(strrchr(p->lower, '/') + 1, target); // only the machine has what is beside the folder of the test
+	if (p->layer == IN_TEST && p->fd < 0 && leaves_root(name_of(p), target)) { // only the machine has the target
+		if (strlen(guest_disk->folders) + p->length + length >= PATH_MAX) return -ENAMETOOLONG;
+		strcpy(stpcpy(p->lower, guest_disk->folders), name_of(p));
+		strcpy(strrchr(p->lower, '/') + 1, target);
 		shown = p->lower;
 	}
 	length = strnlen(shown, size);

@@ -66,16 +66,22 @@ static long open_again(struct path *p, int flags) {
 
 // open_fifo lets a writer wait for a reader in virtual time. A reader waits in its first read.
 static long open_fifo(struct path *p, int flags) {
-	long place = KERNEL(openat, AT_FDCWD, on_machine(p), O_PATH | O_CLOEXEC), fd = place;
-	while (place >= 0 && !(fd = find_open(p, place))) {
+	long place = KERNEL(openat, AT_FDCWD, on_machine(p), O_PATH | O_CLOEXEC), fd;
+	if (place < 0) return place;
+	while (!(fd = find_open(p, place))) { // other tasks use the path meanwhile
 		fd = KERNEL(openat, AT_FDCWD, p->lower, (flags & ~(O_CREAT | O_NOFOLLOW)) | O_NONBLOCK);
 		if (fd != -ENXIO || flags & O_NONBLOCK) break;
 		park(NEVER, DESCRIPTORS);
 	}
-	if (place >= 0) KERNEL(close, set_kind(place, UNKNOWN));
-	if (fd >= 0) KERNEL(fcntl, fd, F_SETFL, flags);
-	wake_descriptors(true);
-	return set_kind(fd, PIPE);
+	if (fd < 0) {
+		KERNEL(close, set_kind(place, UNKNOWN));
+		return fd;
+	}
+	KERNEL(fcntl, fd, F_SETFL, flags);
+	KERNEL(dup3, fd, place, flags & O_CLOEXEC); // the lowest number that was free
+	KERNEL(close, fd);
+	note_kernel_change();
+	return set_kind(place, PIPE);
 }
 
 static bool is_nameless(int flags) { return (flags & O_TMPFILE) == O_TMPFILE; }

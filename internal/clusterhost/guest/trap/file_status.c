@@ -52,8 +52,8 @@ void touch(struct shown_file *file) {
 	file->has_time = true;
 }
 
-// Installed files keep their times, by which Python and Java check their caches. Those of the test's folder would differ
-// between its copies. On the disk, the host has set the time of each file that the guest has not changed.
+// Installed files keep their times, by which Python and Java check their caches. Those of the test's folder would
+// differ between its copies. On the disk, the host has set the time of each file that the guest has not changed.
 int64_t modified_time(const struct stat *status, enum layer layer) {
 	if (layer == IN_DISK && shown_file_of(status)->has_time) return shown_file_of(status)->modified;
 	bool has_own = layer == IN_DISK || (layer == IN_MACHINE && S_ISREG(status->st_mode) && status->st_size > 0);
@@ -148,7 +148,8 @@ long check_access(int base, const char *text, int mode, int flags) {
 	if (mode & ~(R_OK | W_OK | X_OK)) return -EINVAL;
 	long error = find_target(p, base, text, flags);
 	if (error || mode == F_OK || S_ISLNK(p->status.st_mode)) return error;
-	if (p->layer == IN_LIBRARY || p->layer == IN_DESCRIPTOR) return mode & X_OK && !S_ISDIR(p->status.st_mode) ? -EACCES : 0;
+	if (p->layer == IN_LIBRARY || p->layer == IN_DESCRIPTOR)
+		return mode & X_OK && !S_ISDIR(p->status.st_mode) ? -EACCES : 0;
 	if (p->layer != IN_DISK) mode &= ~W_OK; // the disk would get a copy
 	return KERNEL(faccessat, AT_FDCWD, on_machine(p), mode);
 }

@@ -127,7 +127,8 @@ static long sync_memory(uint64_t address, uint64_t length, int flags) {
 	for (uint64_t end = address + length; !error && address < end; address = m.end) {
 		if ((error = find_mapping(address, &m))) break;
 		const struct shown_file *file = m.is_shared ? mapped_file(m.inode) : NULL;
-		if (file) error = sync_part(file, 0, m.offset + address - m.start, (end < m.end ? end : m.end) - address, SYNC_DATA);
+		uint64_t size = (end < m.end ? end : m.end) - address;
+		if (file) error = sync_part(file, 0, m.offset + address - m.start, size, SYNC_DATA);
 	}
 	return error;
 }

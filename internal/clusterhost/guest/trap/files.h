@@ -20,6 +20,9 @@ long file_call(struct call *c);
 // control_file is fcntl, for all commands that do not duplicate a descriptor.
 long control_file(struct call *c);
 
+// note_file_event wakes whoever waits for inotify. A change of a file may cause an event, and so may closing it.
+void note_file_event(void);
+
 // disk_root returns the folder of the machine that the guest takes for its root, or NULL. It is valid after start_disk.
 const char *disk_root(void);
 

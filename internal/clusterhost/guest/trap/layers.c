@@ -59,11 +59,13 @@ long open_in_library(const char *name, int flags) {
 	return fd == NOT_MINE ? open_virtual(name, flags) : fd;
 }
 
-static bool look_in(struct path *p, enum layer layer, const char *folder, bool follows) {
+static bool look_in(struct path *p, enum layer layer, bool follows) {
 	const char *name = name_of(p);
-	if (strlen(folder) + strlen(name) >= PATH_MAX) return false;
-	strcpy(stpcpy(p->lower, folder), name);
-	if (KERNEL(newfstatat, AT_FDCWD, p->lower, &p->status, follows ? 0 : AT_SYMLINK_NOFOLLOW)) return false;
+	int flags = follows ? 0 : AT_SYMLINK_NOFOLLOW;
+	if (layer == IN_TEST ? KERNEL(newfstatat, OWN(TEST_FOLDER_FD), name + 1, &p->status, flags)
+	                     : KERNEL(newfstatat, AT_FDCWD, name, &p->status, flags))
+		return false;
+	strcpy(stpcpy(p->lower, layer == IN_TEST ? TEST_FOLDER : ""), name); // the root of the disk is longer
 	p->layer = layer;
 	return true;
 }
@@ -85,8 +87,8 @@ long look_below(struct path *p, bool follows) {
 	}
 	if (fd != NOT_MINE) return fd >= 0 || fd == -ENOENT ? 0 : fd;
 	bool may_be_in_test = *guest_disk->folders && !is_of_kernel(name) && !is_hidden_in_test(name);
-	if (may_be_in_test && look_in(p, IN_TEST, guest_disk->folders, follows)) return 0;
-	if (!is_state(name) || is_installed(name, true)) look_in(p, IN_MACHINE, "", follows);
+	if (may_be_in_test && look_in(p, IN_TEST, follows)) return 0;
+	if (!is_state(name) || is_installed(name, true)) look_in(p, IN_MACHINE, follows);
 	return 0;
 }
 

@@ -55,7 +55,9 @@ static const char *with_ending(struct path *p, const char *ending) {
 }
 
 // name_of returns the absolute path that the guest has for a file. It is valid until the next call of on_disk.
-const char *name_of(struct path *p) { return with_ending(p, p->length == disk->root_length ? "/" : "") + disk->root_length; }
+const char *name_of(struct path *p) {
+	return with_ending(p, p->length == disk->root_length ? "/" : "") + disk->root_length;
+}
 
 // on_disk returns the path for a call that changes the disk. It has an ending for which the kernel has the right error.
 const char *on_disk(struct path *p) {

@@ -1,9 +1,9 @@
-// This is the command sequences for guests: it runs generated sequences of calls on files, and prints what came of each.
+// The command sequences for guests runs generated sequences of calls on files, and prints what came of each.
 //
 //	sequences files natively|simulated FILE
 //	sequences kept
 //
-// FILE has a line "S NUMBER SYNCS_ALL" for each sequence, and a line "C KIND PATH PATH NUMBER..." for each of its calls.
+// FILE has a line "S NUMBER SYNCS_ALL" for each sequence, and a line "C KIND PATH PATH NUMBER..." for each call.
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <errno.h>
@@ -334,7 +334,8 @@ static long step_copy(void) {
 	size_t length = size();
 	if (status_of(from).st_ino == status_of(to).st_ino) return 0; // what that reads depends on the kernel's buffers
 	int route = ONE(0, 1, 2);
-	return route ? copy_file_range(from, &at, to, route == 1 ? &target : NULL, length, 0) : sendfile(to, from, &at, length);
+	if (!route) return sendfile(to, from, &at, length);
+	return copy_file_range(from, &at, to, route == 1 ? &target : NULL, length, 0);
 }
 
 static long step_ftruncate(void) {
