@@ -2,6 +2,7 @@
 #include "disk.h"
 
 #include <linux/openat2.h>
+#include <poll.h>
 #include <sys/inotify.h>
 
 // The kernel is not given these: nothing is synced, and not all file systems have O_DIRECT.
@@ -64,15 +65,35 @@ static long open_again(struct path *p, int flags) {
 	return socket_call(&duplicate);
 }
 
-// open_fifo lets a writer wait for a reader in virtual time. A reader waits in its first read.
-static long open_fifo(struct path *p, int flags) {
-	long place = KERNEL(openat, AT_FDCWD, on_machine(p), O_PATH | O_CLOEXEC), fd;
-	if (place < 0) return place;
-	while (!(fd = find_open(p, place))) { // other tasks use the path meanwhile
-		fd = KERNEL(openat, AT_FDCWD, p->lower, (flags & ~(O_CREAT | O_NOFOLLOW)) | O_NONBLOCK);
-		if (fd != -ENXIO || flags & O_NONBLOCK) break;
-		park(NEVER, DESCRIPTORS);
-	}
+// has_had_writer reports whether a process has opened a named pipe for writing, given its end that does not block.
+static bool has_had_writer(int fd) {
+	struct pollfd events = {.fd = fd, .events = POLLIN};
+	char byte;
+	return KERNEL(ppoll, &events, 1, &(struct timespec){0}, NULL) || KERNEL(read, fd, &byte, 1) == -EAGAIN;
+}
+
+static long await_other_end(struct call *c) {
+	park(NEVER, DESCRIPTORS);
+	return interruption(c, true);
+}
+
+// open_end opens the named pipe that a descriptor names, and waits for its other end in virtual time.
+static long open_end(struct call *c, int place, int flags) {
+	long fd, error = 0;
+	do {
+		find_open(&first_path, place); // other tasks use the path meanwhile
+		fd = KERNEL(openat, AT_FDCWD, first_path.lower, (flags & ~(O_CREAT | O_NOFOLLOW)) | O_NONBLOCK);
+	} while (fd == -ENXIO && !(flags & O_NONBLOCK) && !(error = await_other_end(c)));
+	if (fd < 0) return error ?: fd;
+	note_kernel_change();
+	while (!error && (flags & (O_ACCMODE | O_NONBLOCK)) == O_RDONLY && !has_had_writer(fd)) error = await_other_end(c);
+	if (error) KERNEL(close, fd);
+	return error ?: fd;
+}
+
+static long open_fifo(struct call *c, struct path *p, int flags) {
+	long place = KERNEL(openat, AT_FDCWD, on_machine(p), O_PATH | O_CLOEXEC);
+	long fd = place < 0 ? place : open_end(c, place, flags);
 	if (fd < 0) {
 		KERNEL(close, set_kind(place, UNKNOWN));
 		return fd;
@@ -80,7 +101,6 @@ static long open_fifo(struct path *p, int flags) {
 	KERNEL(fcntl, fd, F_SETFL, flags);
 	KERNEL(dup3, fd, place, flags & O_CLOEXEC); // the lowest number that was free
 	KERNEL(close, fd);
-	note_kernel_change();
 	return set_kind(place, PIPE);
 }
 
@@ -126,21 +146,21 @@ static enum last_link last_link_of(int flags) {
 	return flags & (O_NOFOLLOW | O_EXCL) ? KEEP_LINK : FOLLOW_UNLESS_SLASH;
 }
 
-static long open_resolved(int base, const char *text, int flags, int mode) {
+static long open_resolved(struct call *c, int base, const char *text, int flags, int mode) {
 	struct path *p = &first_path;
 	long error = (flags & O_CREAT ? find_path : find_existing)(p, base, text, last_link_of(flags));
 	if (error) return error;
 	if (p->layer == NO_LAYER) return prepare_folder(p) ?: open_on_disk(p, flags, mode);
 	if (p->layer != IN_DISK) return open_below(p, flags, mode);
-	if (S_ISFIFO(p->status.st_mode) && !(flags & (O_PATH | O_DIRECTORY | O_EXCL))) return open_fifo(p, flags);
+	if (S_ISFIFO(p->status.st_mode) && !(flags & (O_PATH | O_DIRECTORY | O_EXCL))) return open_fifo(c, p, flags);
 	return open_on_disk(p, flags, mode);
 }
 
-long open_path(int base, const char *text, int flags, int mode) {
+long open_path(struct call *c, int base, const char *text, int flags, int mode) {
 	if (flags & O_PATH) flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
 	int given = flags & ~(EMULATED_FLAGS | O_NOATIME);
 	long fd = changes_file(flags) ? -ENOENT : open_directly(base, text, given);
-	if (fd < 0) fd = open_resolved(base, text, given, mode);
+	if (fd < 0) fd = open_resolved(c, base, text, given, mode);
 	if (fd < 0 || descriptor(fd)->kind != ON_DISK) return fd;
 	if (flags & EMULATED_FLAGS) set_emulated(fd, flags);
 	descriptor(fd)->file.is_log = !strncmp(text, "pg_wal/0", 8); // the name begins with the timeline

@@ -141,8 +141,9 @@ func TestLocksAndNamedPipesWaitInVirtualTime(t *testing.T) {
 	c := cluster.New(t)
 	expect(t, shell(c, c.Add("n"), `
 		flock lock sh -c 'sleep 30; echo first' & sleep 1; flock -n lock true || echo busy; flock lock echo second
-		mkfifo pipe; echo piped > pipe & sleep 1; cat pipe`),
-		"busy", "first", "second", "piped")
+		mkfifo pipe; echo piped > pipe & sleep 1; cat pipe
+		timeout 1 cat pipe || echo nobody; (sleep 1; echo late > pipe) & cat pipe`),
+		"busy", "first", "second", "piped", "nobody", "late")
 }
 
 func TestAFileKeepsItsNumberOverAPowerCut(t *testing.T) {
