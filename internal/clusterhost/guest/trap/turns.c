@@ -61,6 +61,7 @@ static void note_exit(void) {
 	wake_descriptors(true); // Its pipes are closed.
 }
 
+unsigned locks_in_a_row;
 static unsigned calls_in_turn, yields_in_a_row;
 
 void park(int64_t deadline, uint64_t object) {
@@ -99,5 +100,6 @@ void note_call(long number) {
 	enum { MAX_CALLS_IN_TURN = 100000 };
 	if (number != SYS_sched_yield) yields_in_a_row = 0;
 	if (number != SYS_times) clock_reads = 0;
+	locks_in_a_row = 0;
 	if (++calls_in_turn > MAX_CALLS_IN_TURN) park(after(SECOND / 100), NOTHING);
 }
