@@ -2,7 +2,6 @@ package dbwire
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -90,6 +89,13 @@ func (t *Transaction) Covers(from, until time.Duration) bool {
 
 // sees returns a moment whose data a statement may have read.
 func (t *Transaction) sees(s *Statement) time.Duration {
+	if t.Protocol == MySQL { // The first plain read takes the snapshot. Other statements see the latest data.
+		isPlain := func(s *Statement) bool { return len(s.Read) > 0 && len(s.Written) == 0 && !s.locks }
+		if first := slices.IndexFunc(t.Statements, isPlain); t.Isolation == RepeatableRead && isPlain(s) {
+			return t.Statements[first].At
+		}
+		return s.At
+	}
 	if first := t.Statements[0]; slices.Contains(first.mentions, "repeatable") {
 		return first.At
 	}
@@ -103,9 +109,7 @@ func anyPair(t, other *Transaction, holds func(a, b *Statement) bool) bool {
 }
 
 func deadlock(victim *Transaction, near []*Transaction) Anomaly {
-	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool {
-		return s.Failed && strings.HasPrefix(s.Result, "ERROR 40P01")
-	})
+	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool { return s.failsWith("40P01", "1213") })
 	if at < 0 {
 		return Anomaly{}
 	}
@@ -129,7 +133,7 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 			continue
 		}
 		for _, other := range near {
-			between := other.Committed && other.Last().Done > read.At && other.Last().Done <= write.Done
+			between := other.Committed && other.Last().Done > reader.sees(read) && other.Last().Done <= write.Done
 			overwritten := slices.IndexFunc(other.Statements, func(s *Statement) bool {
 				return s.rows > 0 && s.Conflicts(write.Access) && overlap(s.changes, write.overwrites)
 			})

@@ -22,6 +22,8 @@ func ClassifyReply(protocol Protocol, request, reply []byte) (class ReplyClass, 
 	switch protocol {
 	case Postgres:
 		return classifyPostgres(reply)
+	case MySQL:
+		return classifyMySQL(request, reply)
 	case Redis:
 		return classifyRedis(request)
 	}

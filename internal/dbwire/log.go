@@ -1,6 +1,11 @@
 package dbwire
 
-import "time"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 // Protocol is what a server speaks. It is empty if that is not known.
 type Protocol string
@@ -28,6 +33,20 @@ type Statement struct {
 	rows int // that it has returned or changed
 }
 
+// describeRows returns the result of a statement that has returned rows, given the first ones.
+func (s *Statement) describeRows(first []string) string {
+	if s.rows > len(first) {
+		return fmt.Sprintf("%d rows: %s ...", s.rows, strings.Join(first, " "))
+	}
+	return strings.Join(first, " ")
+}
+
+// failsWith reports whether the statement has one of some errors: an SQLSTATE of PostgreSQL, or a number of MySQL.
+func (s *Statement) failsWith(codes ...string) bool {
+	code, _, _ := strings.Cut(strings.TrimPrefix(s.Result, "ERROR "), " ")
+	return s.Failed && slices.Contains(codes, strings.TrimSuffix(code, ":"))
+}
+
 // Transaction is the statements from BEGIN to COMMIT or from MULTI to EXEC, or one outside of these.
 type Transaction struct {
 	Protocol       Protocol
@@ -35,7 +54,7 @@ type Transaction struct {
 	Conn           uint64
 	Statements     []*Statement // at least one
 	Committed      bool
-	Isolation      string // its level in PostgreSQL: "read committed"; empty if that is not known
+	Isolation      string // its level in PostgreSQL or MySQL: "read committed"; empty if that is not known
 	// ReplyLost says that the client has not received the reply to the last statement. The caller sets it.
 	ReplyLost bool
 	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
@@ -66,6 +85,8 @@ type Log struct {
 
 	decoders map[uint64]decoder
 	scripts  map[string]string // of Redis, by SHA-1
+	// greetings has what the server has sent before the first request of each connection. MySQL speaks first.
+	greetings map[uint64][]byte
 }
 
 // A decoder follows one connection.
@@ -86,6 +107,9 @@ func (l *Log) Request(conn uint64, client string, data []byte, at time.Duration)
 			l.decoders[conn] = &postgresDecoder{
 				session: s, prepared: map[string]*prepared{}, portals: map[string]*portal{},
 			}
+		case MySQL:
+			l.decoders[conn] = newMySQLDecoder(s, l.greetings[conn])
+			delete(l.greetings, conn)
 		case Redis:
 			l.decoders[conn] = &redisDecoder{session: s}
 		default:
@@ -99,6 +123,11 @@ func (l *Log) Request(conn uint64, client string, data []byte, at time.Duration)
 func (l *Log) Reply(conn uint64, data []byte, at time.Duration) {
 	if d := l.decoders[conn]; d != nil {
 		d.reply(data, at)
+	} else if l.Protocol == MySQL {
+		if l.greetings == nil {
+			l.greetings = map[uint64][]byte{}
+		}
+		l.greetings[conn] = append(l.greetings[conn], data...)
 	}
 }
 

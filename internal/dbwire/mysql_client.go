@@ -1,55 +1,16 @@
 package dbwire
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 )
 
-// MySQLUser is the account with which windtunnel itself logs in to a MySQL. It has all privileges and no password, so a
-// test may change root as it likes.
-const MySQLUser = "windtunnel"
-
-// MySQLSession is a connection to MySQL or MariaDB as MySQLUser.
+// MySQLSession is a connection to MySQL or MariaDB.
 type MySQLSession struct {
 	conn     io.ReadWriteCloser
 	received []byte
 	status   int // It is that of the latest result.
-}
-
-// ConnectMySQL logs in to a database, or to none if that is empty.
-func ConnectMySQL(conn io.ReadWriteCloser, database string) (*MySQLSession, error) {
-	s := &MySQLSession{conn: conn}
-	if _, _, err := s.receive(); err != nil { // Every server has the capabilities that are asked for.
-		return nil, err
-	}
-	for response, sequence := loginRequest(database), byte(0); ; response = nil {
-		if _, err := conn.Write(appendPackets(nil, sequence+1, response)); err != nil {
-			return nil, err
-		}
-		number, body, err := s.receive()
-		switch sequence = number; {
-		case err != nil:
-			return nil, err
-		case body.begins(headOK):
-			return s, nil
-		case !body.begins(headEOF): // That switches the plugin. With each, no password is an empty response.
-			return nil, errors.New("the server asks for a password")
-		}
-	}
-}
-
-func loginRequest(database string) []byte {
-	const (
-		capabilities = capLongPassword | capDatabase | capProtocol41 | capTransactions | capSecureLogin |
-			capMultiStatements | capMultiResults | capPluginLogin
-		maxMessage, utf8mb4, reserved = 1 << 30, 45, 23
-	)
-	request := binary.LittleEndian.AppendUint32(nil, capabilities)
-	request = append(binary.LittleEndian.AppendUint32(request, maxMessage), utf8mb4)
-	request = append(request, make([]byte, reserved)...)
-	return append(request, MySQLUser+"\x00\x00"+database+"\x00mysql_native_password\x00"...)
 }
 
 // Close logs out, and closes the connection.

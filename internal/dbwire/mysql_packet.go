@@ -3,6 +3,8 @@ package dbwire
 import (
 	"bytes"
 	"fmt"
+	"regexp"
+	"strconv"
 )
 
 // The capabilities of MySQL's protocol that matter here. A connection has those that both sides announce.
@@ -22,7 +24,6 @@ const (
 	capZstd            = 1 << 26
 	capQueryAttributes = 1 << 27
 	// These are capabilities of MariaDB.
-	capProgress        = 1 << 32
 	capExtendedColumns = 1 << 35
 	capCachedColumns   = 1 << 36
 )
@@ -59,7 +60,6 @@ const (
 // The flags of the status with which a result ends.
 const (
 	statusInTransaction = 0x01
-	statusAutocommit    = 0x02
 	statusMoreResults   = 0x08
 	statusCursor        = 0x40
 )
@@ -162,9 +162,11 @@ func (p *payload) endsRows() bool { return p.begins(headEOF) && len(*p) < maxPay
 
 // outcome is the content of an OK or an EOF packet.
 type outcome struct {
-	changed int // It counts rows.
-	status  int
+	changed, matched int // These count rows. An UPDATE does not change a row that has the new values already.
+	status           int
 }
+
+var rowsMatched = regexp.MustCompile(`Rows matched: (\d+)`)
 
 func (p *payload) outcome() (o outcome) {
 	const eofSize = 5 // An OK packet has at least seven bytes.
@@ -176,7 +178,10 @@ func (p *payload) outcome() (o outcome) {
 		o.changed = p.count()
 		p.number() // It is the last ID that was inserted.
 	}
-	o.status = p.uint16()
+	o.status, o.matched = p.uint16(), o.changed
+	if match := rowsMatched.FindSubmatch(*p); match != nil {
+		o.matched, _ = strconv.Atoi(string(match[1])) // It has only digits.
+	}
 	return o
 }
 

@@ -94,3 +94,8 @@ func mysqlSpaceSize(sql string) int {
 	}
 	return len(sql) - len(strings.TrimLeft(sql, " \t\r\n\f"))
 }
+
+// QuoteMySQL returns a text as a string of MySQL.
+func QuoteMySQL(text string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}

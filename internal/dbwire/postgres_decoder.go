@@ -189,10 +189,8 @@ func (r *request) complete(tag string, at time.Duration) {
 	command, _, _ := strings.Cut(tag, " ")
 	count, err := strconv.Atoi(tag[strings.LastIndexByte(tag, ' ')+1:])
 	switch {
-	case s.rows > len(r.rows):
-		s.Result = fmt.Sprintf("%d rows: %s ...", s.rows, strings.Join(r.rows, " "))
 	case s.rows > 0:
-		s.Result = strings.Join(r.rows, " ")
+		s.Result = s.describeRows(r.rows)
 	case err != nil:
 	case count == 0:
 		s.Result = "no rows"

@@ -12,14 +12,15 @@ type Setup struct {
 	Protocol Protocol
 
 	changesSchema bool // The open transaction has done that, so its other statements belong to a migration.
+	inBlock       bool // A client of MySQL has sent BEGIN, and takes its transaction to be open.
 }
 
 var (
-	dataStatements   = strings.Fields("select insert update delete merge with call copy")
+	dataStatements   = strings.Fields("select insert update delete merge replace with call copy")
 	schemaStatements = strings.Fields("create alter drop grant comment do")
 	// bookkeeping matches statements on the catalog, and on the tables in which migration tools keep their state.
-	bookkeeping = regexp.MustCompile(`(?i)\b(from|into|update|join)\s+\(?[\w."]*` +
-		`(\bpg_|information_schema|migrat|goose_|schema_version|schema_revisions|schema_history)`)
+	bookkeeping = regexp.MustCompile(`(?i)\b(from|into|update|join)\s+\(?[\w."\x60]*` +
+		`(\bpg_|\bmysql\b|information_schema|migrat|goose_|schema_version|schema_revisions|schema_history)`)
 	hasTable      = regexp.MustCompile(`(?i)^(call|update)\s|\s(from|into)\s`)
 	firstWord     = regexp.MustCompile(`^\w*`)
 	setupCommands = strings.Fields(`PING ECHO INFO TIME COMMAND CONFIG CLUSTER SCRIPT FUNCTION ACL FLUSHALL FLUSHDB
@@ -33,10 +34,21 @@ func (s *Setup) Ends(request []byte, inTransaction bool) bool {
 		_, name := classifyRedis(request)
 		return name != "" && !slices.Contains(handshakeCommands, name) && !slices.Contains(setupCommands, name)
 	}
+	var statements []Query
+	if s.Protocol == MySQL {
+		inTransaction = s.inBlock
+		statements = SplitMySQLScript(string(mysqlTextOf(new(MySQLTracker).Follow(request, true))), 1)
+	} else {
+		statements = SplitScript(sqlOf(request), 1)
+	}
 	s.changesSchema = s.changesSchema && inTransaction
 	works := false
-	for _, q := range SplitScript(sqlOf(request), 1) {
+	for _, q := range statements {
 		switch verb := strings.ToLower(firstWord.FindString(q.SQL)); {
+		case verb == "begin", verb == "start":
+			s.inBlock = true
+		case verb == "commit", verb == "rollback":
+			s.inBlock = false
 		case slices.Contains(schemaStatements, verb):
 			s.changesSchema = true
 		case slices.Contains(dataStatements, verb):

@@ -47,7 +47,7 @@ type token struct {
 }
 
 // name returns a keyword or an identifier in lower case, without quotes.
-func (t token) name() string { return strings.ToLower(strings.Trim(t.text, `"`)) }
+func (t token) name() string { return strings.ToLower(strings.Trim(t.text, "\"`")) }
 
 var tokenPattern = regexp.MustCompile(`(?s)^(?:` +
 	`(\s+|--[^\n]*|/\*.*?\*/)|` + // space
@@ -55,15 +55,33 @@ var tokenPattern = regexp.MustCompile(`(?s)^(?:` +
 	`([eE]'(?:[^'\\]|\\.|'')*'|'(?:[^']|'')*'|\$\$.*?\$\$|\d+(?:\.\d+)?|(?i:true|false)\b)|` + // a constant
 	`"[^"]*"|[\pL_][\pL\d_$]*|.)`)
 
+// mysqlTokenPattern has the same groups. Double quotes enclose a string there, and /*! */ is no comment.
+var mysqlTokenPattern = regexp.MustCompile(`(?s)^(?:` +
+	`(\s+|--(?:[ \t][^\n]*|\r?\n|$)|#[^\n]*|/\*(?:[^!].*?)??\*/)|` +
+	`(\?)|` +
+	`((?:[xXbBnN]|_[a-z\d]+)?'(?:[^'\\]|\\.|'')*'|"(?:[^"\\]|\\.|"")*"|0x[[:xdigit:]]+|\d+(?:\.\d+)?|` +
+	`(?i:true|false)\b)|` +
+	"`[^`]*`|" + `[\pL_][\pL\d_$]*|.)`)
+
 // maxSQL is how many bytes of a statement are read.
 const maxSQL = 8 << 10
 
-// tokenize splits a statement, and puts the parameters in their places.
-func tokenize(sql string, parameters []string) (tokens []token) {
+// tokenize splits a statement of PostgreSQL, and puts the parameters in their places.
+func tokenize(sql string, parameters []string) []token {
+	return tokenizeBy(tokenPattern, sql, parameters)
+}
+
+// mysqlTokens is tokenize for MySQL.
+func mysqlTokens(sql string, parameters []string) []token {
+	return tokenizeBy(mysqlTokenPattern, sql, parameters)
+}
+
+func tokenizeBy(pattern *regexp.Regexp, sql string, parameters []string) (tokens []token) {
 	const space, parameter, constant = 1, 2, 3
+	unnumbered := 0 // It counts the question marks.
 	sql = strings.ToValidUTF8(sql[:min(len(sql), maxSQL)], "?")
 	for spaced := false; sql != ""; {
-		match := tokenPattern.FindStringSubmatch(sql)
+		match := pattern.FindStringSubmatch(sql)
 		sql = sql[len(match[0]):]
 		if match[space] != "" {
 			spaced = len(tokens) > 0
@@ -71,6 +89,10 @@ func tokenize(sql string, parameters []string) (tokens []token) {
 		}
 		t := token{text: printable(match[0]), spaced: spaced, constant: match[constant] != ""}
 		number, _ := strconv.Atoi(strings.TrimPrefix(match[parameter], "$")) // 0 for other tokens
+		if match[parameter] == "?" {
+			unnumbered++
+			number = unnumbered
+		}
 		if number >= 1 && number <= len(parameters) {
 			t.text, t.constant = parameters[number-1], true
 		}
@@ -122,11 +144,18 @@ func accessOf(text statementText) Access {
 		table, end := text.table(i + 1)
 		switch name := t.name(); {
 		case t.constant:
-		case (name == "update" || name == "share") && (before == "for" || before == "key"):
+		case name == "update" && text.at(i-2).name() == "duplicate": // MySQL has ON DUPLICATE KEY UPDATE.
+			clause = "set"
+		case (name == "update" || name == "share") && (before == "for" || before == "key"),
+			name == "share" && before == "in" && table == "mode":
 			a.locks = true
-		case name == "update" && before != "do", name == "from" && before == "delete":
+		case name == "update" && (table == "ignore" || table == "low_priority"):
+			table, _ = text.table(end)
 			a.Written = append(a.Written, table)
-		case name == "into":
+		case name == "update" && before != "do",
+			name == "from" && (before == "delete" || text.at(0).name() == "delete" && a.Written == nil):
+			a.Written = append(a.Written, table)
+		case name == "into" && table != "@":
 			a.Written = append(a.Written, table)
 			a.noteInserted(text[min(end, len(text)):])
 		case name == "from", name == "join":
@@ -141,7 +170,7 @@ func accessOf(text statementText) Access {
 				a.overwrites = append(a.overwrites, name)
 			}
 		case clause == "where" && text.assigned(i):
-			a.Values[name] = strings.Trim(text.at(i+2).text, "'")
+			a.Values[name] = strings.Trim(text.at(i+2).text, `'"`)
 		default:
 			a.mentions = append(a.mentions, name)
 		}
@@ -159,6 +188,6 @@ func (a *Access) noteInserted(text statementText) {
 		return
 	}
 	for i := 1; i < values && text.at(values+1+i).constant; i += 2 {
-		a.Values[text[i].name()] = strings.Trim(text.at(values+1+i).text, "'")
+		a.Values[text[i].name()] = strings.Trim(text.at(values+1+i).text, `'"`)
 	}
 }

@@ -1,9 +1,6 @@
 package dbwire
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // This file finds writes that rest on a read which another client has outdated. The read may be in the transaction of
 // the write, in its statement, or in an earlier transaction of its goroutine.
@@ -114,9 +111,7 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 
 // duplicateKey looks for a write that violates a unique constraint, after a read that has missed the other row.
 func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
-	at := slices.IndexFunc(t.Statements, func(s *Statement) bool {
-		return s.Failed && strings.HasPrefix(s.Result, "ERROR 23505")
-	})
+	at := slices.IndexFunc(t.Statements, func(s *Statement) bool { return s.failsWith("23505", "1062") })
 	if at < 0 {
 		return Anomaly{}
 	}
