@@ -24,7 +24,7 @@ type State struct {
 	Sequences map[string]int64 // Sequences has the latest value that was drawn from each.
 }
 
-// Table is a table of PostgreSQL, or the keys of a Redis server. The order of its rows does not matter.
+// Table is a table of PostgreSQL or MySQL, or the keys of a Redis server. The order of its rows does not matter.
 type Table struct {
 	Columns []Column
 	Rows    []Row

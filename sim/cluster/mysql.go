@@ -74,14 +74,20 @@ func (m *MySQL) Query(sql string) [][]string {
 	m.c.t.Helper()
 	session, _ := m.connect()
 	defer session.Close()
-	results, err := session.Query(sql)
-	if err != nil {
-		m.c.t.Fatalf("cluster: query %s: %v", m.name, err)
-	}
+	results := m.query(session, sql)
 	if len(results) == 0 {
 		return nil
 	}
 	return results[len(results)-1].Values
+}
+
+func (m *MySQL) query(session *dbwire.MySQLSession, sql string) []dbwire.Rows {
+	m.c.t.Helper()
+	results, err := session.Query(sql)
+	if err != nil {
+		m.c.t.Fatalf("cluster: query %s: %v", m.name, err)
+	}
+	return results
 }
 
 // connect also waits for a server that is starting.

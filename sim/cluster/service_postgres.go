@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 	"github.com/windtunnel/windtunnel/internal/equivalence"
 )
 
@@ -70,8 +72,22 @@ const (
 	maxTable      = 256 << 20 // Requests must not change a table of more bytes.
 )
 
-// readPostgres adds the tables and sequences of the database to a state. They belong to one snapshot.
-func (r *stateReader) readPostgres(state *equivalence.State) {
+func (p *Postgres) openSession() (query func(string) []dbwire.Rows, _ net.Conn) {
+	session, conn := p.connect()
+	return func(sql string) []dbwire.Rows { return p.query(session, sql) }, conn
+}
+
+func (p *Postgres) shiftSequences(r *stateReader) {
+	r.query(spreadSequences)
+	r.query(skipTransactionIDs)
+}
+
+func (p *Postgres) isUnchanged(r *stateReader, earlier *equivalence.State) bool {
+	return r.latestTransaction() == earlier.Sequences[transactionIDs]
+}
+
+// readTables adds the tables and sequences of the database to a state. They belong to one snapshot.
+func (p *Postgres) readTables(r *stateReader, state *equivalence.State) {
 	r.c.t.Helper()
 	results := r.query("BEGIN ISOLATION LEVEL REPEATABLE READ;" + selectCatalog)
 	var relations []relation
@@ -92,10 +108,8 @@ func (r *stateReader) readPostgres(state *equivalence.State) {
 		case slices.Contains(r.unread, t.name):
 			sql.WriteString(t.countRows(r.before.Sequences))
 			t.columns = []equivalence.Column{{Name: "the number of rows"}, {Name: "the number of changed rows"}}
-		case t.bytes > maxTable:
-			r.c.t.Fatalf("cluster: the requests change the table %s, which has %d MiB; at most %d MiB are compared: "+
-				"use less data, or leave it out with Ignore", t.name, t.bytes>>20, maxTable>>20)
 		case t.bytes > maxSmallTable:
+			r.requireComparable(t)
 			state.Tables[t.name] = r.readInBatches(t)
 			continue
 		case t.bytes == 0:
@@ -205,16 +219,8 @@ func parseCatalog(classes, attributes, defaults, constraints [][]string) ([]rela
 	columns := map[string][]equivalence.Column{}
 	for _, row := range attributes {
 		id := columnID{row[0], row[1]}
-		source := id
-		for range len(references) { // Foreign keys may form a cycle.
-			if target, ok := references[source]; ok {
-				source = target
-			} else {
-				break
-			}
-		}
 		columns[id.table] = append(columns[id.table],
-			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[source]})
+			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[origin(references, id)]})
 	}
 	var relations []relation
 	sequences := map[string]int64{}

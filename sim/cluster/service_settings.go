@@ -78,6 +78,9 @@ func (c *Cluster) QuietPeriod(d time.Duration) {
 // test.
 func (p *Postgres) Ignore(names ...string) { p.ignore(names) }
 
+// Ignore is Postgres.Ignore for MySQL. A table of another database than app has the name of that in front.
+func (m *MySQL) Ignore(names ...string) { m.ignore(names) }
+
 // Ignore leaves keys out of what SerialEquivalence and RetrySafety compare, as in Ignore("rate:*"), where * stands for
 // any text. Call it in the function that starts the service. With "*" alone, the server is not read at all.
 func (r *Redis) Ignore(keys ...string) { r.ignore(keys) }

@@ -11,6 +11,18 @@ import (
 	"github.com/windtunnel/windtunnel/internal/equivalence"
 )
 
+// A database is a server whose tables are compared. Its methods query it through the stateReader.
+type database interface {
+	Name() string
+	// openSession returns a function that runs statements on a new connection.
+	openSession() (query func(sql string) []dbwire.Rows, conn net.Conn)
+	// shiftSequences moves each sequence by another distance, so that a value shows which one it comes from.
+	shiftSequences(r *stateReader)
+	// isUnchanged reports whether it is sure that no transaction has written since a state was read.
+	isUnchanged(r *stateReader, earlier *equivalence.State) bool
+	readTables(r *stateReader, state *equivalence.State)
+}
+
 // A stateReader reads the data of a service before and after requests, in each of its clusters.
 //
 // It does not read large tables at first, but has the server count their rows. If requests turn out to change one, the
@@ -22,26 +34,27 @@ type stateReader struct {
 	measured bool
 
 	// The other fields belong to the current cluster.
-	db      *Postgres
-	session *dbwire.Session
+	db      database
+	session func(sql string) []dbwire.Rows
 	conn    net.Conn
 	ignored nameFilter
 	before  equivalence.State
 	wasOpen bool // wasOpen says that a transaction that has written was open at the last read.
+	// checksums has one for each table of a MySQL, from before the requests.
+	checksums map[string]string
 }
 
 // errUnreadTable says that requests have changed a table whose earlier content was not read.
 var errUnreadTable = errors.New("a large table has changed")
 
 // begin returns the state of a new cluster. With shift, its sequences jump ahead first.
-func (r *stateReader) begin(db *Postgres, shift bool) equivalence.State {
+func (r *stateReader) begin(db database, shift bool) equivalence.State {
 	r.c.t.Helper()
-	r.db, r.ignored = db, newNameFilter(r.c.service.ignored[db.name])
-	r.session, r.conn = db.connect()
+	r.db, r.ignored = db, newNameFilter(r.c.service.ignored[db.Name()])
+	r.session, r.conn = db.openSession()
 	defer r.conn.Close()
 	if shift {
-		r.query(spreadSequences)
-		r.query(skipTransactionIDs)
+		db.shiftSequences(r)
 	}
 	r.before = equivalence.State{}
 	r.before = r.read(nil)
@@ -53,7 +66,7 @@ func (r *stateReader) begin(db *Postgres, shift bool) equivalence.State {
 func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, restless []string) {
 	const maxPeriods = 5
 	r.c.t.Helper()
-	r.session, r.conn = r.db.connect()
+	r.session, r.conn = r.db.openSession()
 	defer r.conn.Close()
 	state = r.read(nil)
 	for range maxPeriods {
@@ -66,7 +79,7 @@ func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, 
 		}
 	}
 	if pattern, ok := r.ignored.unused(); ok {
-		r.c.t.Fatalf("cluster: Ignore(%q) matches no table or column of %s", pattern, r.db.name)
+		r.c.t.Fatalf("cluster: Ignore(%q) matches no table or column of %s", pattern, r.db.Name())
 	}
 	return state, restless
 }
@@ -75,7 +88,7 @@ func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, 
 func (r *stateReader) watch(state equivalence.State, d time.Duration) []string {
 	r.c.t.Helper()
 	time.Sleep(d)
-	r.session, r.conn = r.db.connect()
+	r.session, r.conn = r.db.openSession()
 	defer r.conn.Close()
 	return equivalence.Changed(state.WithoutExpiring(), r.read(&state).WithoutExpiring())
 }
@@ -99,10 +112,10 @@ func (r *stateReader) noteChanges(run equivalence.Run) error {
 func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 	r.c.t.Helper()
 	state := equivalence.State{Tables: map[string]equivalence.Table{}}
-	if earlier != nil && r.latestTransaction() == earlier.Sequences[transactionIDs] {
+	if earlier != nil && r.db.isUnchanged(r, earlier) {
 		state.Tables, state.Sequences = maps.Clone(earlier.Tables), earlier.Sequences
 	} else {
-		r.readPostgres(&state)
+		r.db.readTables(r, &state)
 	}
 	for _, server := range r.c.service.redis {
 		ownsKeys := server.Guest.Primary == "" // A replica has those of its primary, and a Sentinel has none.
@@ -117,5 +130,25 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 func (r *stateReader) query(sql string) []dbwire.Rows {
 	r.c.t.Helper()
 	_ = r.conn.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
-	return r.db.query(r.session, sql)
+	return r.session(sql)
+}
+
+// requireComparable ends the test if a table that must be read is too large.
+func (r *stateReader) requireComparable(t relation) {
+	if t.bytes > maxTable {
+		r.c.t.Fatalf("cluster: the requests change the table %s, which has %d MiB; at most %d MiB are compared: "+
+			"use less data, or leave it out with Ignore", t.name, t.bytes>>20, maxTable>>20)
+	}
+}
+
+// origin follows the foreign keys from a column to the one whose values it has.
+func origin[Column comparable](references map[Column]Column, column Column) Column {
+	for range len(references) { // Foreign keys may form a cycle.
+		target, ok := references[column]
+		if !ok {
+			break
+		}
+		column = target
+	}
+	return column
 }

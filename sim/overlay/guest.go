@@ -9,7 +9,7 @@ type Guest struct {
 	Started  time.Duration // virtual time since the test began
 	Program  string        // "PostgreSQL"
 	Version  string
-	Protocol string    // "postgres" or "redis"; empty if it is not known
+	Protocol string    // "postgres", "mysql" or "redis"; empty if it is not known
 	Traffic  []Segment // if the run was described, by time
 	// Isolation is the default level of PostgreSQL when it starts: "read committed". It is empty if that is not known.
 	Isolation string
