@@ -13,7 +13,7 @@ import (
 // Effect is what a step has done when the journey ran sequentially.
 type Effect struct {
 	Statements []dbwire.Statement
-	Wrote      bool // Wrote says that a transaction of PostgreSQL has written, whatever the statements show.
+	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
 	NewCookie  bool // NewCookie says that the response has set a cookie that the user did not have.
 }
 

@@ -16,6 +16,7 @@ func TestImagesAreKnownByRepositoryAndTag(t *testing.T) {
 		"localhost:5000/postgres@sha256:12":         {Product: Postgres},
 		"pgvector/pgvector:0.8.0-pg17":              {Product: Postgres, Version: "17", Extension: "vector"},
 		"public.ecr.aws/docker/library/redis:7.2.4": {Product: Redis, Version: "7.2"},
+		"mariadb:11.0.3":                            {Product: MariaDB, Version: "11.0"},
 		"docker.io/valkey/valkey:8":                 {Product: Valkey, Version: "8"},
 	} {
 		image, err := parseImage(name)
@@ -23,7 +24,7 @@ func TestImagesAreKnownByRepositoryAndTag(t *testing.T) {
 		want.Name = name
 		assert.Equal(t, want, image)
 	}
-	for name := range strings.FieldsSeq("mysql:8 mariadb bitnami/redis quay.io/debezium/postgres postgis/postgis") {
+	for name := range strings.FieldsSeq("mongo:8 mysql/mysql-server bitnami/redis quay.io/debezium/postgres postgis/postgis") {
 		_, err := parseImage(name)
 		assert.ErrorContains(t, err, "refuses the image "+name)
 	}

@@ -104,6 +104,8 @@ func (c *container) holdsData(name string) bool {
 	folders := []string{"/data"}
 	if c.image.Product == Postgres {
 		folders = []string{"/var/lib/postgresql", c.env("PGDATA")}
+	} else if c.image.Product.IsMySQL() {
+		folders = []string{"/var/lib/mysql"}
 	}
 	name = path.Clean(name) + "/"
 	return slices.ContainsFunc(folders, func(folder string) bool {

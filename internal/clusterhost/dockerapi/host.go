@@ -37,12 +37,12 @@ type Server struct {
 	Port  int
 	Args  []string // Args name no file of the real machine.
 
-	// The other fields are only for PostgreSQL.
+	// The other fields are only for PostgreSQL and MySQL.
 	Settings []string // Settings has name=value for each setting in Args.
-	Locale   Locale
-	Access   string // Access is the content of pg_hba.conf.
-	// Initialize prepares the data of a server that runs alone. That has the user postgres and the database
-	// control.Database. Equal keys give equal results.
+	Locale   Locale   // Locale and Access are those of PostgreSQL.
+	Access   string   // Access is the content of pg_hba.conf.
+	// Initialize prepares the data of a server that runs alone. A PostgreSQL has the user postgres and the database
+	// control.Database, and a MySQL has root and dbwire.MySQLUser. Equal keys give equal results.
 	Initialize func(dial Dial) (log string, err error)
 	Key        string
 }
@@ -60,7 +60,7 @@ const (
 	Bytes      Locale = "C"
 )
 
-// A Refusal names something that a test has asked for, and that is not simulated: "the image mysql:8".
+// A Refusal names something that a test has asked for, and that is not simulated: "the image mongo:8".
 type Refusal string
 
 func (r Refusal) Error() string { return "the simulated Docker refuses " + string(r) }

@@ -34,6 +34,8 @@ func (e *Engine) printStart(c *container) {
 	case Postgres:
 		e.print(c, stderr, fmt.Sprintf("LOG:  listening on IPv4 address \"0.0.0.0\", port %d\n"+
 			"LOG:  listening on IPv6 address \"::\", port %[1]d\n%s", c.server.Port, postgresReady))
+	case MySQL, MariaDB:
+		e.print(c, stderr, c.mysqlReady(c.server.Port))
 	case reaper:
 		e.print(c, stdout, "Started!\nlevel=INFO msg=Started address=[::]:8080\n")
 	default:
@@ -47,7 +49,7 @@ func (e *Engine) readOutput(c *container) {
 		return
 	}
 	descriptor := stdout
-	if c.image.Product == Postgres {
+	if c.image.Product == Postgres || c.image.Product.IsMySQL() {
 		descriptor = stderr
 	}
 	e.print(c, descriptor, e.host.Output(c.node))

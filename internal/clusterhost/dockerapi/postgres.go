@@ -2,12 +2,8 @@ package dockerapi
 
 import (
 	"cmp"
-	"compress/gzip"
 	"crypto/sha256"
 	"fmt"
-	"io"
-	"maps"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -18,8 +14,6 @@ import (
 )
 
 // This file does what the entry point of the image postgres does, as its documentation describes it.
-
-const initFolder = "/docker-entrypoint-initdb.d"
 
 // login is the superuser of a new server, and its database.
 type login struct{ user, password, database string }
@@ -168,39 +162,9 @@ func (c *container) initialize(l login, dial Dial) (string, error) {
 		container: c, user: "postgres", dial: dial, stdin: strings.NewReader(""), stdout: log, stderr: log,
 		env: append(slices.Clone(c.config.Env), "POSTGRES_USER="+l.user, "POSTGRES_DB="+l.database),
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		if path.Dir(name) != initFolder {
-			continue
-		}
-		code, err := p.runInitScript(name, l)
-		if err == nil && code != 0 {
-			err = Exit(code)
-		}
-		if err != nil {
-			return log.String(), err
-		}
+	if err := p.runInitScripts([]string{"psql", "-v", "ON_ERROR_STOP=1", "-U", l.user, "-d", l.database}); err != nil {
+		return log.String(), err
 	}
 	log.WriteString("PostgreSQL init process complete; ready for start up.\n")
 	return log.String(), nil
-}
-
-func (p process) runInitScript(name string, l login) (code int, err error) {
-	f := p.container.files[name]
-	psql := []string{"psql", "-v", "ON_ERROR_STOP=1", "-U", l.user, "-d", l.database}
-	switch {
-	case strings.HasSuffix(name, ".sh"):
-		return p.runScript(name, f.content, !f.executable) // The entry point sources the others, under set -e.
-	case strings.HasSuffix(name, ".sql"):
-		return p.run(append(psql, "-f", name))
-	case strings.HasSuffix(name, ".sql.gz"):
-		unzipped, err := gzip.NewReader(strings.NewReader(f.content))
-		if err != nil {
-			return p.fail(1, "%s: %v", name, err)
-		}
-		p.stdin = io.LimitReader(unzipped, maxBytes+1)
-		return p.run(psql)
-	case strings.HasSuffix(name, ".sql.xz"), strings.HasSuffix(name, ".sql.zst"):
-		return 0, refuse("the compression of the init script %s (use .sql or .sql.gz)", path.Base(name))
-	}
-	return 0, nil
 }

@@ -48,7 +48,13 @@ func (p process) run(args []string) (code int, err error) {
 		return p.pgIsReady(args)
 	case product == Postgres && (name == "createdb" || name == "dropdb"):
 		return p.changeDatabase(name, args)
-	case product != Postgres && name == "redis-cli", product == Valkey && name == "valkey-cli":
+	case product.IsMySQL() && name == "mysql", product == MariaDB && name == "mariadb":
+		return p.mysql(args)
+	case product.IsMySQL() && name == "mysqladmin", product == MariaDB && name == "mariadb-admin":
+		return p.mysqlAdmin(args)
+	case product == MariaDB && name == "healthcheck.sh":
+		return p.mariaDBHealthcheck(args)
+	case (product == Redis || product == Valkey) && name == "redis-cli", product == Valkey && name == "valkey-cli":
 		return p.redisCLI(args)
 	}
 	return 0, refuse("the program %s in a container", args[0])

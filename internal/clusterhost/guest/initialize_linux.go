@@ -40,9 +40,9 @@ func (p *Program) NearestLocale(ctx context.Context, wanted Locale) (Locale, err
 	return *usable, nil
 }
 
-// Initialization prepares the files of a PostgreSQL, while that runs alone.
+// Initialization prepares the files of a PostgreSQL or a MySQL, while that runs alone.
 type Initialization struct {
-	Locale Locale
+	Locale Locale // Locale and Access are those of PostgreSQL.
 	Access string // Access is the content of pg_hba.conf. It must trust 127.0.0.1.
 	Args   []string
 	// Run does the work, and returns its log. With equal fields, it must do the same.
@@ -97,7 +97,12 @@ func (p *Program) Initialized(ctx context.Context, in Initialization) (_ *Folder
 		folder, err := NewFolder(earlier.snapshot)
 		return folder, earlier.log, err
 	}
-	empty, _, err := p.empty(ctx, in.Locale)
+	var empty *Snapshot
+	if p.IsMySQL() {
+		empty, _, err = p.emptyMySQL(ctx, in.Args)
+	} else {
+		empty, _, err = p.empty(ctx, in.Locale)
+	}
 	if err != nil {
 		return nil, "", err
 	}
@@ -116,11 +121,14 @@ func (p *Program) Initialized(ctx context.Context, in Initialization) (_ *Folder
 }
 
 func (p *Program) runInitialization(ctx context.Context, folder *Folder, in Initialization) (log string, err error) {
-	if err := os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(in.Access), 0o600); err != nil {
-		return "", err
+	args := slices.Concat(in.Args, []string{fmt.Sprint("--port=", control.MySQLPort)})
+	if !p.IsMySQL() {
+		args = WithoutStandbys(slices.Concat(in.Args, []string{"-c", fmt.Sprint("port=", control.PostgresPort)}))
+		if err := os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(in.Access), 0o600); err != nil {
+			return "", err
+		}
 	}
-	args := slices.Concat(in.Args, []string{"-c", fmt.Sprint("port=", control.PostgresPort)})
-	err = p.runAlone(ctx, folder, WithoutStandbys(args), 0, func(server *alone) (err error) {
+	err = p.runAlone(ctx, folder, args, 0, func(server *alone) (err error) {
 		log, err = in.Run(server.dial)
 		return err
 	})

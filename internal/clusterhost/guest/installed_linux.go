@@ -12,19 +12,19 @@ import (
 // distributedPostgres has the patterns of the places at which Linux distributions install each version.
 var distributedPostgres = []string{"/usr/lib/postgresql/*/bin/postgres", "/usr/pgsql-*/bin/postgres"}
 
-// Installed returns every PostgreSQL, Redis and Valkey that can be a guest: those in the folders of PATH, and then
-// those of the distribution. unusable says why others cannot.
+// Installed returns every PostgreSQL, MySQL, MariaDB, Redis and Valkey that can be a guest: those in the folders of
+// PATH, and then those of the distribution. unusable says why others cannot.
 var Installed = sync.OnceValues(func() (all []*Program, unusable error) {
 	var patterns []string
 	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
 		if filepath.IsAbs(folder) {
-			for _, name := range []string{"postgres", "redis-server", "valkey-server"} {
+			for _, name := range append([]string{"postgres", "redis-server", "valkey-server"}, mysqlBinaries...) {
 				patterns = append(patterns, filepath.Join(folder, name))
 			}
 		}
 	}
 	var seen []string
-	for _, pattern := range slices.Concat(patterns, distributedPostgres) {
+	for _, pattern := range slices.Concat(patterns, distributedPostgres, distributedMySQL) {
 		binaries, _ := filepath.Glob(pattern) // A folder whose name is no pattern has none.
 		for _, binary := range binaries {
 			target, err := filepath.EvalSymlinks(binary)
@@ -35,6 +35,8 @@ var Installed = sync.OnceValues(func() (all []*Program, unusable error) {
 			inspectServer := inspectRedis
 			if filepath.Base(binary) == "postgres" {
 				inspectServer = inspectPostgres
+			} else if slices.Contains(mysqlBinaries, filepath.Base(binary)) {
+				inspectServer = inspectMySQL
 			}
 			if p, err := inspectServer(binary); err != nil {
 				unusable = errors.Join(unusable, err)

@@ -9,14 +9,18 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 )
 
-// Login is a superuser of PostgreSQL that any password admits, with a database that it owns. The names must need no
-// escapes within double quotes.
-type Login struct{ User, Database string }
+// Login is a superuser with a database that it owns. PostgreSQL admits it with any password. The names must need no
+// escapes within quotes.
+type Login struct{ User, Password, Database string }
 
-// WithLogins returns the files of PostgreSQL with more users and databases. They are kept in the user's cache.
+// WithLogins returns the files of PostgreSQL or MySQL with more users and databases. They are kept in the user's cache.
 func (p *Program) WithLogins(ctx context.Context, logins []Login) (*Snapshot, error) {
+	if p.IsMySQL() {
+		return p.MigratedMySQL(ctx, nil, createMySQLLogins(logins))
+	}
 	empty, err := p.Migrated(ctx, nil, nil)
 	if err != nil {
 		return nil, err
@@ -60,4 +64,14 @@ func (p *Program) createLogins(logins []Login) (access string, statements []Migr
 		}
 	}
 	return access, statements
+}
+
+func createMySQLLogins(logins []Login) (statements []Migration) {
+	for _, l := range logins {
+		account := "'" + l.User + "'@'%'"
+		statements = append(statements, singleQuery("of user "+l.User, fmt.Sprintf(
+			"CREATE USER IF NOT EXISTS %s; ALTER USER %[1]s IDENTIFIED BY %s; GRANT ALL ON *.* TO %[1]s WITH GRANT OPTION;"+
+				"CREATE DATABASE IF NOT EXISTS `%[3]s`", account, dbwire.QuoteMySQL(l.Password), l.Database)))
+	}
+	return statements
 }

@@ -88,6 +88,25 @@ func migrateMySQL(session *dbwire.MySQLSession, migrations []Migration) error {
 	return nil
 }
 
+// MySQLIsolation returns the level that transactions have in the MySQL of a folder, given its settings. It is empty if
+// a statement may have set another one, by SET PERSIST or at each login.
+func (f *Folder) MySQLIsolation(settings []string) string {
+	persisted, _ := os.ReadFile(filepath.Join(f.Data(), "mysqld-auto.cnf")) // Most servers have none.
+	if strings.Contains(string(persisted), "transaction_isolation") {
+		return ""
+	}
+	level := dbwire.RepeatableRead
+	for _, setting := range settings {
+		switch _, value, _ := strings.Cut(setting, "="); nameOfMySQLSetting(setting) {
+		case "transaction_isolation":
+			level = dbwire.MySQLIsolation(value)
+		case "init_connect":
+			return ""
+		}
+	}
+	return level
+}
+
 // emptyMySQL returns the files of a new server, which has accounts but no database, and their key in the cache.
 func (p *Program) emptyMySQL(ctx context.Context, args []string) (_ *Snapshot, key []string, err error) {
 	info, err := os.Stat(p.binary)

@@ -241,7 +241,7 @@ func (b *bridge) deliver(a arrival) error {
 		return m.Err()
 	}
 	b.dialed++
-	c.id = b.dialed
+	c.id, c.busy = b.dialed, c.server.Kind == control.MySQL // That server speaks first.
 	if m.Dial(c.id, uint32(c.server.Port), loopback, uint32(firstPort+c.id%ports)) {
 		b.conns[c.id] = c
 		m.Accept()

@@ -26,7 +26,7 @@ var dockerClient = &node{name: "docker", address: hostAddress}
 
 // Refusal is something that a test has asked of the simulated Docker in vain.
 type Refusal struct {
-	What string        // "the image mysql:8"
+	What string        // "the image mongo:8"
 	At   time.Duration // At counts from the start of the run. It is 0 if the time is not known.
 }
 

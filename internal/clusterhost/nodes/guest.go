@@ -65,12 +65,18 @@ func (g *guests) results() (all []overlay.Guest) {
 	return all
 }
 
-// databaseKind returns the kind of a reply of PostgreSQL or a command to Redis, and nothing for other messages.
+func (n *node) runsMySQL() bool {
+	return n != nil && n.program.Guest != nil && n.program.Guest.Kind == control.MySQL
+}
+
+// databaseKind returns the kind of a reply of PostgreSQL or a command to MySQL or Redis, and else nothing.
 func databaseKind(from, to *node, data []byte) messageKind {
 	var name string
 	switch {
 	case from.program.Guest != nil && from.program.Guest.Kind == control.Postgres:
 		_, name = dbwire.ClassifyReply(dbwire.Postgres, nil, data)
+	case to.runsMySQL():
+		_, name = dbwire.ClassifyReply(dbwire.MySQL, data, nil)
 	case to.program.Guest != nil && to.program.Guest.Kind == control.Redis:
 		_, name = dbwire.ClassifyReply(dbwire.Redis, data, nil)
 	}

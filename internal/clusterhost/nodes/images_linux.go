@@ -62,7 +62,9 @@ func (l *Local) Notices() []string {
 // choose returns the server for an image, and notes a mismatch. The error is a dockerapi.Refusal.
 func (all *images) choose(image dockerapi.Image) (*guest.Program, error) {
 	candidates := slices.DeleteFunc(slices.Clone(all.installed), func(p *guest.Program) bool {
-		return (p.Name == string(dockerapi.Postgres)) != (image.Product == dockerapi.Postgres) ||
+		product := dockerapi.Product(p.Name)
+		return (product == dockerapi.Postgres) != (image.Product == dockerapi.Postgres) ||
+			product.IsMySQL() != image.Product.IsMySQL() ||
 			image.Extension != "" && !p.HasExtension(image.Extension)
 	})
 	wanted := strings.TrimSpace(string(image.Product) + " " + image.Version)
@@ -85,7 +87,8 @@ func (all *images) choose(image dockerapi.Image) (*guest.Program, error) {
 }
 
 // nearest returns the newest server of the series that an image asks for. Without one, it returns the next newer
-// version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace each other.
+// version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace each other,
+// and so do MySQL and MariaDB.
 func nearest(candidates []*guest.Program, image dockerapi.Image) (_ *guest.Program, matches bool) {
 	own := slices.DeleteFunc(slices.Clone(candidates), func(p *guest.Program) bool {
 		return p.Name != string(image.Product)

@@ -173,8 +173,8 @@ func (m containerModule) refuses(t *testing.T) {
 	reasons, files, printed := m.search(t, 0, ".", "--with=redis,docker", "--run=Refused|Both", "--seeds=20")
 	require.Empty(t, files, printed)
 	requireReasons(t, map[string]string{
-		"TestRefusedFails":     "the simulated Docker refuses the image mysql:8",
-		"TestRefusedPasses":    "the simulated Docker refuses the image mariadb:11",
+		"TestRefusedFails":     "the simulated Docker refuses the image mongo:8",
+		"TestRefusedPasses":    "the simulated Docker refuses the image nats:2",
 		"TestRefusedSkips":     "the simulated Docker refuses building an image from a Dockerfile",
 		"TestRefusedPanics":    "the simulated Docker refuses the endpoint POST /volumes/create",
 		"TestRefusedCommand":   "the simulated Docker refuses the command docker",
@@ -207,10 +207,10 @@ func (m containerModule) injectsFaults(t *testing.T) {
 	main := filepath.Join(m.folder, "main", "main_test.go")
 	source, err := os.ReadFile(main)
 	require.NoError(t, err)
-	refused := strings.Replace(string(source), "for range 20", `containers.Start("mysql")`+"\nfor range 0", 1)
+	refused := strings.Replace(string(source), "for range 20", `containers.Start("mongo")`+"\nfor range 0", 1)
 	require.NoError(t, os.WriteFile(main, []byte(refused), 0o600))
 	for command, code := range map[string]int{"replay": 3, "verify": 4} {
 		_, printed = m.run(t, code, command, files["TestCount"])
-		require.Contains(t, printed, "refuses the image mysql")
+		require.Contains(t, printed, "refuses the image mongo")
 	}
 }

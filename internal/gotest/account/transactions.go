@@ -148,7 +148,7 @@ func scoreTransactions(all []*dbwire.Transaction, message string, hits []disrupt
 	writesNamedTable := func(s *dbwire.Statement) bool { return sharesValue(s.Written, words) }
 	for _, t := range all {
 		values[t] = valuesOf(t)
-		if t.Protocol == dbwire.Postgres && slices.ContainsFunc(t.Statements, writesNamedTable) {
+		if t.Protocol != dbwire.Redis && slices.ContainsFunc(t.Statements, writesNamedTable) {
 			scores[t] += scoreTable
 		}
 		if sharesValue(values[t], named) {

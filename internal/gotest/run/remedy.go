@@ -51,10 +51,14 @@ func serverAt(port int) (flag, name string) {
 		return dockerServer, "Docker"
 	case port == control.PostgresPort:
 		return string(control.Postgres), "PostgreSQL on localhost"
+	case port == control.MySQLPort:
+		return string(control.MySQL), "MySQL on localhost"
 	case port == control.RedisPort:
 		return string(control.Redis), "Redis on localhost"
 	case isLike(control.PostgresPort):
 		return fmt.Sprint("postgres://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+	case isLike(control.MySQLPort):
+		return fmt.Sprint("mysql://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
 	case isLike(control.RedisPort):
 		return fmt.Sprint("redis://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
 	}

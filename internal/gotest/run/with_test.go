@@ -36,7 +36,8 @@ func TestWithRefusesWrongValuesWithoutShowingSecrets(t *testing.T) {
 	servers := func(values ...string) With { return With{Servers: values} }
 	env := func(value string) With { return With{Servers: []string{"redis"}, Env: []string{value}} }
 	for message, w := range map[string]With{
-		`there is no server "mysql"`:     servers("mysql://ann:hunter2@localhost"),
+		`there is no server "mongodb"`:   servers("mongodb://ann:hunter2@localhost"),
+		"the user ann has two passwords": servers("mysql://ann:hunter2@localhost/a", "mysql://ann@localhost/b"),
 		`there is no server ""`:          servers(""),
 		"neither a server nor a URL":     servers("postgres://ann:hunter2@localhost:x"),
 		"or a URL such as":               servers("postgres:5433"),

@@ -16,7 +16,9 @@ import (
 
 // service is one start of the service with its databases.
 type service struct {
-	db *cluster.Postgres
+	// One of these is nil.
+	postgres *cluster.Postgres
+	mysql    *cluster.MySQL
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
 	routes []string
@@ -34,10 +36,14 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		}
 	}
 	for _, server := range spec.Servers {
-		if server.Kind == control.Postgres {
-			s.db = c.Postgres(server.Node)
-			s.db.Ignore(tables...)
-		} else {
+		switch server.Kind {
+		case control.Postgres:
+			s.postgres = c.Postgres(server.Node)
+			s.postgres.Ignore(tables...)
+		case control.MySQL:
+			s.mysql = c.MySQL(server.Node)
+			s.mysql.Ignore(tables...)
+		default:
 			c.Redis(server.Node, server.Args...).Ignore(keys...)
 		}
 	}

@@ -18,8 +18,8 @@ func must(t *testing.T) func(string, error) string {
 	}
 }
 
-func TestRefusedFails(t *testing.T)  { must(t)(Start("mysql:8")) }
-func TestRefusedPasses(t *testing.T) { Start("mariadb:11") }
+func TestRefusedFails(t *testing.T)  { must(t)(Start("mongo:8")) }
+func TestRefusedPasses(t *testing.T) { Start("nats:2") }
 
 func TestRefusedSkips(t *testing.T) {
 	if _, err := Call("/build", ""); err != nil {
