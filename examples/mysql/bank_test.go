@@ -1,0 +1,88 @@
+package main
+
+import (
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+func TestBugLostUpdate(t *testing.T)   { depositUnderFaults(t, "lost-update") }
+func TestFixedLostUpdate(t *testing.T) { depositUnderFaults(t, "") }
+
+// With the value 2, the server syncs its log once a second, and not at each commit.
+func TestBugLateFlush(t *testing.T)   { depositAndCutPower(t, "2") }
+func TestFixedLateFlush(t *testing.T) { depositAndCutPower(t, "1") }
+
+// The ready checks need requests, and no assertion.
+func TestReadyLostUpdate(t *testing.T)        { depositsInOrder(t, "lost-update") }
+func TestFixedReadyLostUpdate(t *testing.T)   { depositsInOrder(t, "") }
+func TestReadyDoubleCharge(t *testing.T)      { chargeOnce(t, "double-charge") }
+func TestFixedReadyDoubleCharge(t *testing.T) { chargeOnce(t, "") }
+
+func startBank(c *cluster.Cluster, bug string, options ...cluster.DatabaseOption) *cluster.MySQL {
+	db := c.MySQL("db", append(options, cluster.Migrations("migrations/*.sql"))...)
+	c.Start("bank", ".", "-db", db.DSN(), "-bug", bug).WaitForPort(8080)
+	return db
+}
+
+func post(path string) cluster.Request { return cluster.HTTP("POST", "http://bank:8080/"+path, "") }
+
+// requireDeposits allows more deposits than were confirmed: one whose response is lost may have taken effect.
+func requireDeposits(t *testing.T, db *cluster.MySQL, confirmed int) {
+	t.Helper()
+	balance, err := strconv.Atoi(db.Query("SELECT balance FROM accounts WHERE name = 'ann'")[0][0])
+	if err != nil || balance < 100+10*confirmed {
+		t.Fatalf("the balance of ann in accounts is %d after %d confirmed deposits", balance, confirmed)
+	}
+}
+
+func depositUnderFaults(t *testing.T, bug string) {
+	c := cluster.New(t)
+	db := startBank(c, bug)
+	c.Disturb(cluster.Crashes, cluster.Cuts, cluster.SlowLinks)
+	var confirmed atomic.Int32
+	var clients sync.WaitGroup
+	for range 2 {
+		clients.Go(func() {
+			for range 5 {
+				time.Sleep(rand.N(time.Second))
+				if _, err := post("deposit?account=ann").Send(); err == nil {
+					confirmed.Add(1)
+				}
+			}
+		})
+	}
+	clients.Wait()
+	c.Calm()
+	requireDeposits(t, db, int(confirmed.Load()))
+}
+
+func depositAndCutPower(t *testing.T, flush string) {
+	const deposits = 10
+	db := startBank(cluster.New(t), "", cluster.Setting("innodb_flush_log_at_trx_commit", flush))
+	for range deposits {
+		if _, err := post("deposit?account=ann").Send(); err != nil {
+			t.Skip("a delay has outlasted the timeout of a request:", err)
+		}
+	}
+	db.PowerOff()
+	db.Restart()
+	requireDeposits(t, db, deposits)
+}
+
+func bankWith(bug string) func(*cluster.Cluster) *cluster.MySQL {
+	return func(c *cluster.Cluster) *cluster.MySQL { return startBank(c, bug) }
+}
+
+func depositsInOrder(t *testing.T, bug string) {
+	cluster.SerialEquivalenceMySQL(t, bankWith(bug), post("deposit?account=ann"), post("deposit?account=ann"))
+}
+
+func chargeOnce(t *testing.T, bug string) {
+	cluster.RetrySafetyMySQL(t, bankWith(bug), post("charge?order=order1"), post("charge?order=order2"))
+}

@@ -1,0 +1,6 @@
+DELIMITER $$
+CREATE PROCEDURE by_flyway()
+BEGIN
+  INSERT INTO log (text) VALUES ('in flyway');
+END$$
+DELIMITER ;
