@@ -94,6 +94,8 @@ long get_status(int base, const char *text, struct stat *into, int flags) {
 	long error = find_target(&first_path, base, text, flags);
 	if (error || !into) return error ?: -EFAULT;
 	*into = shown_status(&first_path);
+	// MariaDB takes the device of this folder for persistent memory, on which it maps its log and never syncs it.
+	if (S_ISDIR(into->st_mode) && text && !strcmp(text, "/dev/shm")) into->st_dev = makedev(0, DEVICE_MINOR);
 	return 0;
 }
 
@@ -118,7 +120,7 @@ long get_extended_status(int base, const char *text, int flags, void *into) {
 		.stx_mtime = time,
 		.stx_rdev_major = major(s.st_rdev),
 		.stx_rdev_minor = minor(s.st_rdev),
-		.stx_dev_major = DEVICE_MAJOR,
+		.stx_dev_major = major(s.st_dev),
 		.stx_dev_minor = DEVICE_MINOR,
 	};
 	return 0;

@@ -42,6 +42,7 @@ static const struct known_option {
 	{IPPROTO_IP, IP_TTL, 64, -1, 255},
 	{IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_WANT, 0, IP_PMTUDISC_OMIT},
 	{.level = IPPROTO_IP, .name = IP_RECVERR},
+	{.level = IPPROTO_IP, .name = IP_FREEBIND},
 	{.level = IPPROTO_IP, .name = IP_BIND_ADDRESS_NO_PORT},
 	{.level = IPPROTO_IP, .name = IP_MULTICAST_ALL, .initial = 1},
 	{IPPROTO_IPV6, IPV6_TCLASS, 0, -1, 255},
