@@ -54,7 +54,7 @@ func TestImage(t *testing.T) {
 	if os.Getenv("DOCKER_HOST") != "tcp://127.0.0.1:12375" {
 		t.Skip("it needs windtunnel test --with docker")
 	}
-	docker(t, "POST /containers/create?name=db", `{"Image": "mysql:8.4", "Cmd": ["--max-connections=7"],
+	docker(t, "POST /containers/create?name=db", `{"Image": "mysql:8.4", "Cmd": ["--max-connections=17"],
 		"Env": ["MYSQL_ROOT_PASSWORD=root", "MYSQL_USER=ann", "MYSQL_PASSWORD=it's", "MYSQL_DATABASE=my_bank"],
 		"HostConfig": {"PortBindings": {"3306/tcp": [{"HostPort": "13306"}]}}}`, nil)
 	docker(t, "PUT /containers/db/archive?path=/docker-entrypoint-initdb.d", archive(t,
@@ -66,7 +66,7 @@ func TestImage(t *testing.T) {
 		t.Fatal(log)
 	}
 	for login, want := range map[string]string{
-		"ann:it's@tcp(localhost:13306)/my_bank": "3 7", "root:root@tcp(localhost:13306)/my_bank": "3 7",
+		"ann:it's@tcp(localhost:13306)/my_bank": "3 17", "root:root@tcp(localhost:13306)/my_bank": "3 17",
 		"root@tcp(localhost:13306)/": "Error 1045", "ann:it's@tcp(localhost:13306)/mysql": "Error 1044",
 	} {
 		db, err := sql.Open("mysql", login)

@@ -98,6 +98,9 @@ func TestCommitsSurvivePowerCuts(t *testing.T) {
 	c.Calm()
 	db.PowerOff()
 	db.Restart()
+	if strings.Contains(db.Output(), "memory-mapped") {
+		t.Error("MariaDB takes its disk for persistent memory, and does not sync its log")
+	}
 	requireRows(t, db, "SELECT count(*) FROM t WHERE filler = repeat('x', 60000) AND id IN ("+
 		strings.Join(confirmed, ",")+")", fmt.Sprintf("[[%d]]", len(confirmed)-1))
 }
