@@ -168,9 +168,30 @@ func (f field) mayIdentify() bool {
 	return f.inPath || f.inList || isIDName(f.name) || !isPlural
 }
 
-// entityOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,
-// and for what follows /feeds/.
+// entityOf returns a key for what the value of a field would identify. Rules cannot tell the singular of "movies" from
+// that of "copies", so the key is the same for each singular that a plural may have.
 func entityOf(name, parent string) string {
+	key := thingOf(name, parent)
+	for _, ending := range [][2]string{
+		{"ie", "y"}, {"he", "h"}, {"oe", "o"}, {"ve", "f"}, {"fe", "f"}, {"ze", "z"}, {"zz", "z"}, {"se", "s"},
+	} {
+		if stem, is := strings.CutSuffix(key, ending[0]); is {
+			key = stem + ending[1]
+		}
+	}
+	return strings.TrimRight(key, "s")
+}
+
+// plurals has endings with those of their singulars. The first one that matches applies.
+var plurals = [][2]string{
+	{"people", "person"}, {"children", "child"}, {"movies", "movie"}, {"cookies", "cookie"}, {"caches", "cache"},
+	{"statuses", "status"}, {"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"}, {"shes", "sh"}, {"ss", "ss"},
+	{"status", "status"},
+}
+
+// thingOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,
+// and for what follows /feeds/.
+func thingOf(name, parent string) string {
 	words := wordsOf(name)
 	if isIDName(name) {
 		words = words[:len(words)-1]
@@ -185,7 +206,7 @@ func entityOf(name, parent string) string {
 	if slices.Contains([]string{"me", "signup", "register", "login", "whoami"}, word) {
 		return "user"
 	}
-	for _, ending := range [][2]string{{"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"}, {"ss", "ss"}} {
+	for _, ending := range plurals {
 		if stem, is := strings.CutSuffix(word, ending[0]); is {
 			return stem + ending[1]
 		}

@@ -194,3 +194,16 @@ func TestOnlyCookiesThatNoResponseSetsAreWritten(t *testing.T) {
 	require.Contains(t, string(file.Text), "Cookie: lang=de\n")
 	requireNote(t, file, "an older value of the cookie sid")
 }
+
+func TestAnIDFillsThePathOfItsPlural(t *testing.T) {
+	for singular, plural := range map[string]string{
+		"movie": "movies", "selfie": "selfies", "copy": "copies", "cache": "caches", "niche": "niches", "bus": "buses",
+		"status": "statuses", "address": "addresses", "hero": "heroes", "quiz": "quizzes", "shelf": "shelves",
+		"dish": "dishes", "person": "people", "key": "keys", "alias": "aliases",
+	} {
+		file := recordingOf(t, true, "POST /v1/"+plural+` {} -> 201 {"`+singular+`": {"id": 1}}`,
+			"DELETE /v1/"+plural+"/1")
+		steps := parse(t, file).Spec.Workflows[0].Target.Iteration.Steps
+		require.Contains(t, steps[1].Target.URL, "/v1/"+plural+"/${", singular)
+	}
+}

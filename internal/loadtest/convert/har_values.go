@@ -89,7 +89,7 @@ func (rs *responses) placeholder(v *responseValue) (string, bool) {
 			return "", false
 		}
 		base := v.name
-		if entity := entityOf(v.name, v.parent); isIDName(v.name) && len(wordsOf(v.name)) == 1 && entity != "" {
+		if entity := thingOf(v.name, v.parent); isIDName(v.name) && len(wordsOf(v.name)) == 1 && entity != "" {
 			base = entity + "_" + strings.TrimPrefix(v.name, "_")
 		}
 		base = cmp.Or(valueName(base), "value")
