@@ -157,6 +157,7 @@ func TestVerifyRefusesWrongFlags(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--confidence=0.99": "must be in percent", "--confidence=100": "must be in percent",
 		"--rarer=NaN": "at least 1", "--for=0": "must be positive", "--seed=1": "no such file",
+		"--parallel=-1": "must not be negative", "--parallel=1": "no such file",
 	} {
 		code, out := r.run("verify", "missing.json", flag)
 		require.Equal(t, exitcode.Usage, code, out)

@@ -23,6 +23,7 @@ type Question struct {
 	Seed             uint64
 	Seeds            int           // Seeds is the number of runs of the search.
 	For              time.Duration // For limits the search of an ordinary test.
+	Parallel         int           // Parallel is the number of runs at a time, or 0 for one per core.
 	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
 }
 

@@ -177,6 +177,9 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")...)
 	var printed bytes.Buffer
 	c.Dir, c.Stdout, c.Stderr = m.folder, &printed, &printed
+	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for it.
+		c.Env = append(c.Environ(), fmt.Sprint("GOMAXPROCS=", n))
+	}
 	failed := group.Run(c)
 	if failed != nil {
 		failed = fmt.Errorf("the test fails: %w: %s", failed, bytes.TrimSpace(printed.Bytes()))

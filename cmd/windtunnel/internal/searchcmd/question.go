@@ -12,7 +12,8 @@ import (
 
 // recheckFlags has the flags of the commands that look for a recorded failure in other code.
 type recheckFlags struct {
-	Tags string `help:"Build tags, as for go test." placeholder:"TAGS"`
+	Tags     string `help:"Build tags, as for go test." placeholder:"TAGS"`
+	Parallel int    `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	testServers
 }
 
@@ -20,8 +21,11 @@ var errNoTest = errors.New("no test below this folder has the scenario")
 
 // question reads a failure file, and finds the test that can have its failure.
 func (f recheckFlags) question(path string) (recheck.Question, error) {
+	if f.Parallel < 0 {
+		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
+	}
 	file, err := explore.ReadFile(path)
-	q := recheck.Question{File: file, Tags: f.Tags, With: f.with()}
+	q := recheck.Question{File: file, Tags: f.Tags, With: f.with(), Parallel: f.Parallel}
 	if err == nil {
 		err = f.validateServers(false)
 	}
