@@ -190,7 +190,7 @@ func (m containerModule) namesFlags(t *testing.T) {
 	const docker = "it looks for Docker: add --with docker"
 	requireReasons(t, map[string]string{
 		"TestRefusedFails": docker, "TestRefusedSkips": docker, "TestRefusedPanics": docker, "": docker,
-		"TestLocalRedis": "add --with redis", "TestLocalPostgres": "add --with postgres://localhost:5433",
+		"TestLocalRedis": "add --with redis", "TestLocalPostgres": "add --with postgres://USER@localhost:5433/DATABASE",
 	}, reasons, printed)
 }
 

@@ -50,15 +50,16 @@ func serverAt(port int) (flag, name string) {
 	case port == shm.DockerPort, port == shm.DockerPort+1: // The second is that of TLS.
 		return dockerServer, "Docker"
 	case port == control.PostgresPort:
-		return string(control.Postgres), "PostgreSQL on localhost"
+		return "postgres://USER@localhost/DATABASE", "PostgreSQL on localhost"
 	case port == control.MySQLPort:
-		return string(control.MySQL), "MySQL on localhost"
+		return "mysql://USER:PASSWORD@localhost/DATABASE", "MySQL on localhost"
 	case port == control.RedisPort:
 		return string(control.Redis), "Redis on localhost"
 	case isLike(control.PostgresPort):
-		return fmt.Sprint("postgres://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+		return fmt.Sprintf("postgres://USER@localhost:%d/DATABASE", port), fmt.Sprintf("a server at localhost:%d", port)
 	case isLike(control.MySQLPort):
-		return fmt.Sprint("mysql://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+		return fmt.Sprintf("mysql://USER:PASSWORD@localhost:%d/DATABASE", port),
+			fmt.Sprintf("a server at localhost:%d", port)
 	case isLike(control.RedisPort):
 		return fmt.Sprint("redis://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
 	}
@@ -91,7 +92,7 @@ func (t Test) remedy(r Result) string {
 	}
 	var all []string
 	if !r.Passed || r.Failure != nil || len(r.Skipped) > 0 { // Otherwise the test has expected these exits.
-		all = slices.Clone(r.exits)
+		all = slices.Concat(r.exits, t.With.missingLogin(r))
 	}
 	if len(flags) > 0 {
 		all = append(all, "it looks for "+strings.Join(names, " and ")+": add "+strings.Join(flags, " "))

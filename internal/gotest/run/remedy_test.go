@@ -16,11 +16,11 @@ func TestRemedyNamesTheMissingFlags(t *testing.T) {
 	remedy := func(test Test, r overlay.Result) string { return test.remedy(Result{Result: r}) }
 	require.Empty(t, remedy(Test{}, overlay.Result{Sought: []int{1, 8080}}))
 	require.Equal(t, "it looks for Docker and a server at localhost:15432 and Redis on localhost: "+
-		"add --with docker --with postgres://localhost:15432 --with redis",
+		"add --with docker --with postgres://USER@localhost:15432/DATABASE --with redis",
 		remedy(Test{}, overlay.Result{Sought: []int{2375, 2376, 15432, 6379}}))
 	require.Contains(t, remedy(Test{}, overlay.Result{Notes: []string{"refused tcp 192.0.2.1:4243"}}), "--with docker")
 	with := Test{With: &Localhost{With: With{Servers: []string{"docker"}}}}
-	require.Equal(t, "it looks for PostgreSQL on localhost: add --with postgres",
+	require.Equal(t, "it looks for PostgreSQL on localhost: add --with postgres://USER@localhost/DATABASE",
 		remedy(with, overlay.Result{Sought: []int{2375, 5432}}))
 }
 
@@ -45,4 +45,20 @@ func TestWithDockerHidesTheRealEngine(t *testing.T) {
 	require.ErrorContains(t, With{Servers: []string{"docker"}, Setup: "true"}.Validate(), "--setup needs")
 	_, err := With{Servers: []string{"postgres,docker"}}.ServiceServers()
 	require.ErrorContains(t, err, "only for windtunnel test")
+}
+
+func TestRemedyNamesTheMissingLogin(t *testing.T) {
+	servers, err := With{Servers: []string{"redis", "postgres://localhost:5433"}}.servers()
+	require.NoError(t, err)
+	test := Test{With: &Localhost{servers: servers}}
+	for output, want := range map[string]string{
+		`user=dev database=shop: password authentication failed for user "dev"`: "dev@localhost:5433/shop",
+		`{"error":"pq: password authentication failed for user \"dev\""}`:       "dev@localhost:5433/DATABASE",
+		`pq: database "shop" does not exist`:                                    "USER@localhost:5433/shop",
+	} {
+		r := Result{Result: overlay.Result{Output: []byte(output)}}
+		require.Contains(t, test.remedy(r), "use --with postgres://"+want)
+		r.Passed = true
+		require.Empty(t, test.remedy(r), "the test has expected the error")
+	}
 }
