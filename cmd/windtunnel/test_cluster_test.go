@@ -23,7 +23,7 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Regexp(t, `FAIL: \S+TestBrokenAssertionWithoutACluster: `, out)
 	require.Regexp(t, `reached +a connection breaks \d+, an answer is slow \d+`, out)
-	require.Contains(t, out, "9 of 15 tests repeat exactly")
+	require.Contains(t, out, "9 of 9 tests repeat exactly; not compared: ")
 	require.Regexp(t, `FAIL: \S+WrongFlag: .*\n.*\n +node a has ended by itself, exit code 2\n +flag provided`, out)
 	require.Regexp(t, `FAIL: \S+TestWaitsForEver: .*\ndeadlock at store_test.go:\d+`, out)
 	require.Regexp(t, `not searched: \S+TestNoSuchPackage: .*\n.*/cmd/shop: directory not found`, out)

@@ -65,7 +65,7 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--skip", "Race", "--seed", "1", "--seeds", "1", "--for", "20m")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Contains(t, out, "1 of 3 tests repeat exactly")
+	require.Contains(t, out, "1 of 1 tests repeat exactly; not compared: 2 failing")
 	require.Regexp(t, `FAIL: \S+TestAlways: .*\nit answers\n +dial tcp .* connection refused\n`, out)
 	require.Regexp(t, `FAIL: \S+TestEventually: .*\nit "ends"\n +not so within 1m0s: two\n +lines\n`, out)
 }

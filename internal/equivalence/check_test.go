@@ -311,3 +311,28 @@ func TestOrdersMayLeaveOutFailedRequests(t *testing.T) {
 	require.Equal(t, [][]int{{1}, {1, 0}, {0, 1}},
 		WithoutFailed(Permutations([]int{1, 0}), func(request int) bool { return request == 0 }))
 }
+
+func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
+	limited, busy := Response{Declined, "status 429 slow down"}, Response{Errored, "status 503"}
+	for name, test := range map[string]struct {
+		serial, concurrent Response // They are those of the second request.
+		after              string
+		finding            Finding
+		throttled          bool
+	}{
+		"a rate limiter":               {limited, limited, "n|1", Equivalent, true},
+		"a limit on concurrency":       {ok, limited, "n|1", Equivalent, true},
+		"a rate limiter with 503":      {busy, busy, "n|1", Equivalent, true},
+		"optimistic locking":           {ok, declined, "n|1", Equivalent, false},
+		"an idempotency key":           {declined, declined, "n|1", Equivalent, false},
+		"a quota that both have got":   {limited, ok, "n|2", NoOrder, false},
+		"a 429 that has had an effect": {ok, limited, "n|2", NoOrder, false},
+	} {
+		check := Check{Requests: []string{"a", "b"}, VerifyRequests: true}
+		check.Serial = counter(func(place, _ int) Response { return []Response{ok, test.serial}[place] })
+		verdict, err := check.Concurrent(runOf(0, "n|0", test.after, ok, test.concurrent), []int{0, 1})
+		require.NoError(t, err)
+		require.Equal(t, test.finding, verdict.Finding, name)
+		require.Equal(t, test.throttled, verdict.Throttled, name)
+	}
+}

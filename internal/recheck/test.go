@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -24,7 +25,7 @@ type goTest struct {
 
 func openTest(ctx context.Context, s *session) (subject, error) {
 	config := search.Config{
-		Tags: s.Tags, With: s.With,
+		Tags: s.Tags, With: s.With, Parallel: s.Parallel,
 		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
 	config.Watch = func(p gotest.Package) []probe.Line {
@@ -84,9 +85,10 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 	}
 	a.Clean = max(0, result.Runs()-a.Failed-a.Times)
 	for _, test := range result.Tests {
+		a.Clean = max(0, a.Clean-test.Throttled)
 		switch {
 		case test.Status == search.WasSkipped:
-			failed = fmt.Errorf("%s skips itself", test.Name())
+			failed = fmt.Errorf("%s skips itself: %s", test.Name(), strings.TrimPrefix(test.Reason, "skipped: "))
 		case test.Reason != "":
 			failed = errors.New(test.Reason)
 		case test.Status == search.CouldNotRun:

@@ -21,6 +21,9 @@ func (s *serviceCheck) report(w wording, run equivalence.Run, v equivalence.Verd
 	}
 	switch v.Finding {
 	case equivalence.Equivalent:
+		if v.Throttled {
+			s.c.undecided(name+equivalence.ThrottledSuffix, "the service has let in at most one of the requests")
+		}
 		return
 	case equivalence.NoOrder:
 	case equivalence.ServerError:

@@ -113,7 +113,11 @@ func DescribeDemands(reports []Report, demands []Demands) string {
 		var lists strings.Builder
 		demands[i].describe(&lists, r)
 		if lists.Len() > 0 {
-			fmt.Fprintf(&b, "%s, %d runs\n%s", r.Scenario, r.Runs, lists.String())
+			runs := "runs"
+			if r.Runs == 1 {
+				runs = "run"
+			}
+			fmt.Fprintf(&b, "%s, %d %s\n%s", r.Scenario, r.Runs, runs, lists.String())
 		}
 	}
 	return b.String()

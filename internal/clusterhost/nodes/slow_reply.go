@@ -16,6 +16,9 @@ import (
 // slowReply is the kind of these faults. SerialEquivalence asks for them while its requests are under way.
 const slowReply = "slow reply"
 
+// IsTiming reports whether a kind of fault is a delay that every search has, without being asked for it.
+func IsTiming(kind string) bool { return kind == slowReply || kind == slowCommit }
+
 // slowReplyDelays let the other request open a connection, finish a few statements, finish many, or outlast a lease.
 var slowReplyDelays = [...]time.Duration{
 	5 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond, time.Second,

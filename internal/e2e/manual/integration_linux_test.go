@@ -131,7 +131,7 @@ func (b bank) sparesRealServer(t *testing.T) {
 	_, printed := b.run(t, 0, "test", "./child", "--with=redis://"+address, "--env=REDIS_ADDRESS="+address,
 		"--seed=1", "--seeds=1", "--for=2h")
 	require.Contains(t, printed, "TestChild wanted from outside: refused to start /bin/sh")
-	require.Contains(t, printed, "1 of 2 tests repeat exactly")
+	require.Contains(t, printed, "1 of 1 tests repeat exactly; not compared: 1 failing")
 
 	last, err := net.Dial("tcp", address)
 	require.NoError(t, err)

@@ -43,6 +43,11 @@ func (t Config) replayCommand(path string) string {
 	return t.withFlags("windtunnel test --replay "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
 }
 
+// verifyCommand returns the command that finds out whether the failure of a file is fixed.
+func (t Config) verifyCommand(path string) string {
+	return Config{Tags: t.Tags}.withFlags("windtunnel verify "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
+}
+
 // Selection returns the arguments that decide which tests are searched, and how they are built.
 func (t Config) Selection(packages []string) string {
 	selection := slices.Sorted(slices.Values(packages))

@@ -14,7 +14,7 @@ type Coverage struct {
 func (r Result) Coverage() Coverage {
 	var c Coverage
 	for _, s := range r.Tests {
-		switch runs := s.Runs + s.Earlier; {
+		switch runs := s.checkedRuns(); {
 		case s.Skipped:
 			c.Not++
 			c.Skipped++
@@ -43,19 +43,22 @@ func (c Coverage) Percent() int {
 }
 
 // String describes the coverage in a line, which is the same for every search: CI can look for it.
-func (c Coverage) String() string {
-	line := fmt.Sprintf("searched %d of %d tests; %d under-explored, in fewer than %d runs; %d not at all",
-		c.Searched, c.All(), c.Hardly, enoughRuns, c.Not)
+func (c Coverage) String() string { return c.describe("test") }
+
+// describe is String with another noun for a test.
+func (c Coverage) describe(noun string) string {
+	line := fmt.Sprintf("searched %d of %d %ss; %d under-explored, in fewer than %d runs; %d not at all",
+		c.Searched, c.All(), noun, c.Hardly, enoughRuns, c.Not)
 	if c.Not > 0 {
 		line += fmt.Sprintf(" (%d skipped, %d could not run)", c.Skipped, c.Not-c.Skipped)
 	}
 	return line
 }
 
-// Caveat says that a search without failures has not seen everything. It is empty if all tests were searched.
-func (c Coverage) Caveat() string {
+// caveat says that a search without failures has not seen everything. It is empty if all tests were searched.
+func (c Coverage) caveat(noun string) string {
 	if c.Searched == c.All() {
 		return ""
 	}
-	return fmt.Sprintf(", but %d of %d tests are under-explored or not searched", c.Hardly+c.Not, c.All())
+	return fmt.Sprintf(", but %d of %d %ss are under-explored or not searched", c.Hardly+c.Not, c.All(), noun)
 }

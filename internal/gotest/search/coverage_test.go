@@ -23,7 +23,7 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 	require.Equal(t,
 		"searched 4 of 8 tests; 1 under-explored, in fewer than 20 runs; 3 not at all (0 skipped, 3 could not run)",
 		c.String())
-	require.Equal(t, ", but 4 of 8 tests are under-explored or not searched", c.Caveat())
-	require.Empty(t, Coverage{Searched: 3}.Caveat())
+	require.Equal(t, ", but 4 of 8 tests are under-explored or not searched", c.caveat("test"))
+	require.Empty(t, Coverage{Searched: 3}.caveat("test"))
 	require.Equal(t, 100, Coverage{}.Percent(), "nothing was to be searched")
 }

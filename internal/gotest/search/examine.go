@@ -31,6 +31,9 @@ const (
 	minFirstLimit = time.Second
 	minLastLimit  = 10 * time.Second // even the shortest search lets a run take that long
 	limitGrowth   = 4
+	// minGroupLimit is the first limit of a group, if that much time is left. The groups of a service take about equally
+	// long, so a round with a short limit would be lost for all of them.
+	minGroupLimit = 30 * time.Second
 )
 
 // nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
@@ -74,6 +77,9 @@ func (s *Engine) examine(tests []*candidate, first bool) {
 		slices.Sort(order)
 	}
 	share := longest() * time.Duration(cmp.Or(s.Parallel, runtime.GOMAXPROCS(0))) / time.Duration(len(tests))
+	if s.Races != nil {
+		share = max(share, minGroupLimit)
+	}
 	var ran atomic.Bool
 	for again := true; again; again = ran.Swap(false) {
 		inParallel(s.Parallel, len(tests), func(i int) {

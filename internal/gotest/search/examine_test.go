@@ -2,6 +2,7 @@ package search
 
 import (
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -65,4 +67,48 @@ func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 		_, err = concluded(t, run.Baseline{}, run.Baseline{Obstacle: obstacle, Problem: "x", OwnCluster: true})
 		require.ErrorContains(t, err, "could not run, and go test skips such tests: example.com/a.TestB")
 	}
+}
+
+func TestOnlyComparedTestsCountAsRepeatingOrNot(t *testing.T) {
+	var all []*candidate
+	for _, b := range []run.Baseline{
+		{}, {}, {Obstacle: run.Differs}, {Obstacle: run.Skips}, {Obstacle: run.Skips}, {Found: &explore.Found{}},
+		{Obstacle: run.NoRun},
+	} {
+		all = append(all, &candidate{baseline: &b})
+	}
+	require.Equal(t, "2 of 2 tests repeat exactly", describeRepeats(all[:2]))
+	require.Equal(t, "2 of 3 tests repeat exactly; not compared: 2 skipped, 1 failing, 1 unable to run",
+		describeRepeats(all))
+}
+
+func TestFaultsAreListedOnlyIfSomeWereAskedFor(t *testing.T) {
+	slow, cut := explore.Fault{Kind: "slow commit", Injected: 5}, explore.Fault{Kind: "cut", Injected: 2}
+	require.Equal(t, "b, 1 run\n  faults        slow commit 0 of 5 effective, cut 0 of 2 effective\n",
+		faultsOf([]explore.Report{
+			{Scenario: "a", Runs: 1, Faults: []explore.Fault{slow}},
+			{Scenario: "b", Runs: 1, Faults: []explore.Fault{slow, cut}},
+		}))
+}
+
+func TestGroupsCountOnlyWithRunsInWhichTheirRequestsMet(t *testing.T) {
+	var out strings.Builder
+	s := New(t.Context(), Config{Races: &journey.Settings{}, Out: &out, Err: io.Discard})
+	s.service = &run.Service{}
+	for name, throttled := range map[string]int{"never": 50, "seldom": 45, "mostly": 5, "slow": 0} {
+		c := &candidate{test: run.Test{Name: name}, baseline: &run.Baseline{OwnCluster: true}}
+		if name == "slow" {
+			c.baseline.Obstacle = run.TooSlow
+		}
+		for _, test := range s.admit([]*candidate{c}) {
+			s.reports = append(s.reports, explore.Report{Scenario: test.Test.ScenarioName(), Runs: 50})
+			s.throttled[test.Test.ScenarioName()] = throttled
+		}
+	}
+	require.NoError(t, s.conclude(), "some groups have run")
+	require.Equal(t, Coverage{Searched: 1, Hardly: 1, Not: 2, Skipped: 1}, s.result.Coverage())
+	require.Regexp(t, `never: skipped: in 50 of 50 runs .* 429 .* rate limiter`, out.String())
+	require.Contains(t, out.String(), "seldom: in 45 of 50 runs")
+	require.NotContains(t, out.String(), "mostly")
+	require.NotContains(t, out.String(), "test")
 }

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -46,6 +47,47 @@ func (s *Engine) admit(examined []*candidate) (searched []Searched) {
 	return searched
 }
 
+// describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
+func describeRepeats(examined []*candidate) string {
+	var repeat, differ, skipped, failing, unable int
+	for _, c := range examined {
+		switch b := c.baseline; {
+		case b.Obstacle == run.Differs:
+			differ++
+		case b.Obstacle == run.Skips:
+			skipped++
+		case b.Obstacle == run.AlwaysFails, b.Found != nil && b.Steps == 0:
+			failing++
+		case b.Obstacle != run.NoObstacle:
+			unable++
+		default:
+			repeat++
+		}
+	}
+	var others []string
+	for _, other := range []struct {
+		count int
+		state string
+	}{{skipped, "skipped"}, {failing, "failing"}, {unable, "unable to run"}} {
+		if other.count > 0 {
+			others = append(others, fmt.Sprint(other.count, " ", other.state))
+		}
+	}
+	line := fmt.Sprintf("%d of %d tests repeat exactly", repeat, repeat+differ)
+	if len(others) > 0 {
+		line += "; not compared: " + strings.Join(others, ", ")
+	}
+	return line
+}
+
+// nameOf returns the name of a test for messages. That of a group is what --run selects.
+func (s *Engine) nameOf(test Searchable) string {
+	if s.Races != nil && test.Test != "" {
+		return test.Test
+	}
+	return test.Name()
+}
+
 // noteVacuous says once for each remedy that a test passes although it has not found its server. It may have checked
 // nothing.
 func (s *Engine) noteVacuous(test run.Test, b run.Baseline) {
@@ -83,7 +125,8 @@ func (s *Engine) obstructed(test run.Test, b run.Baseline) {
 		s.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))
 		return
 	case run.TooSlow:
-		excluded.Reason = withRemedy(b.Problem, b) + "; use a longer --for, or select it with --run"
+		excluded.Reason = withRemedy(b.Problem+", which is all that was left for it", b) +
+			"; use a longer --for, or select it with --run"
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
 	case run.AlwaysFails:
@@ -91,7 +134,7 @@ func (s *Engine) obstructed(test run.Test, b run.Baseline) {
 			": " + b.Problem
 	default:
 	}
-	if b.OwnCluster {
+	if b.OwnCluster && s.Races == nil {
 		s.unchecked = append(s.unchecked, test.ScenarioName())
 	}
 	s.exclude(excluded)
@@ -134,7 +177,7 @@ func (s *Engine) exclude(excluded Searchable) {
 	}
 	switch {
 	case number <= maxExcluded:
-		s.printf("not searched: %s: %s\n", excluded.Name(), excluded.Reason)
+		s.printf("not searched: %s: %s\n", s.nameOf(excluded), excluded.Reason)
 	case number == maxExcluded+1:
 		s.printf("and more that are not searched; --json and --summary list all\n")
 	}
@@ -161,10 +204,13 @@ func (s *Engine) outOfTime() {
 		return
 	}
 	advice := "use a longer --for, or name packages"
-	if len(s.memory) > 0 {
+	switch {
+	case len(s.memory) > 0:
 		advice = "the next call begins with what is left"
+	case s.Races != nil:
+		advice = "use a longer --for, or select groups with --run"
 	}
-	s.printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, "test"), advice)
+	s.printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, s.Noun()), advice)
 }
 
 // skip notes a test, or a whole package, that skips itself.
@@ -182,7 +228,7 @@ func (s *Engine) reportSkipped() {
 	var lines []string
 	for _, one := range s.result.Tests {
 		if one.Skipped {
-			lines = append(lines, one.Name()+": "+one.Reason)
+			lines = append(lines, s.nameOf(one)+": "+one.Reason)
 		}
 	}
 	tests := len(lines)
@@ -195,7 +241,12 @@ func (s *Engine) reportSkipped() {
 	if len(lines) == 0 {
 		return
 	}
-	s.printf("%s and %s are skipped:\n", campaign.Plural(tests, "test"), campaign.Plural(len(lines)-tests, "subtest"))
+	if s.Races != nil {
+		s.printf("%s could check nothing:\n", campaign.Plural(tests, "group"))
+	} else {
+		s.printf("%s and %s are skipped:\n", campaign.Plural(tests, "test"),
+			campaign.Plural(len(lines)-tests, "subtest"))
+	}
 	for _, line := range lines[:min(len(lines), maxExcluded)] {
 		s.printf("  %s\n", line)
 	}

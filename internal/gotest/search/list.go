@@ -41,9 +41,9 @@ func (s *Engine) listTests() ([]run.Test, error) {
 	case !usable:
 		return nil, errors.New("none of these packages can be searched")
 	case len(all) == 0 && s.Without != "":
-		return nil, fmt.Errorf("no test matches %q and not %q", s.Pattern, s.Without)
+		return nil, fmt.Errorf("no %s matches %q and not %q", s.Noun(), s.Pattern, s.Without)
 	case len(all) == 0:
-		return nil, fmt.Errorf("no test matches %q", s.Pattern)
+		return nil, fmt.Errorf("no %s matches %q", s.Noun(), s.Pattern)
 	}
 	return all, nil
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -158,5 +160,8 @@ func (s *Engine) summarizeGroups() {
 	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
 		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
 	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
+	others = slices.DeleteFunc(others, func(count assertions.Count) bool { // account has reported these.
+		return strings.HasSuffix(count.Name, equivalence.ThrottledSuffix)
+	})
 	s.printf("%s", assertions.Describe(others, s.tally.Runs))
 }

@@ -190,7 +190,7 @@ func (s *Engine) replayOne(test run.Test, scenario string, kept findings.Kept, a
 		s.Recorder.Replayed(replayed)
 	}
 	if failure.passes {
-		s.printf("replayed %s: %s\n", shortPath(kept.Path), describePass(replayed))
+		s.printf("replayed %s: %s\n", shortPath(kept.Path), s.describePass(replayed))
 		if accepted == "" {
 			return
 		}

@@ -157,7 +157,7 @@ func shareOf(total, spent time.Duration, done, all int) time.Duration {
 // list prints the failures again, one a line, if there are several.
 func (s *Engine) list() {
 	if len(s.result.Findings) == 0 && s.programs.Err() == nil && len(s.unchecked) == 0 {
-		s.printf("no failures%s\n", s.result.Coverage().Caveat())
+		s.printf("no failures%s\n", s.result.Coverage().caveat(s.Noun()))
 	}
 	if len(s.result.Findings) < 2 {
 		return

@@ -56,6 +56,8 @@ type Searchable struct {
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
 	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
+	// Throttled counts those of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
+	Throttled int `json:"throttled_runs,omitempty"`
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Faults has those of a cluster, by kind.

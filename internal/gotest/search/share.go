@@ -8,6 +8,8 @@ type Progress struct {
 	// Once is the number of runs with an order of the goroutines that no other run had.
 	Once  int           `json:"once"`
 	Spent time.Duration `json:"spent_ns"`
+	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
+	Throttled int `json:"throttled,omitempty"`
 }
 
 const (
@@ -31,12 +33,12 @@ func (p Progress) newness() float64 {
 
 // plus returns the progress of two searches. An order that both have had counts for each.
 func (p Progress) plus(other Progress) Progress {
-	return Progress{Runs: p.Runs + other.Runs, Once: p.Once + other.Once, Spent: p.Spent + other.Spent}
+	return Progress{p.Runs + other.Runs, p.Once + other.Once, p.Spent + other.Spent, p.Throttled + other.Throttled}
 }
 
 // minus returns the progress since an earlier one.
 func (p Progress) minus(before Progress) Progress {
-	return Progress{Runs: p.Runs - before.Runs, Once: p.Once - before.Once, Spent: p.Spent - before.Spent}
+	return Progress{p.Runs - before.Runs, p.Once - before.Once, p.Spent - before.Spent, p.Throttled - before.Throttled}
 }
 
 // contender is a test that may get the next run.

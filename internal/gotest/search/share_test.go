@@ -9,7 +9,7 @@ import (
 
 func TestRunsGoWhereRacesCanBe(t *testing.T) {
 	const ms = time.Millisecond
-	searched := func(runs, once int, spent time.Duration) Progress { return Progress{runs, once, spent} }
+	searched := func(runs, once int, spent time.Duration) Progress { return Progress{runs, once, spent, 0} }
 	for _, c := range []struct {
 		what  string
 		tests []contender

@@ -14,11 +14,12 @@ import (
 )
 
 // describePass says what the replay of a kept failure shows if it passes.
-func describePass(r findings.Replayed) string {
+func (t Config) describePass(r findings.Replayed) string {
 	if r.Followed() {
 		return "it passes now"
 	}
-	return "it passes now, but the file no longer fits the code: the bug may still exist"
+	return "it passes now, but the file no longer fits the code, so the bug may still exist\n" +
+		"  to find out: " + t.verifyCommand(r.Path)
 }
 
 // recordRemoved records the tests with earlier findings that no longer exist. selected are the tests of all shards.

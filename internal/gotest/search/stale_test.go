@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
 
 func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
@@ -27,4 +28,10 @@ func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
 	} {
 		require.Equal(t, want, s.isRemoved(scenario), scenario)
 	}
+}
+
+func TestVerifyGetsOnlyFlagsThatItHas(t *testing.T) {
+	config := Config{Tags: "db", Race: true, With: run.With{Servers: []string{"postgres"}, Setup: "make db"}}
+	require.Equal(t, "windtunnel verify a.json --tags=db --with=postgres --setup='make db'",
+		config.verifyCommand("a.json"))
 }

@@ -162,7 +162,8 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 		return exitcode.With(exitcode.Failed, errors.Join(failed, unwritten))
 	case t.Replay == "" && result.Coverage().Percent() < t.MinDone:
 		return exitcode.With(exitcode.Incomplete, errors.Join(unwritten, fmt.Errorf(
-			"%d%% of the tests were searched, fewer than --min-searched %d", result.Coverage().Percent(), t.MinDone)))
+			"%d%% of the %ss were searched, fewer than --min-searched %d", result.Coverage().Percent(),
+			search.Config{Races: t.races}.Noun(), t.MinDone)))
 	case unwritten != nil:
 		return exitcode.With(exitcode.NotWritten, unwritten)
 	}
