@@ -136,7 +136,8 @@ type Error = yamlfile.Error
 // read.
 func Read(path string) (*Job, error) { return readFile(path, false) }
 
-// ReadJourneys is Read for a caller that sends each workflow once. A workflow then needs no rate, users or duration.
+// ReadJourneys is Read for a caller that sends each workflow once. A workflow then needs no rate, users or duration,
+// and may have MaxJourneySteps.
 func ReadJourneys(path string) (*Job, error) { return readFile(path, true) }
 
 func readFile(path string, loadless bool) (*Job, error) {
@@ -186,7 +187,7 @@ func parse(name string, data []byte, loadless bool) (*Job, error) {
 	}
 	err = environment.fillAll(job.Spec.Workflows)
 	if err == nil {
-		err = job.complete()
+		err = job.complete(loadless)
 	}
 	if err != nil {
 		return nil, r.locate(err)
@@ -195,7 +196,7 @@ func parse(name string, data []byte, loadless bool) (*Job, error) {
 }
 
 // complete adds the target to the URLs, and validates the job as a gate will. The error is a *jobspec.Error.
-func (j *Job) complete() error {
+func (j *Job) complete(loadless bool) error {
 	j.Builtin = strings.EqualFold(j.target, Builtin)
 	if j.target != "" && !j.Builtin {
 		base := load.Target{Method: "GET", URL: j.target, Timeout: time.Second}
@@ -234,7 +235,11 @@ func (j *Job) complete() error {
 		}
 	}
 	spec := j.WithTarget(Builtin)
-	if err := jobspec.Validate(&spec); err != nil {
+	validate := jobspec.Validate
+	if loadless {
+		validate = validateJourneys
+	}
+	if err := validate(&spec); err != nil {
 		return err
 	}
 	return j.resolveConditions()

@@ -1,0 +1,86 @@
+package jobfile
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// MaxJourneySteps is the number of steps that a workflow may have for ReadJourneys. It is never sent to a worker, so
+// the bounds of messages do not apply.
+const MaxJourneySteps = 1000
+
+// validateJourneys is jobspec.Validate for workflows that may have too many steps or values for a worker. These are
+// validated one step at a time.
+func validateJourneys(spec *protocol.JobSpec) error {
+	short := *spec
+	short.Workflows = slices.Clone(spec.Workflows)
+	var long []int
+	for i, w := range spec.Workflows {
+		if steps := w.Target.Iteration; steps == nil || len(steps.Steps) == 0 ||
+			len(steps.Steps) <= load.MaxSteps && len(w.Target.Provide) <= load.MaxProvides {
+			continue
+		}
+		long, short.Workflows[i].Target.Iteration = append(long, i), onlyStep(w.Target.Iteration, 0)
+		isAwaited := slices.ContainsFunc(spec.Workflows, func(other protocol.WorkflowSpec) bool {
+			return slices.Contains(other.After, w.Name)
+		})
+		if !isAwaited {
+			short.Workflows[i].Target.Provide = nil
+		}
+	}
+	if err := jobspec.Validate(&short); err != nil {
+		return err
+	}
+	for _, i := range long {
+		if err := validateSteps(short, i, spec.Workflows[i].Target.Iteration); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// validateSteps validates each step as the only one of a workflow in a valid job.
+func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) error {
+	spec.Workflows = slices.Clone(spec.Workflows)
+	at := func(step int) string { return fmt.Sprintf("%s.steps[%d]", workflowAt(workflow), step) }
+	for n, step := range all.Steps {
+		if slices.ContainsFunc(all.Steps[:n], func(other load.Step) bool { return other.Name == step.Name }) {
+			return &jobspec.Error{Field: at(n) + ".name", Text: fmt.Sprintf("%q: another step has that name", step.Name)}
+		}
+		one := onlyStep(all, n)
+		spec.Workflows[workflow].Target.Iteration = one
+		if err := jobspec.Validate(&spec); err != nil {
+			if wrong, ok := errors.AsType[*jobspec.Error](err); ok {
+				wrong.Field = strings.Replace(wrong.Field, at(len(one.Steps)-1), at(n), 1)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// onlyStep returns an iteration that ends with one of the steps. The earlier ones only provide its values.
+func onlyStep(all *load.Iteration, n int) *load.Iteration {
+	one, step := *all, all.Steps[n]
+	one.Steps, step.Once = nil, false
+	for _, name := range step.Target.IterationPlaceholders() {
+		provider := slices.IndexFunc(all.Steps[:n], func(s load.Step) bool {
+			return (&load.Iteration{Steps: []load.Step{s}}).ProvidedBefore(1, name)
+		})
+		if provider >= 0 && !one.ProvidedBefore(len(one.Steps), name) {
+			s := all.Steps[provider]
+			s.Target = load.Target{
+				Method: "GET", URL: "http://localhost/", Timeout: s.Target.Timeout, Provide: s.Target.Provide,
+			}
+			one.Steps = append(one.Steps, s)
+		}
+	}
+	one.Steps = append(one.Steps, step)
+	return &one
+}

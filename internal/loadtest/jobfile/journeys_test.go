@@ -1,0 +1,35 @@
+package jobfile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAJourneyMayBeLongerThanAWorkflow(t *testing.T) {
+	journey := func(pairs int, last string) []byte {
+		var b strings.Builder
+		b.WriteString("name: j\ntarget: http://localhost:8080\nworkflows:\n- name: w\n  steps:\n")
+		for i := range pairs {
+			fmt.Fprintf(&b, "  - {name: a%d, http: {url: /a}, provide: {id%[1]d: {json: /id}}}\n", i)
+			fmt.Fprintf(&b, "  - {name: b%d, http: {url: '/a/${id%[1]d}/${a0.id0}'}}\n", i)
+		}
+		return []byte(b.String() + last)
+	}
+	for _, pairs := range []int{70, 250} { // The first has only too many values.
+		job, err := parse("j.yaml", journey(pairs, ""), true)
+		require.NoError(t, err)
+		require.Len(t, job.Spec.Workflows[0].Target.Iteration.Steps, 2*pairs)
+	}
+	for last, want := range map[string]string{
+		"  - {name: c, http: {url: '/${id3}/${x}'}}": `j.yaml:266:.*steps\[260\].http.url: \${x}: no step before`,
+		"  - {name: a1, http: {url: /}}":             `j.yaml:266:.*steps\[260\].name: "a1": another step`,
+	} {
+		_, err := parse("j.yaml", journey(130, last), true)
+		require.Regexp(t, want, err)
+	}
+	_, err := parse("j.yaml", journey(501, ""), true)
+	require.ErrorContains(t, err, "1002 of them: must be at most 1000: split the journey")
+}
