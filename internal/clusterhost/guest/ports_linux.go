@@ -31,6 +31,19 @@ func (s *stack) isNode(address netip.Addr) bool {
 		uint64(numberOf(address)) != shm.AddressOf(shm.HostName)
 }
 
+// remoteOf returns the node and the port to which a TCP connection leads. It is not ok for one within the guest.
+func (s *stack) remoteOf(to endpoint) (address, port uint32, ok bool) {
+	if !s.isLocal(to.addr()) {
+		return numberOf(to.addr()), to.Port, true
+	}
+	for _, server := range s.m.config.Forwarded {
+		if to.addr().IsLoopback() && server.LocalPort == uint64(to.Port) {
+			return uint32(server.Address), uint32(server.Port), true
+		}
+	}
+	return 0, 0, false
+}
+
 // covers reports whether a socket has an address, or all of its family.
 func (k *socket) covers(address netip.Addr) bool {
 	switch own := k.own.addr(); {

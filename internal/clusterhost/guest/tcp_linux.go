@@ -148,11 +148,11 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	s.ensurePort(k)
 	k.state, k.pendingError, k.readShut, k.writeShut = connecting, 0, false, false
 	s.dials++
-	if !s.isLocal(to.addr()) {
+	if address, port, ok := s.remoteOf(to); ok {
 		config := &s.m.config // The ID is made as that of a Go node.
 		id := uint64(config.Address)<<32 | uint64(config.Life)<<20&0xfff00000 | s.dials&0xfffff
 		s.emit(s.addConn(id, k, otherNode), Event{
-			Kind: shm.FrameDial, Address: numberOf(to.addr()), Port: to.Port, From: k.own.Port,
+			Kind: shm.FrameDial, Address: address, Port: port, From: k.own.Port,
 			Patience: k.options.dialTime(),
 		})
 		return 0
