@@ -21,6 +21,7 @@ type Spec struct {
 	Settings Settings
 	Servers  []Server
 	Journeys Journeys
+	Env      []string // Env has the variables of the flags. Only Go programs inherit any others.
 }
 
 // Server is a database on the localhost of the service.

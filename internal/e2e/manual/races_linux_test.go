@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -86,4 +87,30 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 	accepted := "format: 1\naccepted:\n  " + name + ": overselling is our policy\n"
 	require.NoError(t, os.WriteFile(filepath.Join(kept, "accepted.yaml"), []byte(accepted), 0o600))
 	require.Contains(t, races(0, "--run=sell,sell"), "overselling is our policy")
+}
+
+// The service is in Python, and finds PostgreSQL on its localhost.
+func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
+	const python = "/usr/bin/python3"
+	if !*withDatabases {
+		t.Skip("needs PostgreSQL; .ci/run databases runs it")
+	}
+	if runtime.GOARCH != "amd64" || exec.Command(python, "-c", "import flask, psycopg2").Run() != nil {
+		t.Skip("needs amd64, python3-flask and python3-psycopg2")
+	}
+	windtunnel, folder := copyShop(t).windtunnel, t.TempDir()
+	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/e2e/manual/testdata/vouchers")))
+	races := func(wantCode int, flags ...string) string {
+		command := exec.Command(windtunnel, slices.Concat(
+			strings.Fields("races journey.yaml --with postgres --seed 1 --seeds 1 --for 1h --shrink 0"),
+			[]string{"--setup=psql -q -f schema.sql"}, flags, []string{"--", python, "app.py"})...)
+		command.Dir = folder
+		printed, _ := command.CombinedOutput() // The exit code is checked.
+		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s", printed)
+		return string(printed)
+	}
+	require.Contains(t, races(3, "--env=LOCK=", "--env=LIMIT=1"), "turn off the rate limiter")
+	printed := races(1, "--env=LOCK=")
+	require.Contains(t, printed, `"redeem" twice: wrong data`)
+	require.Contains(t, printed, "SELECT used FROM vouchers")
 }

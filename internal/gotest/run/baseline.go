@@ -106,7 +106,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 // judgeFirst returns what the first run of a test shows by itself.
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
-		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.remedy(r),
+		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: gotest.WarningsOf(r.Guests),
 		Sensitive: r.ReadsClock || r.LongWrites > 0,
 		Cluster:   r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,

@@ -35,7 +35,7 @@ func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
 		output = "it wanted from outside: " + strings.Join(r.Notes, ", ") + "\n" + output
 	}
 	remedy := ""
-	if lacks := t.remedy(r); lacks != "" {
+	if lacks := t.Remedy(r); lacks != "" {
 		remedy = " (" + lacks + ")"
 	}
 	var listed []string

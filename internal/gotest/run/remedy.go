@@ -72,8 +72,8 @@ func namesDockerHost(note string) bool {
 	return address != "" && strings.HasSuffix(note, " "+address)
 }
 
-// remedy says what a test has lacked in a run, and which flag gives it that. It is empty if nothing is known.
-func (t Test) remedy(r Result) string {
+// Remedy says what a test has lacked in a run, and which flag gives it that. It is empty if nothing is known.
+func (t Test) Remedy(r Result) string {
 	hasDocker := t.With != nil && t.With.hasDocker()
 	var flags, names []string
 	sought := r.Sought

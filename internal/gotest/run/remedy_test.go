@@ -13,7 +13,7 @@ import (
 
 func TestRemedyNamesTheMissingFlags(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "tcp://192.0.2.1:4243")
-	remedy := func(test Test, r overlay.Result) string { return test.remedy(Result{Result: r}) }
+	remedy := func(test Test, r overlay.Result) string { return test.Remedy(Result{Result: r}) }
 	require.Empty(t, remedy(Test{}, overlay.Result{Sought: []int{1, 8080}}))
 	require.Equal(t, "it looks for Docker and a server at localhost:15432 and Redis on localhost: "+
 		"add --with docker --with postgres://USER@localhost:15432/DATABASE --with redis",
@@ -57,8 +57,8 @@ func TestRemedyNamesTheMissingLogin(t *testing.T) {
 		`pq: database "shop" does not exist`:                                    "USER@localhost:5433/shop",
 	} {
 		r := Result{Result: overlay.Result{Output: []byte(output)}}
-		require.Contains(t, test.remedy(r), "use --with postgres://"+want)
+		require.Contains(t, test.Remedy(r), "use --with postgres://"+want)
 		r.Passed = true
-		require.Empty(t, test.remedy(r), "the test has expected the error")
+		require.Empty(t, test.Remedy(r), "the test has expected the error")
 	}
 }

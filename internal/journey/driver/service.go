@@ -50,9 +50,18 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 	if settings.Quiet > 0 {
 		c.QuietPeriod(settings.Quiet)
 	}
+	start := func(name, program string, args ...string) *cluster.Node {
+		node := c.Add(name)
+		for _, variable := range spec.Env {
+			name, value, _ := strings.Cut(variable, "=")
+			node.Setenv(name, value)
+		}
+		node.Start(program, args...)
+		return node
+	}
 	for _, node := range settings.Nodes {
-		host, folder, _ := strings.Cut(node, "=")
-		c.Start(host, folder)
+		host, program, _ := strings.Cut(node, "=")
+		start(host, program)
 	}
 	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
 	for i := range settings.Instances {
@@ -60,7 +69,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		if settings.Instances > 1 {
 			name += strconv.Itoa(i + 1)
 		}
-		node := c.Start(name, settings.Program, settings.Args...)
+		node := start(name, settings.Program, settings.Args...)
 		ip, err := awaitListener(name, address)
 		if err != nil {
 			t.Fatalf("%v\nits output:\n%s", err, node.Output())

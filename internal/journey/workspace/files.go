@@ -1,9 +1,11 @@
 package workspace
 
 import (
+	"debug/buildinfo"
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,15 +70,22 @@ func isUnneeded(path string, info fs.FileInfo) bool {
 		shards.IsFolder(path)
 }
 
-// ProgramFolder returns the absolute path of the main package of the service, or of another node.
+// ProgramFolder returns the absolute path of the main package of the service, or of another node. It is empty for an
+// installed program or a script.
 func ProgramFolder(program string) (string, error) {
-	const usage = "only Go programs can run: name the folder of a main package, as in ./cmd/shop"
+	const usage = "name the folder of a Go main package, as in ./cmd/shop, or a command, as in python3 app.py"
+	if binary, err := exec.LookPath(program); err == nil {
+		if _, err := buildinfo.ReadFile(binary); err == nil {
+			return "", fmt.Errorf("%q is a compiled Go program: name the folder of its main package instead", program)
+		}
+		return "", nil
+	}
 	if !strings.HasPrefix(program, ".") && !filepath.IsAbs(program) {
-		return "", fmt.Errorf("%q is no path that begins with . or /; %s", program, usage)
+		return "", fmt.Errorf("%q is neither in PATH nor a path that begins with . or /; %s", program, usage)
 	}
 	entries, _ := os.ReadDir(program) // A file, or a folder that is missing, has no Go files either.
 	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), ".go") }) {
-		return "", fmt.Errorf("%q is no folder with Go files; %s", program, usage)
+		return "", fmt.Errorf("%q is neither executable nor a folder with Go files; %s", program, usage)
 	}
 	return filepath.Abs(program)
 }
