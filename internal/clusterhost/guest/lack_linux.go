@@ -35,8 +35,8 @@ var lacks = []struct {
 		"use one that was built with CONFIG_SECCOMP_FILTER"},
 	{sealedVDSO, true, "this kernel does not let the simulation replace the clock of an installed server: " +
 		"use one that was built without CONFIG_MSEAL_SYSTEM_MAPPINGS"},
-	{noLandlock, false, "this kernel has no Landlock, so only the simulation keeps installed servers from real files: " +
-		"use Linux 5.19 or later, with landlock in its parameter lsm"},
+	{noLandlock, false, "this kernel has no Landlock, so only the simulation keeps installed servers from real " +
+		"files: use Linux 5.19 or later, with landlock in its parameter lsm"},
 	{noCPUIDFault, false, "this processor cannot hide its random numbers, so a program that uses rdrand does not " +
 		"repeat: use one with the flag cpuid_fault in /proc/cpuinfo"},
 	{noFixedAddresses, false, "this machine does not allow fixed addresses, so servers other than PostgreSQL and " +

@@ -16,7 +16,7 @@ func (p *Program) findInterpreter(content []byte, folder string) (err error) {
 		return nil
 	}
 	if strings.HasSuffix(command, "\r") {
-		return fmt.Errorf("the lines of the script %s end in CR LF, so Linux finds no interpreter: convert them", p.binary)
+		return fmt.Errorf("the lines of %s end in CR LF, so Linux finds no interpreter: convert them", p.binary)
 	}
 	words := interpreterOf(command)
 	if len(words) == 0 {

@@ -22,7 +22,8 @@ var lacking = flag.Bool("lacking", false, "print what this machine lacks for a g
 func compileProgram(t *testing.T, name string, flags ...string) string {
 	needServers(t)
 	path := filepath.Join(publicFolder(t), name)
-	_, err := output(exec.Command("cc", append([]string{"-w", "-o", path, "testdata/" + name + ".c", "-pthread"}, flags...)...))
+	args := append([]string{"-w", "-o", path, "testdata/" + name + ".c", "-pthread"}, flags...)
+	_, err := output(exec.Command("cc", args...))
 	require.NoError(t, err)
 	return path
 }

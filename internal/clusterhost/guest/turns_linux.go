@@ -16,7 +16,8 @@ func (m *Machine) settle() {
 	for turns := 0; !m.Ended(); {
 		for i := m.nextReady(); i >= 0 && !m.Ended(); i = m.nextReady() {
 			m.giveTurn(i)
-			if turns++; turns%1000 == 0 && m.err == nil {
+			turns++
+			if turns%1000 == 0 && m.err == nil {
 				m.err = m.checkTurns(turns)
 			}
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 // This file has the delays of the threads and processes of an installed program. Computing takes no virtual time, so a
-// thread would handle a whole request before the next one arrives. A delay before a system call lets another overtake it.
+// thread would handle a whole request before the next one arrives. A delay before a system call lets another overtake
+// it.
 
 // delayedThread is the kind of these faults. A test does not have to ask for them.
 const delayedThread = "delayed thread"

@@ -1,5 +1,5 @@
-// Memory is real. Segments of System V would outlive a guest that is killed, so they are shared mappings, which only the
-// process that has created them and its children know.
+// Memory is real. Segments of System V would outlive a guest that is killed, so they are shared mappings, which only
+// the process that has created them and its children know.
 #include "trap.h"
 
 #include <sys/mman.h>

@@ -7,7 +7,8 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define EACH_CHILD(child) for (struct child *child = world->children; child < world->children + world->used_children; child++)
+#define EACH_CHILD(child) \
+	for (struct child *child = world->children; child < world->children + world->used_children; child++)
 
 static struct task *find_process(int32_t id) {
 	EACH_TASK(t) {
@@ -39,7 +40,8 @@ static struct child *new_child(void) {
 static long start_process(struct call *c, struct task *t) {
 	enum { KNOWN = CSIGNAL | CLONE_VM | CLONE_VFORK | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID };
 	long flags = c->a[0];
-	if (flags & ~KNOWN || (flags & CLONE_VM && !(flags & CLONE_VFORK))) return refuse_call(EINVAL, "clone with flags", flags, -1);
+	if (flags & ~KNOWN || (flags & CLONE_VM && !(flags & CLONE_VFORK)))
+		return refuse_call(EINVAL, "clone with flags", flags, -1);
 	struct child *child = new_child();
 	if (!child) return -EAGAIN;
 	long pid = KERNEL(clone, SIGCHLD);
@@ -74,7 +76,8 @@ static bool selects(int32_t wanted, int32_t id, int32_t group) {
 	return wanted == -1 || group == (wanted ? -wanted : process->group);
 }
 
-// await_child sets exited to a child whose exit the host has seen. It stays NULL if there is none and none is waited for.
+// await_child sets exited to a child whose exit the host has seen. It stays NULL if there is none and none is waited
+// for.
 static long await_child(struct call *c, int32_t wanted, int options, struct child **exited) {
 	for (long error = 0;; error = interruption(c, true)) {
 		bool exists = false;
@@ -108,7 +111,8 @@ static long wait_for_status(struct call *c) {
 
 static long wait_for_info(struct call *c) {
 	int type = c->a[0], options = c->a[3];
-	if (type > P_PGID || !(options & WEXITED)) return refuse_call(EINVAL, "waitid with type and options", type, options);
+	if (type > P_PGID || !(options & WEXITED))
+		return refuse_call(EINVAL, "waitid with type and options", type, options);
 	struct child *child = NULL;
 	long error = await_child(c, type == P_ALL ? -1 : type == P_PID ? c->a[1] : -c->a[1], options, &child);
 	if (error) return error;
@@ -124,7 +128,8 @@ static long wait_for_info(struct call *c) {
 	return 0;
 }
 
-// signal_task sends a signal to a thread, or to its process. After SIGKILL, it waits until the files of that are closed.
+// signal_task sends a signal to a thread, or to its process. After SIGKILL, it waits until the files of that are
+// closed.
 static long signal_task(const struct task *t, bool whole_process, int signal) {
 	if (!signal) return 0;
 	if (signal == SIGSTOP) return refuse_call(EINVAL, "the signal SIGSTOP", -1, -1);

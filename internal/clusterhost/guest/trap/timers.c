@@ -1,5 +1,5 @@
-// The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the first
-// one is due.
+// The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the
+// first one is due.
 #include "trap.h"
 
 #include <poll.h>
@@ -127,7 +127,9 @@ static long delete_timer(struct timer *t) {
 	return 0;
 }
 
-static struct timer *posix_timer(int id) { return id >= 0 && id < used_timers && timers[id].kind == POSIX ? &timers[id] : NULL; }
+static struct timer *posix_timer(int id) {
+	return id >= 0 && id < used_timers && timers[id].kind == POSIX ? &timers[id] : NULL;
+}
 
 static long create_posix_timer(int clock, const struct sigevent *event, int *id) {
 	struct timer *t = new_timer(POSIX, clock);

@@ -26,8 +26,8 @@ void await_turn(void) {
 	while (!__atomic_load_n(&self->turn, __ATOMIC_ACQUIRE)) KERNEL(futex, &self->turn, FUTEX_WAIT, 0);
 }
 
-// successor returns a thread of this process that gets the next turn without the host, or NULL. The host must know which
-// process runs, to see it exit. It also gets a turn now and then, so that other processes do not starve.
+// successor returns a thread of this process that gets the next turn without the host, or NULL. The host must know
+// which process runs, to see it exit. It also gets a turn now and then, so that other processes do not starve.
 static struct task *successor(void) {
 	enum { MAX_HANDOVERS = 64 };
 	static unsigned handovers;

@@ -12,7 +12,8 @@ static const char *const fixed_files[][2] = {
 	{"/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
 	{"/proc/uptime", "3600.00 7200.00\n"},
 	{"/proc/self/statm", "16384 4096 1024 256 0 2048 0\n"},
-	{"/proc/self/stat", "1 (guest) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 67108864 4096 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0\n"},
+	{"/proc/self/stat", "1 (guest) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 67108864 4096 "
+	                    "0 0 0 0 0 0 0 0 0 0 0 0 0 17 0\n"},
 	{"/sys/devices/system/cpu/online", "0-1\n"},
 	{"/sys/devices/system/cpu/possible", "0-1\n"},
 	{"/sys/devices/system/cpu/present", "0-1\n"},
