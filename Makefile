@@ -103,6 +103,7 @@ demo: ## the demo finds, shrinks and replays all nine faults
 
 paths: ## generated sequences of file and socket operations on a node and on the real kernel give the same results
 	go test -count=1 -timeout=1h ./internal/clusterhost/nodedisk -programs -guests -run AsInTheKernel -sequences 10000
+	go test -count=1 -timeout=1h ./internal/clusterhost/guest -databases -run AsInTheKernel -sequences 50000
 
 rates: ## run --find-rate finds the capacity of a target that is known, RATES (5) times, and the limit of the load generator
 	go test -count=1 -v -timeout=30m -run '^Test(TheHighestRateOfATargetIsFound|TheLoadGeneratorIsNamedAsTheLimit)$$' ./cmd/windtunnel -findrate $(RATES)

@@ -60,8 +60,7 @@ func (k *socket) sharesPort(other *socket, port uint32) bool {
 	return other != k && other.protocol == k.protocol && other.own.Port == port && other.holdsPort()
 }
 
-// holdsPort is false for an ephemeral port after the end of a connection, although the socket still shows that.
-func (k *socket) holdsPort() bool { return k.own.Port != 0 && (k.state != ended || k.boundPort) }
+func (k *socket) holdsPort() bool { return k.own.Port != 0 && !k.releasedPort }
 
 // collides reports whether the address of a socket is taken.
 func (s *stack) collides(k *socket) bool {
@@ -78,6 +77,9 @@ func (s *stack) collides(k *socket) bool {
 
 // ensurePort gives a socket that has no port a free one.
 func (s *stack) ensurePort(k *socket) {
+	if k.releasedPort {
+		k.own.Port, k.releasedPort = 0, false
+	}
 	for k.own.Port == 0 { // there are more ports than sockets
 		k.own.Port = firstEphemeral + s.ports%ephemeralPorts
 		s.ports++
@@ -106,6 +108,7 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 		k.own = before
 		return unix.EADDRINUSE
 	}
+	k.releasedPort = false
 	s.ensurePort(k)
 	k.boundAddress, k.boundPort = !address.IsUnspecified(), to.Port != 0
 	if k.boundAddress && address.Is6() {
@@ -123,7 +126,7 @@ func (k *socket) unbind() {
 	default:
 		k.own.Address = netip.IPv4Unspecified().As16()
 	}
-	if !k.boundPort {
+	if k.releasedPort = !k.boundPort; k.releasedPort && k.protocol != tcp {
 		k.own.Port = 0
 	}
 }

@@ -78,7 +78,7 @@ func (s *stack) listen(k *socket) unix.Errno {
 	switch {
 	case k.state != unconnected && k.state != listening:
 		return unix.EINVAL
-	case k.state == unconnected && k.own.Port != 0 && s.collides(k):
+	case k.state == unconnected && k.holdsPort() && s.collides(k):
 		return unix.EADDRINUSE
 	}
 	s.ensurePort(k)
@@ -251,6 +251,7 @@ func (s *stack) fill(c *conn) {
 func (s *stack) end(c *conn, err unix.Errno) {
 	k := c.socket
 	k.state, k.pendingError, k.readShut, k.writeShut = ended, int32(err), true, true
+	k.releasedPort = !k.boundPort
 	s.removeConn(c)
 	s.notify(k, stateEdge)
 }

@@ -36,6 +36,7 @@ type socket struct {
 	protocol                        protocol
 	state                           socketState
 	isIPv6, boundAddress, boundPort bool
+	releasedPort                    bool
 	readShut, writeShut, peerEnded  bool
 	connectPending, wantsRoom       bool
 	isIncoming, isLocal             bool

@@ -36,6 +36,7 @@ struct socket {
 	uint32_t serial; // tells it from earlier sockets in its slot; 0: the slot is free
 	uint8_t protocol, state, is_ipv6;
 	uint8_t bound_address, bound_port; // the program has chosen them
+	uint8_t released_port;             // it still shows the ephemeral port of a connection that has ended
 	uint8_t read_shut, write_shut, peer_ended;
 	uint8_t connect_pending; // connect has not returned its result yet
 	uint8_t wants_room;      // a write or a poll has found no room

@@ -91,7 +91,6 @@ static bool forget(int fd) {
 	case EPOLL:
 		if (!has_epoll(closed.epoll)) forget_epoll(&closed);
 		return false;
-	case UNKNOWN:
 	case PIPE:
 	case UNIX:
 		note_kernel_change();
@@ -103,8 +102,9 @@ void flush_closes(void) { submit(NULL, (struct request){.kind = FLUSH}); }
 
 long close_descriptor(int fd) {
 	if (is_own(fd)) return -EBADF;
+	if (descriptor(fd)->kind == UNKNOWN) return KERNEL(close, fd);
 	long result = KERNEL(close, fd);
-	if (result != -EBADF && forget(fd)) flush_closes();
+	if (forget(fd)) flush_closes();
 	return result;
 }
 
@@ -116,11 +116,10 @@ long close_descriptors(unsigned first, unsigned last, int flags) {
 	if (first <= below) error = KERNEL(close_range, first, last < below ? last : below, flags);
 	if (!error && last >= above) error = KERNEL(close_range, first > above ? first : above, last, flags);
 	if (error || flags & CLOSE_RANGE_CLOEXEC) return error;
-	bool flushes = false;
 	for (unsigned fd = first; fd <= last && fd < (unsigned)used_descriptors; fd++)
-		if (descriptors[fd].kind != UNKNOWN && !is_own(fd)) flushes |= forget(fd);
-	note_kernel_change(); // for those that were never used
-	if (flushes) flush_closes();
+		if (!is_own(fd)) forget(fd);
+	note_kernel_change(); // Descriptors that were never used may be of any kind.
+	flush_closes();
 	return 0;
 }
 
@@ -138,6 +137,7 @@ long duplicate_descriptor(struct call *c) { return copy_entry(c->a[0], pass(c));
 long replace_descriptor(struct call *c) {
 	int from = c->a[0], to = c->a[1];
 	if (is_own(to)) return refuse_call(EBADF, "dup2 to a descriptor of the simulation", to, -1);
+	descriptor(to); // It cannot be identified afterwards.
 	long result = pass(c);
 	if (result < 0 || from == to) return result;
 	bool flushes = forget(to);

@@ -108,7 +108,7 @@ static long set_number(struct socket *s, int index, int value) {
 	const struct known_option *o = &known_options[index];
 	if (!o->maximum) value = value != 0;
 	else if (value < o->minimum || value > o->maximum) return -EINVAL;
-	if (index == ONLY_IPV6 && s->own.port) return -EINVAL;
+	if (index == ONLY_IPV6 && s->own.port && !s->released_port) return -EINVAL;
 	if (index == SEND_BUFFER) value = buffer_size(value, MIN_SEND_BUFFER);
 	if (index == RECEIVE_BUFFER) value = buffer_size(value, MIN_RECEIVE_BUFFER);
 	s->options[index] = value;
@@ -177,7 +177,7 @@ static long get_property(struct socket *s, int name, void *value, socklen_t *siz
 
 long get_option(struct socket *s, int level, int name, void *value, socklen_t *size) {
 	static const char congestion[16] = "cubic";
-	if (lacks_level(s, level)) return -EOPNOTSUPP;
+	if (lacks_level(s, level)) return s->is_ipv6 ? -ENOPROTOOPT : -EOPNOTSUPP;
 	long result = level == SOL_SOCKET ? get_property(s, name, value, size) : NOT_MINE;
 	if (result != NOT_MINE) return result;
 	if (level == IPPROTO_TCP && name == TCP_INFO) return get_tcp_info(s, value, size);

@@ -13,7 +13,7 @@ static long transfer_vector(struct call *c, enum direction direction, struct iov
 	if (!may_block(c->a[0])) return NOT_MINE;
 	if (count < 0 || count > IOV_MAX) return -EINVAL;
 	bool is_empty = count == 0 || (count == 1 && parts && !parts->iov_len);
-	if (direction == READING && is_empty) return 0;
+	if (direction == READING && is_empty && !check_socket(c->a[0])) return 0;
 	return transfer(c, c->a[0], direction, &(struct msghdr){.msg_iov = parts, .msg_iovlen = count}, 0);
 }
 

@@ -1,0 +1,100 @@
+package guest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+)
+
+var (
+	sequences     = flag.Int("sequences", 500, "generated sequences of socket operations that are compared with Linux")
+	firstSequence = flag.Int("first", 0, "the seed of the first sequence")
+	isolated      = flag.Bool("isolated", false, "bring up loopback and execute the arguments; for another test")
+)
+
+// TestIsolated is the process that natively starts.
+func TestIsolated(t *testing.T) {
+	if !*isolated {
+		t.Skip("another test runs it")
+	}
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	require.NoError(t, err)
+	loopback, err := unix.NewIfreq("lo")
+	require.NoError(t, err)
+	loopback.SetUint16(unix.IFF_UP)
+	require.NoError(t, unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, loopback))
+	require.NoError(t, unix.Exec(flag.Arg(0), flag.Args(), nil))
+}
+
+// natively runs a program in a new network namespace, and returns what it has printed.
+func natively(t *testing.T, path string, args ...string) string {
+	command := exec.Command("/proc/self/exe", append([]string{"-test.run=^TestIsolated$", "-isolated", path}, args...)...)
+	command.Dir = t.TempDir()
+	command.SysProcAttr = &unix.SysProcAttr{
+		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWNET,
+		UidMappings: []syscall.SysProcIDMap{{HostID: unix.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{HostID: unix.Getgid(), Size: 1}},
+	}
+	printed, err := command.CombinedOutput()
+	if command.Process == nil {
+		t.Skip("this system allows no network namespace:", err)
+	}
+	require.NoError(t, err, "%s", printed)
+	return string(printed)
+}
+
+func TestSocketsAsInTheKernel(t *testing.T) {
+	const perProcess, maxDifferences = 500, 10
+	path := compileProgram(t, "sequences")
+	if _, err := os.Stat("/proc/sys/net/ipv6"); err != nil {
+		t.Skip("this kernel has no IPv6")
+	}
+	differences := 0
+	for from, end := *firstSequence, *firstSequence+*sequences; from < end; from += perProcess {
+		args := []string{fmt.Sprint(from), fmt.Sprint(min(perProcess, end-from))}
+		native := natively(t, path, args...)
+		for _, step := range []string{"accept: ok", "sendto: ok", "edges: ok 1", "ECONNRESET", "SIGPIPE 1"} {
+			require.True(t, end-from < perProcess || strings.Contains(native, step), "no sequence has %q", step)
+		}
+		printed, _ := runToEnd(t, path, Config{Args: args})
+		want, got := strings.Split(native, "sequence ")[1:], strings.Split(printed, "sequence ")[1:]
+		require.Len(t, got, len(want))
+		for i := range want {
+			// On a busy machine, Linux may deliver a packet after the call that has sent it.
+			if got[i] == want[i] || "sequence "+got[i] == natively(t, path, fmt.Sprint(from+i), "1") {
+				continue
+			}
+			t.Errorf("sequence %s", firstDifference(want[i], got[i]))
+			differences++
+			require.Less(t, differences, maxDifferences)
+		}
+	}
+}
+
+// firstDifference returns the lines that two different texts have in common, and the next one of each.
+func firstDifference(want, got string) string {
+	wanted, lines := strings.Split(want, "\n"), strings.Split(got, "\n")
+	i := 0
+	for i < min(len(wanted), len(lines))-1 && wanted[i] == lines[i] {
+		i++
+	}
+	return fmt.Sprintf("%s\nLinux: %s\nguest: %s", strings.Join(wanted[:i], "\n"), wanted[i], lines[i])
+}
+
+func TestCallsThatWaitBehaveAsOnLinux(t *testing.T) {
+	path := compileProgram(t, "blocking")
+	want := natively(t, path)
+	require.Contains(t, want, "done: 0")
+	for seed := range uint64(2) {
+		got, warnings := runToEnd(t, path, Config{Seed: seed, Shuffle: seed > 0})
+		require.Equal(t, want, got, "seed %d", seed)
+		require.NotContains(t, strings.Join(warnings, "\n"), "not simulated")
+	}
+}
