@@ -93,6 +93,17 @@ func nodeLookup(name string) IP {
 	return nodeIP(shm.AddressOf(name))
 }
 
+// nodeCanonicalName returns nothing if no node can have the name. No name of a node is an alias.
+func nodeCanonicalName(name string) string {
+	switch {
+	case nodeLookup(name) == nil:
+		return ""
+	case name[len(name)-1] == '.':
+		return name
+	}
+	return name + "."
+}
+
 // nodeNames has the names of the machines that this one has looked up, or that have connected to it. It has no lock,
 // which would be a point of the schedule: only one goroutine runs at a time. It allocates nothing, which the race
 // detector would take for a write.

@@ -131,7 +131,7 @@ func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 		seededDiskCopyBorrowed(call)
 	}
 	errno = seededDiskRefuses(call)
-	if errno == 0 {
+	if errno == 0 && !seededDiskOpensHostname(call) {
 		errno = seededDiskResolve(call)
 	}
 	if errno != 0 {

@@ -55,6 +55,7 @@ const (
 	sys_renameat2         = 316*goarch.IsAmd64 + 276*goarch.IsArm64
 	sys_copy_file_range   = 326*goarch.IsAmd64 + 285*goarch.IsArm64
 	sys_preadv2           = 327*goarch.IsAmd64 + 286*goarch.IsArm64
+	sys_memfd_create      = 319*goarch.IsAmd64 + 279*goarch.IsArm64
 	sys_pwritev2          = 328*goarch.IsAmd64 + 287*goarch.IsArm64
 	sys_statx             = 332*goarch.IsAmd64 + 291*goarch.IsArm64
 	sys_mremap            = 25*goarch.IsAmd64 + 216*goarch.IsArm64

@@ -1,0 +1,41 @@
+// Added to package runtime by windtunnel: the file /etc/hostname of a node, which has the name of the node.
+
+package runtime
+
+import "unsafe"
+
+const seededHostnameFile = "/etc/hostname"
+
+// seededHostnamePath leads to a file in memory, once the program has asked for it. It ends with a zero.
+var seededHostnamePath [32]byte
+
+// seededDiskOpensHostname reports whether a call opens that file to read it, and the disk has none. It then gives the
+// call the path of one in memory.
+func seededDiskOpensHostname(call *[7]uintptr) bool {
+	if call[0] != sys_openat || call[3]&(linux_O_ACCMODE|linux_O_CREAT) != 0 || seededHostname() == "" ||
+		seededGoString(call[2]) != seededHostnameFile {
+		return false
+	}
+	onDisk := seededDisk.paths[0][:]
+	n := copy(onDisk, seededDiskRoot())
+	n += copy(onDisk[n:], seededHostnameFile)
+	if _, exists := seededFstatat(linux_AT_FDCWD, seededCString(onDisk, n), false); exists {
+		return false
+	}
+	path := uintptr(unsafe.Pointer(&seededHostnamePath))
+	if seededHostnamePath[0] == 0 {
+		const closeOnExec = 1
+		fd, errno := seededSystemCall(sys_memfd_create, path, closeOnExec, 0, 0)
+		if errno != 0 {
+			return false
+		}
+		for _, text := range [...]string{seededHostname(), "\n"} {
+			seededSystemCall(sys_write, fd, uintptr(unsafe.Pointer(unsafe.StringData(text))), uintptr(len(text)), 0)
+		}
+		var digits [20]byte
+		n = copy(seededHostnamePath[:], "/proc/self/fd/")
+		copy(seededHostnamePath[n:], itoa(digits[:], uint64(fd)))
+	}
+	call[2], call[3] = path, call[3]&^linux_O_NOFOLLOW
+	return true
+}
