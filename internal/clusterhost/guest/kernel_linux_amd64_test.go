@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 var (
@@ -35,7 +37,8 @@ func TestIsolated(t *testing.T) {
 
 // natively runs a program in a new network namespace, and returns what it has printed.
 func natively(t *testing.T, path string, args ...string) string {
-	command := exec.Command("/proc/self/exe", append([]string{"-test.run=^TestIsolated$", "-isolated", path}, args...)...)
+	command := exec.Command("/proc/self/exe", "-test.run=^TestIsolated$", "-isolated", path)
+	command.Args = append(command.Args, args...)
 	command.Dir = t.TempDir()
 	command.SysProcAttr = &unix.SysProcAttr{
 		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWNET,
@@ -51,7 +54,7 @@ func natively(t *testing.T, path string, args ...string) string {
 }
 
 func TestSocketsAsInTheKernel(t *testing.T) {
-	const perProcess, maxDifferences = 500, 10
+	const perProcess, maxDifferences = 500, 5
 	path := compileProgram(t, "sequences")
 	if _, err := os.Stat("/proc/sys/net/ipv6"); err != nil {
 		t.Skip("this kernel has no IPv6")
@@ -97,4 +100,18 @@ func TestCallsThatWaitBehaveAsOnLinux(t *testing.T) {
 		require.Equal(t, want, got, "seed %d", seed)
 		require.NotContains(t, strings.Join(warnings, "\n"), "not simulated")
 	}
+}
+
+// A container of the simulated Docker is such a guest.
+func TestAGuestWithoutPeersIsRefusedEvenTheNodes(t *testing.T) {
+	needServers(t)
+	program, err := Find("bash", "/")
+	require.NoError(t, err)
+	m := start(t, Config{
+		Program: program, Name: "own", Address: uint32(shm.AddressOf("own")), Now: shm.Epoch,
+		Args: []string{"-c", ": </dev/tcp/own/80; : </dev/tcp/db/80; : </dev/tcp/10.1.2.3/80"},
+		Send: func(e Event) { t.Errorf("it has sent %+v", e) },
+	}, nil)
+	require.NoError(t, m.runUntil(m.Ended))
+	require.Equal(t, []string{"look-up of db", "tcp 10.1.2.3:80"}, m.Refusals())
 }

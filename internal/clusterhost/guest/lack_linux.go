@@ -81,5 +81,5 @@ func (m *Machine) Warnings() (all []string) {
 			all = append(all, fmt.Sprintf("%s got an error for what is not simulated: %s", m.config.Program.Name, what))
 		}
 	}
-	return all
+	return append(all, m.network.warnings()...)
 }

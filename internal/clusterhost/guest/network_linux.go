@@ -33,6 +33,7 @@ type network interface {
 	// connAt returns the connection in a slot of the world.
 	connAt(slot int) (id uint64, exists bool)
 	refusals() []string
+	warnings() []string
 	close()
 }
 

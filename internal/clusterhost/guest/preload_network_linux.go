@@ -112,6 +112,8 @@ func (p *preloadNetwork) refusals() []string {
 	return []string{"a connection"}
 }
 
+func (p *preloadNetwork) warnings() []string { return nil }
+
 func (p *preloadNetwork) close() {
 	for _, c := range p.conns {
 		if c != nil {

@@ -2,6 +2,8 @@ package guest
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"math/bits"
 	"math/rand/v2"
 	"net/netip"
@@ -32,6 +34,8 @@ type stack struct {
 	dials    uint64
 	ports    uint32 // how many ephemeral ones were tried
 	refused  []string
+	// hidden has the ports at which another node was refused, because the guest listens on loopback only.
+	hidden map[uint32]bool
 }
 
 // newStack also returns the descriptor that the guest inherits as NETWORK_FD.
@@ -47,13 +51,21 @@ func newStack(m *Machine) (*stack, *os.File, error) {
 	m.world.network.instance = rand.Uint64() // the program never sees it
 	return &stack{
 		m: m, shared: &m.world.network, address: addrOf(m.config.Address), monitor: monitor,
-		conns: map[uint64]*conn{}, bySocket: map[*socket]*conn{},
+		conns: map[uint64]*conn{}, bySocket: map[*socket]*conn{}, hidden: map[uint32]bool{},
 	}, os.NewFile(uintptr(inherited), "network"), nil
 }
 
 func (s *stack) close() { _ = unix.Close(s.monitor) }
 
 func (s *stack) refusals() []string { return s.refused }
+
+func (s *stack) warnings() (all []string) {
+	for _, port := range slices.Sorted(maps.Keys(s.hidden)) {
+		all = append(all, fmt.Sprintf("%s listens on port %d of localhost, which other nodes cannot reach: "+
+			"let it listen on 0.0.0.0", s.m.config.Program.Name, port))
+	}
+	return all
+}
 
 // refuse notes something that the guest has wanted from outside the cluster.
 func (s *stack) refuse(what string) {

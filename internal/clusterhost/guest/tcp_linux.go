@@ -91,7 +91,15 @@ func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	if from.addr().IsLoopback() {
 		return s.enqueue(id, from, endpointOf(loopback4, port), theHost)
 	}
-	return s.enqueue(id, from, endpointOf(s.address, port), otherNode)
+	if s.enqueue(id, from, endpointOf(s.address, port), otherNode) {
+		return true
+	}
+	for _, k := range s.sockets {
+		if k.state == listening && k.own.Port == port && k.own.addr().IsLoopback() {
+			s.hidden[port] = true
+		}
+	}
+	return false
 }
 
 // enqueue adds a connection to the queue of the socket that listens at an address, and reports whether there is one.

@@ -41,7 +41,8 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 	learnsOfRefusal := k.state == connected && k.peer == to
 	if !s.isLocal(to.addr()) {
 		e := Event{
-			Kind: shm.FrameDatagram, Address: numberOf(to.addr()), Port: to.Port, From: from.Port, Data: slices.Clone(data),
+			Kind: shm.FrameDatagram, Address: numberOf(to.addr()), Port: to.Port, From: from.Port,
+			Data: slices.Clone(data),
 		}
 		if learnsOfRefusal {
 			e.Conn = shm.Connected

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 enum { LARGE = 12 << 20 }; // more than any buffers hold
-static char data[LARGE], copy[LARGE];
+static char data[LARGE], copy[LARGE + 1];
 static struct sockaddr_in address = {.sin_family = AF_INET};
 static int listener;
 
@@ -64,7 +64,8 @@ static void stream(void (*open_ends)(int[2])) {
 	if (!fork()) _exit(write(ends[1], data, LARGE) != LARGE);
 	close(ends[1]);
 	long size = 0;
-	for (long part; (part = read(ends[0], copy + size, LARGE - size > 5000 ? 5000 : LARGE - size + 1)) > 0;) size += part;
+	for (long part; (part = read(ends[0], copy + size, LARGE - size > 5000 ? 5000 : LARGE - size + 1)) > 0;)
+		size += part;
 	show("streamed", size);
 	show("differs", memcmp(data, copy, LARGE) != 0);
 	show("writer", status_of_child());
@@ -100,7 +101,8 @@ static void wait_for_room(void) {
 	if (!fork()) _exit(recv(ends[1], copy, LARGE, MSG_WAITALL) != LARGE);
 	epoll_ctl(epoll, EPOLL_CTL_ADD, ends[0], &event);
 	for (long size = 0; size < LARGE && epoll_wait(epoll, &event, 1, -1) == 1;)
-		for (long part; size < LARGE && (part = send(ends[0], data + size, LARGE - size, MSG_DONTWAIT)) > 0;) size += part;
+		for (long part; size < LARGE && (part = send(ends[0], data + size, LARGE - size, MSG_DONTWAIT)) > 0;)
+			size += part;
 	show("reader", status_of_child());
 	close(ends[0]);
 	close(ends[1]);
@@ -165,7 +167,9 @@ static void wait_for_lock(void) {
 	show("holder", status_of_child());
 }
 
-static void *wait_in_epoll(void *epoll) { return (void *)(long)epoll_wait(*(int *)epoll, &(struct epoll_event){0}, 1, -1); }
+static void *wait_in_epoll(void *epoll) {
+	return (void *)(long)epoll_wait(*(int *)epoll, &(struct epoll_event){0}, 1, -1);
+}
 
 static void add_while_waiting(void) {
 	int ends[2], epoll = epoll_create1(0);

@@ -25,7 +25,7 @@ static struct slot {
 	int number; // of the socket, which duplicates share
 } slots[SLOTS];
 
-// Linux has rules of its own for a socket that connects after shutdown, or listens after either. Programs do not do that.
+// Linux has rules of its own for a socket that connects after shutdown, or listens after either.
 static bool is_shut[STEPS * SLOTS], has_dialed[STEPS * SLOTS];
 static int opened;
 
@@ -206,7 +206,8 @@ static void do_dup(struct slot *s) {
 static void do_pass(struct slot *s) {
 	char control[CMSG_SPACE(sizeof(int))];
 	struct msghdr m = {
-		.msg_iov = &(struct iovec){&(char){0}, 1}, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control,
+		.msg_iov = &(struct iovec){&(char){0}, 1}, .msg_iovlen = 1,
+		.msg_control = control, .msg_controllen = sizeof control,
 	};
 	*CMSG_FIRSTHDR(&m) = (struct cmsghdr){CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
 	memcpy(CMSG_DATA(CMSG_FIRSTHDR(&m)), &s->fd, sizeof(int));

@@ -52,16 +52,19 @@ static long receive(struct socket *s, struct transfer *t) {
 	return t->flags & MSG_TRUNC ? d->size : size;
 }
 
-// check_controls accepts the control messages that make no difference here: a node has one address and one route.
+// is_harmless is true for the control messages that make no difference here: a node has one address and one route.
+static bool is_harmless(int level, int type) {
+	if (level == IPPROTO_IP) return type == IP_PKTINFO || type == IP_TOS || type == IP_TTL;
+	return level == IPPROTO_IPV6 && (type == IPV6_PKTINFO || type == IPV6_TCLASS || type == IPV6_HOPLIMIT);
+}
+
 static long check_controls(const struct msghdr *message) {
 	const char *controls = message->msg_control;
 	for (size_t at = 0; controls && at + sizeof(struct cmsghdr) <= message->msg_controllen;) {
 		const struct cmsghdr *head = (const struct cmsghdr *)(controls + at);
 		int level = head->cmsg_level, type = head->cmsg_type;
 		if (head->cmsg_len < sizeof *head) return -EINVAL;
-		bool is_known = (level == IPPROTO_IP && (type == IP_PKTINFO || type == IP_TOS || type == IP_TTL)) ||
-		                (level == IPPROTO_IPV6 && (type == IPV6_PKTINFO || type == IPV6_TCLASS || type == IPV6_HOPLIMIT));
-		if (!is_known) return refuse_call(EINVAL, "sendmsg with control message", level, type);
+		if (!is_harmless(level, type)) return refuse_call(EINVAL, "sendmsg with control message", level, type);
 		at += CMSG_ALIGN(head->cmsg_len);
 	}
 	return 0;

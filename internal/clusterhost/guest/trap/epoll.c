@@ -4,8 +4,8 @@
 
 #include <sys/epoll.h>
 
-#define EACH_INTEREST(i) \
-	for (struct interest *i = world->network.interests; i < world->network.interests + world->network.used_interests; i++)
+#define INTERESTS (world->network.interests)
+#define EACH_INTEREST(i) for (struct interest *i = INTERESTS; i < INTERESTS + world->network.used_interests; i++)
 
 enum { ALWAYS_WATCHED = EPOLLERR | EPOLLHUP }; // an interest lacks them only after its one shot
 
@@ -124,20 +124,10 @@ long control_epoll(struct call *c) {
 	return 0;
 }
 
-static bool has_due_events(uint32_t epoll) {
-	EACH_INTEREST(i)
-		if (due_events(i, epoll)) return true;
-	return false;
-}
-
-// drop_closed makes sure that an instance reports no socket whose last descriptor is closed.
-static void drop_closed(uint32_t epoll) {
-	if (world->network.has_closed && has_due_events(epoll)) flush_closes();
-}
-
 bool epoll_has_events(const struct descriptor *epoll) {
-	drop_closed(epoll->epoll);
-	return has_due_events(epoll->epoll);
+	EACH_INTEREST(i)
+		if (due_events(i, epoll->epoll)) return true;
+	return false;
 }
 
 // watch_epoll prepares a wait for an instance.
@@ -166,7 +156,7 @@ static long report_events(int fd, struct descriptor *epoll, struct epoll_event *
 	for (uint32_t step = 0; step < places && count < room; step++) {
 		uint32_t place = (first + step) % places;
 		long found = place == places - 1 ? KERNEL(epoll_pwait, fd, events + count, room - count, 0, NULL, 0)
-		                                 : report_interest(&world->network.interests[place], epoll->epoll, events + count);
+		                                 : report_interest(&INTERESTS[place], epoll->epoll, events + count);
 		if (found < 0) return found;
 		count += found;
 		epoll->cursor = count == room ? place + 1 : 0;
@@ -181,7 +171,7 @@ long await_epoll(struct call *c, int64_t deadline, const uint64_t *mask) {
 	if (!events) return -EFAULT;
 	if (world->now >= deadline) yield_if_spinning();
 	for (;;) {
-		drop_closed(descriptor(fd)->epoll);
+		if (world->network.has_closed && epoll_has_events(descriptor(fd))) flush_closes(); // It must not report those.
 		long result = check_instance(fd);
 		if (!result) result = report_events(fd, descriptor(fd), events, room);
 		if (result || world->now >= deadline) return result;

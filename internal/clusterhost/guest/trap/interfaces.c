@@ -15,9 +15,9 @@ struct interface {
 };
 
 static struct interface interface_at(int index) {
-	enum { UP = IFF_UP | IFF_RUNNING };
+	enum { UP = IFF_UP | IFF_RUNNING, SHARED_LINK = IFF_BROADCAST | IFF_MULTICAST };
 	if (index == 1) return (struct interface){"lo", 1, UP | IFF_LOOPBACK, 65536, ARPHRD_LOOPBACK, INADDR_LOOPBACK};
-	return (struct interface){"eth0", 2, UP | IFF_BROADCAST | IFF_MULTICAST, 1500, ARPHRD_ETHER, world->network.address};
+	return (struct interface){"eth0", 2, UP | SHARED_LINK, 1500, ARPHRD_ETHER, world->network.address};
 }
 
 static void put_address(struct ifreq *into, uint32_t address) {
@@ -81,8 +81,9 @@ long describe_interface(unsigned request, void *argument) {
 	struct ifreq *named = argument;
 	for (int index = 1; index <= INTERFACES; index++) {
 		struct interface i = interface_at(index);
-		bool matches = request == SIOCGIFNAME ? named->ifr_ifindex == index : !strncmp(named->ifr_name, i.name, IFNAMSIZ);
-		if (matches) return describe(request, &i, named);
+		bool by_index = request == SIOCGIFNAME;
+		if (by_index ? named->ifr_ifindex == index : !strncmp(named->ifr_name, i.name, IFNAMSIZ))
+			return describe(request, &i, named);
 	}
 	return -ENODEV;
 }

@@ -85,7 +85,9 @@ static long copy_option(void *into, socklen_t *room, const void *value, socklen_
 	return copy_result(into, room, value, room && *room < size ? *room : size);
 }
 
-static long copy_number(void *into, socklen_t *room, int value) { return copy_option(into, room, &value, sizeof value); }
+static long copy_number(void *into, socklen_t *room, int value) {
+	return copy_option(into, room, &value, sizeof value);
+}
 
 long write_patience(int64_t patience, void *value, socklen_t *size) {
 	struct timeval t = {patience / SECOND, patience % SECOND / 1000};

@@ -9,7 +9,9 @@ static uint32_t window_of(const struct socket *s) {
 	return s->options[SEND_BUFFER] > MIN_WINDOW ? s->options[SEND_BUFFER] : MIN_WINDOW;
 }
 
-static uint32_t room_of(const struct socket *s) { return window_of(s) > s->in_flight ? window_of(s) - s->in_flight : 0; }
+static uint32_t room_of(const struct socket *s) {
+	return window_of(s) > s->in_flight ? window_of(s) - s->in_flight : 0;
+}
 
 short tcp_events(struct socket *s) {
 	if (s->state == LISTENING) return s->queued ? POLLIN : 0;

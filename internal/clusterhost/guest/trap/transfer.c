@@ -100,7 +100,8 @@ enum { FILE_BUFFER = 64 << 10 };
 static long copy_file(struct call *c, char *buffer, int64_t offset, size_t size) {
 	size_t done = 0;
 	while (done < size) {
-		long length = KERNEL(pread64, c->a[1], buffer, size - done < FILE_BUFFER ? size - done : FILE_BUFFER, offset + done);
+		size_t wanted = size - done < FILE_BUFFER ? size - done : FILE_BUFFER;
+		long length = KERNEL(pread64, c->a[1], buffer, wanted, offset + done);
 		struct iovec part = {buffer, length};
 		struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
 		long sent = length > 0 ? transfer(c, c->a[0], WRITING, &message, 0) : length;
