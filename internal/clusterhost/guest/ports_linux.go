@@ -55,6 +55,12 @@ func (k *socket) covers(address netip.Addr) bool {
 	return address.Is6() || k.options.onlyIPv6 == 0
 }
 
+// blocks reports whether another socket cannot have an address with the same port. One that has accepted both families
+// keeps 0.0.0.0 taken when it connects to an IPv6 address.
+func (k *socket) blocks(address netip.Addr) bool {
+	return k.covers(address) || address == netip.IPv4Unspecified() && k.options.onlyIPv6 == 0
+}
+
 // sharesPort reports whether another socket has the port that a socket has, or wants.
 func (k *socket) sharesPort(other *socket, port uint32) bool {
 	return other != k && other.protocol == k.protocol && other.own.Port == port && other.holdsPort()
@@ -68,7 +74,7 @@ func (s *stack) collides(k *socket) bool {
 		switch a, b := &k.options, &other.options; {
 		case !k.sharesPort(other, k.own.Port), a.reusesPort != 0 && b.reusesPort != 0:
 		case a.reusesAddress != 0 && b.reusesAddress != 0 && other.state != listening:
-		case k.covers(other.own.addr()), other.covers(k.own.addr()):
+		case k.blocks(other.own.addr()), other.blocks(k.own.addr()):
 			return true
 		}
 	}

@@ -163,6 +163,8 @@ static long get_property(struct socket *s, int name, void *value, socklen_t *siz
 		return copy_number(value, size, s->protocol == TCP ? IPPROTO_TCP : s->protocol == UDP ? IPPROTO_UDP : 0);
 	case SO_ACCEPTCONN:
 		return copy_number(value, size, s->state == LISTENING);
+	case SO_INCOMING_NAPI_ID: // Java asks whether it exists
+		return copy_number(value, size, 0);
 	case SO_RCVLOWAT:
 	case SO_SNDLOWAT:
 		return copy_number(value, size, 1);
