@@ -108,18 +108,18 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	case k.holdsPort() || k.state != unconnected && k.state != ended:
 		return unix.EINVAL
 	}
-	before := k.own
+	before, onlyIPv6 := k.own, k.options.onlyIPv6
 	k.own = to
+	if address.Is6() && !address.IsUnspecified() {
+		k.options.onlyIPv6 = 1
+	}
 	if to.Port != 0 && s.collides(k) {
-		k.own = before
+		k.own, k.options.onlyIPv6 = before, onlyIPv6
 		return unix.EADDRINUSE
 	}
 	k.releasedPort = false
 	s.ensurePort(k)
 	k.boundAddress, k.boundPort = !address.IsUnspecified(), to.Port != 0
-	if k.boundAddress && address.Is6() {
-		k.options.onlyIPv6 = 1
-	}
 	return 0
 }
 
