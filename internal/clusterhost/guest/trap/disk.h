@@ -42,6 +42,7 @@ struct shown_file {
 	bool has_time;
 	bool is_removed; // so the machine may give its inode to another file
 	bool is_mapped;  // the guest may change it through its memory
+	bool is_shm;     // it is the folder /dev/shm
 };
 
 enum { FILE_BUCKETS = 2560, MAX_SHOWN_FILES = 1 << 20 };

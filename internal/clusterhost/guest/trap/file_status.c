@@ -6,7 +6,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-enum { DEVICE_MAJOR = 8, DEVICE_MINOR = 1, BLOCK = 4096, FIRST_NUMBER = 100 };
+enum { BLOCK = 4096, FIRST_NUMBER = 100 };
 #define OLD_TIME (1000000000 * SECOND) // of what has no time of its own; the folders of a snapshot have it, too
 
 static struct shown_file *renumber(struct shown_file *file) {
@@ -66,7 +66,14 @@ static mode_t shown_mode(mode_t mode, enum layer layer) {
 	return (mode & S_IFMT) | (mode & S_IXUSR ? 0755 : 0644); // whatever the umask of the user was
 }
 
-static struct stat shown_status(const struct path *p) {
+// device_of gives /dev/shm a device of its own. MariaDB never syncs a log that it finds on the same device.
+static dev_t device_of(struct path *p) {
+	struct shown_file *file = shown_file_of(&p->status);
+	if (p->fd < 0 && !strcmp(name_of(p), "/dev/shm")) file->is_shm = true;
+	return file->is_shm ? makedev(0, 1) : makedev(8, 1);
+}
+
+static struct stat shown_status(struct path *p) {
 	const struct stat *real = &p->status;
 	bool is_folder = S_ISDIR(real->st_mode), is_root = p->layer == IN_MACHINE || p->layer == IN_LIBRARY;
 	int64_t modified = modified_time(real, p->layer);
@@ -74,7 +81,7 @@ static struct stat shown_status(const struct path *p) {
 	if (time.tv_nsec < 0) time = (struct timespec){time.tv_sec - 1, time.tv_nsec + SECOND};
 	off_t size = is_folder ? BLOCK : real->st_size;
 	return (struct stat){
-		.st_dev = makedev(DEVICE_MAJOR, DEVICE_MINOR),
+		.st_dev = device_of(p),
 		.st_ino = shown_file_of(real)->number,
 		.st_mode = shown_mode(real->st_mode, p->layer),
 		.st_nlink = p->layer == IN_DISK && !is_folder ? real->st_nlink : p->layer != IN_DISK || real->st_nlink,
@@ -94,8 +101,6 @@ long get_status(int base, const char *text, struct stat *into, int flags) {
 	long error = find_target(&first_path, base, text, flags);
 	if (error || !into) return error ?: -EFAULT;
 	*into = shown_status(&first_path);
-	// MariaDB takes the device of this folder for persistent memory, on which it maps its log and never syncs it.
-	if (S_ISDIR(into->st_mode) && text && !strcmp(text, "/dev/shm")) into->st_dev = makedev(0, DEVICE_MINOR);
 	return 0;
 }
 
@@ -121,7 +126,7 @@ long get_extended_status(int base, const char *text, int flags, void *into) {
 		.stx_rdev_major = major(s.st_rdev),
 		.stx_rdev_minor = minor(s.st_rdev),
 		.stx_dev_major = major(s.st_dev),
-		.stx_dev_minor = DEVICE_MINOR,
+		.stx_dev_minor = minor(s.st_dev),
 	};
 	return 0;
 }

@@ -55,6 +55,7 @@ static long sync_disk(void) {
 static long map_file(struct call *c) {
 	int protection = c->a[2], flags = c->a[3], fd = c->a[4];
 	if (flags & MAP_ANONYMOUS || !(flags & MAP_SHARED)) return NOT_MINE;
+	if (flags & MAP_SYNC) return -EOPNOTSUPP; // the disk is no persistent memory
 	const struct open_file *f = file_of(fd);
 	struct stat status;
 	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return NOT_MINE;

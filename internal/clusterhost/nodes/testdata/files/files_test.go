@@ -77,9 +77,9 @@ func TestNothingOfTheMachineShows(t *testing.T) {
 	expect(t, shell(c, n, `
 		id; sleep 10; touch /tmp/a; mkdir /tmp/b
 		for f in given /tmp/a /tmp/b; do echo $(stat -c '%U %G %a' $f) $(($(date +%s) - $(stat -c %Z $f) > 5)); done
-		stat -f -c '%T %b' /tmp`),
+		stat -f -c '%T %b' /tmp; stat -c %D /var/lib /dev/shm`),
 		"uid=1000(guest) gid=1000(guest) groups=1000(guest)",
-		"guest guest 600 1", "guest guest 644 0", "guest guest 755 0", "ext2/ext3 26214400")
+		"guest guest 600 1", "guest guest 644 0", "guest guest 755 0", "ext2/ext3 26214400", "801", "1")
 	fmt.Println(shell(c, n, "rm /tmp/a; touch /tmp/c /tmp/d /tmp/e; ls -fi /tmp; stat /tmp /tmp/* service service/*"))
 }
 
