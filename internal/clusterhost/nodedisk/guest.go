@@ -33,7 +33,7 @@ type guestMemory struct {
 // shownFile is what a guest sees of a file in place of its real number and time.
 type shownFile struct {
 	device, inode            uint64
-	modified                 int64
+	_                        int64
 	_, _                     uint32
 	hasTime, removed, mapped bool
 	_                        [5]byte

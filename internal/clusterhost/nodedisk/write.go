@@ -30,7 +30,7 @@ func (d *Disk) RemoveIfEmpty(name string) error {
 	}
 	path := filepath.Join(d.Folder, name)
 	if info, err := os.Lstat(path); err != nil || info.Size() > 0 {
-		return nil //nolint:nilerr // there is no such file
+		return nil
 	}
 	if err := errors.Join(d.read(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch))); err != nil {
 		return err
