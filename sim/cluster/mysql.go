@@ -18,7 +18,7 @@ type MySQL struct {
 	database string
 }
 
-// DatabaseOption is a setting of PostgreSQL or MySQL, or something that prepares its data.
+// DatabaseOption is the name of PostgresOption that suits both servers.
 type DatabaseOption = PostgresOption
 
 // MySQL adds a machine and starts the installed MySQL or MariaDB on it, as StartServer does. It accepts connections on
@@ -46,7 +46,8 @@ func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 	m := &MySQL{Node: c.Add(name)}
 	reply := m.do(control.Request{Action: control.Start, Guest: guest})
 	m.database = cmp.Or(reply.Database, control.Database)
-	m.WaitForPort(control.MySQLPort)
+	session, _ := m.connect()
+	session.Close()
 	if reply.Absent {
 		for _, migrate := range functions {
 			if err := migrate(m.DSN() + "?multiStatements=true&parseTime=true"); err != nil {

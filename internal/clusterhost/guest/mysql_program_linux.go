@@ -38,8 +38,7 @@ var (
 	mariaDBArgs = strings.Fields(`--innodb-data-file-path=ibdata1:3M:autoextend --innodb-log-file-size=4M
 		--innodb-temp-data-file-path=ibtmp1:3M:autoextend --innodb-undo-tablespaces=0 --aria-pagecache-buffer-size=1M
 		--loose-innodb-log-file-buffering=ON --loose-innodb-log-file-mmap=OFF --skip-ssl --skip-stack-trace`)
-	mySQLArgs = strings.Fields(`--innodb-data-file-path=ibdata1:5M:autoextend --innodb-redo-log-capacity=8M
-		--innodb-temp-data-file-path=ibtmp1:5M:autoextend --innodb-doublewrite-pages=4 --innodb-log-writer-threads=OFF
+	mySQLArgs = strings.Fields(`--innodb-redo-log-capacity=8M --innodb-doublewrite-pages=4 --innodb-log-writer-threads=OFF
 		--skip-log-bin --loose-mysqlx=OFF --tls-version= --auto-generate-certs=OFF --secure-file-priv=NULL`)
 )
 

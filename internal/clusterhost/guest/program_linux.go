@@ -209,6 +209,9 @@ func unsuitable(binary string) string {
 func (p *Program) command(folder string, args []string) *exec.Cmd {
 	command := asGuest(exec.Command(p.binary, slices.Concat(p.args, args)...), folder)
 	command.Env = append(command.Env, "LD_PRELOAD="+p.library)
+	if p.Name == NameMySQL { // See trap/spins.c.
+		command.Env = append(command.Env, "WINDTUNNEL_SPINS=1")
+	}
 	if own := filepath.Dir(p.binary); own != "/usr/bin" && own != "/bin" { // It may start the programs beside it.
 		command.Env = append(command.Env, "PATH="+own+":"+guestPath)
 	}

@@ -77,6 +77,7 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	start_timers();
 	patch_vdso();
 	start_signals();
+	watch_spins(environment);
 	catch_instructions(true);
 	start_dispatch();
 }

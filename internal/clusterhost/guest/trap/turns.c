@@ -101,5 +101,6 @@ void note_call(long number) {
 	if (number != SYS_sched_yield) yields_in_a_row = 0;
 	if (number != SYS_times) clock_reads = 0;
 	locks_in_a_row = 0;
+	has_spin_sample = false;
 	if (++calls_in_turn > MAX_CALLS_IN_TURN) park(after(SECOND / 100), NOTHING);
 }

@@ -1,0 +1,30 @@
+// Loops that wait for another thread without any call, as MySQL's do when it starts a thread. Only one thread runs, so
+// they would never end. A timer of CPU time finds them. It fires at any moment, but such a loop changes nothing, so the
+// run is the same whichever of its rounds is interrupted.
+#include "trap.h"
+
+#include <time.h>
+
+// The registers at the previous tick. They count only if the thread has made no system call since.
+static mcontext_t sample;
+bool has_spin_sample;
+
+// watch_spins starts the timer if the host has asked for it. Its signal is one that a program cannot block.
+void watch_spins(char **environment) {
+	enum { INTERVAL = 500000 };
+	while (*environment && strcmp(*environment, "WINDTUNNEL_SPINS=1")) environment++;
+	if (!*environment) return;
+	int timer;
+	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGSEGV};
+	struct itimerspec times = {.it_interval.tv_nsec = INTERVAL, .it_value.tv_nsec = INTERVAL};
+	if (KERNEL(timer_create, CLOCK_PROCESS_CPUTIME_ID, &event, &timer) == 0) KERNEL(timer_settime, timer, 0, &times, 0);
+}
+
+// note_tick lets a thread yield that is in such a loop. One that counts its rounds has other registers at each tick.
+void note_tick(const ucontext_t *context) {
+	if (!is_near_pause(context)) return;
+	bool spins = has_spin_sample && has_same_registers(&sample, &context->uc_mcontext);
+	sample = context->uc_mcontext;
+	has_spin_sample = true;
+	if (spins) make_caught_call(SYS_sched_yield);
+}
