@@ -1,10 +1,10 @@
-# All that `windtunnel test` needs: Go, a C compiler, PostgreSQL and Redis. See docs/start/platforms.md.
+# All that `windtunnel test` needs: Go, a C compiler, PostgreSQL, MariaDB and Redis. See docs/start/platforms.md.
 # The Dockerfile in the root of the repository is that of the load tester.
 FROM golang:1.26-bookworm
 
 # No server runs in the container: a search starts its own.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends postgresql redis-server \
+    && apt-get install -y --no-install-recommends postgresql mariadb-server-core mariadb-client-core redis-server \
     && rm -rf /var/lib/apt/lists/*
 
 ARG VERSION=latest

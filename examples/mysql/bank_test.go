@@ -50,7 +50,7 @@ func depositUnderFaults(t *testing.T, bug string) {
 	for range 2 {
 		clients.Go(func() {
 			for range 5 {
-				time.Sleep(rand.N(time.Second))
+				time.Sleep(rand.N(300 * time.Millisecond))
 				if _, err := post("deposit?account=ann").Send(); err == nil {
 					confirmed.Add(1)
 				}

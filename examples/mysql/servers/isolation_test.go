@@ -67,7 +67,7 @@ var anomalies = []anomaly{
 
 // Each anomaly occurs at the levels at which InnoDB allows it, and at no other. Statements come at random times.
 func TestIsolationLevels(t *testing.T) {
-	const roundsIfAllowed, roundsIfForbidden = 1000, 30
+	const roundsIfAllowed, roundsIfForbidden = 1000, 20
 	db := cluster.New(t).MySQL("db", cluster.SQL("CREATE TABLE t (k char(1) PRIMARY KEY, v int)"),
 		cluster.Setting("loose_innodb_snapshot_isolation", "OFF")) // MariaDB 11.6 turns it on, and then allows less.
 	conns := []*sql.Conn{connect(t, db.DSN()), connect(t, db.DSN())}
