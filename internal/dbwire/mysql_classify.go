@@ -58,7 +58,8 @@ func (t *MySQLTracker) notePrepared(reply []byte) {
 		t.prepared = map[uint32][]byte{}
 	}
 	body.take(1)
-	t.prepared[uint32(body.unsigned(4))] = appendPackets(nil, 0, append([]byte{comQuery}, sql[:min(len(sql), maxText)]...))
+	query := append([]byte{comQuery}, sql[:min(len(sql), maxText)]...)
+	t.prepared[uint32(body.unsigned(4))] = appendPackets(nil, 0, query)
 }
 
 // commandOf returns the command with which a request begins, as far as the request has it. A part of a login is none.

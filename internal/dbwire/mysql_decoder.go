@@ -105,7 +105,8 @@ func (d *mysqlDecoder) logIn(body payload, at time.Duration) {
 
 // giveUp logs why the statements of the connection cannot be read.
 func (d *mysqlDecoder) giveUp(cause string, at time.Duration) {
-	d.add(&Statement{Text: "(a connection with " + cause + ")", Result: "its statements are not shown", At: at, Done: at})
+	text := "(a connection with " + cause + ")"
+	d.add(&Statement{Text: text, Result: "its statements are not shown", At: at, Done: at})
 	d.stage = unreadable
 }
 
@@ -242,7 +243,9 @@ func (d *mysqlDecoder) takePrepared(body payload, _ time.Duration) {
 
 // expectColumns reads a number of definitions, and the EOF packet that follows them unless it is deprecated. Then it
 // calls a function with that packet's content.
-func (d *mysqlDecoder) expectColumns(c *mysqlCommand, count int, types *[]mysqlType, then func(outcome, time.Duration)) {
+func (d *mysqlDecoder) expectColumns(
+	c *mysqlCommand, count int, types *[]mysqlType, then func(outcome, time.Duration),
+) {
 	if count == 0 && d.has(capDeprecateEOF) {
 		then(outcome{}, 0)
 		return

@@ -7,8 +7,8 @@ import (
 
 var (
 	delimiterCommand = regexp.MustCompile(`(?i)^delimiter[ \t]+(?:'([^'\n]+)'|"([^"\n]+)"|(\S+))[^\n]*`)
-	// clientComment matches what the client leaves out before a statement, although the server would not: dashes that no
-	// space follows, and the first line of a dump of MariaDB.
+	// clientComment matches what the client leaves out before a statement, although the server would not: dashes that
+	// no space follows, and the first line of a dump of MariaDB.
 	clientComment = regexp.MustCompile(`^(?:--[^\n]*|/\*M?!999999\\-[^*]*\*/)`)
 	// compoundHead matches the first words of a statement that may have others in its body.
 	compoundHead = regexp.MustCompile(`(?i)^(?:(?:create|alter)\s(?:or\s+replace\s)?\s*` +

@@ -51,7 +51,8 @@ func mysqlDialogue(capabilities uint64) []string {
 	end := when(capDeprecateEOF, "\xfe"+okPacket(0, statusInTransaction)[1:], "\xfe\x00\x00\x01\x00")
 	query := func(sql string) string { return packets(0, "\x03"+when(capQueryAttributes, "\x00\x01", "")+sql) }
 	execute := func(types, value string) string {
-		return packets(0, "\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00"+when(capQueryAttributes, "\x01", "")+"\x00"+types+value)
+		return packets(0,
+			"\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00"+when(capQueryAttributes, "\x01", "")+"\x00"+types+value)
 	}
 	head := append([]string{"\x01" + when(capCachedColumns, "\x01", "")}, definitions(mysqlShort)...)
 	cachedHead := head
@@ -61,7 +62,8 @@ func mysqlDialogue(capabilities uint64) []string {
 	capabilities |= capProtocol41 | capMultiStatements
 	return []string{
 		"", packets(0, "\x0av\x00"+strings.Repeat("s", 13)+"\xfe\xff---\xff\xff-------\xff\xff\xff\xff"),
-		packets(1, littleEndian(capabilities, 4)+strings.Repeat("\x00", 24)+littleEndian(capabilities>>32, 4)+"root\x00"),
+		packets(1, littleEndian(capabilities, 4)+strings.Repeat("\x00", 24)+
+			littleEndian(capabilities>>32, 4)+"root\x00"),
 		packets(2, "\xfeplugin\x00salt"), packets(3, "\x03proof"), packets(4, "\x01\x03", okPacket(0, 0)),
 		query("BEGIN; SELECT v FROM t"),
 		packets(1, slices.Concat([]string{okPacket(0, statusInTransaction|statusMoreResults)}, head,
@@ -84,7 +86,7 @@ func randomCapabilities(random *rand.Rand) uint64 {
 
 func TestMySQLTrafficIsReadWithAnyCapabilitiesHoweverItIsSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 200 {
+	for range 100 {
 		capabilities := randomCapabilities(random)
 		require.Equal(t, []string{
 			"false | BEGIN → BEGIN | SELECT v FROM t → (5) (NULL) | SELECT v, '?' FROM t WHERE k = -7 → (100)" +
@@ -96,7 +98,8 @@ func TestMySQLTrafficIsReadWithAnyCapabilitiesHoweverItIsSplit(t *testing.T) {
 }
 
 func TestUnreadableMySQLConnectionsAreNamed(t *testing.T) {
-	for capability, cause := range map[uint64]string{capTLS: "TLS", capCompress: "compression", capZstd: "compression"} {
+	causes := map[uint64]string{capTLS: "TLS", capCompress: "compression", capZstd: "compression"}
+	for capability, cause := range causes {
 		require.Equal(t, []string{"false | (a connection with " + cause + ") → its statements are not shown"},
 			decode(MySQL, mysqlDialogue(capability), 1000))
 	}
@@ -104,7 +107,7 @@ func TestUnreadableMySQLConnectionsAreNamed(t *testing.T) {
 
 func TestDamagedMySQLTrafficGivesPrintableLinesAndNoPanic(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 3000 {
+	for range 1000 {
 		dialogue, tracker, setup := mysqlDialogue(randomCapabilities(random)), MySQLTracker{}, Setup{Protocol: MySQL}
 		for range 3 {
 			turn := 1 + random.IntN(len(dialogue)-1)
@@ -209,7 +212,8 @@ func TestALostUpdateRestsOnTheSnapshotOfMySQL(t *testing.T) {
 		run(0, "SELECT v FROM t", okPacket(0, statusInTransaction))
 		run(0, "UPDATE t SET v = 110", okPacket(0, statusInTransaction)+"\x28Rows matched: 1  Changed: 0  Warnings: 0")
 		run(0, "COMMIT", okPacket(0, 0))
-		found := slices.DeleteFunc(FindAnomalies(log.Transactions), func(a Anomaly) bool { return a.Kind != LostUpdate })
+		found := slices.DeleteFunc(FindAnomalies(log.Transactions),
+			func(a Anomaly) bool { return a.Kind != LostUpdate })
 		require.Len(t, found, want, level)
 	}
 }

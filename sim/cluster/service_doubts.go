@@ -21,8 +21,9 @@ type timing struct {
 // The words by which an error may show its cause.
 var (
 	timeoutWords  = regexp.MustCompile(`(?i)deadline|timeout|timed out|cancel`)
-	conflictWords = regexp.MustCompile(`deadlock detected|could not serialize|violates (unique|foreign key) constraint|` +
-		`Deadlock found|Duplicate entry|foreign key constraint fails|Record has changed`)
+	conflictWords = regexp.MustCompile(
+		`deadlock detected|could not serialize|violates (unique|foreign key) constraint|` +
+			`Deadlock found|Duplicate entry|foreign key constraint fails|Record has changed`)
 )
 
 // mayBeTimeout reports whether the server error of a request may come from a fault or a delay, and not from a race.

@@ -49,7 +49,8 @@ func requireRows(t *testing.T, db *cluster.MySQL, query, want string) {
 func TestSettingsLoginsAndTime(t *testing.T) {
 	db := cluster.New(t).MySQL("db", cluster.Setting("max_connections", "20"),
 		cluster.Setting("lower_case_table_names", "1"),
-		cluster.SQL("CREATE TABLE Notes (text text); CREATE USER ann IDENTIFIED BY 'secret'; GRANT SELECT ON app.* TO ann"))
+		cluster.SQL("CREATE TABLE Notes (text text)"),
+		cluster.SQL("CREATE USER ann IDENTIFIED BY 'secret'; GRANT SELECT ON app.* TO ann"))
 	if got := db.DSN() + " " + db.URL(); got != "root@tcp(db:3306)/app mysql://root@db:3306/app" {
 		t.Error(got)
 	}

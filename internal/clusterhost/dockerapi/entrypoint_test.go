@@ -24,7 +24,7 @@ func TestImagesAreKnownByRepositoryAndTag(t *testing.T) {
 		want.Name = name
 		assert.Equal(t, want, image)
 	}
-	for name := range strings.FieldsSeq("mongo:8 mysql/mysql-server bitnami/redis quay.io/debezium/postgres postgis/postgis") {
+	for name := range strings.FieldsSeq("mongo:8 bitnami/redis quay.io/debezium/postgres postgis/postgis") {
 		_, err := parseImage(name)
 		assert.ErrorContains(t, err, "refuses the image "+name)
 	}

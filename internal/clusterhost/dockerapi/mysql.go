@@ -160,5 +160,6 @@ func (c *container) mysqlReady(port int) string {
 	}
 	return fmt.Sprintf("[System] [Server] X Plugin ready for connections. %s: /var/run/mysqld/mysqlx.sock\n"+
 		"[System] [Server] /usr/sbin/mysqld: ready for connections. Version: '%s'  "+
-		"socket: '/var/run/mysqld/mysqld.sock'  port: %d  MySQL Community Server - GPL.\n", plugin, c.image.Version, port)
+		"socket: '/var/run/mysqld/mysqld.sock'  port: %d  MySQL Community Server - GPL.\n",
+		plugin, c.image.Version, port)
 }

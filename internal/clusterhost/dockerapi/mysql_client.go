@@ -49,7 +49,7 @@ func (p process) connectMySQL(o givenOptions, database string) (*dbwire.MySQLSes
 }
 
 var (
-	// outsideStatement matches those that would use a file of the real machine, and the commands of the client for that.
+	// outsideStatement matches those that would use a file, and the commands of the client.
 	outsideStatement = regexp.MustCompile(`(?is)^(load\s+(data|xml)|install|source|system)\s|^\\|` +
 		`^select\s.*\sinto\s+(out|dump)file\s`)
 	batchEscapes = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`, "\x00", `\0`)

@@ -10,7 +10,8 @@ import (
 // This file reads the option files and the arguments of a container of MySQL or MariaDB.
 
 var (
-	mysqlOptionFile  = regexp.MustCompile(`^/etc/(mysql/)?my\.cnf$|^/etc/(mysql/(mariadb\.)?conf\.d|my\.cnf\.d)/[^/]+\.cnf$`)
+	mysqlOptionFile = regexp.MustCompile(
+		`^/etc/(mysql/)?my\.cnf$|^/etc/(mysql/(mariadb\.)?conf\.d|my\.cnf\.d)/[^/]+\.cnf$`)
 	mysqlServerGroup = regexp.MustCompile(`^\[(mysqld|server|mariadbd?)\]`)
 	// ignoredMySQLSetting matches those about the machine, which the simulation decides, and about where the log goes.
 	// The installed server may lack the plugin for passwords that a test has chosen for its image.
@@ -39,7 +40,8 @@ func (c *container) mysqlSettings() (settings []string, err error) {
 		switch option, isOption := strings.CutPrefix(arg, "--"); {
 		case isOption:
 			given = append(given, option)
-		case i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=") && !strings.HasPrefix(arg, "-"):
+		case i > 0 && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=") &&
+			!strings.HasPrefix(arg, "-"):
 			given[len(given)-1] += "=" + arg
 		default:
 			return nil, refuse("the argument %q of %s", arg, c.image.Product)
@@ -52,7 +54,8 @@ func (c *container) mysqlSettings() (settings []string, err error) {
 		case mysqlTLSSetting.MatchString(name):
 			return nil, refuse("TLS for MySQL and MariaDB")
 		case outsideMySQLSetting.MatchString(name), strings.Contains(value, "/"), strings.Contains(value, ".."):
-			return nil, refuse("the setting %s of %s, which needs a file or changes how it is reached", name, c.image.Product)
+			return nil, refuse("the setting %s of %s, which needs a file or changes how it is reached",
+				name, c.image.Product)
 		default:
 			settings = append(settings, setting)
 		}

@@ -62,7 +62,8 @@ func (a *alone) dial() (io.ReadWriteCloser, error) {
 	if a.machine.config.Program.IsMySQL() {
 		serverPort = control.MySQLPort
 	}
-	if err := a.machine.runUntil(func() bool { return a.machine.Dial(conn.id, serverPort, loopback, port) }); err != nil {
+	connects := func() bool { return a.machine.Dial(conn.id, serverPort, loopback, port) }
+	if err := a.machine.runUntil(connects); err != nil {
 		return nil, err
 	}
 	a.machine.Accept()

@@ -70,8 +70,9 @@ func createMySQLLogins(logins []Login) (statements []Migration) {
 	for _, l := range logins {
 		account := "'" + l.User + "'@'%'"
 		statements = append(statements, singleQuery("of user "+l.User, fmt.Sprintf(
-			"CREATE USER IF NOT EXISTS %s; ALTER USER %[1]s IDENTIFIED BY %s; GRANT ALL ON *.* TO %[1]s WITH GRANT OPTION;"+
-				"CREATE DATABASE IF NOT EXISTS `%[3]s`", account, dbwire.QuoteMySQL(l.Password), l.Database)))
+			"CREATE USER IF NOT EXISTS %s; ALTER USER %[1]s IDENTIFIED BY %s; GRANT ALL ON *.* TO %[1]s "+
+				"WITH GRANT OPTION; CREATE DATABASE IF NOT EXISTS `%[3]s`",
+			account, dbwire.QuoteMySQL(l.Password), l.Database)))
 	}
 	return statements
 }

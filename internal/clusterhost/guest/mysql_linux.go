@@ -176,6 +176,7 @@ func (p *Program) systemTables() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%s has no mariadb_system_tables.sql or mysql_system_tables.sql: install all of MariaDB's server",
+	return "", fmt.Errorf(
+		"%s has no mariadb_system_tables.sql or mysql_system_tables.sql: install all of MariaDB's server",
 		share)
 }

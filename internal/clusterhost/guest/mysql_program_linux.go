@@ -23,7 +23,7 @@ const (
 // mysqlBinaries are the names of these servers. Distributions install them in a folder that only root has in PATH.
 var (
 	mysqlBinaries    = []string{"mysqld", "mariadbd"}
-	distributedMySQL = []string{"/usr/sbin/mysqld", "/usr/sbin/mariadbd", "/usr/libexec/mysqld", "/usr/libexec/mariadbd"}
+	distributedMySQL = strings.Fields("/usr/sbin/mysqld /usr/sbin/mariadbd /usr/libexec/mysqld /usr/libexec/mariadbd")
 )
 
 // The arguments keep a server in its folder, and make its files few and small. None of them changes what a transaction
@@ -38,7 +38,8 @@ var (
 	mariaDBArgs = strings.Fields(`--innodb-data-file-path=ibdata1:3M:autoextend --innodb-log-file-size=4M
 		--innodb-temp-data-file-path=ibtmp1:3M:autoextend --innodb-undo-tablespaces=0 --aria-pagecache-buffer-size=1M
 		--loose-innodb-log-file-buffering=ON --loose-innodb-log-file-mmap=OFF --skip-ssl --skip-stack-trace`)
-	mySQLArgs = strings.Fields(`--innodb-redo-log-capacity=8M --innodb-doublewrite-pages=4 --innodb-log-writer-threads=OFF
+	mySQLArgs = strings.Fields(`--innodb-redo-log-capacity=8M --innodb-doublewrite-pages=4
+		--innodb-log-writer-threads=OFF
 		--skip-log-bin --loose-mysqlx=OFF --tls-version= --auto-generate-certs=OFF --secure-file-priv=NULL`)
 )
 

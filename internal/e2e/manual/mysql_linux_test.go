@@ -55,14 +55,16 @@ func TestMySQL(t *testing.T) {
 		_, printed := m.run(t, 3, "test", "./integration", "--run=TestDeposits", "--seeds=1")
 		require.Contains(t, printed, "it looks for MySQL on localhost: add --with mysql")
 		_, _, printed = m.search(t, 1, "./integration", "--run=TestDeposits", "--seeds=20", "--shrink=0",
-			"--with=mysql://teller:secret@localhost/bank", "--setup=mariadb -uteller -psecret bank < migrations/001_bank.sql")
+			"--with=mysql://teller:secret@localhost/bank",
+			"--setup=mariadb -uteller -psecret bank < migrations/001_bank.sql")
 		require.Contains(t, printed, "anomaly: lost update")
 	})
 	t.Run("with docker", func(t *testing.T) {
 		m.passes(t, "./integration", "--run=TestImage", "--with=docker", "--seeds=1")
 	})
 	t.Run("races", func(t *testing.T) {
-		_, printed := m.run(t, 1, "races", "journey.yaml", "--with=mysql", "--seed=1", "--seeds=20", "--shrink=0", "--for=1h",
+		_, printed := m.run(t, 1, "races", "journey.yaml", "--with=mysql", "--seed=1", "--seeds=20", "--shrink=0",
+			"--for=1h",
 			"--setup=mariadb -uroot test < migrations/001_bank.sql", "--", ".", "-bug=lost-update")
 		require.Contains(t, printed, "anomaly: lost update")
 	})
