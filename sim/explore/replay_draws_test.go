@@ -42,3 +42,18 @@ func TestAFailureIsGoneOnlyIfTheRunHasItsSettings(t *testing.T) {
 		require.Regexp(t, c.want, answer.Explain(file))
 	}
 }
+
+func TestAFailureOfAnotherModelIsNotGone(t *testing.T) {
+	file := recorded(t)
+	fixed := func(c choice.Chooser, keep bool) explore.Outcome {
+		outcome := toy{dice: 4, faces: 6}.body(c, keep)
+		outcome.Config = append(outcome.Config, explore.Setting{Name: "guest model", Value: "2"})
+		return outcome
+	}
+	for model, want := range map[string]string{"": "cannot tell: the file is of an earlier version", "2": "gone"} {
+		file.Config = map[string]string{"guest model": model}
+		answer, err := explore.Replay(file, fixed)
+		require.NoError(t, err)
+		require.Contains(t, answer.Summary(), want)
+	}
+}
