@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -26,7 +27,7 @@ func (p *Program) findInterpreter(content []byte, folder string) (err error) {
 	if relative, err := filepath.Rel(folder, script); err == nil && filepath.IsLocal(relative) {
 		script = "./" + relative
 	}
-	p.args = append(words[1:], script)
+	p.args = slices.Concat(words[1:], []string{script})
 	if p.binary, err = lookUp(words[0]); err != nil {
 		return fmt.Errorf("the interpreter of %s: %w", script, err)
 	}
