@@ -58,12 +58,12 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 }
 
 func TestWhatCannotBeAGuestIsRefused(t *testing.T) {
-	folder := folderWith(t, map[string]string{"script": "#!/bin/sh\n"})
+	folder := folderWith(t, map[string]string{"script": "exit\n"})
 	require.NoError(t, os.Chmod(filepath.Join(folder, "script"), 0o755))
 	self, err := os.Executable()
 	require.NoError(t, err)
 	for name, want := range map[string]string{
-		"./missing": "is not installed", "./script": "it is a script", self: "it is written in Go",
+		"./missing": "is not installed", "./script": "no program for Linux", self: "it is written in Go",
 	} {
 		_, err := Find(name, folder)
 		require.ErrorContains(t, err, want)

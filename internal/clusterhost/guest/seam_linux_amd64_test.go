@@ -58,8 +58,9 @@ func TestThreadsProcessesSignalsAndTimersBehaveAsOnLinux(t *testing.T) {
 
 func TestTheKernelKeepsAGuestOnItsNode(t *testing.T) {
 	folder := publicFolder(t)
-	args := []string{folder, compileProgram(t, "outside", "-static")}
-	printed, warnings := runToEnd(t, compileProgram(t, "outside"), Config{Args: args})
+	static := compileProgram(t, "outside", "-static")
+	config := Config{Args: []string{folder, static}, Files: Files{TestFolder: filepath.Dir(static)}}
+	printed, warnings := runToEnd(t, compileProgram(t, "outside"), config)
 	require.Subset(t, strings.Split(printed, "\n"), []string{
 		"socket: Operation not permitted", "execute: Permission denied", "unknown: Function not implemented",
 		"static socket: Operation not permitted", "static file: Operation not permitted",

@@ -1,5 +1,6 @@
 // Tries to leave its node, behind the back of the library: through the gate, and by a static program. Its arguments are a
-// real folder that it may write to as a user, and this program, linked statically.
+// real folder that it may write to as a user, and the real path of this program, linked statically, in the folder of
+// the test.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -37,7 +38,7 @@ int main(int count, char **arguments) {
 	show("file", through_gate(SYS_open, (long)path, O_WRONLY | O_CREAT, 0666));
 	show("folder", through_gate(SYS_mkdir, (long)path, 0777, 0));
 	char *command[] = {arguments[2], arguments[1], NULL};
-	show("execute", or_error(execv(command[0], command)));
+	show("execute", or_error(execv("./outside", command)));
 	if (!fork()) _exit(through_gate(SYS_execve, (long)command[0], (long)command, 0));
 	wait(NULL);
 	show("unknown", or_error(syscall(SYS_acct, NULL)));
