@@ -37,7 +37,8 @@ func (t *MySQLTracker) noteRequest(packet []byte) {
 	case !isCommand:
 		t.latest = packet
 	case code == comExecute && len(body) >= 4:
-		if t.latest = t.prepared[uint32(body.unsigned(4))]; t.latest == nil {
+		t.latest = t.prepared[uint32(body.unsigned(4))]
+		if t.latest == nil {
 			t.latest = packet
 		}
 	case code == comClose:
@@ -123,7 +124,8 @@ func classifyMySQL(request, reply []byte) (class ReplyClass, name string) {
 	}
 	o := first.outcome()
 	for more := o.status&statusMoreResults != 0; more; more = o.status&statusMoreResults != 0 {
-		if _, first, _ = cutPacket(&reply); !first.begins(headOK) {
+		_, first, _ = cutPacket(&reply)
+		if !first.begins(headOK) {
 			return OtherReply, name
 		}
 		next := first.outcome()

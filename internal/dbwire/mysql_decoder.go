@@ -87,7 +87,8 @@ func (d *mysqlDecoder) request(data []byte, at time.Duration) {
 func (d *mysqlDecoder) logIn(body payload, at time.Duration) {
 	const limitsAndReserved = 24
 	own := body.unsigned(4)
-	if body.take(limitsAndReserved); own&capLongPassword == 0 {
+	body.take(limitsAndReserved)
+	if own&capLongPassword == 0 {
 		own |= body.unsigned(4) << 32
 	}
 	d.capabilities &= own
@@ -228,7 +229,8 @@ func (d *mysqlDecoder) takePrepared(body payload, _ time.Duration) {
 	id, columns, parameters := uint32(body.unsigned(4)), body.uint16(), body.uint16()
 	p := &mysqlPrepared{sql: string(c.body), count: parameters}
 	d.prepared[id], d.prepared[latestPrepared] = p, p
-	if body.take(fillerAndWarnings); d.has(capOptionalColumns) && body.byte() == 0 {
+	body.take(fillerAndWarnings)
+	if d.has(capOptionalColumns) && body.byte() == 0 {
 		columns, parameters = 0, 0
 	}
 	list := func(count int, types *[]mysqlType, then func()) {
@@ -281,12 +283,14 @@ func (d *mysqlDecoder) takeResult(body payload, at time.Duration) {
 	count := body.count()
 	c.columns = nil
 	if d.has(capOptionalColumns|capCachedColumns) && body.byte() == 0 { // The client has the definitions already.
-		if count = 0; c.prepared != nil {
+		count = 0
+		if c.prepared != nil {
 			c.columns = c.prepared.columns
 		}
 	}
 	d.expectColumns(c, count, &c.columns, func(o outcome, at time.Duration) {
-		if c.next = d.takeRow; c.prepared != nil {
+		c.next = d.takeRow
+		if c.prepared != nil {
 			c.prepared.columns = c.columns
 		}
 		if o.status&statusCursor != 0 {
@@ -301,7 +305,8 @@ func (d *mysqlDecoder) takeRow(body payload, at time.Duration) {
 		d.endResult(c, body.outcome(), true, at)
 		return
 	}
-	if c.statement.rows++; len(c.rows) < maxRows {
+	c.statement.rows++
+	if len(c.rows) < maxRows {
 		c.rows = append(c.rows, mysqlRow(body, c.columns, c.prepared != nil))
 	}
 }

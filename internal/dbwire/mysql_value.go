@@ -53,7 +53,8 @@ func (p *mysqlPrepared) addLongData(body payload) {
 func (p *mysqlPrepared) bind(body payload, hasAttributes bool) []string {
 	const iterations = 4
 	count := p.count
-	if body.take(1 + iterations); hasAttributes && count > 0 {
+	body.take(1 + iterations)
+	if hasAttributes && count > 0 {
 		count = body.count()
 	}
 	values := p.parameters(&body, count, hasAttributes)

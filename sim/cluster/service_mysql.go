@@ -155,7 +155,8 @@ func (m *MySQL) readTables(r *stateReader, state *equivalence.State) {
 	for i, result := range r.query(sql) {
 		t, row := tables[i], result.Values[0]
 		count, checksum := row[0], row[2]
-		if t.bytes = number(row[1]); !r.measured && t.bytes > maxSmallTable {
+		t.bytes = number(row[1])
+		if !r.measured && t.bytes > maxSmallTable {
 			r.unread = append(r.unread, t.name)
 		}
 		if isFirst {

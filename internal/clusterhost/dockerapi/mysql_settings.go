@@ -49,7 +49,8 @@ func (c *container) mysqlSettings() (settings []string, err error) {
 	}
 	for _, setting := range given {
 		name, value, _ := strings.Cut(setting, "=")
-		switch name = strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(name), "-", "_"), "loose_"); {
+		name = strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(name), "-", "_"), "loose_")
+		switch {
 		case ignoredMySQLSetting.MatchString(name):
 		case mysqlTLSSetting.MatchString(name):
 			return nil, refuse("TLS for MySQL and MariaDB")
