@@ -12,13 +12,16 @@ BESIDE    ?= /dev/shm
 ROUNDS    ?= 3
 RATES     ?= 5
 SAMPLE    ?= 2
+BASES     ?= 3
+PASSES    ?= 300
+REPEATS   ?= 200
 
 export WINDTUNNEL_LONG = 1
 
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz cross mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases mysql libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz cross mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases mysql programs languages libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -151,6 +154,14 @@ mysql: ## on the first mysqld in PATH, each bug of examples/mysql is found from 
 	go test -count=1 -timeout=0 -v -run '^TestMySQL$$' ./internal/e2e/manual -mysql -mysql.full
 	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/mysql/servers" \
 		-repeat.test TestCommitsSurvivePowerCuts -repeat.seed 1 -repeat.runs 200
+
+programs: ## each bug of examples/programs is found from BASES (3) seeds, shrunk and replayed; its correction passes PASSES runs (300), and REPEATS runs (200) give one hash; ONLY=Python,Sentinel for some
+	SERVERS="-timeout=0 -servers.only=$(or $(ONLY),all) -servers.bases=$(BASES) -servers.shrink=20s \
+		-servers.seeds=$(PASSES) -servers.repeats=$(REPEATS)" .ci/run servers
+	$(if $(ONLY),,go test -count=1 -timeout=0 -run '^TestTheGuides/programs.md' ./internal/e2e/manual -guide -servers)
+
+languages: ## the services of examples/programs in Rust and Java; needs rustc, a JDK and libpostgresql-jdbc-java
+	SERVERS=-servers.only=Rust,Java .ci/run servers
 
 libraries: ## seven known bugs of libraries for PostgreSQL and Redis are found, and none with their fixes; ONLY=pq,asynq for some
 	cd benchmarks && go run ./libraries -only "$(ONLY)"

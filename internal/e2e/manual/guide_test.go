@@ -42,6 +42,9 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	if *withDatabases {
 		guides = append(guides, "docs/testing/databases.md")
 	}
+	if *withServers {
+		guides = append(guides, "docs/testing/programs.md")
+	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
 	}
@@ -77,7 +80,7 @@ func play(t *testing.T, guide, folder string, environment []string) {
 	require.NoError(t, err)
 	commands := 0
 	for _, block := range blocks(string(text)) {
-		if name, isFile := strings.CutPrefix(block.info, "go "); isFile {
+		if language, name, _ := strings.Cut(block.info, " "); name != "" && (language == "go" || language == "python") {
 			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(block.text), 0o600))
 			continue
 		}
@@ -123,8 +126,8 @@ func patch(t *testing.T, file, diff string) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 }
 
-// block is a fenced block of a page: "go NAME" is a file, "diff NAME" changes one, and "console"
-// has commands and their output.
+// block is a fenced block of a page: "go NAME" or "python NAME" is a file, "diff NAME" changes one, and
+// "console" has commands and their output.
 type block struct{ info, text string }
 
 func blocks(page string) []block {

@@ -45,20 +45,24 @@ var shopBugs = map[string]string{
 type searchLine struct {
 	Type, Test, Reason, Message, File, Key string
 	Runs                                   int
+	Also                                   []string
+	Machines                               []struct{ Kind string }
 	Statements                             struct {
-		Shown []struct{ Text, File, Isolation string }
+		Shown []struct{ Client, Text, File, Isolation string }
 	}
 }
 
-// shopCopy is a copy of examples/shop, into which failure files are written.
-type shopCopy struct{ folder, windtunnel string }
+// exampleCopy is a copy of a module of examples, into which failure files are written.
+type exampleCopy struct{ folder, windtunnel string }
 
-func copyShop(t *testing.T) shopCopy {
+func copyShop(t *testing.T) exampleCopy { return copyExample(t, "examples/shop") }
+
+func copyExample(t *testing.T, source string) exampleCopy {
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
-	s := shopCopy{t.TempDir(), filepath.Join(t.TempDir(), "windtunnel")}
-	require.NoError(t, os.CopyFS(s.folder, os.DirFS("examples/shop")))
-	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
+	s := exampleCopy{t.TempDir(), filepath.Join(t.TempDir(), "windtunnel")}
+	require.NoError(t, os.CopyFS(s.folder, os.DirFS(source)))
+	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata", "failures")))
 	for _, args := range [][]string{
 		{"build", "-o", s.windtunnel, "./cmd/windtunnel"},
 		{"mod", "edit", "-replace", module + "=" + root, filepath.Join(s.folder, "go.mod")},
@@ -70,7 +74,7 @@ func copyShop(t *testing.T) shopCopy {
 }
 
 // search returns the failures that it finds. Every test must be searchable.
-func (s shopCopy) search(t *testing.T, args ...string) (failures []searchLine) {
+func (s exampleCopy) search(t *testing.T, args ...string) (failures []searchLine) {
 	command := exec.Command(s.windtunnel, append([]string{"test", "--json", "--shrink=0", "--for=2h"}, args...)...)
 	var messages bytes.Buffer
 	command.Dir, command.Stderr = s.folder, &messages

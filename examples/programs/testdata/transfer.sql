@@ -1,0 +1,2 @@
+UPDATE accounts SET balance = balance - 10 WHERE name = 'ann';
+UPDATE accounts SET balance = balance + 10 WHERE name = 'bob';
