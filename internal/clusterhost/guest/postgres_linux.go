@@ -88,6 +88,7 @@ func (p *Program) empty(ctx context.Context, locale Locale) (_ *Snapshot, key []
 		return nil, nil, err
 	}
 	key = []string{p.binary, p.Version, fmt.Sprint(info.Size(), info.ModTime().Unix()), postgresConf, postgresAccess}
+	key = append(key, fmt.Sprint(uint64(systemIdentifier)))
 	if locale != Bytes {
 		key = append(key, string(locale))
 	}
@@ -142,7 +143,8 @@ func (p *Program) initialize(ctx context.Context, locale Locale, path string) er
 		conf += "io_method = sync\n" // it saves three processes
 	}
 	err = errors.Join(os.WriteFile(filepath.Join(folder.Data(), "postgresql.conf"), []byte(conf), 0o600),
-		os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(postgresAccess), 0o600))
+		os.WriteFile(filepath.Join(folder.Data(), "pg_hba.conf"), []byte(postgresAccess), 0o600),
+		setSystemIdentifier(folder.Data()))
 	if err != nil {
 		return err
 	}
@@ -150,7 +152,9 @@ func (p *Program) initialize(ctx context.Context, locale Locale, path string) er
 	if p.major >= 15 {
 		create += " STRATEGY file_copy" // it leaves less WAL
 	}
-	if err := p.migrate(ctx, folder, nil, "postgres", []Migration{singleQuery("initialization", create)}); err != nil {
+	// A standby streams whole segments, and that of initdb has real times.
+	steps := []Migration{singleQuery("initialization", create), singleQuery("initialization", "SELECT pg_switch_wal()")}
+	if err := p.migrate(ctx, folder, nil, "postgres", steps); err != nil {
 		return err
 	}
 	return folder.copyTo(path)
