@@ -31,8 +31,8 @@ const (
 	minFirstLimit = time.Second
 	minLastLimit  = 10 * time.Second // even the shortest search lets a run take that long
 	limitGrowth   = 4
-	// minGroupLimit is the first limit of a group, if that much time is left. The groups of a service take about equally
-	// long, so a round with a short limit would be lost for all of them.
+	// minGroupLimit is the first limit of a group, if that much time is left. The groups of a service take about
+	// equally long, so a round with a short limit would be lost for all of them.
 	minGroupLimit = 30 * time.Second
 )
 

@@ -51,7 +51,8 @@ func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) err
 	at := func(step int) string { return fmt.Sprintf("%s.steps[%d]", workflowAt(workflow), step) }
 	for n, step := range all.Steps {
 		if slices.ContainsFunc(all.Steps[:n], func(other load.Step) bool { return other.Name == step.Name }) {
-			return &jobspec.Error{Field: at(n) + ".name", Text: fmt.Sprintf("%q: another step has that name", step.Name)}
+			text := fmt.Sprintf("%q: another step has that name", step.Name)
+			return &jobspec.Error{Field: at(n) + ".name", Text: text}
 		}
 		one := onlyStep(all, n)
 		spec.Workflows[workflow].Target.Iteration = one
