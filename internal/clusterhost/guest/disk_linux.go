@@ -126,7 +126,8 @@ func (p *Program) installation() []string {
 // installedInPath returns the installations in PATH that a guest would not see otherwise.
 func installedInPath() (folders []string) {
 	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
-		if folder = filepath.Clean(folder); slices.ContainsFunc(stateFolders, isAbove(folder)) {
+		folder = filepath.Clean(folder)
+		if slices.ContainsFunc(stateFolders, isAbove(folder)) {
 			folders = append(folders, prefixOf(filepath.Join(folder, "program")))
 		}
 	}

@@ -11,11 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
-// runScript runs a script in a shell, with a folder as that of the test. It returns the output and the hash of the calls.
+// runScript runs a script in a shell, with a folder as that of the test. It returns the output and the hash of the
+// calls.
 func runScript(t *testing.T, shell, folder, script string) (string, uint64) {
 	program, err := Find(shell, folder)
 	require.NoError(t, err)
-	m := start(t, Config{Program: program, Args: []string{"-c", script}, Now: shm.Epoch, Files: Files{TestFolder: folder}}, nil)
+	config := Config{Program: program, Args: []string{"-c", script}, Now: shm.Epoch, Files: Files{TestFolder: folder}}
+	m := start(t, config, nil)
 	m.RunTimers(Never)
 	require.NoError(t, m.Err())
 	printed, err := os.ReadFile(m.config.Output.Name())

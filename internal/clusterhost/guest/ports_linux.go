@@ -132,7 +132,8 @@ func (k *socket) unbind() {
 	default:
 		k.own.Address = netip.IPv4Unspecified().As16()
 	}
-	if k.releasedPort = !k.boundPort; k.releasedPort && k.protocol != tcp {
+	k.releasedPort = !k.boundPort
+	if k.releasedPort && k.protocol != tcp {
 		k.own.Port = 0
 	}
 }

@@ -75,7 +75,8 @@ func (p *preloadNetwork) receive(e Event) bool {
 	case shm.FrameData:
 		c.unsent = append(c.unsent, e.Data...)
 		p.m.world.network.connections[slot].reportsCommit = e.ReportsCommit
-		if c.taken += len(e.Data); c.taken >= confirmedAt {
+		c.taken += len(e.Data)
+		if c.taken >= confirmedAt {
 			p.send(c, Event{Kind: shm.FrameTaken, Port: uint32(c.taken)})
 			c.taken = 0
 		}

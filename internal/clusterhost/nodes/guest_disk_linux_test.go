@@ -57,7 +57,8 @@ func TestTheFilesOfGuests(t *testing.T) {
 			require.Equal(t, want, hasLoss(result, "pg_wal/") || hasLoss(result, "/data/appendonlydir/"), result.Faults)
 			for seed := range uint64(3) {
 				if !want {
-					require.Contains(t, string(run(t, name, all.Test.Folder, choice.NewSeeded(seed)).Output), "lost: false")
+					result := run(t, name, all.Test.Folder, choice.NewSeeded(seed))
+					require.Contains(t, string(result.Output), "lost: false")
 				}
 			}
 		})

@@ -96,7 +96,8 @@ func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
 		t.Run("one hash", func(t *testing.T) {
 			repeat := exec.Command("go", "test", "-count=1", "-timeout=0", "-v", "-run=^TestOneSeedRepeatsForAnyUser",
 				"./internal/clusterhost/nodes", "-repeat.folder", s.folder,
-				fmt.Sprint("-repeat.runs=", *serversRepeats), "-repeat.test", "TestFixed"+strings.Join(names, ",TestFixed"))
+				fmt.Sprint("-repeat.runs=", *serversRepeats),
+				"-repeat.test", "TestFixed"+strings.Join(names, ",TestFixed"))
 			repeat.Stdout, repeat.Stderr = t.Output(), t.Output()
 			require.NoError(t, repeat.Run())
 		})
