@@ -29,6 +29,7 @@ linters:
     errcheck:
       exclude-functions:
         - (io.Closer).Close
+        - (*github.com/windtunnel/windtunnel/internal/dbwire.MySQLSession).Close
         - (*os.File).Close
         - (net.Conn).Close
         - (net.Listener).Close
