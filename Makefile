@@ -82,8 +82,8 @@ mutants-shrink: ## how small the failures of the scenarios' mutants become; for 
 	go run ./sim/mutate/mutants -bases 1 -shrink 10s \
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
 
-mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch
-	go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
+mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch; a quarter of an hour
+	WINDTUNNEL_LONG= go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
 		./core/gate/... ./core/manager ./core/worker ./core/client ./core/stats
 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback

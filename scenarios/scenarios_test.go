@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -38,8 +37,8 @@ func TestScenarios(t *testing.T) {
 }
 
 // moreSeeds has the scenarios that need more schedules than TestScenarios gives them. The generated ones draw another
-// cluster and other jobs each time; a short run gives them an eighth. Those of the nine faults get what their mutants
-// need from 19 of 20 base seeds: see testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
+// cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
+// testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
 var moreSeeds = map[string]int{
 	"generated-calm": 400, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
 	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
@@ -59,9 +58,6 @@ func TestMoreSeeds(t *testing.T) {
 	t.Parallel() // with the tests that use one core
 	for _, s := range scenarios.All() {
 		if seeds := moreSeeds[s.ID]; seeds > 0 {
-			if strings.HasPrefix(s.ID, "generated-") {
-				seeds = effort.Of(seeds/8, seeds)
-			}
 			t.Run(s.ID, func(t *testing.T) {
 				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds, TwinEvery: 64}, s.Play)
 			})
