@@ -68,8 +68,8 @@ strategies: ## guided against random: the runs until the hardest mutants are fou
 	for s in random guided; do bash -c "time out/windtunnel sim stale-level gates-pause worker-cut-off generated-gate-away \
 		--seeds 600 --seed 1 --parallel 1 --strategy $$s"; done
 
-mutants-quick: ## the same on few seeds, compared with SCORE.md; what CI runs
-	.ci/run mutants
+mutants-quick: ## the same on few seeds, compared with SCORE.md, as in CI
+	.ci/run mutants unitmutants
 
 score: ## regenerate testdata/mutants/SCORE.md, a quarter of an hour; resumed from out/score.jsonl, remove it to measure afresh
 	mkdir -p out
@@ -90,7 +90,7 @@ scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on l
 	go test -count=1 -parallel=8 -run '^TestScenariosOverTCP$$' ./scenarios -tcp=all
 
 deployed: ## the binary on simulated machines: every failure of every role, failovers, upgrades from the released versions
-	.ci/run deployed
+	.ci/run deployed releases
 
 chaos: ## five teams share simulated machines to which anything may happen, for LASTS (5m) a run; a search of MINUTES (30)
 	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^TestChaos' --for $(MINUTES)m

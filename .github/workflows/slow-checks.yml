@@ -15,11 +15,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, cross, comparisons]
+        step: [fuzz, cross, benchmarks, scenarios, unitmutants, releases]
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0 # step releases builds earlier commits
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod

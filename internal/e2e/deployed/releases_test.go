@@ -14,19 +14,22 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
 
-// released returns the program of a released version. The variable RELEASES names a folder with the source of each, as
-// `.ci/run deployed` takes it from the history.
+// released returns the program of a released version. The variable RELEASES names a folder with the source of some, as
+// `.ci/run deployed releases` takes them from the history.
 func released(t *testing.T, commit string) string {
 	folder := os.Getenv("RELEASES")
-	if folder == "" {
-		t.Skip("RELEASES names no folder with the released versions")
+	program := filepath.Join(folder, commit, "cmd", "windtunnel")
+	if _, err := os.Stat(program); folder == "" || err != nil {
+		t.Skipf("RELEASES names no folder with the released version %s", commit)
 	}
-	return filepath.Join(folder, commit, "cmd", "windtunnel")
+	return program
 }
 
 func TestNodesOfTheFirstReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "afa659d")) }
 
 func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "4fca5a1c")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
 
 // The gate is what stores jobs: it is upgraded under a job with steps.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
