@@ -9,9 +9,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/effort"
 )
 
 func TestEachMutantGetsItsOutcome(t *testing.T) {
+	effort.Long(t)
 	var out strings.Builder
 	o := options{root: "testdata/toy", mutated: []string{"./bank"}, also: []string{"./audit"}, size: 100, parallel: 1}
 	require.NoError(t, run(t.Context(), o, &out))
@@ -32,6 +35,7 @@ func TestEachMutantGetsItsOutcome(t *testing.T) {
 
 // Such tests would seem to catch every mutant.
 func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
+	effort.Long(t)
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, os.DirFS("testdata/toy")))
 	broken := "package bank\n\nimport \"testing\"\n\nfunc TestBroken(t *testing.T) { t.Fail() }\n"
@@ -42,6 +46,7 @@ func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 }
 
 func TestAnEndlessLoopIsEnded(t *testing.T) {
+	effort.Long(t)
 	s := suite{binary: "sh"}
 	result, err := s.run(t.Context(), time.Second, activeVariable+"=0", "-c", "while :; do :; done")
 	require.NoError(t, err)
