@@ -13,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 var lacking = flag.Bool("lacking", false, "print what this machine lacks for a guest; for another test")
@@ -74,6 +76,59 @@ func TestTheKernelKeepsAGuestOnItsNode(t *testing.T) {
 	}
 	require.Contains(t, printed, "\nfile: Permission denied\nfolder: Permission denied\n")
 	require.NoFileExists(t, filepath.Join(folder, "escaped"))
+}
+
+func TestFilesOfTheKernelShowOnlyTheGuest(t *testing.T) {
+	needServers(t)
+	inherited, err := unix.FcntlInt(1, unix.F_DUPFD, 100)
+	require.NoError(t, err)
+	defer unix.Close(inherited)
+	for script, want := range map[string]string{
+		"head -c 16 < /dev/urandom | tr -d '\\0' | wc -c": "1[0-6]\n",
+		"ls /proc; ls /sys":             "",
+		"ls /proc/self/fd; ls /dev/fd/": "(0\n1\n2\n3\n){2}",
+	} {
+		t.Run(script, func(t *testing.T) {
+			printed, _ := runScript(t, "sh", publicFolder(t), script)
+			require.Regexp(t, "^"+want+"$", printed)
+		})
+	}
+}
+
+func TestNeitherTheProcessorNorTheTimerForSpinsIsSeen(t *testing.T) {
+	path := compileProgram(t, "leaks", "-l:libstdc++.so.6")
+	draw := func(seed uint64) string {
+		printed, _ := runToEnd(t, path, Config{Seed: seed, Env: []string{"WINDTUNNEL_SPINS=1"}})
+		return printed
+	}
+	first := draw(1)
+	require.Contains(t, first, "interrupted 0,")
+	require.Equal(t, first, draw(1))
+	require.NotEqual(t, first, draw(2))
+}
+
+// allLost lets a power cut take all that was not synced.
+type allLost struct{}
+
+func (allLost) Choose(choice.Choice) int { return 1 }
+
+func TestAFolderOfTheTestCanBeSyncedAfterItsFirstChange(t *testing.T) {
+	needServers(t)
+	folder := publicFolder(t)
+	require.NoError(t, os.Mkdir(filepath.Join(folder, "state"), 0o755))
+	for sync, want := range map[string]int{"sync /dev/fd/3": 0, "": 1} {
+		disk, err := nodedisk.New(publicFolder(t), "a", nodedisk.Options{})
+		require.NoError(t, err)
+		t.Cleanup(disk.Close)
+		t.Run(sync, func(t *testing.T) {
+			args := []string{"-c", "exec 3< state; : > state/new; " + sync}
+			printed, _ := runToEnd(t, "sh", Config{Args: args, Files: Files{Disk: disk, TestFolder: folder}})
+			require.Empty(t, printed)
+			lost, err := disk.Crash(allLost{})
+			require.NoError(t, err)
+			require.Equal(t, want, lost.Names)
+		})
+	}
 }
 
 func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {

@@ -112,8 +112,9 @@ func (s *stall) check(program string, used time.Duration) error {
 	}
 	switch {
 	case used-s.first > maxTurn:
-		return fmt.Errorf("%s has computed for %v without waiting: a query is too slow, or its threads wait for each "+
-			"other in a loop", program, maxTurn)
+		return fmt.Errorf("%s has computed for %v without waiting: its work is too slow, or a thread waits for "+
+			"another one in a loop, as for a spin lock; only one runs at a time, so give it a single thread or turn "+
+			"off its busy waiting", program, maxTurn)
 	case time.Duration(s.idle)*time.Second > maxTurn:
 		return fmt.Errorf("%s has waited for %v in real time, by a call that cannot be simulated", program, maxTurn)
 	}

@@ -195,6 +195,20 @@ static void share_port(void) {
 	}
 }
 
+// The library has descriptors from 1000 on. A program may use more than that, and may set flags for all numbers.
+static void use_many_descriptors(void) {
+	enum { LAST = 1015 };
+	int fds[LAST], count = 0, failures = 0;
+	while ((fds[count++] = dup(listener)) < LAST) {}
+	while (count) failures += close(fds[--count]) != 0;
+	show("failed closes", failures);
+	if (!fork()) {
+		for (int fd = 3; fd <= LAST; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC);
+		execl("/bin/true", "true", NULL);
+	}
+	show("child without descriptors", status_of_child());
+}
+
 int main(int count, char **arguments) {
 	if (count > 1) return work(atoi(arguments[1]));
 	for (int i = 0; i < LARGE; i++) data[i] = i % 251;
@@ -212,5 +226,6 @@ int main(int count, char **arguments) {
 	wait_for_lock();
 	add_while_waiting();
 	share_port();
+	use_many_descriptors();
 	show("done", 0);
 }

@@ -24,6 +24,7 @@ static long set_async(struct call *c, bool on) {
 long control_descriptor(struct call *c) {
 	int fd = c->a[0], command = c->a[1];
 	long owner;
+	if (is_own(fd)) return -EBADF; // Some programs set FD_CLOEXEC for all numbers.
 	switch (command) {
 	case F_DUPFD:
 	case F_DUPFD_CLOEXEC:
@@ -89,7 +90,8 @@ long control_device(struct call *c) {
 		return pass(c);
 	case FIOASYNC:
 		return argument ? set_async(c, *argument) : -EFAULT;
-	case FICLONE: // as on a file system that lacks these
+	case SIOCETHTOOL: // as for a device or a file system that lacks these
+	case FICLONE:
 	case FICLONERANGE:
 	case FS_IOC_GETFLAGS:
 	case FS_IOC_SETFLAGS:

@@ -9,8 +9,6 @@
 static struct descriptor descriptors[MAX_FDS];
 static int used_descriptors; // no entry from this one on is known
 
-static bool is_own(int fd) { return fd >= OWN_FDS && fd <= OWN_FDS + OWN_COUNT; }
-
 static void identify_socket(int fd, uint64_t inode) {
 	set_kind(fd, UNIX);
 	for (uint32_t slot = 0; slot < world->network.used_sockets; slot++) {
@@ -24,14 +22,15 @@ static void identify(int fd) {
 	if (KERNEL(fstat, fd, &status)) return;
 	bool is_anonymous = (status.st_mode & S_IFMT) == 0; // as an eventfd is
 	if (S_ISSOCK(status.st_mode)) identify_socket(fd, status.st_ino);
+	else if (S_ISCHR(status.st_mode) && is_random_device(fd)) set_kind(fd, RANDOM);
 	else set_kind(fd, S_ISFIFO(status.st_mode) || is_anonymous ? PIPE : PLAIN);
 }
 
-// descriptor returns an entry of the kind UNKNOWN for a descriptor that is not open.
+// descriptor returns an entry of the kind UNKNOWN for a descriptor that is not open, or is the library's.
 struct descriptor *descriptor(long number) {
 	static struct descriptor none;
 	int fd = number;
-	if (fd < 0 || fd >= MAX_FDS) {
+	if (fd < 0 || fd >= MAX_FDS || is_own(fd)) {
 		none = (struct descriptor){0};
 		return &none;
 	}
@@ -110,14 +109,13 @@ long close_descriptor(int fd) {
 
 // close_descriptors is close_range, which spares the descriptors of the library.
 long close_descriptors(unsigned first, unsigned last, int flags) {
-	const unsigned below = OWN_FDS - 1, above = OWN_FDS + OWN_COUNT + 1;
+	const unsigned below = OWN_FDS - 1, above = OWN_FDS + OWN_COUNT;
 	if (first > last || flags & ~(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE)) return -EINVAL;
 	long error = 0;
 	if (first <= below) error = KERNEL(close_range, first, last < below ? last : below, flags);
 	if (!error && last >= above) error = KERNEL(close_range, first > above ? first : above, last, flags);
 	if (error || flags & CLOSE_RANGE_CLOEXEC) return error;
-	for (unsigned fd = first; fd <= last && fd < (unsigned)used_descriptors; fd++)
-		if (!is_own(fd)) forget(fd);
+	for (unsigned fd = first; fd <= last && fd < (unsigned)used_descriptors; fd++) forget(fd);
 	note_kernel_change(); // Descriptors that were never used may be of any kind.
 	flush_closes();
 	return 0;

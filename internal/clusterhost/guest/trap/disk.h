@@ -108,6 +108,8 @@ struct path {
 	char lower[PATH_MAX]; // the path on the machine, if text is not
 };
 
+#define OWN_DESCRIPTORS "/proc/self/fd" // The kernel's name for this folder has the real ID of the process.
+
 extern struct path first_path, second_path;
 long find_path(struct path *p, int base, const char *text, enum last_link last);
 long find_existing(struct path *p, int base, const char *text, enum last_link last);
@@ -130,6 +132,7 @@ long look_below(struct path *p, bool follows);
 bool is_of_kernel(const char *name);
 bool is_listed_from_machine(const char *name);
 bool is_hidden_in_test(const char *name);
+int number_in(const char *name);
 long open_in_library(const char *name, int flags);
 long prepare_folder(struct path *p);
 long copy_to_disk(struct path *p);

@@ -80,8 +80,6 @@ long control_file(struct call *c) {
 	case F_OFD_SETLKW: return lock_range(c, F_OFD_SETLK, true);
 	case F_GETLK:
 	case F_OFD_GETLK: return find_lock(c);
-	case F_SETLEASE:
-	case F_NOTIFY: return refuse_call(EINVAL, "fcntl", (int)c->a[1], -1);
 	}
 	return pass(c);
 }

@@ -111,6 +111,22 @@ static long put_entries(char *into, size_t size, uint32_t *position) {
 	return used;
 }
 
+// list_descriptors leaves out those of the library, and the real inodes.
+static long list_descriptors(int fd, char *into, unsigned size) {
+	long listed, used = 0;
+	while (!used && (listed = KERNEL(getdents64, fd, into, size)) > 0) {
+		for (long at = 0, length; at < listed; at += length) {
+			struct dirent64 *entry = (struct dirent64 *)(into + at);
+			length = entry->d_reclen;
+			entry->d_ino = hash_of(entry->d_name);
+			if (is_own(number_in(entry->d_name))) continue;
+			memmove(into + used, entry, length);
+			used += length;
+		}
+	}
+	return used ?: listed;
+}
+
 // list_folder is getdents64.
 long list_folder(int fd, char *into, unsigned size) {
 	struct path *p = &first_path;
@@ -119,7 +135,7 @@ long list_folder(int fd, char *into, unsigned size) {
 	if (offset == END_OF_LIST) return 0;
 	long error = find_existing(p, fd, ".", FOLLOW);
 	if (error) return error;
-	if (p->layer != IN_DISK && is_of_kernel(name_of(p))) return KERNEL(getdents64, fd, into, size);
+	if (!strcmp(name_of(p), OWN_DESCRIPTORS)) return list_descriptors(fd, into, size);
 	uint32_t position = offset;
 	if ((error = collect(p, position))) return error;
 	long used = put_entries(into, size, &position);

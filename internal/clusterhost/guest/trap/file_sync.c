@@ -39,7 +39,11 @@ static long sync_file(int fd, int mode) {
 	const struct open_file *f = file_of(fd);
 	if (f->layer == IN_DISK) return sync_part(f->shown, fd, 0, WHOLE_FILE, mode);
 	struct stat status;
-	return KERNEL(fstat, fd, &status) ?: S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) ? 0 : -EINVAL;
+	long error = KERNEL(fstat, fd, &status);
+	if (error || !S_ISDIR(status.st_mode)) return error ?: S_ISREG(status.st_mode) ? 0 : -EINVAL;
+	struct path *p = &first_path; // The disk may have got a copy of the folder since it was opened.
+	if (find_existing(p, fd, ".", FOLLOW) || p->layer != IN_DISK) return 0;
+	return sync_part(shown_file_of(&p->status), fd, 0, WHOLE_FILE, mode);
 }
 
 static long sync_disk(void) {

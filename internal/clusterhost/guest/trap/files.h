@@ -13,11 +13,9 @@ struct open_file {
 };
 
 void start_disk(void);
-const char *disk_root(void);
-long real_path(const char *path, char into[PATH_MAX]);
 long file_call(struct call *c);
 
-// control_file is fcntl, for all commands that do not duplicate a descriptor.
+// control_file is fcntl, for the flags and the locks of a file.
 long control_file(struct call *c);
 
 // note_file_event wakes whoever waits for inotify. A change of a file may cause an event, and so may closing it.

@@ -42,16 +42,21 @@ bool is_listed_from_machine(const char *name) {
 // is_hidden_in_test reports whether a name is one that only some copies of the test's folder have.
 bool is_hidden_in_test(const char *name) { return strstr(name, "__pycache__"); }
 
+// number_in returns -1 for a name that is no small number.
+int number_in(const char *name) {
+	if (strlen(name) > 6 || name[strspn(name, "0123456789")]) return -1;
+	int number = 0;
+	while (*name) number = 10 * number + *name++ - '0';
+	return number;
+}
+
 // descriptor_named returns the descriptor for which a name such as /dev/stdout stands, or -1.
 static int descriptor_named(const char *name) {
 	static const char *const streams[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
 	for (size_t fd = 0; fd < COUNT(streams); fd++)
 		if (!strcmp(name, streams[fd])) return fd;
-	const char *digits = rest_below(name, "/dev/fd") ?: rest_below(name, "/proc/self/fd");
-	if (!digits || !*digits++ || strlen(digits) > 6 || digits[strspn(digits, "0123456789")]) return -1;
-	int fd = 0;
-	while (*digits) fd = 10 * fd + *digits++ - '0';
-	return fd;
+	const char *digits = rest_below(name, "/dev/fd") ?: rest_below(name, OWN_DESCRIPTORS);
+	return digits && *digits ? number_in(digits + 1) : -1;
 }
 
 long open_in_library(const char *name, int flags) {
@@ -75,10 +80,7 @@ long look_below(struct path *p, bool follows) {
 	const char *name = name_of(p);
 	p->layer = NO_LAYER;
 	long fd = descriptor_named(name);
-	if (fd >= 0 && follows) {
-		bool is_own = fd >= OWN_FDS && fd < OWN_FDS + OWN_COUNT;
-		return is_own || find_open(p, fd) ? -ENOENT : 0;
-	}
+	if (fd >= 0 && follows) return is_own(fd) || find_open(p, fd) ? -ENOENT : 0;
 	fd = fd >= 0 ? NOT_MINE : open_in_library(name, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0) {
 		KERNEL(fstat, fd, &p->status);

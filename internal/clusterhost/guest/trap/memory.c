@@ -52,7 +52,7 @@ long memory_call(struct call *c) {
 		error = pass(c);
 		if (!error) memset((void *)c->a[2], 1, (c->a[1] + PAGE - 1) / PAGE);
 		return error;
-	case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall: case SYS_msync:
+	case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall:
 		return 0;
 	case SYS_shmget:
 		return get_segment(c->a[0], c->a[1], c->a[2]);

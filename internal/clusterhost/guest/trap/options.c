@@ -187,7 +187,6 @@ long get_option(struct socket *s, int level, int name, void *value, socklen_t *s
 	if (level == IPPROTO_TCP && name == TCP_INFO) return get_tcp_info(s, value, size);
 	if (level == IPPROTO_TCP && name == TCP_CONGESTION) return copy_option(value, size, congestion, sizeof congestion);
 	if (level == IPPROTO_IP && name == IP_OPTIONS) return copy_option(value, size, "", 0);
-	if (level == SOL_SOCKET && name == SO_INCOMING_NAPI_ID) return -ENOPROTOOPT; // Java only asks whether it exists.
 	int index = find_option(level, name);
 	if (index < 0) return refuse_call(ENOPROTOOPT, "getsockopt", level, name);
 	return copy_number(value, size, s->options[index]);

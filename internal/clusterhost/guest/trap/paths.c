@@ -25,7 +25,7 @@ const char *guest_name(const char *real, enum layer *layer) {
 		rest = rest_below(real, guest_disk->folders);
 		*layer = rest ? IN_TEST : IN_MACHINE;
 	}
-	if (!rest) return real;
+	if (!rest) return rest_below(real, "/proc") && !strcmp(strrchr(real, '/'), "/fd") ? OWN_DESCRIPTORS : real;
 	return *rest ? rest : "/";
 }
 

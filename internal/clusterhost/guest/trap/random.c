@@ -17,3 +17,11 @@ EXPORTED int RAND_bytes(unsigned char *buffer, int size) {
 
 EXPORTED int RAND_status(void) { return 1; }
 EXPORTED int RAND_poll(void) { return 1; }
+
+// This is std::random_device of libstdc++. It would use rdseed or rdrand, which not every processor can hide.
+EXPORTED unsigned draw_from_device(void) __asm__("_ZNSt13random_device9_M_getvalEv");
+unsigned draw_from_device(void) {
+	unsigned number;
+	fill_random(&number, sizeof number);
+	return number;
+}

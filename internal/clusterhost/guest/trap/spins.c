@@ -9,11 +9,14 @@
 static mcontext_t sample;
 bool has_spin_sample;
 
+bool watches_spins;
+
 // watch_spins starts the timer if the host has asked for it. Its signal is one that a program cannot block.
 void watch_spins(char **environment) {
 	enum { INTERVAL = 500000 };
 	while (*environment && strcmp(*environment, "WINDTUNNEL_SPINS=1")) environment++;
 	if (!*environment) return;
+	watches_spins = true;
 	int timer;
 	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGSEGV};
 	struct itimerspec times = {.it_interval.tv_nsec = INTERVAL, .it_value.tv_nsec = INTERVAL};

@@ -17,8 +17,11 @@ void give_up(enum lack why) {
 // move_descriptors reports whether this is the first process, whose descriptors are where the host has put them.
 static bool move_descriptors(void) {
 	if (KERNEL(fcntl, OWN(WORLD_FD), F_GETFD) >= 0) return false;
-	for (int fd = WORLD_FD; fd < WORLD_FD + OWN_COUNT; fd++)
+	KERNEL(close_range, WORLD_FD + OWN_COUNT, ~0U, 0); // The host may have inherited some, as from a shell.
+	for (int fd = WORLD_FD; fd < WORLD_FD + OWN_COUNT; fd++) {
 		if (KERNEL(dup3, fd, OWN(fd), 0) >= 0) KERNEL(close, fd);
+		else KERNEL(dup3, OWN(WORLD_FD), OWN(fd), 0); // The program must not get the number.
+	}
 	return true;
 }
 

@@ -35,12 +35,22 @@ static long open_text(const char *text, const char *end, int flags) {
 	return set_kind(fd, PLAIN);
 }
 
+// The descriptor of a random device is one of /dev/zero. It has a mark that follows it through execve: its signal.
+enum { RANDOM_MARK = SIGUSR1 };
+
+static long open_random(int flags) {
+	long fd = KERNEL(openat, AT_FDCWD, "/dev/zero", flags);
+	KERNEL(fcntl, fd, F_SETSIG, RANDOM_MARK);
+	return set_kind(fd, RANDOM);
+}
+
+bool is_random_device(int fd) { return KERNEL(fcntl, fd, F_GETSIG) == RANDOM_MARK; }
+
 long open_virtual(const char *path, int flags) {
 	if (!strcmp(path, "/etc/hostname")) return open_text(world->name, "\n", flags);
 	if (resolver_file(path)) return open_text(resolver_file(path), "", flags);
 	if (!is_below(path, "/dev") && !is_below(path, "/proc") && !is_below(path, "/sys")) return NOT_MINE;
-	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
-		return set_kind(KERNEL(openat, AT_FDCWD, "/dev/zero", flags), RANDOM);
+	if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random")) return open_random(flags);
 	if (is_below(path, "/dev")) return NOT_MINE;
 	if (!strcmp(path, "/proc/sys/kernel/hostname")) return open_text(world->name, "\n", flags);
 	for (size_t i = 0; i < COUNT(fixed_files); i++)
