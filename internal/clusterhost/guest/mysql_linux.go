@@ -149,10 +149,12 @@ func (p *Program) initializeMySQL(ctx context.Context, folder *Folder, args []st
 
 // runMySQLInitializer runs MySQL in the mode in which it creates its tables and exits.
 func (p *Program) runMySQLInitializer(ctx context.Context, folder *Folder, args []string) error {
+	var m *Machine
 	err := p.runAlone(ctx, folder, append(args, "--initialize-insecure"), 0, func(server *alone) error {
-		return server.machine.runUntil(server.machine.Ended)
+		m = server.machine
+		return m.runUntil(m.Ended)
 	})
-	if errors.Is(err, ErrNoStart) && !strings.Contains(err.Error(), "[ERROR]") { // The error has the log.
+	if errors.Is(err, ErrNoStart) && m.command.ProcessState.Success() {
 		return nil
 	}
 	return err

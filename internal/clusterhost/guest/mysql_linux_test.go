@@ -28,3 +28,16 @@ func TestSettingsOfMySQLCannotMoveTheServer(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+// Its files would stay in the cache.
+func TestAnInitializerThatDiesSilentlyHasFailed(t *testing.T) {
+	needServers(t)
+	shell, err := Find("sh", "/")
+	require.NoError(t, err)
+	for script, want := range map[string]error{"exit 0": nil, "exit 2": ErrNoStart} {
+		folder, err := NewFolder(nil)
+		require.NoError(t, err)
+		require.ErrorIs(t, shell.runMySQLInitializer(t.Context(), folder, []string{"-c", script}), want)
+		require.NoError(t, folder.Release())
+	}
+}
