@@ -80,6 +80,7 @@ func TestOnlyComparedTestsCountAsRepeatingOrNot(t *testing.T) {
 	require.Equal(t, "2 of 2 tests repeat exactly", describeRepeats(all[:2]))
 	require.Equal(t, "2 of 3 tests repeat exactly; not compared: 2 skipped, 1 failing, 1 unable to run",
 		describeRepeats(all))
+	require.Equal(t, "no test was checked for determinism: 1 failing, 1 unable to run", describeRepeats(all[5:]))
 }
 
 func TestFaultsAreListedOnlyIfSomeWereAskedFor(t *testing.T) {

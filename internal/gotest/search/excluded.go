@@ -73,6 +73,9 @@ func describeRepeats(examined []*candidate) string {
 			others = append(others, fmt.Sprint(other.count, " ", other.state))
 		}
 	}
+	if repeat+differ == 0 {
+		return "no test was checked for determinism: " + strings.Join(others, ", ")
+	}
 	line := fmt.Sprintf("%d of %d tests repeat exactly", repeat, repeat+differ)
 	if len(others) > 0 {
 		line += "; not compared: " + strings.Join(others, ", ")
