@@ -103,6 +103,7 @@ type crash struct {
 	folders   map[*inode]map[string]*inode // names in folders, where they differ from those that are stored
 	left      map[*inode]*inode            // the new file for each old one
 	lost      Lost
+	row       lossRow
 	journaled uint64 // changes of attributes up to this operation are kept
 }
 
@@ -258,5 +259,36 @@ func (c *crash) leaveChange(disk *content, change change, outcome int, name stri
 		what += " lost"
 	}
 	c.lost.Changes++
-	c.lost.add(what, change.stack)
+	c.describeLoss(name, what, change.stack)
+}
+
+// maxLossesInRow is how many lost changes of one file are listed if no line of the program tells them apart.
+const maxLossesInRow = 3
+
+// lossRow counts the latest losses that are of one file and have no stack.
+type lossRow struct {
+	file  string
+	count int
+}
+
+// describeLoss lists a lost change. A long row becomes one loss, so that a server's temporary file does not hide its
+// log.
+func (c *crash) describeLoss(file, what, stack string) {
+	switch {
+	case stack != "":
+		c.row = lossRow{}
+	case file != c.row.file:
+		c.row = lossRow{file, 1}
+	default:
+		c.row.count++
+	}
+	if c.row.count > maxLossesInRow {
+		listed := 1
+		if c.row.count == maxLossesInRow+1 {
+			listed = maxLossesInRow
+		}
+		c.lost.Losses = c.lost.Losses[:len(c.lost.Losses)-listed]
+		what = fmt.Sprintf("%d changes of %s are lost, wholly or in part", c.row.count, file)
+	}
+	c.lost.add(what, stack)
 }

@@ -366,3 +366,23 @@ func TestSyncedDisksSurvive(t *testing.T) {
 		})
 	})
 }
+
+type allLost struct{}
+
+func (allLost) Choose(choice.Choice) int { return losesAll }
+
+func TestManyLossesOfOneFileDoNotHideOthers(t *testing.T) {
+	p := newProgram(false)
+	for _, name := range []string{"log", "temporary"} {
+		p.create(name, typeFile)
+		p.sync(name)
+	}
+	p.write("log", 0, "a")
+	for i := range 2 * maxLosses {
+		p.write("temporary", 2*i*pageSize, "b")
+	}
+	_, lost := p.state.crash(&chances{allLost{}, "a", map[string]*choice.Stream{}}, pageSize)
+	require.Equal(t, []Loss{
+		{What: "1 bytes of /log at 0 are lost"}, {What: "200 changes of /temporary are lost, wholly or in part"},
+	}, lost.Losses)
+}

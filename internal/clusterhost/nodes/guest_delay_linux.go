@@ -13,9 +13,6 @@ import (
 // thread would handle a whole request before the next one arrives. A delay before a system call lets another overtake
 // it.
 
-// delayedThread is the kind of these faults. A test does not have to ask for them.
-const delayedThread = "delayed thread"
-
 // threadDelayTimes span the usual latency of the network, and the handling of a request that uses it.
 var threadDelayTimes = [...]time.Duration{100 * time.Microsecond, 2 * time.Millisecond, 20 * time.Millisecond}
 
@@ -52,7 +49,7 @@ func (d threadDelays) draw(task int32, at int64) time.Duration {
 	delay := threadDelayTimes[answer-1]
 	c.slowReplies.delayed += delay
 	text := fmt.Sprintf("its thread %d is delayed by %v before %v", task, delay, d.class)
-	fault := &overlay.Fault{Kind: delayedThread, Node: d.node.name, At: sinceEpoch(at), Text: text, Effects: 1}
+	fault := &overlay.Fault{Kind: DelayedThread, Node: d.node.name, At: sinceEpoch(at), Text: text, Effects: 1}
 	c.faults = append(c.faults, fault)
 	c.record.chose(fault)
 	return delay

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -19,7 +20,7 @@ type MachineFault struct {
 	gotest.Place
 	Lost []LostChange `json:"lost,omitempty"` // A power cut has lost these changes, the latest ones last.
 
-	onGuest bool // The node runs an installed server, which does not use its disk.
+	onDatabase bool // The node runs PostgreSQL or MySQL.
 }
 
 // LostChange is a change of a disk that a power cut has taken, and the line of the program that made it.
@@ -43,7 +44,9 @@ func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []Machin
 			continue
 		}
 		f := MachineFault{Kind: fault.Kind, Node: fault.Node, At: fault.At, What: fault.Text, Place: place(fault.Stack)}
-		f.onGuest = slices.ContainsFunc(r.Guests, func(g overlay.Guest) bool { return g.Node == fault.Node })
+		f.onDatabase = slices.ContainsFunc(r.Guests, func(g overlay.Guest) bool {
+			return g.Node == fault.Node && control.GuestKind(g.Protocol).IsSQL()
+		})
 		for _, loss := range fault.Lost {
 			f.Lost = append(f.Lost, LostChange{loss.What, place(loss.Stack)})
 		}
@@ -53,7 +56,12 @@ func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []Machin
 	return faults
 }
 
-// LosesPower reports whether a power cut of a simulated disk is part of what happened.
-func (a Account) LosesPower() bool {
-	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool { return f.Kind == nodes.PowerCut && !f.onGuest })
+// IsThreadDelay reports whether the fault has delayed a thread of an installed program.
+func (f MachineFault) IsThreadDelay() bool { return f.Kind == nodes.DelayedThread }
+
+// HasDisksToKeep reports whether a node has lost power whose disk is worth keeping; see nodes.Run.Keep.
+func (a Account) HasDisksToKeep() bool {
+	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool {
+		return f.Kind == nodes.PowerCut && !f.onDatabase
+	})
 }

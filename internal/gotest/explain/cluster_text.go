@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
 )
 
 // machines lists what went wrong on machines.
@@ -16,7 +17,7 @@ func (f Finding) machines(b *strings.Builder) {
 		return
 	}
 	b.WriteString("what goes wrong on its machines:\n")
-	for _, fault := range f.Machines {
+	for _, fault := range summarizeThreadDelays(f.Machines) {
 		fmt.Fprintf(b, "  %s after %v: %s\n", cmp.Or(fault.Node, "network"), fault.At.Round(time.Microsecond),
 			withLine(fault.What, fault.Place))
 		lost := fault.Lost[max(0, len(fault.Lost)-maxLost):]
@@ -30,6 +31,30 @@ func (f Finding) machines(b *strings.Builder) {
 	if f.Disks != "" {
 		fmt.Fprintf(b, "disks after the power cut: %s\n", f.Disks)
 	}
+}
+
+// maxThreadDelays is how many delays of the threads of one node a report lists. A run that is not shrunk has dozens.
+const maxThreadDelays = 4
+
+// summarizeThreadDelays replaces the delays of each node that has many by one fault, in the place of the first.
+func summarizeThreadDelays(faults []account.MachineFault) (summary []account.MachineFault) {
+	byNode := map[string][]int{}
+	for i, fault := range faults {
+		if fault.IsThreadDelay() {
+			byNode[fault.Node] = append(byNode[fault.Node], i)
+		}
+	}
+	for i, fault := range faults {
+		switch delays := byNode[fault.Node]; {
+		case !fault.IsThreadDelay() || len(delays) <= maxThreadDelays:
+			summary = append(summary, fault)
+		case i == delays[0]:
+			last := faults[delays[len(delays)-1]].At.Round(time.Microsecond)
+			fault.What = fmt.Sprintf("its threads are delayed %d times, the last time after %v", len(delays), last)
+			summary = append(summary, fault)
+		}
+	}
+	return summary
 }
 
 // withLine adds a place to a text, if it is known.

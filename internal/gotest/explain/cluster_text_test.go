@@ -27,7 +27,7 @@ func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
 		},
 	}}
 	a := described("/module", r)
-	require.True(t, a.LosesPower())
+	require.True(t, a.HasDisksToKeep())
 	text := Finding{Machines: a.Machines, Disks: "testdata/failures/x.disks"}.Text()
 	require.Contains(t, text, `what goes wrong on its machines:
   network after 1s: a, b cut off for 800ms
@@ -36,6 +36,34 @@ func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
 	require.Contains(t, text, "\n    12 bytes of /log at 0 are lost\n")
 	require.Contains(t, text, "\ndisks after the power cut: testdata/failures/x.disks\n")
 	require.NotContains(t, text, "killed", "it made no difference")
+}
+
+func TestManyThreadDelaysTakeOneLine(t *testing.T) {
+	r := overlay.Result{Faults: []overlay.Fault{
+		{Kind: "delayed thread", Node: "b", At: 2 * time.Second, Text: "its thread 7 is delayed", Effects: 1},
+		{Kind: "crash", Node: "a", At: 3 * time.Second, Text: "its process is killed", Effects: 1},
+	}}
+	for i := range maxThreadDelays + 1 {
+		at := time.Duration(i+1) * time.Second
+		r.Faults = append(r.Faults, overlay.Fault{Kind: "delayed thread", Node: "a", At: at, Text: "one", Effects: 1})
+	}
+	text := Finding{Machines: described("/module", r).Machines}.Text()
+	require.Contains(t, text, `what goes wrong on its machines:
+  a after 1s: its threads are delayed 5 times, the last time after 5s
+  b after 2s: its thread 7 is delayed
+  a after 3s: its process is killed
+`)
+	require.NotContains(t, text, ": one")
+}
+
+func TestDisksAreKeptUnlessOnlyDatabasesLosePower(t *testing.T) {
+	for protocol, want := range map[string]bool{"": true, "redis": true, "postgres": false, "mysql": false} {
+		r := overlay.Result{
+			Faults: []overlay.Fault{{Kind: "power cut", Node: "a", Effects: 1}},
+			Guests: []overlay.Guest{{Node: "a", Protocol: protocol}},
+		}
+		require.Equal(t, want, described("/module", r).HasDisksToKeep(), protocol)
+	}
 }
 
 func TestReportsHaveTheLastOutputOfNodes(t *testing.T) {

@@ -243,7 +243,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
 // build of the program can be started on them.
 func (s *Engine) keepDisks(f *explain.Finding, e explain.Explanation) {
-	if !e.Account.LosesPower() {
+	if !e.Account.HasDisksToKeep() {
 		return
 	}
 	folder := findings.Beside(f.File, ".disks")
