@@ -2,7 +2,9 @@ package main
 
 import (
 	"math/rand/v2"
+	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -66,13 +68,22 @@ func depositAndCutPower(t *testing.T, flush string) {
 	const deposits = 10
 	db := startBank(cluster.New(t), "", cluster.Setting("innodb_flush_log_at_trx_commit", flush))
 	for range deposits {
-		if _, err := post("deposit?account=ann").Send(); err != nil {
+		response, err := post("deposit?account=ann").Send()
+		if isTimeout(err) { // The search also delays goroutines, which explains no other error.
 			t.Skip("a delay has outlasted the timeout of a request:", err)
+		}
+		if err != nil || !strings.HasPrefix(response, "200 ") {
+			t.Fatalf("a deposit fails before the power cut: %q, %v", response, err)
 		}
 	}
 	db.PowerOff()
 	db.Restart()
 	requireDeposits(t, db, deposits)
+}
+
+// isTimeout reports whether the client or the bank has given up waiting.
+func isTimeout(err error) bool {
+	return err != nil && (os.IsTimeout(err) || strings.Contains(err.Error(), "status 504"))
 }
 
 func bankWith(bug string) func(*cluster.Cluster) *cluster.MySQL {

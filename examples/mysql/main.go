@@ -69,11 +69,14 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	id, err := h(ctx, r)
-	if err != nil {
+	switch {
+	case err == nil:
+		fmt.Fprintf(w, `{"id": %d}`, id)
+	case ctx.Err() != nil:
+		http.Error(w, err.Error(), http.StatusGatewayTimeout)
+	default:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
 	}
-	fmt.Fprintf(w, `{"id": %d}`, id)
 }
 
 func main() {
