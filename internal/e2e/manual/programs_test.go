@@ -78,6 +78,7 @@ func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
 	if slices.ContainsFunc(names, isCompiled) {
 		printed, err := exec.Command("go", "-C", s.folder, "generate").CombinedOutput()
 		require.NoError(t, err, "%s", printed)
+		require.NoError(t, os.Chmod(filepath.Dir(s.folder), 0o755)) // Under root, another user runs what was built.
 	}
 	if *serversOnly == "" || *serversOnly == "all" {
 		t.Run("replication", func(t *testing.T) {
