@@ -205,11 +205,17 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 		counts + "b: SELECT count(*) FROM t; b: DELETE FROM t WHERE k = 2":                  nil,
 		counts + "b: INSERT INTO other VALUES (1)":                                          nil,
 		reads + "b: UPDATE t SET v = 6 WHERE k = 1":                                         nil,
-		"a: SELECT FROM t; b: DELETE FROM u; b: DELETE FROM t; a: INSERT INTO u VALUES (1)": {CheckThenAct},
+		"a: SELECT FROM t; b: DELETE FROM u; b: DELETE FROM t; a: INSERT INTO u VALUES (1)": {WriteSkew},
+		"a: SELECT FROM t; b: DELETE FROM u; a: INSERT INTO u VALUES (1); b: DELETE FROM t": {WriteSkew},
+		"a: SELECT FROM t; a: INSERT INTO u VALUES (1); b: DELETE FROM u; b: DELETE FROM t": nil,
 		"a: SELECT FROM t FOR SHARE; b: DELETE FROM t; a: INSERT INTO t VALUES (1)":         nil,
 
 		"a: SELECT FROM t; b: INSERT INTO t VALUES (1); a: INSERT INTO t VALUES (1) -- fails": {DuplicateKey},
 		"b: INSERT INTO t VALUES (1); a: SELECT FROM t; a: INSERT INTO t VALUES (1) -- fails": nil,
+
+		"a: SELECT FROM t; b: SELECT FROM t; b: DELETE FROM t WHERE k = 1; a: INSERT INTO t (k) VALUES (1)": {
+			CheckThenAct,
+		},
 
 		reads + strings.Repeat("a: SELECT FROM u; ", 20) + "b: SELECT v FROM t; a: UPDATE t SET v = 5": {LostUpdate},
 	} {

@@ -14,7 +14,9 @@ type Access struct {
 	// Values has the constants that select or fill rows, by column.
 	Values map[string]string
 
-	locks      bool     // it reads FOR UPDATE or FOR SHARE
+	locks      bool // it reads FOR UPDATE or FOR SHARE
+	deletes    bool
+	inserts    bool
 	changes    []string // the columns that it updates
 	overwrites []string // those that it sets to a constant
 	mentions   []string // all its names, and "*"
@@ -33,6 +35,16 @@ func (a Access) sameRows(b Access) bool {
 		}
 	}
 	return true
+}
+
+// sharesConstant reports whether two statements have the same value for some column.
+func (a Access) sharesConstant(b Access) bool {
+	for column, value := range a.Values {
+		if other, ok := b.Values[column]; ok && other == value {
+			return true
+		}
+	}
+	return false
 }
 
 func overlap(a, b []string) bool {
@@ -154,9 +166,9 @@ func accessOf(text statementText) Access {
 			a.Written = append(a.Written, table)
 		case name == "update" && before != "do",
 			name == "from" && (before == "delete" || text.at(0).name() == "delete" && a.Written == nil):
-			a.Written = append(a.Written, table)
+			a.Written, a.deletes = append(a.Written, table), a.deletes || name == "from"
 		case name == "into" && table != "@":
-			a.Written = append(a.Written, table)
+			a.Written, a.inserts = append(a.Written, table), true
 			a.noteInserted(text[min(end, len(text)):])
 		case name == "from", name == "join":
 			a.Read = append(a.Read, table)

@@ -47,6 +47,13 @@ func (s *Statement) reads() Access {
 	return s.Access
 }
 
+// dependsOn reports whether a write changes what a statement reads. A DELETE looks for its rows without locking those
+// that are inserted later.
+func (s *Statement) dependsOn(write *Statement) bool {
+	looksFor := s.deletes && write.inserts && overlap(s.Written, write.Written) && s.sameRows(write.Access)
+	return write.rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
+}
+
 // missedBy returns the transaction in which the sender of t has read data that t's writes may rest on, and has not seen
 // the change that writer commits. It is nil if there is none. A read that was repeated later does not count.
 func missedBy(t, writer *Transaction) *Transaction {
@@ -56,9 +63,8 @@ func missedBy(t, writer *Transaction) *Transaction {
 	var repeated []string
 	for _, reader := range t.recent(maxEarlier) {
 		for _, read := range reader.Statements {
-			changes := func(write *Statement) bool { return write.rows > 0 && read.reads().Conflicts(write.Access) }
 			if reader.sees(read) < writer.Last().Done && !slices.Contains(repeated, read.Text) &&
-				slices.ContainsFunc(writer.Statements, changes) {
+				slices.ContainsFunc(writer.Statements, read.dependsOn) {
 				return reader
 			}
 		}
@@ -69,15 +75,23 @@ func missedBy(t, writer *Transaction) *Transaction {
 	return nil
 }
 
+// writeSameRow reports whether both statements update a row, or one has deleted the row that the other writes.
+func writeSameRow(a, b *Statement) bool {
+	if a.deletes != b.deletes {
+		return a.rows > 0 && b.rows > 0 && overlap(a.Written, b.Written) && a.sameRows(b.Access) &&
+			a.sharesConstant(b.Access)
+	}
+	return len(a.changes) > 0 && len(b.changes) > 0 && a.Conflicts(b.Access)
+}
+
 // writeSkew looks for two transactions that write different rows, each of which the other's sender has read before.
 func writeSkew(t *Transaction, near []*Transaction) Anomaly {
-	sameRow := func(a, b *Statement) bool { return len(a.changes) > 0 && len(b.changes) > 0 && a.Conflicts(b.Access) }
 	for _, other := range near {
 		if !t.changesRows() || other.Statements[0].At < t.Statements[0].At || !other.changesRows() {
 			continue
 		}
 		reader := missedBy(other, t)
-		if reader == nil || anyPair(t, other, sameRow) {
+		if reader == nil || anyPair(t, other, writeSameRow) {
 			continue
 		}
 		if own := missedBy(t, other); own != nil {

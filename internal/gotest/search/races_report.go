@@ -33,13 +33,16 @@ func (s *Engine) describeGroup(f *explain.Finding) {
 		return
 	}
 	what := f.Kind.String()
-	if rank := g.RankOf(f.Key); rank != journey.Unranked {
+	if rank, _ := g.ParseKey(f.Key); rank != journey.Unranked {
 		what = rank.String()
 	}
 	if f.Statements != nil && f.Statements.Anomaly != "" {
 		what += fmt.Sprintf(" (%s)", f.Statements.Anomaly)
 	}
 	f.Title, f.NotTried = g.Title()+": "+what, ""
+	if f.Remark != "" && f.Statements != nil { // The delays of a run that is not shrunk begin with the service's start.
+		f.Steps, f.PassingSteps = nil, nil
+	}
 	if f.File == "" || g.Retries() { // curl cannot inject a fault.
 		return
 	}
@@ -57,9 +60,9 @@ func (s *Engine) rankGroups(all []explain.Finding) []explain.Finding {
 	if s.service == nil {
 		return all
 	}
-	kept, merged := mergeCauses(all, func(f explain.Finding) journey.Rank {
+	kept, merged := mergeCauses(all, func(f explain.Finding) signature {
 		g, _ := s.service.Group(f.Test)
-		return g.RankOf(f.Key)
+		return signatureOf(f, g)
 	})
 	for _, f := range merged {
 		for _, path := range []string{f.File, f.Page, f.Log, f.Curl} {
@@ -74,41 +77,58 @@ func (s *Engine) rankGroups(all []explain.Finding) []explain.Finding {
 	return kept
 }
 
-// mergeCauses sorts findings by their ranks, and separates those that another one explains: they have its rank, its
-// anomaly and all of its statements. An accepted finding explains no other, and one with an earlier file is kept.
-func mergeCauses(all []explain.Finding, rankOf func(explain.Finding) journey.Rank) (kept, merged []explain.Finding) {
+// signature is what is compared to tell whether one finding explains another.
+type signature struct {
+	rank journey.Rank
+	// marks has the places of the wrong data, and the statements of the anomaly. If no anomaly is named, the group
+	// stands for the statements.
+	marks []string
+}
+
+func signatureOf(f explain.Finding, g journey.Group) (c signature) {
+	c.rank, c.marks = g.ParseKey(f.Key)
+	if f.Statements != nil && f.Statements.Anomaly != "" {
+		for _, s := range f.Statements.Shown {
+			c.marks = append(c.marks, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
+		}
+	} else if c.rank == journey.WrongData {
+		c.marks = append(c.marks, g.Name())
+	}
+	slices.Sort(c.marks)
+	c.marks = slices.Compact(c.marks)
+	return c
+}
+
+// explains reports whether another signature has the rank and all marks of this one.
+func (c signature) explains(other signature) bool {
+	return len(c.marks) > 0 && c.rank == other.rank &&
+		!slices.ContainsFunc(c.marks, func(mark string) bool { return !slices.Contains(other.marks, mark) })
+}
+
+// mergeCauses sorts findings by their ranks, and separates those that another one explains. An accepted finding
+// explains no other, and one with an earlier file is kept.
+func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (kept, merged []explain.Finding) {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b explain.Finding) int {
-		return cmp.Or(cmp.Compare(rankOf(a), rankOf(b)),
-			cmp.Compare(len(racingStatements(a)), len(racingStatements(b))))
+		x, y := sign(a), sign(b)
+		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(len(x.marks), len(y.marks)))
 	})
 	for _, f := range all {
-		own := racingStatements(f)
-		cause := slices.IndexFunc(kept, func(other explain.Finding) bool {
-			others := racingStatements(other)
-			return len(others) > 0 && other.Accepted == "" && rankOf(other) == rankOf(f) &&
-				!slices.ContainsFunc(others, func(statement string) bool { return !slices.Contains(own, statement) })
+		at := slices.IndexFunc(kept, func(other explain.Finding) bool {
+			return other.Accepted == "" && sign(other).explains(sign(f))
 		})
-		if cause < 0 || f.Known || f.Accepted != "" {
+		if at < 0 || f.Known || f.Accepted != "" {
 			kept = append(kept, f)
 			continue
 		}
-		kept[cause].Also = slices.Concat(kept[cause].Also, []string{f.Test}, f.Also)
+		for _, test := range append([]string{f.Test}, f.Also...) {
+			if test != kept[at].Test && !slices.Contains(kept[at].Also, test) {
+				kept[at].Also = append(slices.Clip(kept[at].Also), test)
+			}
+		}
 		merged = append(merged, f)
 	}
 	return kept, merged
-}
-
-// racingStatements identifies the statements of a finding's anomaly, each once. Without an anomaly, there are none.
-func racingStatements(f explain.Finding) (all []string) {
-	if f.Statements == nil || f.Statements.Anomaly == "" {
-		return nil
-	}
-	for _, s := range f.Statements.Shown {
-		all = append(all, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
 
 // sayExamined prints the progress of the first runs of groups, which take long: they wait for their serial runs.

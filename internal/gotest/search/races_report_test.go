@@ -1,6 +1,7 @@
 package search
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,23 +12,46 @@ import (
 	"github.com/windtunnel/windtunnel/internal/journey"
 )
 
+func groupOf(test string) journey.Group { return journey.Group{Steps: strings.Split(test, ",")} }
+
+func signatureInGroup(f explain.Finding) signature { return signatureOf(f, groupOf(f.Test)) }
+
+// wrongData returns a finding in some places, which is a lost update if it has statements.
+func wrongData(test, places string, statements ...string) explain.Finding {
+	f := explain.Finding{Test: test, Key: groupOf(test).Key(journey.WrongData, strings.Fields(places)...)}
+	if len(statements) > 0 {
+		f.Statements = &account.Statements{Anomaly: dbwire.LostUpdate}
+	}
+	for _, text := range statements {
+		f.Statements.Shown = append(f.Statements.Shown, account.Statement{Text: text})
+	}
+	return f
+}
+
 func TestOneCauseIsOneFindingUnlessItIsAccepted(t *testing.T) {
-	finding := func(test string, statements ...string) explain.Finding {
-		f := explain.Finding{Test: test, Statements: &account.Statements{Anomaly: dbwire.LostUpdate}}
-		for _, text := range statements {
-			f.Statements.Shown = append(f.Statements.Shown, account.Statement{Text: text})
-		}
-		return f
-	}
-	rank := func(explain.Finding) journey.Rank { return journey.WrongData }
 	all := []explain.Finding{
-		finding("a,b", "get 1", "set 1", "add"), finding("a,a", "get 2", "set 2"), finding("c,c", "x"),
+		wrongData("a,b", "t.v u", "get 1", "set 1", "add"), wrongData("a,a", "t.v", "get 2", "set 2"),
+		wrongData("c,c", "t.v", "x"),
 	}
-	kept, merged := mergeCauses(all, rank)
+	kept, merged := mergeCauses(all, signatureInGroup)
 	require.Equal(t, all[:1], merged)
 	require.Equal(t, []string{"a,b"}, kept[1].Also)
 
 	all[1].Accepted = "it is known"
-	_, merged = mergeCauses(all, rank)
+	_, merged = mergeCauses(all, signatureInGroup)
 	require.Empty(t, merged)
+}
+
+// Each of two handlers saves the whole row, and so undoes the other's change.
+func TestWrongDataInAnotherPlaceIsAnotherFinding(t *testing.T) {
+	all := []explain.Finding{wrongData("a,b", "t.name", "get", "save"), wrongData("a,b", "t.token", "get", "save")}
+	require.NotEqual(t, all[0].Key, all[1].Key)
+	kept, _ := mergeCauses(all, signatureInGroup)
+	require.Equal(t, all, kept)
+}
+
+func TestFindingsWithoutAnAnomalyAreMergedOnlyInTheirGroup(t *testing.T) {
+	all := []explain.Finding{wrongData("a,b", "t"), wrongData("a,c", "t"), wrongData("a,b", "u t")}
+	kept, _ := mergeCauses(all, signatureInGroup)
+	require.Equal(t, all[:2], kept)
 }
