@@ -77,10 +77,8 @@ var sources = sync.OnceValues(func() ([]source, error) {
 // files lists the module's files, slash-separated, without hidden files, build output and nested modules.
 var files = sync.OnceValue(func() []string {
 	var names []string
-	_ = filepath.WalkDir(".", func(name string, entry fs.DirEntry, unreadable error) error {
-		if unreadable != nil {
-			return nil //nolint:nilerr // removed meanwhile; a test that needs the file fails later
-		}
+	// An error means that a folder was removed meanwhile. A test that needs its files fails later.
+	_ = filepath.WalkDir(".", func(name string, entry fs.DirEntry, _ error) error {
 		base := entry.Name()
 		if entry.IsDir() {
 			_, notOurs := os.Stat(filepath.Join(name, "go.mod"))

@@ -35,8 +35,8 @@ func Example() {
 		Binary: "queue.test", Folder: "queue", Test: "^TestPush$", Seed: 1,
 		Delays: []overlay.Delay{{Goroutine: 8265537, Point: 106, Kind: overlay.Yield}},
 	}
-	fmt.Println(run.Test, "with", len(run.Delays), "delay")
+	fmt.Println(run.Test, "of", run.Binary, "in", run.Folder, "from seed", run.Seed, "with", len(run.Delays), "delay")
 	// Output:
 	// go test -c -overlay overlay.json
-	// ^TestPush$ with 1 delay
+	// ^TestPush$ of queue.test in queue from seed 1 with 1 delay
 }
