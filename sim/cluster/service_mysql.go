@@ -205,7 +205,9 @@ func (m *MySQL) readRows(r *stateReader, t relation, source string, count int64)
 	}
 	for _, row := range rows {
 		for i, value := range row {
-			row[i] = asText(value)
+			if text, ok := strings.CutPrefix(value, "="); ok {
+				row[i] = "=" + asText(text)
+			}
 		}
 	}
 	return rows
@@ -217,5 +219,5 @@ func asText(value string) string {
 	if utf8.ValidString(value) && !strings.ContainsFunc(value, isBinary) {
 		return value
 	}
-	return "=0x" + hex.EncodeToString([]byte(value[1:]))
+	return "0x" + hex.EncodeToString([]byte(value))
 }
