@@ -79,6 +79,10 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout = limit
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // They show whether a deadline can pass.
 	b := t.judgeFirst(first, err)
+	if b.Found != nil && t.Service != nil && first.Failure.Invariant {
+		// A group is judged at the end of its run, so this one gives the limits. Others may have other findings.
+		return b.measured(first)
+	}
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
 	}
@@ -142,7 +146,7 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 	return b
 }
 
-// measured returns the baseline with the figures of a run that has passed.
+// measured returns the baseline with the figures of a run that has reached its end.
 func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
 	b.Alone = r.Changes <= aloneChanges && !deadline.Possible(r.Result)

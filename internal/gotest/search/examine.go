@@ -132,5 +132,5 @@ func (s *Engine) examineAlone(p gotest.Package, written string, tests []*candida
 
 // mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
 func mayBeDisturbed(b run.Baseline) bool {
-	return b.Obstacle == run.Differs || b.Obstacle == run.AlwaysFails || b.Found != nil && b.Steps > 0
+	return b.Obstacle == run.Differs || b.Obstacle == run.AlwaysFails || b.Found != nil && b.Steps > 0 && !b.OwnCluster
 }
