@@ -3,6 +3,7 @@ package journey
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,8 +15,8 @@ import (
 // Curl returns a script for sh that tries the group on a real server: it prepares the state, and sends the requests of
 // the group at once. Secrets come from the environment.
 func (s Script) Curl(title string) string {
-	w := &curlWriter{}
-	fmt.Fprintf(w, "#!/bin/sh\n# This tries %s on a real server, with new data. A race may take many attempts.\n"+
+	w := &curlWriter{logins: map[string]string{}}
+	head := fmt.Sprintf("#!/bin/sh\n# This tries %s on a real server, with new data. A race may take many attempts.\n"+
 		"set -e\nTARGET=${TARGET:-%s}\n"+`cd "$(mktemp -d)"`+"\n", title,
 		quote(origin.FindString(s.Steps[0].Request.URL)))
 	shared := map[string]load.Value{}
@@ -38,7 +39,12 @@ func (s Script) Curl(title string) string {
 	for _, request := range requests {
 		fmt.Fprintf(w, "%s -w ' %%{http_code}\\n' &\n", w.command(request))
 	}
-	return w.String() + "wait\n"
+	for _, name := range slices.Sorted(maps.Keys(w.logins)) {
+		if strings.Contains(w.String(), "${"+name+"}") {
+			head += fmt.Sprintf("%s=$(printf %%s %s | base64 | tr -d '\\n')\n", name, w.logins[name])
+		}
+	}
+	return head + w.String() + "wait\n"
 }
 
 // curlWriter writes a script. In requests, a token stands for each variable of the shell. It has only letters and
@@ -46,6 +52,7 @@ func (s Script) Curl(title string) string {
 type curlWriter struct {
 	strings.Builder
 	variables []variable
+	logins    map[string]string // logins has USER:PASSWORD as a word of the shell, by the variable for its base64.
 }
 
 type variable struct {
@@ -60,11 +67,25 @@ func (w *curlWriter) token(v variable) string {
 	return fmt.Sprintf("WINDTUNNELVARIABLE%dX", len(w.variables)-1)
 }
 
+// withoutSecrets replaces each secret by a token. The job file keeps a basic login that has a secret as a further
+// secret, which the script computes from the others.
 func (w *curlWriter) withoutSecrets(j Journey) Journey {
 	j.Secrets = slices.Clone(j.Secrets)
+	slices.SortStableFunc(j.Secrets, func(a, b load.Value) int { return len(b.Value) - len(a.Value) })
+	var replacements []string // The longest come first, as one secret may be a part of another.
+	logins := map[string]string{}
 	for i, v := range j.Secrets {
 		name := notInVariable.ReplaceAllString(strings.TrimPrefix(v.Name, "secrets."), "_")
+		if strings.HasPrefix(v.Name, "secrets.encoded-") {
+			login, _ := base64.StdEncoding.DecodeString(v.Value) // The job file has encoded it.
+			logins[name], j.Secrets[i].Value = string(login), w.token(variable{name: name})
+			continue
+		}
 		j.Secrets[i].Value = w.token(variable{name: name + ":?"}) // The shell stops if it is not set.
+		replacements = append(replacements, v.Value, j.Secrets[i].Value)
+	}
+	for name, login := range logins {
+		w.logins[name] = w.word(strings.NewReplacer(replacements...).Replace(login), false)
 	}
 	return j
 }

@@ -165,3 +165,21 @@ func TestCurlPassesValuesOnAndHasNoSecrets(t *testing.T) {
 		`--data-raw '{"id":'"${v2_id_json}"',"note":"it'\''s"}'`), text)
 	require.NotContains(t, text, "hunter2")
 }
+
+func TestCurlComputesABasicLoginFromItsSecret(t *testing.T) {
+	pay := step("pay", "/pay")
+	pay.Target.Headers = []load.Header{{Name: "Authorization", Value: "Basic ${secrets.encoded-2}"}}
+	all := journeysOf(t, pay)
+	all[0].Secrets = []load.Value{
+		{Name: "secrets.PIN", Value: "hunt"},
+		{Name: "secrets.KEY", Value: "hunter2"},
+		{Name: "secrets.encoded-2", Value: "YW5uOmh1bnRlcjI="}, // ann:hunter2
+		{Name: "secrets.encoded-3", Value: "Ym9iOmh1bnQ="},     // bob:hunt
+	}
+	script, err := all.Script(Group{Steps: []string{"pay", "pay"}})
+	require.NoError(t, err)
+	text := script.Curl("it")
+	require.Contains(t, text, `encoded_2=$(printf %s 'ann:'"${KEY:?}" | base64 | tr -d '\n')`)
+	require.Contains(t, text, `Basic '"${encoded_2}"`)
+	require.NotRegexp(t, "hunt|er2|YW5u|encoded_3", text)
+}
