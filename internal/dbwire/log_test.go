@@ -190,6 +190,7 @@ func TestTheShapeOfAStatementHasNoValues(t *testing.T) {
 func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 	const reads = "a: SELECT v FROM t WHERE k = 1; b: SELECT v FROM t WHERE k = 1; b: UPDATE t SET v = 5 WHERE k = 1;"
 	const counts = "a: SELECT count(*) FROM t; b: SELECT count(*) FROM t; a: DELETE FROM t WHERE k = 1;"
+	const upsert = " ON CONFLICT (k) DO UPDATE SET v = "
 	const skew = `a: BEGIN; b: BEGIN; a: SELECT count(*) FROM t; b: SELECT count(*) FROM t;
 		a: UPDATE t SET v = 0 WHERE k = 1; b: UPDATE t SET v = 0 WHERE k = 2; a: COMMIT;`
 	for schedule, want := range map[string][]AnomalyKind{
@@ -216,6 +217,9 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 		"a: SELECT FROM t; b: SELECT FROM t; b: DELETE FROM t WHERE k = 1; a: INSERT INTO t (k) VALUES (1)": {
 			CheckThenAct,
 		},
+
+		"a: SELECT FROM t; b: SELECT FROM t; a: INSERT INTO t (k, v) VALUES (1, 1)" + upsert +
+			"1; b: INSERT INTO t (k, v) VALUES (1, 2)" + upsert + "2": {CheckThenAct},
 
 		reads + strings.Repeat("a: SELECT FROM u; ", 20) + "b: SELECT v FROM t; a: UPDATE t SET v = 5": {LostUpdate},
 	} {

@@ -178,6 +178,7 @@ func accessOf(text statementText) Access {
 			alternatives = true
 		case clause == "set" && text.at(i+1).text == "=":
 			a.changes = append(a.changes, name)
+			delete(a.Values, name) // An upsert also meets a row that has another value here.
 			if text.assigned(i) {
 				a.overwrites = append(a.overwrites, name)
 			}
