@@ -63,9 +63,9 @@ func (j Journey) createsUser(episodes []episode, step, later int) bool {
 		!slices.Equal(credentials(step), credentials(later))
 }
 
-func isPersonal(h load.Header) bool {
-	return strings.Contains(h.Value, "${") || strings.EqualFold(h.Name, "Authorization")
-}
+func isPersonal(h load.Header) bool { return strings.Contains(h.Value, "${") || isAuthorization(h) }
+
+func isAuthorization(h load.Header) bool { return strings.EqualFold(h.Name, "Authorization") }
 
 // aimedAt returns the step for the thing that another one names, and with the credentials of that one. It is not ok
 // unless their paths begin alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.

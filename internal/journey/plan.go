@@ -178,8 +178,10 @@ func (j Journey) footprints(effects []Effect) []footprint {
 		for _, name := range step.Request.IterationPlaceholders() {
 			providers[j.provider(i, name)] = true
 		}
+		// An administrator who locks an account needs no cookie of its login, and may race with that.
+		needsCookies := !slices.ContainsFunc(step.Request.Headers, isAuthorization)
 		for earlier := range i {
-			if providers[earlier] || effects[earlier].NewCookie {
+			if providers[earlier] || needsCookies && effects[earlier].NewCookie {
 				f.uses[earlier] = true
 				maps.Copy(f.uses, all[earlier].uses)
 			}

@@ -49,6 +49,8 @@ func effect(statements ...string) (e Effect) {
 func TestPlan(t *testing.T) {
 	abcd := []load.Step{step("a", "/a"), step("b", "/b"), step("c", "/c"), step("d", "/d")}
 	withGet := []load.Step{abcd[0], {Name: "b", Target: load.Target{Method: "GET", URL: "http://shop:8080/b"}}}
+	admin, login := step("admin", "/admin"), effect("UPDATE x")
+	admin.Target.Headers, login.NewCookie = []load.Header{{Name: "Authorization", Value: "Bearer key"}}, true
 	for name, c := range map[string]struct {
 		steps    []load.Step
 		effects  []Effect
@@ -81,6 +83,13 @@ func TestPlan(t *testing.T) {
 				effect("UPDATE u", "UPDATE x"), effect("UPDATE u"), effect("UPDATE u"), effect("UPDATE u"),
 			},
 			want: "a,a",
+		},
+		"a step follows the one whose cookie it may need": {
+			steps: abcd[:2], effects: []Effect{login, effect("UPDATE x")}, want: "a,a b,b",
+		},
+		"a step with its own credentials needs no cookie": {
+			steps: []load.Step{abcd[0], admin}, effects: []Effect{login, effect("UPDATE x")},
+			want: "a,a admin,admin a,admin",
 		},
 		"a step follows the one whose value it uses": {
 			steps:   []load.Step{step("a", "/a"), step("new", "/new", "id"), step("b", "/b/${id}")},
