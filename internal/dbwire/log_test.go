@@ -164,6 +164,9 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 		if strings.HasSuffix(sql, "-- fails") {
 			reply = message('E', "SERROR\x00C23505\x00Mduplicate key\x00\x00")
 		}
+		if strings.HasSuffix(sql, "-- no parent") {
+			reply = message('E', "SERROR\x00C23503\x00Mforeign key\x00\x00")
+		}
 		log.Reply(conn, []byte(reply+message('Z', status[client])), at)
 	}
 	for _, t := range log.Transactions {
@@ -220,6 +223,9 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 
 		"a: SELECT FROM t; b: SELECT FROM t; a: INSERT INTO t (k, v) VALUES (1, 1)" + upsert +
 			"1; b: INSERT INTO t (k, v) VALUES (1, 2)" + upsert + "2": {CheckThenAct},
+
+		"a: SELECT FROM t; b: DELETE FROM t; a: INSERT INTO u VALUES (1) -- no parent": {CheckThenAct},
+		"b: DELETE FROM t; a: SELECT FROM t; a: INSERT INTO u VALUES (1) -- no parent": nil,
 
 		reads + strings.Repeat("a: SELECT FROM u; ", 20) + "b: SELECT v FROM t; a: UPDATE t SET v = 5": {LostUpdate},
 	} {

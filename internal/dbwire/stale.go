@@ -104,9 +104,12 @@ func writeSkew(t *Transaction, near []*Transaction) Anomaly {
 // checkThenAct looks for a read, another client's commit that changes its result, and then a write to what that client
 // has read or written. No serial order of the two clients explains that.
 func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
+	if !t.changesRows() {
+		return missingParent(t, near)
+	}
 	writesTo := func(a, b *Statement) bool { return len(a.Written) > 0 && a.Conflicts(b.Access) }
 	for _, other := range near {
-		if !t.changesRows() || other.Last().Done >= t.Last().Done || !other.changesRows() {
+		if other.Last().Done >= t.Last().Done || !other.changesRows() {
 			continue
 		}
 		reader := missedBy(t, other)
@@ -125,18 +128,32 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 
 // duplicateKey looks for a write that violates a unique constraint, after a read that has missed the other row.
 func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
-	at := slices.IndexFunc(t.Statements, func(s *Statement) bool { return s.failsWith("23505", "1062") })
+	writesTable := func(s, failed *Statement) bool { return overlap(s.Written, failed.Written) }
+	return violation(t, near, DuplicateKey, writesTable, "23505", "1062")
+}
+
+// missingParent looks for a write that violates a foreign key, after a read that has missed a deletion.
+func missingParent(t *Transaction, near []*Transaction) Anomaly {
+	return violation(t, near, CheckThenAct, func(s, _ *Statement) bool { return s.deletes }, "23503", "1452")
+}
+
+// violation looks for a statement that fails with one of some codes, and for a change that causes this, and which a
+// read of its sender has missed.
+func violation(
+	t *Transaction, near []*Transaction, kind AnomalyKind, causes func(s, failed *Statement) bool, codes ...string,
+) Anomaly {
+	at := slices.IndexFunc(t.Statements, func(s *Statement) bool { return s.failsWith(codes...) })
 	if at < 0 {
 		return Anomaly{}
 	}
 	failed := t.Statements[at]
-	writesTable := func(s *Statement) bool { return s.rows > 0 && overlap(s.Written, failed.Written) }
+	isCause := func(s *Statement) bool { return s.rows > 0 && causes(s, failed) }
 	for _, other := range slices.Backward(near) {
-		if other.Last().Done > failed.Done || !slices.ContainsFunc(other.Statements, writesTable) {
+		if other.Last().Done > failed.Done || !slices.ContainsFunc(other.Statements, isCause) {
 			continue
 		}
 		if reader := missedBy(t, other); reader != nil {
-			return Anomaly{DuplicateKey, []*Transaction{t, reader, other}}
+			return Anomaly{kind, []*Transaction{t, reader, other}}
 		}
 	}
 	return Anomaly{}
