@@ -113,4 +113,5 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	printed := races(1, "--env=LOCK=")
 	require.Contains(t, printed, `"redeem" twice: wrong data`)
 	require.Contains(t, printed, "SELECT used FROM vouchers")
+	require.Contains(t, printed, " of 2 runs", "the first run finds it, and does not end the search")
 }
