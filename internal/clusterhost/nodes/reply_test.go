@@ -165,3 +165,13 @@ func TestRequestsOfAnyProtocolAreClassified(t *testing.T) {
 		require.Equal(t, want, fmt.Sprint(classifyRequest([]byte(request))), "%q", request)
 	}
 }
+
+func TestOnlyTheSetupOfRedisStallsAsOftenDuringAnotherDelay(t *testing.T) {
+	for server, rarer := range map[control.GuestKind]uint64{control.Redis: 1, control.Postgres: whileDelayed} {
+		r := reply{frame: frame{kind: frameData}, server: &node{}, class: dbwire.Handshake}
+		r.server.program.Guest = &control.Guest{Kind: server}
+		alone, _ := r.odds(stalledReply, false)
+		beside, _ := r.odds(stalledReply, true)
+		require.Equal(t, rarer*alone.rarity, beside.rarity, server)
+	}
+}
