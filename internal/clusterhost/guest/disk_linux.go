@@ -28,13 +28,6 @@ type openFiles struct {
 	testFolder *os.File
 }
 
-func (o *openFiles) createScratch(f *Folder) (_ *nodedisk.Disk, err error) {
-	if o.scratch, err = nodedisk.New(f.path, "", nodedisk.Options{}); err != nil {
-		return nil, err
-	}
-	return o.scratch, o.scratch.MakeStandardFolders()
-}
-
 func (o *openFiles) release(f *Folder) {
 	if o.scratch != nil {
 		_ = f.detach() // What is left is removed with the workspace.
@@ -58,9 +51,10 @@ func (m *Machine) useDisk() (err error) {
 		g.Owner = nobody
 	}
 	if files.Disk == nil {
-		if files.Disk, err = m.files.createScratch(folder); err != nil {
+		if files.Disk, err = nodedisk.NewStandard(folder.path, "", nodedisk.Options{}); err != nil {
 			return err
 		}
+		m.files.scratch = files.Disk
 	}
 	if err := folder.attach(files.Disk, isServer); err != nil {
 		return err

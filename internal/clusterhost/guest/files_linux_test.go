@@ -1,14 +1,19 @@
 package guest
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 )
 
 func folderWith(t *testing.T, files map[string]string) string {
@@ -38,7 +43,7 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	snapshot, err := readSnapshot(folderWith(t, files))
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
-	_, err = snapshot.restore(".")
+	restored, err := snapshot.restore(".", nodedisk.Original{})
 	require.NoError(t, err)
 	require.NoError(t, os.Link("kept", "../link"))
 
@@ -48,13 +53,59 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	require.NoError(t, os.Remove("base/gone"))
 	require.NoError(t, os.RemoveAll("a"))
 	require.NoError(t, os.WriteFile("a", nil, 0o600))
-	_, err = snapshot.restore(".")
+	_, err = snapshot.restore(".", restored)
 	require.NoError(t, err)
 	require.Equal(t, files, filesIn(t, "."))
 
 	kept, _ := os.Stat("kept")
 	link, _ := os.Stat("../link")
 	require.True(t, os.SameFile(kept, link), "an unchanged file was copied again")
+}
+
+func TestRestoreSkipsOnlyAWatchedFolderThatIsUntouched(t *testing.T) {
+	files, others := map[string]string{}, map[string]string{}
+	for _, name := range strings.Split("abcdefgh", "") {
+		files["base/"+name], others["base/"+name] = name, "other"
+	}
+	snapshot, err := readSnapshot(folderWith(t, files))
+	require.NoError(t, err)
+	t.Chdir(t.TempDir())
+	var restored nodedisk.Original
+	restore := func(s *Snapshot) (skipped bool) {
+		earlier := entryOf(restored, "base")
+		restored, err = s.restore(".", restored)
+		require.NoError(t, err)
+		return entryOf(restored, "base").Info == earlier.Info
+	}
+	restore(snapshot)
+	for name, change := range map[string]func() error{
+		"write":    func() error { return os.WriteFile("base/a", []byte("x"), 0o600) },
+		"truncate": func() error { return os.Truncate("base/a", 0) },
+		"chmod":    func() error { return os.Chmod("base/a", 0o644) },
+		"add":      func() error { return os.WriteFile("base/new", nil, 0o600) },
+		"remove":   func() error { return os.Remove("base/a") },
+		"move out": func() error { return os.Rename("base/a", "a") },
+		"replace":  func() error { return errors.Join(os.Rename("base", "old"), os.Mkdir("base", 0o700)) },
+		"map": func() error {
+			file, err := os.OpenFile("base/a", os.O_RDWR, 0)
+			require.NoError(t, err)
+			defer file.Close()
+			memory, err := unix.Mmap(int(file.Fd()), 0, 1, unix.PROT_WRITE, unix.MAP_SHARED)
+			require.NoError(t, err)
+			memory[0] = 'x'
+			return unix.Munmap(memory)
+		},
+	} {
+		require.NoError(t, change(), name)
+		require.False(t, restore(snapshot), name)
+		require.Equal(t, files, filesIn(t, "."), name)
+		restore(snapshot) // The copying may have ended the watch.
+		require.Equal(t, watcher().fd >= 0, restore(snapshot), name)
+	}
+	other, err := readSnapshot(folderWith(t, others))
+	require.NoError(t, err)
+	restore(other)
+	require.Equal(t, others, filesIn(t, "."))
 }
 
 func TestWhatCannotBeAGuestIsRefused(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os/exec"
 	"runtime"
 
 	"golang.org/x/sys/unix"
@@ -43,21 +44,19 @@ var lacks = []struct {
 		"Redis may not repeat: give a container the option --security-opt seccomp=unconfined"},
 }
 
-// startAtFixedAddresses turns off the randomization of addresses, because programs hash and sort pointers.
-func (m *Machine) startAtFixedAddresses() error {
+// startAtFixedAddresses turns off the randomization of addresses, because programs hash and sort pointers. If the
+// machine forbids that, the command starts nevertheless.
+func startAtFixedAddresses(command *exec.Cmd) (fixed bool, err error) {
 	const query, noRandomize = 0xffffffff, 0x40000
 	runtime.LockOSThread() // The personality belongs to the thread.
 	defer runtime.UnlockOSThread()
 	before, _, _ := unix.RawSyscall(unix.SYS_PERSONALITY, query, 0, 0)
 	if _, _, errno := unix.RawSyscall(unix.SYS_PERSONALITY, before|noRandomize, 0, 0); errno != 0 {
-		if !m.config.Program.ignoresProcessor {
-			m.world.lacks |= noFixedAddresses
-		}
-		return m.command.Start()
+		return false, command.Start()
 	}
-	err := m.command.Start()
+	err = command.Start()
 	_, _, _ = unix.RawSyscall(unix.SYS_PERSONALITY, before, 0, 0) // It has just worked.
-	return err
+	return true, err
 }
 
 // checkMachine ends a guest whose library has given up.

@@ -24,6 +24,7 @@ import (
 const postgresConf = `listen_addresses = '0.0.0.0'
 unix_socket_directories = ''
 dynamic_shared_memory_type = mmap
+min_dynamic_shared_memory = 2MB
 huge_pages = off
 shared_buffers = 8MB
 max_files_per_process = 128
@@ -163,13 +164,9 @@ func (p *Program) initialize(ctx context.Context, locale Locale, path string) er
 // migrate starts the server alone, runs the migrations, and shuts it down.
 func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, database string, all []Migration) error {
 	return p.runAlone(ctx, folder, WithoutStandbys(args), uint64(len(all)), func(server *alone) error {
-		conn, err := server.dial()
+		session, err := server.logIn(database)
 		if err != nil {
 			return err
-		}
-		session, err := dbwire.Connect(conn, database)
-		if err != nil {
-			return fmt.Errorf("log in to %s: %w", p.Name, err)
 		}
 		for _, m := range all {
 			for _, q := range m.Queries {
@@ -181,8 +178,24 @@ func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, da
 		if session.InTransaction() {
 			return errors.New("the migrations leave a transaction open: add COMMIT")
 		}
+		// A new session leaves the relation cache of its database in the snapshot. Migrations may have closed one.
+		for _, name := range []string{"postgres", control.Database} {
+			_, _ = server.logIn(name)
+		}
 		return nil
 	})
+}
+
+func (a *alone) logIn(database string) (*dbwire.Session, error) {
+	conn, err := a.dial()
+	if err != nil {
+		return nil, err
+	}
+	session, err := dbwire.Connect(conn, database)
+	if err != nil {
+		return nil, fmt.Errorf("log in to %s: %w", namePostgres, err)
+	}
+	return session, nil
 }
 
 // maxSetupWait is for how long, in virtual time, the host waits for a server that runs alone.

@@ -28,6 +28,8 @@ type Program struct {
 	ignoresProcessor bool
 }
 
+const namePostgres = "PostgreSQL"
+
 var programs memo[Program]
 
 // FindPostgres returns the PostgreSQL in PATH, or else the newest one that a Linux distribution has installed.
@@ -50,7 +52,7 @@ func inspectPostgres(binary string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return inspect(&Program{Name: "PostgreSQL", binary: binary, args: []string{"-D", "."}, ignoresProcessor: true}, 14)
+	return inspect(&Program{Name: namePostgres, binary: binary, args: []string{"-D", "."}, ignoresProcessor: true}, 14)
 }
 
 func inspectRedis(binary string) (*Program, error) {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
@@ -66,9 +67,14 @@ func (s *Snapshot) has(info fs.FileInfo) bool {
 }
 
 // restore makes a folder a copy of the snapshot, and returns its files. It copies only those that differ: a run changes
-// few of the more than a thousand that PostgreSQL has.
-func (s *Snapshot) restore(folder string) (o nodedisk.Original, err error) {
-	present, err := os.ReadDir(folder)
+// few of the more than a thousand that PostgreSQL has. earlier is the previous result for the folder, if there is one.
+func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (o nodedisk.Original, err error) {
+	const minWatched = 8 // A look at fewer files costs less than a watch.
+	watched := len(s.folders) == 0 && len(s.files) >= minWatched
+	if watched && earlier.Source == s.path && earlier.Info != nil && isUntouched(folder, earlier.Info) {
+		return earlier, nil
+	}
+	present, err := listFiles(folder)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = os.Mkdir(folder, 0o700)
 	}
@@ -77,14 +83,14 @@ func (s *Snapshot) restore(folder string) (o nodedisk.Original, err error) {
 	}
 	o.Source, o.Entries = s.path, make([]nodedisk.Original, 0, len(s.files)+len(s.folders))
 	unchanged := make(map[string]bool, len(s.files))
-	for _, entry := range present {
-		if entry.IsDir() && s.folders[entry.Name()] != nil {
+	for _, info := range present {
+		if info.IsDir() && s.folders[info.Name()] != nil {
 			continue
 		}
-		if info, err := entry.Info(); err == nil && s.has(info) {
-			unchanged[entry.Name()] = true
+		if s.has(info) {
+			unchanged[info.Name()] = true
 			o.Entries = append(o.Entries, nodedisk.Original{Info: info})
-		} else if err := removeAll(filepath.Join(folder, entry.Name())); err != nil {
+		} else if err := removeAll(filepath.Join(folder, info.Name())); err != nil {
 			return o, err
 		}
 	}
@@ -103,14 +109,49 @@ func (s *Snapshot) restore(folder string) (o nodedisk.Original, err error) {
 		o.Entries = append(o.Entries, nodedisk.Original{Info: info})
 	}
 	for name, below := range s.folders {
-		entry, err := below.restore(filepath.Join(folder, name))
+		entry, err := below.restore(filepath.Join(folder, name), entryOf(earlier, name))
 		if err != nil {
 			return o, err
 		}
 		o.Entries = append(o.Entries, entry)
 	}
 	o.Info, err = normalize(folder, folderMode, time.Unix(0, before2002))
+	if watched && err == nil {
+		watcher().watch(folder, inodeOf(o.Info))
+	}
 	return o, err
+}
+
+// listFiles returns the files of a folder in any order. That is faster than os.ReadDir and a call of Info for each.
+func listFiles(path string) ([]fs.FileInfo, error) {
+	folder, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer folder.Close()
+	return folder.Readdir(0)
+}
+
+// entryOf returns the file with a name in a folder, or the zero value.
+func entryOf(folder nodedisk.Original, name string) nodedisk.Original {
+	for _, entry := range folder.Entries {
+		if entry.Info.Name() == name {
+			return entry
+		}
+	}
+	return nodedisk.Original{}
+}
+
+// isUntouched reports whether a folder is as restore has left it. Most of those of PostgreSQL belong to databases that
+// no run uses.
+func isUntouched(path string, restored fs.FileInfo) bool {
+	info, err := os.Lstat(path)
+	return err == nil && os.SameFile(info, restored) && watcher().isQuiet(inodeOf(info))
+}
+
+func inodeOf(info fs.FileInfo) uint64 {
+	status, _ := info.Sys().(*syscall.Stat_t) // Linux has no other type.
+	return status.Ino
 }
 
 // describe returns the files of a folder that began as a copy of the snapshot, and makes them look as those of a
@@ -121,12 +162,8 @@ func (s *Snapshot) describe(folder string, restored nodedisk.Original, deep bool
 		return o, err
 	}
 	o.Source = s.path
-	known := map[string]nodedisk.Original{}
-	for _, entry := range restored.Entries {
-		known[entry.Info.Name()] = entry
-	}
 	for _, entry := range present {
-		path, found := filepath.Join(folder, entry.Name()), known[entry.Name()]
+		path, found := filepath.Join(folder, entry.Name()), entryOf(restored, entry.Name())
 		switch below := s.folders[entry.Name()]; {
 		case !entry.IsDir():
 			found, err = s.describeFile(path)

@@ -75,7 +75,7 @@ func (m *Machine) await(i int, pid int32) {
 	events := []unix.PollFd{{Fd: int32(m.turns), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
 	var stall stall
 	for m.err == nil {
-		n, err := unix.Poll(events, int(time.Second.Milliseconds()))
+		n, err := poll(events)
 		switch {
 		case errors.Is(err, unix.EINTR):
 		case err != nil:
@@ -83,7 +83,8 @@ func (m *Machine) await(i int, pid int32) {
 		case n == 0:
 			m.err = errors.Join(m.ctx.Err(), stall.check(m.config.Program.Name, cpuTime(pid)))
 		case events[0].Revents&unix.POLLIN != 0:
-			_, _ = unix.Read(m.turns, make([]byte, 1)) // the byte is there
+			var signal byte // It is there.
+			_, _, _ = unix.RawSyscall(unix.SYS_READ, uintptr(m.turns), uintptr(unsafe.Pointer(&signal)), 1)
 			return
 		case events[1].Revents != 0:
 			m.noteExit(i, pid)
@@ -92,6 +93,18 @@ func (m *Machine) await(i int, pid int32) {
 			events[0].Fd = -1
 		}
 	}
+}
+
+// poll waits for about a second. Most turns take microseconds, so the scheduler of Go does not learn of the first
+// milliseconds: it would hand the processor to another thread and back, which costs more than the turn.
+func poll(events []unix.PollFd) (int, error) {
+	limit := unix.NsecToTimespec(5e6)
+	n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)),
+		uintptr(unsafe.Pointer(&limit)), 0, 0, 0)
+	if errno == 0 && n > 0 {
+		return int(n), nil
+	}
+	return unix.Poll(events, int(time.Second.Milliseconds()))
 }
 
 // stall watches a turn that takes long. A busy machine alone never makes it give up.

@@ -124,8 +124,10 @@ func TestCalls(t *testing.T) {
 		require.Equal(t, "overwrite: ok ok ok ok\ngrow: ENOSPC ENOSPC ENOSPC\n", n.run("full"))
 	})
 	t.Run("machine", func(t *testing.T) {
-		n := newNode(t, binary, 1, nodedisk.Options{})
-		require.NoError(t, n.MakeStandardFolders())
+		disk, err := nodedisk.NewStandard(t.TempDir(), "a", nodedisk.Options{})
+		require.NoError(t, err)
+		defer disk.Close()
+		n := node{t, binary, 1, disk}
 		require.Equal(t, `ages: 1m1s 1s 1s 1s
 touched: 0s
 target: 301 301

@@ -79,6 +79,8 @@ func (o Options) Validate() error {
 	return nil
 }
 
+const rootName = "disk"
+
 // New makes an empty disk for a node. Its files will be below a folder, which must exist and remains when the disk is
 // closed.
 func New(folder, node string, options Options) (*Disk, error) {
@@ -95,7 +97,7 @@ func New(folder, node string, options Options) (*Disk, error) {
 		return nil, err
 	}
 	d := &Disk{
-		Folder: filepath.Join(folder, "disk"), node: node, options: options, streams: map[string]*choice.Stream{},
+		Folder: filepath.Join(folder, rootName), node: node, options: options, streams: map[string]*choice.Stream{},
 	}
 	if err := d.makeFolders("/tmp", "/etc"); err != nil {
 		return nil, err

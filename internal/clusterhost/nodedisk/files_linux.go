@@ -42,6 +42,21 @@ func setExtended(path, name string, value []byte) error {
 	return nil
 }
 
+// hasExtended reports whether a file may have extended attributes. It does not follow a symbolic link.
+func hasExtended(path string) bool {
+	size, err := unix.Llistxattr(path, nil)
+	return size > 0 || err != nil && err != unix.ENOTSUP
+}
+
+// takeOver gives a file to the user and group of this process.
+func takeOver(path string, info fs.FileInfo) error {
+	user, group := os.Geteuid(), os.Getegid()
+	if s, ok := info.Sys().(*syscall.Stat_t); ok && int(s.Uid) == user && int(s.Gid) == group {
+		return nil
+	}
+	return os.Lchown(path, user, group)
+}
+
 const (
 	seekData = 3 // whence of a Seek to the next byte that is not in a hole
 	seekHole = 4 // and to the next one that is

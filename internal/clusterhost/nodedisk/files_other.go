@@ -16,6 +16,10 @@ func setModified(string, int64) error { return errors.ErrUnsupported }
 
 func setExtended(string, string, []byte) error { return errors.ErrUnsupported }
 
+func hasExtended(string) bool { return true }
+
+func takeOver(string, fs.FileInfo) error { return errors.ErrUnsupported }
+
 const (
 	seekData = io.SeekStart
 	seekHole = io.SeekEnd

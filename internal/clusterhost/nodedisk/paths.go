@@ -42,21 +42,6 @@ func (d *Disk) resolve(name string) (string, error) {
 	return resolved, nil
 }
 
-// MakeStandardFolders adds the folders that every Linux has and that servers write to. Call it before the first
-// Prepare.
-func (d *Disk) MakeStandardFolders() error {
-	err := d.makeFolders("/dev/shm", "/home", "/mnt", shm.ProgramFolder, "/run/lock", "/srv",
-		"/var/cache", "/var/lib", "/var/log", "/var/tmp")
-	if err != nil {
-		return err
-	}
-	link := filepath.Join(d.Folder, "var", "run")
-	if err := os.Symlink("../run", link); err != nil {
-		return err
-	}
-	return errors.Join(setModified(link, shm.Epoch), setModified(filepath.Dir(link), shm.Epoch))
-}
-
 // makeFolders makes those of some folders that are missing, as old as the run. No real time may be seen.
 func (d *Disk) makeFolders(names ...string) error {
 	for _, name := range names {

@@ -63,6 +63,14 @@ func (a *affinity) unpin() {
 	}
 }
 
+// number returns the CPU, or nil if there is none.
+func (a *affinity) number() *int {
+	if a == nil {
+		return nil
+	}
+	return &a.cpu
+}
+
 // pinProcess moves the threads of a node to the CPU. Its runtime has counted the CPUs by then.
 func (a *affinity) pinProcess(p *os.Process) {
 	if a == nil || p == nil {

@@ -96,14 +96,13 @@ func (c *cluster) add(n *node) error {
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err
 	}
-	var err error
-	if n.disk, err = nodedisk.New(folder, label, c.disks); err != nil {
-		return err
+	newDisk := nodedisk.NewStandard
+	if c.Test.FirstModel {
+		newDisk = nodedisk.New
 	}
-	if !c.Test.FirstModel {
-		if err := n.disk.MakeStandardFolders(); err != nil {
-			return err
-		}
+	var err error
+	if n.disk, err = newDisk(folder, label, c.disks); err != nil {
+		return err
 	}
 	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	n.disk.SetDescribe(c.Test.Describe)
@@ -124,6 +123,7 @@ func (c *cluster) free(n *node) {
 	c.freeGuest(n)
 	if n.disk != nil {
 		n.disk.Close()
+		nodedisk.Recycle(n.disk.Folder)
 		c.fail(os.RemoveAll(filepath.Dir(n.disk.Folder)))
 	}
 	if n.output != nil {

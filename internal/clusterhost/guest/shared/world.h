@@ -58,7 +58,10 @@ struct world {
 	int32_t used_children;
 	uint32_t lacks;
 	uint32_t delayed_calls; // a class
-	uint8_t catches_instructions, padding[7];
+	uint8_t catches_instructions;
+	uint8_t keeps_relation_cache; // see remove_name
+	uint8_t is_pinned;
+	uint32_t cpu; // the real one on which it runs, if it is pinned
 	char refusals[MAX_REFUSALS][128]; // what the guest has used that is not simulated
 	struct network network;
 	struct task tasks[MAX_TASKS];

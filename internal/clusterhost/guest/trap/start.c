@@ -32,6 +32,14 @@ static void die_with_host(int group) {
 	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETFL, O_ASYNC);
 }
 
+// pin moves the process, and so all later tasks, to the CPU of the host. It only saves time, and may fail.
+static void pin(void) {
+	uint64_t set[16] = {0};
+	if (!world->is_pinned || world->cpu / 64 >= COUNT(set)) return;
+	set[world->cpu / 64] = 1ULL << world->cpu % 64;
+	KERNEL(sched_setaffinity, 0, sizeof set, set);
+}
+
 // find_task continues the turn of the thread that has called execve as that of the main thread. The others have ended.
 static void find_task(int pid) {
 	EACH_TASK(t) {
@@ -61,6 +69,7 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	(void)count;
 	(void)arguments;
 	if (!open_gate()) __builtin_trap();
+	serve_forks();
 	bool first = move_descriptors();
 	long mapped = KERNEL(mmap, 0, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(WORLD_FD), 0);
 	if (mapped < 0) __builtin_trap();
@@ -69,6 +78,7 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	if (first) {
 		world->tasks[0].pid = pid;
 		die_with_host(pid);
+		pin();
 	}
 	find_task(pid);
 	prepare_first_thread();
