@@ -88,11 +88,14 @@ func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysq
 	return catalog
 }
 
-func (m *MySQL) openSession() (query func(string) []dbwire.Rows, _ net.Conn) {
+func (m *MySQL) openSession() *session {
 	m.c.t.Helper()
-	session, conn := m.connect()
-	return func(sql string) []dbwire.Rows { return m.query(session, sql) }, mysqlConn{conn, session}
+	s, conn := m.connect()
+	return &session{mysqlConn{conn, s}, s.Query}
 }
+
+// hasSpareConnection is false because a new session of MySQL is cheap.
+func (m *MySQL) hasSpareConnection(*stateReader) bool { return false }
 
 // mysqlConn logs out when it is closed. The server would log a warning otherwise.
 type mysqlConn struct {

@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,25 +24,31 @@ const spreadSequences = `SELECT setval(name, nextval(name) + sign * 1009 * n) FR
 
 const skipTransactionIDs = `DO $$BEGIN FOR i IN 1..200 LOOP PERFORM txid_current(); COMMIT; END LOOP; END$$`
 
-// selectLatestTransaction gives the ID of the latest transaction that has ended, and whether all earlier ones have.
-const selectLatestTransaction = `SELECT txid_snapshot_xmax(s) - 1, txid_snapshot_xmin(s) = txid_snapshot_xmax(s)
-	FROM txid_current_snapshot() s;`
+// selectSnapshot gives the lowest ID of an open transaction and the lowest one that has not ended, as "5:7:5".
+const selectSnapshot = `SELECT txid_current_snapshot();`
 
-// selectCatalog has five results. A partitioned table is one table, and its partitions are left out. The queries have
-// few joins, because a new connection spends most of its time on loading the catalogs that a query needs.
-const selectCatalog = selectLatestTransaction + `
-	SELECT oid, oid::regclass AS name, relkind, CASE relkind WHEN 'r' THEN pg_relation_size(oid)
-		WHEN 'p' THEN (SELECT coalesce(sum(pg_relation_size(relid)), 0) FROM pg_partition_tree(oid))
-		ELSE coalesce(pg_sequence_last_value(oid), (SELECT seqstart - sign(seqincrement)::bigint FROM pg_sequence
-		WHERE seqrelid = oid)) END
-		FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S') AND NOT relispartition
-		AND relpersistence <> 't' ORDER BY oid;
+// selectCatalog has six results. A partitioned table is one table, and its partitions are left out. The queries have
+// few tables, functions and casts, because a new connection spends most of its time on loading what a query names.
+const selectCatalog = selectSnapshot + `
+	SELECT oid, oid::regclass, relkind,
+		CASE relkind WHEN 'r' THEN pg_relation_size(oid) WHEN 'S' THEN pg_sequence_last_value(oid) END
+		FROM pg_class WHERE oid >= '16384' AND relkind IN ('r', 'p', 'S') AND NOT relispartition
+		AND relpersistence <> 't' ORDER BY 1;
 	SELECT attrelid, attnum, quote_ident(attname), CASE WHEN attidentity <> '' THEN
 		pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass END
-		FROM pg_attribute WHERE attrelid >= 16384 AND attnum > 0 AND NOT attisdropped ORDER BY attrelid, attnum;
+		FROM pg_attribute WHERE attrelid >= '16384' AND attnum > '0' AND NOT attisdropped ORDER BY attrelid, attnum;
 	SELECT adrelid, adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef;
 	SELECT conrelid, unnest(conkey), confrelid, unnest(confkey) FROM pg_constraint
-		WHERE conrelid >= 16384 AND contype IN ('p', 'f');`
+		WHERE conrelid >= '16384' AND contype IN ('p', 'f');
+	SELECT seqrelid, seqstart, seqincrement FROM pg_sequence;`
+
+const selectSizeOfPartitions = `SELECT coalesce(sum(pg_relation_size(relid)), 0) FROM pg_partition_tree('%s')`
+
+// parseSnapshot returns the ID of the latest transaction that has ended, and whether an earlier one is open.
+func parseSnapshot(result dbwire.Rows) (latest int64, hasOpen bool) {
+	ids := strings.Split(result.Values[0][0], ":")
+	return number(ids[1]) - 1, ids[0] != ids[1]
+}
 
 // latestTransaction returns the ID of the latest transaction that has written. It is -1 if an earlier one was open at
 // the last read: its commit would not change that ID.
@@ -51,7 +57,8 @@ func (r *stateReader) latestTransaction() int64 {
 	if r.wasOpen {
 		return -1
 	}
-	return number(r.query(selectLatestTransaction)[0].Values[0][0])
+	latest, _ := parseSnapshot(r.query(selectSnapshot)[0])
+	return latest
 }
 
 func number(text string) int64 {
@@ -72,9 +79,16 @@ const (
 	maxTable      = 256 << 20 // Requests must not change a table of more bytes.
 )
 
-func (p *Postgres) openSession() (query func(string) []dbwire.Rows, _ net.Conn) {
-	session, conn := p.connect()
-	return func(sql string) []dbwire.Rows { return p.query(session, sql) }, conn
+func (p *Postgres) openSession() *session {
+	s, conn := p.connect()
+	return &session{conn, s.Query}
+}
+
+func (p *Postgres) hasSpareConnection(r *stateReader) bool {
+	const defaultLimit = 100
+	results := r.query("SHOW max_connections; SELECT datconnlimit FROM pg_database")
+	return number(results[0].Values[0][0]) >= defaultLimit &&
+		!slices.ContainsFunc(results[1].Values, func(row []string) bool { return number(row[0]) >= 0 })
 }
 
 func (p *Postgres) shiftSequences(r *stateReader) {
@@ -90,10 +104,15 @@ func (p *Postgres) isUnchanged(r *stateReader, earlier *equivalence.State) bool 
 func (p *Postgres) readTables(r *stateReader, state *equivalence.State) {
 	r.c.t.Helper()
 	results := r.query("BEGIN ISOLATION LEVEL REPEATABLE READ;" + selectCatalog)
-	var relations []relation
-	relations, state.Sequences = parseCatalog(
-		results[1].Values, results[2].Values, results[3].Values, results[4].Values)
-	state.Sequences[transactionIDs], r.wasOpen = number(results[0].Values[0][0]), results[0].Values[0][1] != "t"
+	classes := results[1].Values
+	for _, row := range classes {
+		if row[2] == "p" {
+			row[3] = r.query(fmt.Sprintf(selectSizeOfPartitions, row[0]))[0].Values[0][0]
+		}
+	}
+	state.Sequences = parseSequences(classes, results[5].Values)
+	state.Sequences[transactionIDs], r.wasOpen = parseSnapshot(results[0])
+	relations := parseTables(classes, results[2].Values, results[3].Values, results[4].Values)
 	relations = withoutIgnored(relations, r.ignored)
 	for _, t := range relations {
 		if !r.measured && t.bytes > maxSmallTable {
@@ -195,8 +214,24 @@ func withoutIgnored(relations []relation, ignored nameFilter) (compared []relati
 	return compared
 }
 
-// parseCatalog turns the last four results of selectCatalog into tables, and the latest values of sequences.
-func parseCatalog(classes, attributes, defaults, constraints [][]string) ([]relation, map[string]int64) {
+// parseSequences returns the latest value of each. For one that was not used, that is the one next to its first.
+func parseSequences(classes, sequences [][]string) map[string]int64 {
+	unused, latest := map[string]int64{}, map[string]int64{}
+	for _, row := range sequences {
+		unused[row[0]] = number(row[1]) - int64(cmp.Compare(number(row[2]), 0))
+	}
+	for _, row := range classes {
+		if row[2] == "S" && row[3] == "NULL" {
+			latest[row[1]] = unused[row[0]]
+		} else if row[2] == "S" {
+			latest[row[1]] = number(row[3])
+		}
+	}
+	return latest
+}
+
+// parseTables reads four results of selectCatalog.
+func parseTables(classes, attributes, defaults, constraints [][]string) []relation {
 	type columnID struct{ table, number string }
 	sources, references, keys := map[columnID]string{}, map[columnID]columnID{}, map[columnID]bool{}
 	for _, row := range attributes {
@@ -223,13 +258,10 @@ func parseCatalog(classes, attributes, defaults, constraints [][]string) ([]rela
 			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[origin(references, id)]})
 	}
 	var relations []relation
-	sequences := map[string]int64{}
 	for _, row := range classes {
-		if row[2] == "S" {
-			sequences[row[1]] = number(row[3])
-		} else {
+		if row[2] != "S" {
 			relations = append(relations, relation{row[1], row[2] == "p", number(row[3]), columns[row[0]]})
 		}
 	}
-	return relations, sequences
+	return relations
 }

@@ -16,6 +16,16 @@ type service struct {
 	ignored map[string][]string // ignored has the arguments of Ignore, by node.
 	quiet   time.Duration       // quiet is the argument of QuietPeriod, or 0.
 	faulted bool                // faulted says that the test has injected a fault of its own.
+	// idle is the session of the stateReader between two reads, unless there was a fault since. It may be nil.
+	idle *session
+}
+
+//go:norace
+func (s *service) closeIdle() {
+	if idle := s.idle; idle != nil {
+		s.idle = nil
+		idle.Close()
+	}
 }
 
 // note looks at a request to the host. It takes no lock, because that would change the schedule of every test, and a
@@ -25,6 +35,7 @@ type service struct {
 func (s *service) note(r control.Request) {
 	switch r.Action {
 	case control.Clear:
+		s.closeIdle()
 		*s = service{}
 	case control.Start:
 		if !slices.Contains(s.nodes, r.Node) {
@@ -36,6 +47,7 @@ func (s *service) note(r control.Request) {
 	case control.Disturb, control.Kill, control.PowerOff, control.Pause, control.Signal, control.Partition,
 		control.Split, control.BreakDisk, control.CutPower:
 		s.faulted = true
+		s.closeIdle() // It would draw faults away from the service, and hold up a graceful shutdown.
 	default:
 	}
 }

@@ -14,13 +14,27 @@ import (
 // A database is a server whose tables are compared. Its methods query it through the stateReader.
 type database interface {
 	Name() string
-	// openSession returns a function that runs statements on a new connection.
-	openSession() (query func(sql string) []dbwire.Rows, conn net.Conn)
+	openSession() *session
+	// hasSpareConnection reports whether it is sure that one more connection takes none from the service.
+	hasSpareConnection(r *stateReader) bool
 	// shiftSequences moves each sequence by another distance, so that a value shows which one it comes from.
 	shiftSequences(r *stateReader)
 	// isUnchanged reports whether it is sure that no transaction has written since a state was read.
 	isUnchanged(r *stateReader, earlier *equivalence.State) bool
 	readTables(r *stateReader, state *equivalence.State)
+}
+
+// A session is a connection to a database.
+type session struct {
+	net.Conn
+	query func(sql string) ([]dbwire.Rows, error)
+}
+
+// works reports whether the server has kept a session that was idle.
+func (s *session) works() bool {
+	_ = s.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+	_, err := s.query("SELECT 1")
+	return err == nil
 }
 
 // A stateReader reads the data of a service before and after requests, in each of its clusters.
@@ -35,8 +49,7 @@ type stateReader struct {
 
 	// The other fields belong to the current cluster.
 	db      database
-	session func(sql string) []dbwire.Rows
-	conn    net.Conn
+	session *session
 	ignored nameFilter
 	before  equivalence.State
 	wasOpen bool // wasOpen says that a transaction that has written was open at the last read.
@@ -51,14 +64,30 @@ var errUnreadTable = errors.New("a large table has changed")
 func (r *stateReader) begin(db database, shift bool) equivalence.State {
 	r.c.t.Helper()
 	r.db, r.ignored = db, newNameFilter(r.c.service.ignored[db.Name()])
-	r.session, r.conn = db.openSession()
-	defer r.conn.Close()
+	r.connect()
 	if shift {
 		db.shiftSequences(r)
 	}
 	r.before = equivalence.State{}
 	r.before = r.read(nil)
+	// The session stays for the next read, because a new one of PostgreSQL costs a tenth of a run.
+	if !r.c.service.faulted && db.hasSpareConnection(r) {
+		r.c.service.idle = r.session
+	} else {
+		r.session.Close()
+	}
 	return r.before
+}
+
+// connect takes the idle session, or else a new one.
+func (r *stateReader) connect() {
+	r.c.t.Helper()
+	if idle := r.c.service.idle; idle != nil && idle.works() {
+		r.session, r.c.service.idle = idle, nil
+		return
+	}
+	r.c.service.closeIdle()
+	r.session = r.db.openSession()
 }
 
 // readAtRest returns the state when it has not changed for the quiet period. If that does not happen, it also returns
@@ -66,12 +95,14 @@ func (r *stateReader) begin(db database, shift bool) equivalence.State {
 func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, restless []string) {
 	const maxPeriods = 5
 	r.c.t.Helper()
-	r.session, r.conn = r.db.openSession()
-	defer r.conn.Close()
+	r.connect()
+	defer func() { r.session.Close() }()
 	state = r.read(nil)
 	for range maxPeriods {
 		earlier := state
+		r.c.service.idle = r.session
 		time.Sleep(quiet)
+		r.connect()
 		state = r.read(&earlier)
 		restless = equivalence.Changed(earlier, state)
 		if restless == nil {
@@ -88,8 +119,8 @@ func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, 
 func (r *stateReader) watch(state equivalence.State, d time.Duration) []string {
 	r.c.t.Helper()
 	time.Sleep(d)
-	r.session, r.conn = r.db.openSession()
-	defer r.conn.Close()
+	r.connect()
+	defer r.session.Close()
 	return equivalence.Changed(state.WithoutExpiring(), r.read(&state).WithoutExpiring())
 }
 
@@ -129,8 +160,12 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 
 func (r *stateReader) query(sql string) []dbwire.Rows {
 	r.c.t.Helper()
-	_ = r.conn.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
-	return r.session(sql)
+	_ = r.session.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+	results, err := r.session.query(sql)
+	if err != nil {
+		r.c.t.Fatalf("cluster: query %s: %v", r.db.Name(), err)
+	}
+	return results
 }
 
 // requireComparable ends the test if a table that must be read is too large.

@@ -11,9 +11,11 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/redis/go-redis/v9"
 
@@ -74,6 +76,15 @@ func serve() {
 			buffered.Store(count + 1)
 			return nil
 		},
+		"/unpooled": func(*http.Request) error {
+			conn, err := pgx.Connect(ctx, db.Config().ConnString())
+			if err != nil {
+				return err
+			}
+			defer conn.Close(ctx)
+			_, err = conn.Exec(ctx, "SELECT pg_sleep(1); UPDATE accounts SET balance = balance + 1")
+			return err
+		},
 		"/log": func(*http.Request) error {
 			return errors.Join(exec("INSERT INTO log VALUES ($1)", overlaps()), exec(deposit, 1))
 		},
@@ -103,10 +114,11 @@ type options struct {
 	worker, quiet time.Duration
 	tables, keys  []string // They are ignored.
 	redis         bool
+	more          []cluster.PostgresOption
 }
 
 func (o options) start(c *cluster.Cluster) *cluster.Postgres {
-	db := c.Postgres("db", cluster.SQL(schema))
+	db := c.Postgres("db", append(o.more, cluster.SQL(schema))...)
 	db.Ignore(o.tables...)
 	if o.redis {
 		c.Redis("cache").Ignore(o.keys...)
@@ -147,6 +159,36 @@ func TestIgnoredColumn(t *testing.T) { options{tables: []string{"log.over*"}}.tw
 func TestKeyRace(t *testing.T)       { options{redis: true}.twice(t, "/count") }
 func TestIgnoredKey(t *testing.T)    { options{redis: true, keys: []string{"hits:*"}}.twice(t, "/count") }
 func TestShortTimeout(t *testing.T)  { options{}.twice(t, "/impatient") }
+
+// The next tests are about the session by which a check reads the tables. This server has no connection to spare.
+func TestFewConnections(t *testing.T) {
+	options{more: []cluster.PostgresOption{
+		cluster.Setting("max_connections", "2"), cluster.Setting("superuser_reserved_connections", "0"),
+	}}.twice(t, "/unpooled")
+}
+
+func TestIdleSessionsEnd(t *testing.T) {
+	options{more: []cluster.PostgresOption{cluster.Setting("idle_session_timeout", "2s")}}.twice(t, "/unpooled")
+}
+
+// After SIGTERM, PostgreSQL waits until all sessions have ended.
+func TestGracefulRestart(t *testing.T) {
+	var db *cluster.Postgres
+	restart := cluster.Request{Name: "restart", Send: func() (string, error) {
+		db.Signal(syscall.SIGTERM)
+		db.Wait()
+		db.Restart()
+		return "", nil
+	}}
+	later := cluster.Request{Name: "later", Send: func() (string, error) {
+		time.Sleep(time.Minute)
+		return post("/unpooled").Send()
+	}}
+	cluster.SerialEquivalence(t, func(c *cluster.Cluster) *cluster.Postgres {
+		db = options{}.start(c)
+		return db
+	}, restart, later)
+}
 
 func TestQuietPeriod(t *testing.T) {
 	options{worker: 7 * time.Minute, quiet: 8 * time.Minute}.twice(t, "/buffer")
