@@ -21,7 +21,7 @@ export WINDTUNNEL_LONG = 1
 NODES        = ./internal/clusterhost/nodes
 SIDE_BY_SIDE = -strategies random,pct,pos,portfolio -timeout 20m
 
-.PHONY: help test race lint pictures screenshots demo paths bench fuzz cross mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases mysql programs languages libraries kubernetes sim-fuzz
+.PHONY: help test race lint pictures screenshots demo paths bench fuzz cross mutants strategies score mutants-quick mutants-refresh mutants-shrink mutants-sample scenarios-tcp deployed chaos takeovers guide recipes rates gotests power planted one-seed one-hash suites projects stores servers hard types hour sim sim-commit sim-night sim-merge generate ci clusters databases equivalence mysql programs languages libraries kubernetes sim-fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -149,6 +149,9 @@ databases: ## the corrected shop on PostgreSQL and Redis passes RUNS runs (1000)
 	go test -count=1 -timeout=0 -v -run TestTheShop ./internal/e2e/manual -databases -shop.seeds $(RUNS)
 	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/shop/servers" \
 		-repeat.test TestAcknowledgedWritesSurviveCrashes -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
+
+equivalence: ## the CPU time of a run of SerialEquivalence on the shop, beside the latest release; for docs/reference/performance.md
+	go test -count=1 -timeout=0 -v -run '^TestFiguresOfSerialEquivalence$$' ./internal/e2e/manual -shop.beside 0a92090c
 
 mysql: ## on the first mysqld in PATH, each bug of examples/mysql is found from three base seeds, each correction passes 300 runs, and one seed gives one hash
 	go test -count=1 -timeout=0 -v -run '^TestMySQL$$' ./internal/e2e/manual -mysql -mysql.full
