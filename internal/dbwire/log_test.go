@@ -145,7 +145,7 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 }
 
 // anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come
-// from one goroutine of the same client.
+// from one goroutine of the same client, and those of one digit from one connection of a client without goroutines.
 func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 	log, status := Log{Protocol: Postgres}, map[string]string{}
 	for i, line := range strings.Split(schedule, ";") {
@@ -161,6 +161,9 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 		}
 		log.Request(conn, client, []byte(message('Q', sql+"\x00")), at)
 		reply := complete(tag)
+		if strings.HasSuffix(sql, "-- no rows") {
+			reply = complete(command + " 0")
+		}
 		if strings.HasSuffix(sql, "-- fails") {
 			reply = message('E', "SERROR\x00C23505\x00Mduplicate key\x00\x00")
 		}
@@ -170,7 +173,10 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 		log.Reply(conn, []byte(reply+message('Z', status[client])), at)
 	}
 	for _, t := range log.Transactions {
-		t.Client, t.Goroutine = "app", uint32(t.Conn)
+		t.Client = "app"
+		if t.Conn >= 'a' {
+			t.Goroutine = uint32(t.Conn)
+		}
 	}
 	for _, a := range FindAnomalies(log.Transactions) {
 		kinds = append(kinds, a.Kind)
@@ -193,6 +199,7 @@ func TestTheShapeOfAStatementHasNoValues(t *testing.T) {
 func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 	const reads = "a: SELECT v FROM t WHERE k = 1; b: SELECT v FROM t WHERE k = 1; b: UPDATE t SET v = 5 WHERE k = 1;"
 	const counts = "a: SELECT count(*) FROM t; b: SELECT count(*) FROM t; a: DELETE FROM t WHERE k = 1;"
+	const insert, lockNone = "INSERT INTO t VALUES (1)", "SELECT FROM t FOR UPDATE -- no rows;"
 	const upsert = " ON CONFLICT (k) DO UPDATE SET v = "
 	const skew = `a: BEGIN; b: BEGIN; a: SELECT count(*) FROM t; b: SELECT count(*) FROM t;
 		a: UPDATE t SET v = 0 WHERE k = 1; b: UPDATE t SET v = 0 WHERE k = 2; a: COMMIT;`
@@ -226,6 +233,18 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 
 		"a: SELECT FROM t; b: DELETE FROM t; a: INSERT INTO u VALUES (1) -- no parent": {CheckThenAct},
 		"b: DELETE FROM t; a: SELECT FROM t; a: INSERT INTO u VALUES (1) -- no parent": nil,
+
+		"a: SELECT FROM t; b: DELETE FROM t; a: UPDATE t SET v = 1 -- no rows":                         {CheckThenAct},
+		"a: SELECT FROM t; b: DELETE FROM t WHERE k = 2; a: UPDATE t SET v = 1 WHERE k = 1 -- no rows": nil,
+
+		"a: " + lockNone + "b: " + lockNone + "a: " + insert + "; b: " + insert: {WriteSkew},
+
+		"1: SELECT FROM t; 2: " + insert + "; 1: " + insert + " -- fails":                   {DuplicateKey},
+		"1: SELECT FROM t; 1: SELECT FROM t; 2: " + insert + "; 3: " + insert + " -- fails": {DuplicateKey},
+		"1: SELECT FROM t; 1: SELECT FROM t; 2: " + insert + "; 3: " + insert:               {WriteSkew},
+		"1: SELECT FROM t; 2: " + insert + "; 3: " + insert:                                 nil,
+		"1: SELECT FROM t; 2: " + insert + "; 1: SELECT FROM t; 1: " + insert:               nil,
+		"1: SELECT FROM t; 1: " + insert + "; 1: " + insert:                                 nil,
 
 		reads + strings.Repeat("a: SELECT FROM u; ", 20) + "b: SELECT v FROM t; a: UPDATE t SET v = 5": {LostUpdate},
 	} {

@@ -3,12 +3,13 @@ package dbwire
 import "slices"
 
 // This file finds writes that rest on a read which another client has outdated. The read may be in the transaction of
-// the write, in its statement, or in an earlier transaction of its goroutine.
+// the write, in its statement, or in an earlier transaction of its goroutine. A client that is not written in Go has no
+// goroutines, so there its connections and repeated statements must tell the senders apart.
 
 // maxEarlier is the number of earlier transactions of a goroutine on whose reads a write may rest.
 const maxEarlier = 8
 
-// linkGoroutines gives each transaction the previous one of its goroutine on its server.
+// linkGoroutines gives each transaction the previous one of its goroutine on its server, or else that of its client.
 func linkGoroutines(all []*Transaction) {
 	type sender struct {
 		server, client string
@@ -16,16 +17,19 @@ func linkGoroutines(all []*Transaction) {
 	}
 	latest := map[sender]*Transaction{}
 	for _, t := range all {
-		if t.Goroutine != 0 {
-			key := sender{t.Server, t.Client, t.Goroutine}
-			t.previous, latest[key] = latest[key], t
-		}
+		key := sender{t.Server, t.Client, t.Goroutine}
+		t.previous, latest[key] = latest[key], t
 	}
 }
 
 // sameGoroutine reports whether one goroutine is known to have sent both transactions.
 func (t *Transaction) sameGoroutine(other *Transaction) bool {
 	return t.Goroutine != 0 && t.Goroutine == other.Goroutine && t.Client == other.Client
+}
+
+// sameSender is sameGoroutine, but takes a connection for a goroutine that is not known.
+func (t *Transaction) sameSender(other *Transaction) bool {
+	return t.sameGoroutine(other) || t.Goroutine == 0 && t.Conn == other.Conn
 }
 
 // recent returns the transaction and some earlier ones of its goroutine, the latest first.
@@ -47,30 +51,38 @@ func (s *Statement) reads() Access {
 	return s.Access
 }
 
-// dependsOn reports whether a write changes what a statement reads. A DELETE looks for its rows without locking those
-// that are inserted later.
+// dependsOn reports whether a write changes what a statement reads. A DELETE, and a locking read that finds nothing,
+// look for their rows without locking those that are inserted later.
 func (s *Statement) dependsOn(write *Statement) bool {
-	looksFor := s.deletes && write.inserts && overlap(s.Written, write.Written) && s.sameRows(write.Access)
+	looksIn := s.deletes && overlap(s.Written, write.Written) ||
+		s.locks && s.rows == 0 && overlap(s.Read, write.Written)
+	looksFor := looksIn && write.inserts && s.sameRows(write.Access)
 	return write.rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
 }
 
 // missedBy returns the transaction in which the sender of t has read data that t's writes may rest on, and has not seen
 // the change that writer commits. It is nil if there is none. A read that was repeated later does not count.
+//
+// Without goroutines, a read on another connection counts if it was sent twice: only one of them is the writer's own.
 func missedBy(t, writer *Transaction) *Transaction {
-	if !writer.Committed || t.sameGoroutine(writer) {
+	if !writer.Committed || t.sameSender(writer) {
 		return nil
 	}
-	var repeated []string
+	var repeated, ofOthers []string
 	for _, reader := range t.recent(maxEarlier) {
+		var fresh []string
 		for _, read := range reader.Statements {
-			if reader.sees(read) < writer.Last().Done && !slices.Contains(repeated, read.Text) &&
-				slices.ContainsFunc(writer.Statements, read.dependsOn) {
+			switch {
+			case reader.sees(read) >= writer.Last().Done:
+				fresh = append(fresh, read.Text)
+			case slices.Contains(repeated, read.Text) || !slices.ContainsFunc(writer.Statements, read.dependsOn):
+			case t.sameSender(reader) || slices.Contains(ofOthers, read.Text):
 				return reader
+			default:
+				ofOthers = append(ofOthers, read.Text)
 			}
 		}
-		for _, read := range reader.Statements {
-			repeated = append(repeated, read.Text)
-		}
+		repeated = append(repeated, fresh...)
 	}
 	return nil
 }
@@ -105,7 +117,7 @@ func writeSkew(t *Transaction, near []*Transaction) Anomaly {
 // has read or written. No serial order of the two clients explains that.
 func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 	if !t.changesRows() {
-		return missingParent(t, near)
+		return missingRow(t, near)
 	}
 	writesTo := func(a, b *Statement) bool { return len(a.Written) > 0 && a.Conflicts(b.Access) }
 	for _, other := range near {
@@ -128,21 +140,27 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 
 // duplicateKey looks for a write that violates a unique constraint, after a read that has missed the other row.
 func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
+	fails := func(s *Statement) bool { return s.failsWith("23505", "1062") }
 	writesTable := func(s, failed *Statement) bool { return overlap(s.Written, failed.Written) }
-	return violation(t, near, DuplicateKey, writesTable, "23505", "1062")
+	return violation(t, near, DuplicateKey, fails, writesTable)
 }
 
-// missingParent looks for a write that violates a foreign key, after a read that has missed a deletion.
-func missingParent(t *Transaction, near []*Transaction) Anomaly {
-	return violation(t, near, CheckThenAct, func(s, _ *Statement) bool { return s.deletes }, "23503", "1452")
+// missingRow looks for a write that violates a foreign key or finds no row, after a read that has missed a deletion.
+func missingRow(t *Transaction, near []*Transaction) Anomaly {
+	fails := func(s *Statement) bool {
+		return s.failsWith("23503", "1452") || len(s.changes) > 0 && s.rows == 0 && s.Done != 0 && !s.Failed
+	}
+	deletes := func(s, failed *Statement) bool { return s.deletes && (failed.Failed || s.Conflicts(failed.Access)) }
+	return violation(t, near, CheckThenAct, fails, deletes)
 }
 
-// violation looks for a statement that fails with one of some codes, and for a change that causes this, and which a
-// read of its sender has missed.
+// violation looks for a statement that fails, and for a change that causes this, and which a read of its sender has
+// missed.
 func violation(
-	t *Transaction, near []*Transaction, kind AnomalyKind, causes func(s, failed *Statement) bool, codes ...string,
+	t *Transaction, near []*Transaction, kind AnomalyKind, fails func(*Statement) bool,
+	causes func(s, failed *Statement) bool,
 ) Anomaly {
-	at := slices.IndexFunc(t.Statements, func(s *Statement) bool { return s.failsWith(codes...) })
+	at := slices.IndexFunc(t.Statements, fails)
 	if at < 0 {
 		return Anomaly{}
 	}
