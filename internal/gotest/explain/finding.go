@@ -17,6 +17,8 @@ type Finding struct {
 	Module  string   `json:"-"` // The places of the finding are relative to this folder.
 	Test    string   `json:"test"`
 	Also    []string `json:"also,omitempty"` // These other tests of the package fail in the same way.
+	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
+	AlsoWrong []string `json:"also_wrong,omitempty"`
 	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
 	// requests of that group to a real server.
 	Title    string `json:"title,omitempty"`
@@ -145,6 +147,9 @@ func (f Finding) heading(b *strings.Builder) {
 func (f Finding) alsoIn(b *strings.Builder) {
 	if len(f.Also) > 0 {
 		fmt.Fprintf(b, "also in %s\n", strings.Join(f.Also, ", "))
+	}
+	if len(f.AlsoWrong) > 0 {
+		fmt.Fprintf(b, "in other runs, the same statements leave wrong data in %s\n", strings.Join(f.AlsoWrong, ", "))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -79,30 +80,51 @@ func (s *Engine) rankGroups(all []explain.Finding) []explain.Finding {
 
 // signature is what is compared to tell whether one finding explains another.
 type signature struct {
-	rank journey.Rank
-	// marks has the places of the wrong data, and the statements of the anomaly. If no anomaly is named, the group
-	// stands for the statements.
-	marks []string
+	rank       journey.Rank
+	group      string
+	places     []string // These tables and columns have wrong data.
+	statements []string // They are those of the anomaly, if one is named.
 }
 
-func signatureOf(f explain.Finding, g journey.Group) (c signature) {
-	c.rank, c.marks = g.ParseKey(f.Key)
+func signatureOf(f explain.Finding, g journey.Group) signature {
+	c := signature{group: g.Name()}
+	c.rank, c.places = g.ParseKey(f.Key)
 	if f.Statements != nil && f.Statements.Anomaly != "" {
 		for _, s := range f.Statements.Shown {
-			c.marks = append(c.marks, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
+			c.statements = append(c.statements, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
 		}
-	} else if c.rank == journey.WrongData {
-		c.marks = append(c.marks, g.Name())
 	}
-	slices.Sort(c.marks)
-	c.marks = slices.Compact(c.marks)
+	slices.Sort(c.statements)
+	c.statements = slices.Compact(c.statements)
 	return c
 }
 
-// explains reports whether another signature has the rank and all marks of this one.
+func (c signature) size() int { return len(c.places) + len(c.statements) }
+
+// explains reports whether another finding has the cause of this one. Without an anomaly, the group stands for the
+// statements. Within a group, the same statements undo one column or another, depending on which request is last.
 func (c signature) explains(other signature) bool {
-	return len(c.marks) > 0 && c.rank == other.rank &&
-		!slices.ContainsFunc(c.marks, func(mark string) bool { return !slices.Contains(other.marks, mark) })
+	switch {
+	case c.rank != other.rank:
+		return false
+	case c.statements == nil:
+		return c.rank == journey.WrongData && c.group == other.group && other.statements == nil &&
+			isSubset(c.places, other.places)
+	case c.group == other.group:
+		return isSubset(c.statements, other.statements) && isSubset(tablesOf(c.places), tablesOf(other.places))
+	}
+	return isSubset(c.statements, other.statements) && isSubset(c.places, other.places)
+}
+
+func tablesOf(places []string) (tables []string) {
+	for _, place := range places {
+		tables = append(tables, strings.TrimSuffix(place, filepath.Ext(place)))
+	}
+	return tables
+}
+
+func isSubset(part, all []string) bool {
+	return !slices.ContainsFunc(part, func(s string) bool { return !slices.Contains(all, s) })
 }
 
 // mergeCauses sorts findings by their ranks, and separates those that another one explains. An accepted finding
@@ -111,7 +133,7 @@ func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (k
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b explain.Finding) int {
 		x, y := sign(a), sign(b)
-		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(len(x.marks), len(y.marks)))
+		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(x.size(), y.size()))
 	})
 	for _, f := range all {
 		at := slices.IndexFunc(kept, func(other explain.Finding) bool {
@@ -124,6 +146,13 @@ func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (k
 		for _, test := range append([]string{f.Test}, f.Also...) {
 			if test != kept[at].Test && !slices.Contains(kept[at].Also, test) {
 				kept[at].Also = append(slices.Clip(kept[at].Also), test)
+			}
+		}
+		if own := sign(kept[at]); own.group == sign(f).group && own.statements != nil {
+			for _, place := range sign(f).places {
+				if !slices.Contains(own.places, place) && !slices.Contains(kept[at].AlsoWrong, place) {
+					kept[at].AlsoWrong = append(slices.Clip(kept[at].AlsoWrong), place)
+				}
 			}
 		}
 		merged = append(merged, f)

@@ -43,11 +43,19 @@ func TestOneCauseIsOneFindingUnlessItIsAccepted(t *testing.T) {
 }
 
 // Each of two handlers saves the whole row, and so undoes the other's change.
-func TestWrongDataInAnotherPlaceIsAnotherFinding(t *testing.T) {
-	all := []explain.Finding{wrongData("a,b", "t.name", "get", "save"), wrongData("a,b", "t.token", "get", "save")}
-	require.NotEqual(t, all[0].Key, all[1].Key)
-	kept, _ := mergeCauses(all, signatureInGroup)
-	require.Equal(t, all, kept)
+func TestTheSameStatementsOfAGroupAreOneCauseForAllColumnsOfATable(t *testing.T) {
+	all := []explain.Finding{
+		wrongData("a,b", "t.name", "get", "save"), wrongData("a,b", "t.token", "get", "save"),
+		wrongData("a,b", "u.name", "get", "save"), wrongData("a,c", "t.owner", "get", "save"),
+		wrongData("a,b", "t.count", "count", "store"),
+	}
+	kept, merged := mergeCauses(all, signatureInGroup)
+	require.Equal(t, all[1:2], merged)
+	require.Contains(t, explain.Report(kept[:1]), "the same statements leave wrong data in t.token\n")
+
+	all[0].Accepted = "names may be lost"
+	_, merged = mergeCauses(all, signatureInGroup)
+	require.Empty(t, merged)
 }
 
 func TestFindingsWithoutAnAnomalyAreMergedOnlyInTheirGroup(t *testing.T) {
