@@ -23,7 +23,8 @@ import (
 )
 
 const schema = `CREATE TABLE accounts (balance int); INSERT INTO accounts VALUES (0);
-	CREATE TABLE outbox (sent bool DEFAULT false); CREATE TABLE log (overlapped bool)`
+	CREATE TABLE outbox (sent bool DEFAULT false);
+	CREATE TABLE log (overlapped bool) PARTITION BY LIST (overlapped); CREATE TABLE rest PARTITION OF log DEFAULT`
 
 // serve is the service. Its argument is the interval of its background worker.
 func serve() {
