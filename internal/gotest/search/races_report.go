@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/dbwire"
 	"github.com/windtunnel/windtunnel/internal/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
@@ -83,16 +84,20 @@ type signature struct {
 	rank       journey.Rank
 	group      string
 	places     []string // These tables and columns have wrong data.
-	statements []string // They are those of the anomaly, if one is named.
+	anomaly    dbwire.AnomalyKind
+	statements []string // These are the lines and shapes of those that its report shows.
 }
 
 func signatureOf(f explain.Finding, g journey.Group) signature {
 	c := signature{group: g.Name()}
 	c.rank, c.places = g.ParseKey(f.Key)
-	if f.Statements != nil && f.Statements.Anomaly != "" {
-		for _, s := range f.Statements.Shown {
-			c.statements = append(c.statements, fmt.Sprintln(f.Statements.Anomaly, s.Place, journey.Shape(s.Text)))
-		}
+	// Wrong data without an anomaly has its group in place of statements, because any of them may be the cause.
+	if f.Statements == nil || f.Statements.Anomaly == "" && c.rank == journey.WrongData {
+		return c
+	}
+	c.anomaly = f.Statements.Anomaly
+	for _, s := range f.Statements.Shown {
+		c.statements = append(c.statements, fmt.Sprintln(s.Place, journey.Shape(s.Text)))
 	}
 	slices.Sort(c.statements)
 	c.statements = slices.Compact(c.statements)
@@ -101,16 +106,16 @@ func signatureOf(f explain.Finding, g journey.Group) signature {
 
 func (c signature) size() int { return len(c.places) + len(c.statements) }
 
-// explains reports whether another finding has the cause of this one. Without an anomaly, the group stands for the
-// statements. Within a group, the same statements undo one column or another, depending on which request is last.
+// explains reports whether another finding has the cause of this one.
 func (c signature) explains(other signature) bool {
 	switch {
-	case c.rank != other.rank:
+	case c.rank != other.rank || c.anomaly != other.anomaly:
 		return false
-	case c.statements == nil:
-		return c.rank == journey.WrongData && c.group == other.group && other.statements == nil &&
-			isSubset(c.places, other.places)
-	case c.group == other.group:
+	case c.anomaly == "" && c.rank == journey.WrongData:
+		return c.group == other.group && isSubset(c.places, other.places)
+	case c.anomaly == "":
+		return c.rank == journey.ServerError && c.statements != nil && slices.Equal(c.statements, other.statements)
+	case c.group == other.group: // The same statements undo one column or another, depending on which comes last.
 		return isSubset(c.statements, other.statements) && isSubset(tablesOf(c.places), tablesOf(other.places))
 	}
 	return isSubset(c.statements, other.statements) && isSubset(c.places, other.places)
@@ -148,7 +153,7 @@ func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (k
 				kept[at].Also = append(slices.Clip(kept[at].Also), test)
 			}
 		}
-		if own := sign(kept[at]); own.group == sign(f).group && own.statements != nil {
+		if own := sign(kept[at]); own.group == sign(f).group && own.anomaly != "" {
 			for _, place := range sign(f).places {
 				if !slices.Contains(own.places, place) && !slices.Contains(kept[at].AlsoWrong, place) {
 					kept[at].AlsoWrong = append(slices.Clip(kept[at].AlsoWrong), place)

@@ -63,3 +63,20 @@ func TestFindingsWithoutAnAnomalyAreMergedOnlyInTheirGroup(t *testing.T) {
 	kept, _ := mergeCauses(all, signatureInGroup)
 	require.Equal(t, all[:2], kept)
 }
+
+func TestServerErrorsWithoutAnAnomalyAreMergedIfAllTheirStatementsAreEqual(t *testing.T) {
+	serverError := func(test string, statements ...string) explain.Finding {
+		f := wrongData(test, "", statements...)
+		f.Key = groupOf(test).Key(journey.ServerError)
+		if f.Statements != nil {
+			f.Statements.Anomaly = ""
+		}
+		return f
+	}
+	all := []explain.Finding{
+		serverError("a,b"), serverError("a,c"), serverError("d,e", "get 1", "delete 1"),
+		serverError("d-2,e-2", "delete 2", "get 2"), serverError("d,f", "get 1", "delete 1", "count"),
+	}
+	_, merged := mergeCauses(all, signatureInGroup)
+	require.Equal(t, all[3:4], merged)
+}
