@@ -60,7 +60,7 @@ type Transaction struct {
 	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
 	Goroutine uint32
 
-	previous *Transaction // This is the one before it with its client and Goroutine. FindAnomalies sets it.
+	previous *Transaction // This is the latest earlier one with the same Client and Goroutine; see linkGoroutines.
 }
 
 // Last returns the last statement.

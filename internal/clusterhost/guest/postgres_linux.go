@@ -178,9 +178,9 @@ func (p *Program) migrate(ctx context.Context, folder *Folder, args []string, da
 		if session.InTransaction() {
 			return errors.New("the migrations leave a transaction open: add COMMIT")
 		}
-		// A new session leaves the relation cache of its database in the snapshot. Migrations may have closed one.
+		// A new session writes the relation cache of its database, which the snapshot then has.
 		for _, name := range []string{"postgres", control.Database} {
-			_, _ = server.logIn(name)
+			_, _ = server.logIn(name) // A migration may have forbidden logins; that only makes runs slower.
 		}
 		return nil
 	})

@@ -69,7 +69,7 @@ func (s *Snapshot) has(info fs.FileInfo) bool {
 // restore makes a folder a copy of the snapshot, and returns its files. It copies only those that differ: a run changes
 // few of the more than a thousand that PostgreSQL has. earlier is the previous result for the folder, if there is one.
 func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (o nodedisk.Original, err error) {
-	const minWatched = 8 // A look at fewer files costs less than a watch.
+	const minWatched = 8 // Checking fewer files costs less than a watch.
 	watched := len(s.folders) == 0 && len(s.files) >= minWatched
 	if watched && earlier.Source == s.path && earlier.Info != nil && isUntouched(folder, earlier.Info) {
 		return earlier, nil
@@ -142,8 +142,8 @@ func entryOf(folder nodedisk.Original, name string) nodedisk.Original {
 	return nodedisk.Original{}
 }
 
-// isUntouched reports whether a folder is as restore has left it. Most of those of PostgreSQL belong to databases that
-// no run uses.
+// isUntouched reports whether a folder is as restore has left it. That is common: most files of PostgreSQL belong to
+// databases that no run uses.
 func isUntouched(path string, restored fs.FileInfo) bool {
 	info, err := os.Lstat(path)
 	return err == nil && os.SameFile(info, restored) && watcher().isQuiet(inodeOf(info))

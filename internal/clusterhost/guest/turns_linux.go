@@ -95,8 +95,8 @@ func (m *Machine) await(i int, pid int32) {
 	}
 }
 
-// poll waits for about a second. Most turns take microseconds, so the scheduler of Go does not learn of the first
-// milliseconds: it would hand the processor to another thread and back, which costs more than the turn.
+// poll waits for up to about a second. It spends the first 5 ms in a raw system call, because most turns take
+// microseconds, and Go's scheduler would spend longer than that on handing the processor to another thread and back.
 func poll(events []unix.PollFd) (int, error) {
 	limit := unix.NsecToTimespec(5e6)
 	n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)),

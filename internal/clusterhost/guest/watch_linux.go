@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A folderWatcher learns from the kernel whether files in a folder may have changed, which spares a look at each of
-// them. If the kernel does not let it watch, all folders count as changed.
+// A folderWatcher learns from the kernel whether files in a folder may have changed, so that restore need not check
+// each. If the kernel does not let it watch, all folders count as changed.
 type folderWatcher struct {
 	mu      sync.Mutex       // It guards the maps, and the reading of events.
 	fd      int              // It is that of an inotify instance, or -1.

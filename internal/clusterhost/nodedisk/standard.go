@@ -45,6 +45,7 @@ func NewStandard(folder, node string, options Options) (*Disk, error) {
 	return d, nil
 }
 
+// takeSpare moves a spare to a path, and reports whether that has worked. It forgets a spare that somebody has removed.
 func takeSpare(root string) bool {
 	spares.Lock()
 	defer spares.Unlock()
