@@ -147,6 +147,13 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 // anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come
 // from one goroutine of the same client, and those of one digit from one connection of a client without goroutines.
 func anomaliesOf(schedule string) (kinds []AnomalyKind) {
+	for _, a := range FindAnomalies(transactionsOf(schedule)) {
+		kinds = append(kinds, a.Kind)
+	}
+	return kinds
+}
+
+func transactionsOf(schedule string) []*Transaction {
 	log, status := Log{Protocol: Postgres}, map[string]string{}
 	for i, line := range strings.Split(schedule, ";") {
 		client, sql, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -178,10 +185,13 @@ func anomaliesOf(schedule string) (kinds []AnomalyKind) {
 			t.Goroutine = uint32(t.Conn)
 		}
 	}
-	for _, a := range FindAnomalies(log.Transactions) {
-		kinds = append(kinds, a.Kind)
-	}
-	return kinds
+	return log.Transactions
+}
+
+func TestAnAnomalyOfAPoolHasTheReadsOfBothSides(t *testing.T) {
+	all := transactionsOf(`1: SELECT FROM t; 1: SELECT FROM t;
+		2: INSERT INTO t VALUES (1); 3: INSERT INTO t VALUES (1)`)
+	require.Subset(t, FindAnomalies(all)[0].Transactions, all)
 }
 
 func TestTheShapeOfAStatementHasNoValues(t *testing.T) {

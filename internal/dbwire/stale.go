@@ -60,15 +60,17 @@ func (s *Statement) dependsOn(write *Statement) bool {
 	return write.rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
 }
 
-// missedBy returns the transaction in which the sender of t has read data that t's writes may rest on, and has not seen
-// the change that writer commits. It is nil if there is none. A read that was repeated later does not count.
+// missedBy returns the transactions in which the sender of t has read data that t's writes may rest on, and has not
+// seen the change that writer commits. It is nil if there is none. A read that was repeated later does not count.
 //
 // Without goroutines, a read on another connection counts if it was sent twice: only one of them is the writer's own.
-func missedBy(t, writer *Transaction) *Transaction {
+// It is not known which, so the result has both.
+func missedBy(t, writer *Transaction) []*Transaction {
 	if !writer.Committed || t.sameSender(writer) {
 		return nil
 	}
-	var repeated, ofOthers []string
+	var repeated []string
+	elsewhere := map[string]*Transaction{} // It has the reads on other connections, by their text.
 	for _, reader := range t.recent(maxEarlier) {
 		var fresh []string
 		for _, read := range reader.Statements {
@@ -76,10 +78,12 @@ func missedBy(t, writer *Transaction) *Transaction {
 			case reader.sees(read) >= writer.Last().Done:
 				fresh = append(fresh, read.Text)
 			case slices.Contains(repeated, read.Text) || !slices.ContainsFunc(writer.Statements, read.dependsOn):
-			case t.sameSender(reader) || slices.Contains(ofOthers, read.Text):
-				return reader
+			case t.sameSender(reader):
+				return []*Transaction{reader}
+			case elsewhere[read.Text] != nil:
+				return []*Transaction{reader, elsewhere[read.Text]}
 			default:
-				ofOthers = append(ofOthers, read.Text)
+				elsewhere[read.Text] = reader
 			}
 		}
 		repeated = append(repeated, fresh...)
@@ -102,12 +106,12 @@ func writeSkew(t *Transaction, near []*Transaction) Anomaly {
 		if !t.changesRows() || other.Statements[0].At < t.Statements[0].At || !other.changesRows() {
 			continue
 		}
-		reader := missedBy(other, t)
-		if reader == nil || anyPair(t, other, writeSameRow) {
+		readers := missedBy(other, t)
+		if readers == nil || anyPair(t, other, writeSameRow) {
 			continue
 		}
 		if own := missedBy(t, other); own != nil {
-			return Anomaly{WriteSkew, []*Transaction{t, other, own, reader}}
+			return Anomaly{WriteSkew, slices.Concat([]*Transaction{t, other}, own, readers)}
 		}
 	}
 	return Anomaly{}
@@ -124,15 +128,15 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 		if other.Last().Done >= t.Last().Done || !other.changesRows() {
 			continue
 		}
-		reader := missedBy(t, other)
-		if reader == nil {
+		readers := missedBy(t, other)
+		if readers == nil {
 			continue
 		}
 		touched := slices.DeleteFunc(other.recent(maxEarlier), func(o *Transaction) bool {
 			return !anyPair(t, o, writesTo)
 		})
 		if len(touched) > 0 {
-			return Anomaly{CheckThenAct, append([]*Transaction{t, reader, other}, touched...)}
+			return Anomaly{CheckThenAct, slices.Concat([]*Transaction{t, other}, readers, touched)}
 		}
 	}
 	return Anomaly{}
@@ -170,8 +174,8 @@ func violation(
 		if other.Last().Done > failed.Done || !slices.ContainsFunc(other.Statements, isCause) {
 			continue
 		}
-		if reader := missedBy(t, other); reader != nil {
-			return Anomaly{kind, []*Transaction{t, reader, other}}
+		if readers := missedBy(t, other); readers != nil {
+			return Anomaly{kind, append([]*Transaction{t, other}, readers...)}
 		}
 	}
 	return Anomaly{}
