@@ -2,8 +2,10 @@ package firewall
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -41,18 +43,37 @@ func parseAddress(raw []byte) address {
 	return address{family: family, ip: netip.AddrPortFrom(ip, binary.BigEndian.Uint16(rest))}
 }
 
-// portOwners returns the inodes of the sockets that receive on a port. The table is /proc/net/tcp, or one of its kind.
-func portOwners(table, protocol string, port uint16) (inodes []string) {
+// receivers returns the inodes of the sockets that may receive what is sent to an address. The table is /proc/net/tcp,
+// or one of its kind.
+func receivers(table, protocol string, to netip.AddrPort) (inodes []string) {
 	const local, state, inode, listening = 1, 3, 9, "0A" // See proc_net(5).
-	suffix := fmt.Sprintf(":%04X", port)
+	port := fmt.Sprintf(":%04X", to.Port())
 	for line := range strings.Lines(table) {
 		fields := strings.Fields(line)
-		if len(fields) > inode && strings.HasSuffix(fields[local], suffix) &&
-			(protocol != "tcp" || fields[state] == listening) {
+		if len(fields) <= inode || protocol == "tcp" && fields[state] != listening {
+			continue
+		}
+		if ip, ok := strings.CutSuffix(fields[local], port); ok && mayReceive(parseTableIP(ip), to.Addr()) {
 			inodes = append(inodes, fields[inode])
 		}
 	}
 	return inodes
+}
+
+// mayReceive errs towards true: the tables do not say whether a socket at :: is only for IPv6, and the kernel replaces
+// an unspecified destination by an address that depends on the sender.
+func mayReceive(bound, to netip.Addr) bool {
+	return bound == to || to.IsUnspecified() || bound.IsUnspecified() && (bound.Is6() || to.Is4())
+}
+
+// parseTableIP decodes an address of /proc/net, which prints each four bytes as a number in the machine's byte order.
+func parseTableIP(text string) netip.Addr {
+	raw, _ := hex.DecodeString(text) // The kernel has written it.
+	for word := range slices.Chunk(raw, 4) {
+		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
+	}
+	ip, _ := netip.AddrFromSlice(raw)
+	return ip.Unmap()
 }
 
 // nameOwners returns the inodes of the sockets in /proc/net/unix that have an abstract name. It leaves out accepted

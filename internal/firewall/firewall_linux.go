@@ -19,7 +19,7 @@ type Firewall struct {
 
 	mu      sync.Mutex // guards the fields below
 	inodes  set        // The command has used the sockets with these inodes.
-	aliases set        // inodes of sockets that are bound to another loopback address than 127.0.0.1, each with that
+	loops   set        // Those with these inodes are bound to loopAddress.
 	paths   set        // It has created the Unix sockets with these paths.
 	refused []string
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,6 +43,10 @@ func runStep(verb, network, address string, own *net.Addr) error {
 	case "listen":
 		socket, bound, err := listen(network, address)
 		open, *own = append(open, socket), bound
+		return err
+	case "loop": // to itself
+		local, _ := net.ResolveTCPAddr(network, address)
+		_, err := net.DialTCP(network, local, local)
 		return err
 	case "sendto", "sendmsg":
 		fd, _ := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0)
@@ -121,6 +126,54 @@ func TestOnlyTheCommandsOwnSocketsAreReached(t *testing.T) {
 		require.Equal(t, []string{refused, succeeded, succeeded, succeeded}, results, c)
 		require.Len(t, notes, 1)
 		require.Contains(t, notes[0], at.String())
+	}
+}
+
+// Any program on the machine may get the same port at another address, and must not change the result.
+func TestTheSamePortAtAnotherAddressDoesNotMatter(t *testing.T) {
+	for _, network := range []string{"tcp", "udp"} {
+		other, at, err := listen(network, "127.0.0.1:0")
+		require.NoError(t, err)
+		defer other.Close()
+		step := func(verb, ip string) string {
+			return verb + " " + network + " " + strings.Replace(at.String(), "127.0.0.1", ip, 1)
+		}
+		steps := []string{step("dial", "127.87.84.2"), step("listen", "127.87.84.2"), step("dial", "127.87.84.2")}
+		want := []string{refused, succeeded, succeeded}
+		if network == "tcp" {
+			steps, want = append(steps, step("loop", loopAddress.String())), append(want, succeeded)
+		}
+		results, notes := runClient(t, &Firewall{}, "", steps...)
+		require.Equal(t, want, results, network)
+		require.Empty(t, notes)
+	}
+}
+
+func TestReceiversOfAnAddress(t *testing.T) {
+	var table string
+	for _, socket := range []struct{ local, state, inode string }{
+		{"0100007F:0050", "0A", "one"},
+		{"0200007F:0050", "0A", "two"},
+		{"0100007F:0050", "01", "connected"},
+		{"0100007F:0051", "0A", "next"},
+		{"00000000:0050", "0A", "any4"},
+		{"00000000000000000000000000000000:0050", "0A", "any6"},
+		{"00000000000000000000000001000000:0050", "0A", "six"},
+		{"0000000000000000FFFF00000100007F:0050", "0A", "mapped"},
+		{"local_address", "st", "title"},
+	} {
+		table += fmt.Sprintf("0: %s 00000000:0000 %s 0:0 0:0 0 0 0 %s 1\n", socket.local, socket.state, socket.inode)
+	}
+	for to, want := range map[string]string{
+		"tcp 127.0.0.1:80": "one any4 any6 mapped",
+		"udp 127.0.0.1:80": "one connected any4 any6 mapped",
+		"tcp 127.0.0.2:80": "two any4 any6",
+		"tcp [::1]:80":     "any6 six",
+		"tcp 0.0.0.0:80":   "one two any4 any6 six mapped",
+		"tcp 127.0.0.2:81": "",
+	} {
+		protocol, address, _ := strings.Cut(to, " ")
+		require.Equal(t, want, strings.Join(receivers(table, protocol, netip.MustParseAddrPort(address)), " "), to)
 	}
 }
 

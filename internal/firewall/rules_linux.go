@@ -18,6 +18,9 @@ const maxRefused = 16
 // userDatabase matches the sockets at which the C library looks up users and groups: nscd, systemd and SSSD.
 var userDatabase = regexp.MustCompile(`^((/var)?/run/(nscd/socket|systemd/userdb/[\w.]+)|/var/lib/sss/pipes/nss)$`)
 
+// loopAddress is where sim/overlay connects a socket to itself, when a program asks for a connection's descriptor.
+var loopAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
+
 // handle replies to a suspended call.
 func (f *Firewall) handle(c call) {
 	f.mu.Lock()
@@ -46,11 +49,11 @@ func (f *Firewall) handle(c call) {
 	c.proceed()
 }
 
-// recordBind notes an alias of loopback, or the path of a Unix socket that is about to be created. If a file is there,
-// the call is going to fail, and the file may be the socket of a real server.
+// recordBind notes a socket at loopAddress, or the path of a Unix socket that is about to be created. If a file is
+// there, the call is going to fail, and the file may be the socket of a real server.
 func (f *Firewall) recordBind(c call, at address) {
-	if ip := at.ip.Addr(); ip.Is4() && ip.IsLoopback() && ip != netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
-		f.aliases.add(c.inode() + " " + ip.String())
+	if at.ip.Addr() == loopAddress {
+		f.loops.add(c.inode())
 	}
 	if at.path == "" {
 		return
@@ -103,11 +106,10 @@ func (f *Firewall) checkIP(protocol, inode string, to netip.AddrPort) syscall.Er
 		f.note(destination)
 		return syscall.ENETUNREACH
 	}
-	owners := portOwners(readTable(protocol)+readTable(protocol+"6"), protocol, to.Port())
-	if len(owners) == 0 && f.aliases[inode+" "+to.Addr().String()] {
-		return 0 // The overlay connects such a socket to itself, when a program asks for a connection's descriptor.
+	if to.Addr() == loopAddress && f.loops[inode] {
+		return 0
 	}
-	return f.checkOwners(owners, destination)
+	return f.checkOwners(receivers(readTable(protocol)+readTable(protocol+"6"), protocol, to), destination)
 }
 
 // checkOwners allows an address only if sockets of the command have it, and no others. An address that no socket has is

@@ -17,7 +17,7 @@ type memoryReal struct {
 }
 
 // memoryRealAddress is on loopback, and has ports of its own. Other programs may use up those of 127.0.0.1, and a run
-// would then differ from the next one.
+// would then differ from the next one. The firewall knows this address.
 var memoryRealAddress = [4]byte{127, 87, 84, 1}
 
 // newMemoryReal opens a socket that looks like fd. A connection over loopback is one of the socket with itself.
