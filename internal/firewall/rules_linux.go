@@ -18,7 +18,7 @@ const maxRefused = 16
 // userDatabase matches the sockets at which the C library looks up users and groups: nscd, systemd and SSSD.
 var userDatabase = regexp.MustCompile(`^((/var)?/run/(nscd/socket|systemd/userdb/[\w.]+)|/var/lib/sss/pipes/nss)$`)
 
-// loopAddress is where sim/overlay connects a socket to itself, when a program asks for a connection's descriptor.
+// loopAddress is where sim/overlay connects two sockets of its own, when a program asks for a connection's descriptor.
 var loopAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 
 // handle replies to a suspended call.

@@ -166,6 +166,7 @@ var documented = []program{
 	{test: "TestServerOfAnotherProcess", note: `^refused tcp 127\.0\.0\.1:\d+$`},
 	{test: "TestServerOfAnotherProcess", outside: true},
 	{test: "TestNobodyListens"},
+	{test: "TestSocketOfAnotherRunIsNoServer"},
 	{test: "TestResets"},
 	{test: "TestSocketsAsOnLinux"},
 	{test: "TestOrderlyEnds"},

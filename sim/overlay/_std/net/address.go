@@ -4,8 +4,8 @@ package net
 
 import (
 	"context"
-	"internal/bytealg"
 	"internal/poll"
+	"internal/stringslite"
 	"os"
 	"slices"
 	"sync"
@@ -145,8 +145,8 @@ func memoryOther(network string, port int) bool {
 			if len(fields) <= state || fields[state] != listens && fields[state] != unconnected {
 				continue
 			}
-			address := fields[local]
-			if n, _, ok := xtoi(address[bytealg.LastIndexByteString(address, ':')+1:]); ok && n == port {
+			ip, number, _ := stringslite.Cut(fields[local], ":")
+			if n, _, ok := xtoi(number); ok && n == port && ip != memoryRealInTables {
 				return true
 			}
 		}

@@ -20,7 +20,10 @@ type memoryReal struct {
 // would then differ from the next one. The firewall knows this address.
 var memoryRealAddress = [4]byte{127, 87, 84, 1}
 
-// newMemoryReal opens a socket that looks like fd. A connection over loopback is one of the socket with itself.
+// memoryRealInTables is that address in /proc/net. What listens there is another run, and not a real server.
+const memoryRealInTables = "0154577F"
+
+// newMemoryReal opens a socket that looks like fd.
 func newMemoryReal(fd *netFD) (*memoryReal, error) {
 	s, kind := fd.memory, fd.sotype|syscall.SOCK_CLOEXEC
 	if fd.isConnected && s.unix {
@@ -40,27 +43,41 @@ func newMemoryReal(fd *netFD) (*memoryReal, error) {
 	case s.unix:
 		return &memoryReal{socket, -1, 1}, nil
 	}
-	if err := memoryConnectToItself(socket); err != nil {
+	peer, err := memoryConnectPeer(socket)
+	if err != nil {
 		syscall.Close(socket)
 		return nil, os.NewSyscallError("connect", err)
 	}
-	return &memoryReal{socket, socket, 1}, nil
+	return &memoryReal{socket, peer, 1}, nil
 }
 
-func memoryConnectToItself(socket int) error {
-	reset := &syscall.Linger{Onoff: 1} // the system keeps its address for a minute otherwise
-	syscall.SetsockoptLinger(socket, syscall.SOL_SOCKET, syscall.SO_LINGER, reset)
-	if err := syscall.Bind(socket, &syscall.SockaddrInet4{Addr: memoryRealAddress}); err != nil {
-		return err
-	}
-	address, err := syscall.Getsockname(socket)
+// memoryConnectPeer connects a socket over loopback, and returns the other end.
+func memoryConnectPeer(socket int) (peer int, err error) {
+	listener, err := memoryPlaceholder(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC)
 	if err != nil {
-		return err
+		return -1, err
+	}
+	defer syscall.Close(listener)
+	reset := &syscall.Linger{Onoff: 1} // the system keeps an address for a minute otherwise
+	for _, s := range []int{socket, listener} {
+		syscall.SetsockoptLinger(s, syscall.SOL_SOCKET, syscall.SO_LINGER, reset)
+		if err := syscall.Bind(s, &syscall.SockaddrInet4{Addr: memoryRealAddress}); err != nil {
+			return -1, err
+		}
+	}
+	if err := syscall.Listen(listener, 1); err != nil {
+		return -1, err
+	}
+	address, err := syscall.Getsockname(listener)
+	if err != nil {
+		return -1, err
 	}
 	if err := syscall.Connect(socket, address); err != nil {
-		return err
+		return -1, err
 	}
-	return syscall.SetNonblock(socket, true)
+	syscall.SetNonblock(socket, true)
+	peer, _, err = syscall.Accept4(listener, syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK)
+	return peer, err
 }
 
 // memoryAcquire returns the real socket, which stays open until release. It is the same one each time, so that options
@@ -95,7 +112,7 @@ func (s *memorySocket) release() {
 		return
 	}
 	syscall.Close(r.socket)
-	if r.peer >= 0 && r.peer != r.socket {
+	if r.peer >= 0 {
 		syscall.Close(r.peer)
 	}
 }

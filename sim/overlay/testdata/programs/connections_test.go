@@ -180,7 +180,7 @@ func TestIdleConnections(t *testing.T) {
 		}
 		server.Close()
 		settle()
-		if state := peek(t, client); state != "ended" && state != "no peer, ended" {
+		if state := peek(t, client); state != "ended" {
 			t.Error(network, state)
 		}
 		client.Close()
@@ -189,6 +189,32 @@ func TestIdleConnections(t *testing.T) {
 			t.Error("a closed connection is used")
 		}
 	}
+}
+
+// A run listens for a moment when its program asks for the descriptor of a connection.
+func TestSocketOfAnotherRunIsNoServer(t *testing.T) {
+	bind := func(at *syscall.SockaddrInet4) (socket int, err error) {
+		socket, _ = syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+		t.Cleanup(func() { syscall.Close(socket) })
+		return socket, syscall.Bind(socket, at)
+	}
+	for range 10 {
+		reserved, err := bind(&syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}) // no real server gets this port
+		wants(t, err, nil)
+		address, _ := syscall.Getsockname(reserved)
+		port := address.(*syscall.SockaddrInet4).Port
+		other, err := bind(&syscall.SockaddrInet4{Addr: [4]byte{127, 87, 84, 1}, Port: port})
+		if err != nil {
+			continue
+		}
+		wants(t, syscall.Listen(other, 1), nil)
+		_, err = net.DialTCP("tcp", nil, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
+		if err == nil || !strings.HasSuffix(err.Error(), "connection refused") {
+			t.Error(err)
+		}
+		return
+	}
+	t.Fatal("no port is free")
 }
 
 // The server is none of package net, as if it were that of another process.

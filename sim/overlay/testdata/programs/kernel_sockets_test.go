@@ -84,6 +84,7 @@ func TestSocketCallsAreAtomic(t *testing.T) {
 
 func TestSocketsAsOnLinux(t *testing.T) {
 	t.Run("half close", halfClose)
+	t.Run("state", stateAfterThePeersEnd)
 	t.Run("closed", closedConnection)
 	t.Run("buffers", largeBuffers)
 	t.Run("control", controlAndReusePort)
@@ -102,6 +103,20 @@ func halfClose(t *testing.T) {
 	}
 	wants(t, server.CloseWrite(), nil)
 	wants(t, errorOf(server.Write([]byte("x"))), syscall.EPIPE)
+}
+
+// A socket that had closed by itself would also keep a real port in TIME_WAIT, and a long search would use up all.
+func stateAfterThePeersEnd(t *testing.T) {
+	client, server := connectTCP(t)
+	wants(t, server.CloseWrite(), nil)
+	wants(t, errorOf(client.Read(make([]byte, 1))), io.EOF)
+	raw, _ := client.SyscallConn()
+	wants(t, raw.Control(func(fd uintptr) {
+		const closeWait = 8 // in the first byte of struct tcp_info
+		if info, err := syscall.GetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_INFO); byte(info) != closeWait {
+			t.Error("the state is", byte(info), err)
+		}
+	}), nil)
 }
 
 func closedConnection(t *testing.T) {
