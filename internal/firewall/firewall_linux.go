@@ -17,11 +17,11 @@ type Firewall struct {
 
 	thread *thread
 
-	mu      sync.Mutex // guards the fields below
-	inodes  set        // The command has used the sockets with these inodes.
-	loops   set        // Those with these inodes are bound to loopAddress.
-	paths   set        // It has created the Unix sockets with these paths.
-	refused []string
+	mu       sync.Mutex // guards the fields below
+	inodes   set        // The command has used the sockets with these inodes.
+	standIns set        // Those with these inodes are bound to standInAddress.
+	paths    set        // It has created the Unix sockets with these paths.
+	refused  []string
 }
 
 // Check returns why this system has no firewall, or nil if it has one.

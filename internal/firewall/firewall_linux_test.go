@@ -44,7 +44,7 @@ func runStep(verb, network, address string, own *net.Addr) error {
 		socket, bound, err := listen(network, address)
 		open, *own = append(open, socket), bound
 		return err
-	case "loop": // to itself
+	case "selfdial":
 		local, _ := net.ResolveTCPAddr(network, address)
 		_, err := net.DialTCP(network, local, local)
 		return err
@@ -106,6 +106,7 @@ func TestOnlyTheCommandsOwnSocketsAreReached(t *testing.T) {
 	folder := shortFolder(t)
 	for _, c := range []struct{ verb, network, address string }{
 		{"dial", "tcp", "127.0.0.1:0"},
+		{"dial", "tcp", standInAddress.String() + ":0"}, // from another address
 		{"dial", "udp", "127.0.0.1:0"},
 		{"dial", "unix", folder + "/stream"},
 		{"dial", "unixpacket", folder + "/packet"},
@@ -141,7 +142,7 @@ func TestTheSamePortAtAnotherAddressDoesNotMatter(t *testing.T) {
 		steps := []string{step("dial", "127.87.84.2"), step("listen", "127.87.84.2"), step("dial", "127.87.84.2")}
 		want := []string{refused, succeeded, succeeded}
 		if network == "tcp" {
-			steps, want = append(steps, step("loop", loopAddress.String())), append(want, succeeded)
+			steps, want = append(steps, step("selfdial", standInAddress.String())), append(want, succeeded)
 		}
 		results, notes := runClient(t, &Firewall{}, "", steps...)
 		require.Equal(t, want, results, network)

@@ -18,8 +18,9 @@ const maxRefused = 16
 // userDatabase matches the sockets at which the C library looks up users and groups: nscd, systemd and SSSD.
 var userDatabase = regexp.MustCompile(`^((/var)?/run/(nscd/socket|systemd/userdb/[\w.]+)|/var/lib/sss/pipes/nss)$`)
 
-// loopAddress is where sim/overlay connects two sockets of its own, when a program asks for a connection's descriptor.
-var loopAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
+// standInAddress is where sim/overlay connects two real sockets when a program asks for a connection's descriptor. They
+// are not looked up in /proc/net, whose content depends on other programs and could change a run.
+var standInAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 
 // handle replies to a suspended call.
 func (f *Firewall) handle(c call) {
@@ -49,11 +50,11 @@ func (f *Firewall) handle(c call) {
 	c.proceed()
 }
 
-// recordBind notes a socket at loopAddress, or the path of a Unix socket that is about to be created. If a file is
+// recordBind notes a socket at standInAddress, or the path of a Unix socket that is about to be created. If a file is
 // there, the call is going to fail, and the file may be the socket of a real server.
 func (f *Firewall) recordBind(c call, at address) {
-	if at.ip.Addr() == loopAddress {
-		f.loops.add(c.inode())
+	if at.ip.Addr() == standInAddress {
+		f.standIns.add(c.inode())
 	}
 	if at.path == "" {
 		return
@@ -106,7 +107,7 @@ func (f *Firewall) checkIP(protocol, inode string, to netip.AddrPort) syscall.Er
 		f.note(destination)
 		return syscall.ENETUNREACH
 	}
-	if to.Addr() == loopAddress && f.loops[inode] {
+	if to.Addr() == standInAddress && f.standIns[inode] {
 		return 0
 	}
 	return f.checkOwners(receivers(readTable(protocol)+readTable(protocol+"6"), protocol, to), destination)

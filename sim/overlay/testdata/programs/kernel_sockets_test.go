@@ -84,7 +84,7 @@ func TestSocketCallsAreAtomic(t *testing.T) {
 
 func TestSocketsAsOnLinux(t *testing.T) {
 	t.Run("half close", halfClose)
-	t.Run("state", stateAfterThePeersEnd)
+	t.Run("state", stateAfterPeerCloses)
 	t.Run("closed", closedConnection)
 	t.Run("buffers", largeBuffers)
 	t.Run("control", controlAndReusePort)
@@ -105,8 +105,8 @@ func halfClose(t *testing.T) {
 	wants(t, errorOf(server.Write([]byte("x"))), syscall.EPIPE)
 }
 
-// A socket that had closed by itself would also keep a real port in TIME_WAIT, and a long search would use up all.
-func stateAfterThePeersEnd(t *testing.T) {
+// Unlike a socket that has closed first, one in CLOSE_WAIT leaves no real port in TIME_WAIT.
+func stateAfterPeerCloses(t *testing.T) {
 	client, server := connectTCP(t)
 	wants(t, server.CloseWrite(), nil)
 	wants(t, errorOf(client.Read(make([]byte, 1))), io.EOF)
