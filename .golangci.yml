@@ -1,5 +1,5 @@
 # A small set of linters that each find mistakes. Length, names, comments, imports and determinism are held
-# by internal/repolint and by sim/simvet.
+# by internal/dev/repolint and by sim/simvet.
 version: "2"
 
 run:
@@ -29,7 +29,7 @@ linters:
     errcheck:
       exclude-functions:
         - (io.Closer).Close
-        - (*github.com/windtunnel/windtunnel/internal/dbwire.MySQLSession).Close
+        - (*github.com/windtunnel/windtunnel/internal/db/dbwire.MySQLSession).Close
         - (*os.File).Close
         - (net.Conn).Close
         - (net.Listener).Close

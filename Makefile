@@ -36,7 +36,7 @@ lint: ## the pinned linter
 	.ci/run lint
 
 pictures: ## the five pictures of the manual; needs Chromium
-	go run ./internal/pictures
+	go run ./internal/dev/pictures
 
 screenshots: ## the load tester's views in out/pictures, by Chromium: two widths, light and dark
 	go test -count=1 ./internal/loadtest/report -run '^TestPictures$$' -pictures "$(CURDIR)/out/pictures"
@@ -83,7 +83,7 @@ mutants-shrink: ## how small the failures of the scenarios' mutants become; for 
 		$$(grep -l '^scenario:' testdata/mutants/*.txtar | xargs -n1 basename | sed 's/.txtar//')
 
 mutants-sample: ## how many of 100 mechanical mutants of the control plane, drawn by SAMPLE (2), the tests catch; a quarter of an hour
-	WINDTUNNEL_LONG= go run ./internal/mutsample -seed $(SAMPLE) -also ./scenarios \
+	WINDTUNNEL_LONG= go run ./internal/dev/mutsample -seed $(SAMPLE) -also ./scenarios \
 		./core/gate/... ./core/manager ./core/worker ./core/client ./core/stats
 
 scenarios-tcp: ## the scenarios that need no simulated fault, over real TCP on loopback
@@ -93,7 +93,7 @@ deployed: ## the binary on simulated machines: every failure of every role, fail
 	.ci/run deployed releases
 
 chaos: ## five teams share simulated machines to which anything may happen, for LASTS (5m) a run; a search of MINUTES (30)
-	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^TestChaos' --for $(MINUTES)m
+	CHAOS=$(LASTS) go run ./cmd/windtunnel test ./internal/dev/e2e/deployed --run '^TestChaos' --for $(MINUTES)m
 
 takeovers: ## how long results stand still when a gate, manager or worker dies, what the ledger and a flood of jobs cost: ROUNDS (3) times
 	go test -count=1 -v -timeout=0 -run '^TestFigures' ./cmd/windtunnel -figures $(ROUNDS)
@@ -146,22 +146,22 @@ types: ## ops.Check reports nothing about types without known bugs: the standard
 	.ci/run types
 
 databases: ## the corrected shop on PostgreSQL and Redis passes RUNS runs (1000) of each test, and one seed with crashes gives one hash
-	go test -count=1 -timeout=0 -v -run TestTheShop ./internal/e2e/manual -databases -shop.seeds $(RUNS)
+	go test -count=1 -timeout=0 -v -run TestTheShop ./internal/dev/e2e/manual -databases -shop.seeds $(RUNS)
 	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/shop/servers" \
 		-repeat.test TestAcknowledgedWritesSurviveCrashes -repeat.seed 3 -repeat.runs $(RUNS) -repeat.beside $(BESIDE)
 
 equivalence: ## the CPU time of a run of SerialEquivalence on the shop, beside the latest release; for docs/reference/performance.md
-	go test -count=1 -timeout=0 -v -run '^TestFiguresOfSerialEquivalence$$' ./internal/e2e/manual -shop.beside 0a92090c
+	go test -count=1 -timeout=0 -v -run '^TestFiguresOfSerialEquivalence$$' ./internal/dev/e2e/manual -shop.beside 0a92090c
 
 mysql: ## on the first mysqld in PATH, each bug of examples/mysql is found from three base seeds, each correction passes 300 runs, and one seed gives one hash
-	go test -count=1 -timeout=0 -v -run '^TestMySQL$$' ./internal/e2e/manual -mysql -mysql.full
+	go test -count=1 -timeout=0 -v -run '^TestMySQL$$' ./internal/dev/e2e/manual -mysql -mysql.full
 	go test -count=1 -timeout=0 -v -run '^TestOneSeedRepeats' $(NODES) -repeat.folder "$(CURDIR)/examples/mysql/servers" \
 		-repeat.test TestCommitsSurvivePowerCuts -repeat.seed 1 -repeat.runs 200
 
 programs: ## each bug of examples/programs is found from BASES (3) seeds, shrunk and replayed; its correction passes PASSES runs (300), and REPEATS runs (200) give one hash; ONLY=Python,Sentinel for some
 	SERVERS="-timeout=0 -servers.only=$(or $(ONLY),all) -servers.bases=$(BASES) -servers.shrink=20s \
 		-servers.seeds=$(PASSES) -servers.repeats=$(REPEATS)" .ci/run servers
-	$(if $(ONLY),,go test -count=1 -timeout=0 -run '^TestTheGuides/programs.md' ./internal/e2e/manual -guide -servers)
+	$(if $(ONLY),,go test -count=1 -timeout=0 -run '^TestTheGuides/programs.md' ./internal/dev/e2e/manual -guide -servers)
 
 languages: ## the services of examples/programs in Rust and Java; needs rustc, a JDK and libpostgresql-jdbc-java
 	SERVERS=-servers.only=Rust,Java .ci/run servers

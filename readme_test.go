@@ -22,7 +22,7 @@ func TestReadmeIsShort(t *testing.T) {
 	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "words: move details to docs")
 }
 
-// The tests of internal/e2e/manual run the example of a failure.
+// The tests of internal/dev/e2e/manual run the example of a failure.
 func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	if !*runDemo {
 		t.Skip("compiles programs; .ci/run demo runs it")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/transport"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 	"github.com/windtunnel/windtunnel/storage"
 	"github.com/windtunnel/windtunnel/storage/etcd"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/transport"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/load/targets"
 	"github.com/windtunnel/windtunnel/core/worker"
-	"github.com/windtunnel/windtunnel/internal/certificates"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/transport"
 )
 

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/windtunnel/windtunnel/internal/garbage"
+	"github.com/windtunnel/windtunnel/internal/process/garbage"
 )
 
 // TestMain sets up memory as windtunnel sim does.

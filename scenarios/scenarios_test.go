@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )

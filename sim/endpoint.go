@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/peers"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // endpoint is the address at which one incarnation of a node sends and receives.

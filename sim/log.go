@@ -5,7 +5,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
 
 // logHandler adds a node's log lines to the trace, in order with its events. The trace already has the node,

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
 
 // nemesis holds the faults of one call of Inject: what the schedule drew, and what happened.

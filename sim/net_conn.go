@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/peers"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // conn is one side of a connection. What is sent at an end travels over its link to the other end.
@@ -33,7 +33,7 @@ type conn struct {
 	pending [core.ClassCount]int           // sent here and not yet received by the other side's Recv
 }
 
-// peer is a remote endpoint in package internal/peers.
+// peer is a remote endpoint in package internal/base/peers.
 type peer = peers.Peer[*conn]
 
 // TakeTurn implements peers.Connection.

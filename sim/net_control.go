@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
 
 // The network functions for a scenario's script. The nemesis does the same at random: see Faults.

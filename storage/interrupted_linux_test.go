@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/interrupt"
+	"github.com/windtunnel/windtunnel/internal/dev/interrupt"
 )
 
 // interruptedFolder is the variable that names the folder of the program that is interrupted.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/peers"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // endpoint is one listening address with its connections and its inbox.

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/peers"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // peer is a remote endpoint. Its Inbound is guarded by the inbox's lock, everything else by the endpoint's.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/peers"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // greeted is a connection whose hello was answered by the accepting side, which has not attached it yet.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that

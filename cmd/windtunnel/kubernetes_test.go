@@ -24,8 +24,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 var kubernetes = flag.Bool("kubernetes", false, "apply the manifests to a kube-apiserver; it and etcd must be in PATH")

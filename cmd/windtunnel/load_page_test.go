@@ -10,7 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 var writePage = flag.Bool("write", false, "write the tables of docs/reference/commands.md")

@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )

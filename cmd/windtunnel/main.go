@@ -6,7 +6,7 @@
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
-// docs/reference/commands.md describes the flags and the exit codes of internal/exitcode.
+// docs/reference/commands.md describes the flags and the exit codes of internal/base/exitcode.
 //
 // This package is the command table. The commands are in internal/searchcmd, internal/loadcmd and internal/nodecmd, and
 // their input and output in internal/console. The tests here run the whole command, most of them as a process.
@@ -26,8 +26,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/nodecmd"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/searchcmd"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/internal/version"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/version"
 )
 
 const description = "A deterministic simulation test framework for Go: it searches schedules and injected faults " +

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/effort"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 var jobID = regexp.MustCompile(`(?m)^(?:job )?(j[0-9a-z]+)(?: |$)`)

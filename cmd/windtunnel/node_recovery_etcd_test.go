@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 )
 
 // startOnEtcd starts an etcd with further flags, and a cluster whose gate has its jobs there.

@@ -18,9 +18,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/certificates"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/storage"
 )
 

@@ -19,10 +19,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/group"
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/target"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 // asCommand makes this test binary run as the command, so that tests can start real processes without building one.

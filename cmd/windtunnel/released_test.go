@@ -13,8 +13,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/campaign"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 // debugsNodeA replays a failure of a cluster with a program in the place of the debugger. That notes the arguments of

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 var allPlanted = flag.Bool("planted", false, "search all types with planted bugs, not one for each kind of finding")

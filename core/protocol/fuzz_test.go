@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 // FuzzDecode decodes arbitrary data as each message: it is decoded or refused, without a panic, and what was

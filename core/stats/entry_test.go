@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {

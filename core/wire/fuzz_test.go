@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 func FuzzUnmarshal(f *testing.F) {

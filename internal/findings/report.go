@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/junit"
+	"github.com/windtunnel/windtunnel/internal/base/junit"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

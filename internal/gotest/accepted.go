@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // acceptedFile lists, beside the failure files of a package, those that are no reason to fail.

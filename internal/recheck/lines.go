@@ -7,7 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/probe"
+	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

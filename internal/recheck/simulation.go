@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/group"
-	"github.com/windtunnel/windtunnel/internal/probe"
+	"github.com/windtunnel/windtunnel/internal/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -11,9 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/probe"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

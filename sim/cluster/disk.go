@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // Disk is the disk of a node. The program takes it for the whole file system, and absolute paths lead there. Only /dev,

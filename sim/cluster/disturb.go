@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/windtunnel/windtunnel/internal/control"
+import "github.com/windtunnel/windtunnel/internal/abi/control"
 
 // Fault is a kind of fault that Disturb injects.
 type Fault string

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // maskedCheck is SerialEquivalence and RetrySafety as they were under the second model of the machine: it leaves out

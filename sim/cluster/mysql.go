@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // MySQL is a node that runs the installed MySQL or MariaDB.

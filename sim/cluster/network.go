@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // Partition separates nodes from all others, and from the test. They still reach each other. Connections stay, and what

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // Node is a machine. It runs one program at a time. Its methods return when the action has taken effect.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // Request is a request to a service, for SerialEquivalence and RetrySafety.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // This file rules out two causes of a failure that are no fault of the service: a timeout that the search has provoked,

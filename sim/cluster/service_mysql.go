@@ -11,8 +11,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 const userDatabases = " table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')"

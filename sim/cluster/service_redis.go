@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // dumpKeys is a script that returns five values for each element of each key: the database, the key, its TTL in ms, the

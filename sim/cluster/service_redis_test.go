@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 func TestBinaryNamesInRedisAreOneWord(t *testing.T) {

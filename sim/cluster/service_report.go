@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // wording has the name of a check, and says how it sends its requests.

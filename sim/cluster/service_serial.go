@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // This file has the serial runs with which a run is compared. Most are shared: the host makes each once for a search,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // service is what the function that starts a service has set up in the current cluster.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
-	"github.com/windtunnel/windtunnel/internal/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // A database is a server whose tables are compared. Its methods query it through the stateReader.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // StandbyOf makes the server a hot standby that streams from another one, which may be a standby itself. It has caught

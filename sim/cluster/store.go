@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // Store checks a program that stores data on a machine that loses its power:

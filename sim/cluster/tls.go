@@ -11,8 +11,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // The PEM files that UseTLS puts on the disk of a machine.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // ErrRefused marks the error of a workload's request that has certainly had no effect, such as the reply "not the

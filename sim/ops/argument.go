@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 var (

@@ -1,8 +1,8 @@
 package ops
 
 import (
-	"github.com/windtunnel/windtunnel/internal/program"
-	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // budgetSteps is about a second of CPU time.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // Operation is an operation with a rule for its calls. A function without a rule can be passed to Check as it is.

@@ -3,7 +3,7 @@ package ops
 import (
 	"math/rand/v2"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 const (

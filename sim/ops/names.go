@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // nameOperations names the operations that have no name yet, and gives each a key of its own. Methods have names at run

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // progress is the number of programs and of their concurrent runs.

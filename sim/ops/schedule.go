@@ -5,8 +5,8 @@ import (
 	"os"
 	"reflect"
 
-	"github.com/windtunnel/windtunnel/internal/program"
-	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // The seeded scheduler of `windtunnel test` delays goroutines at their synchronisation operations. Those of this

@@ -3,7 +3,7 @@ package ops
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // sequentialMode says how much time passes between the calls of a sequential run.

@@ -3,7 +3,7 @@ package ops
 import (
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // moreSequentialRuns is how often each sequential order is run for a Specification.

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // specification is what a program does sequentially.

@@ -3,8 +3,8 @@ package overlay
 import (
 	"os/exec"
 
-	"github.com/windtunnel/windtunnel/internal/firewall"
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 // execute runs the command of a run, and returns the connections that the firewall has refused.

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"unsafe"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // RedrawDelays changes the schedule of a process that has started: from now on, it has the delays of the run's

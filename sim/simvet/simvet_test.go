@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/analysis/analysistest"
 
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 // Each finding names what replaces the symbol, a range over a map may only gather, package variables that nobody

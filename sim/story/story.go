@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/envtest"
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 )
 
 // cluster is an etcd cluster of three members on this machine.

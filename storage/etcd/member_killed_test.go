@@ -10,7 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/envtest"
 	"github.com/windtunnel/windtunnel/core/ledger"
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 )
 
 // killer kills one member after the other while the ledger is in use: at every third call, the member that is down

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 )
 
 // A gate must start while etcd is down, with a password as without.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/windtunnel/windtunnel/core/load/datafile"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 const clean = "name,city,price\nMüller,\"Köln, Süd\",12.50\n\"5\"\" pipe\",,3\nBo,Rom,-0.75\n"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 

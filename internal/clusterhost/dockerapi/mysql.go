@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // This file does what the entry points of the images mysql and mariadb do, as their documentation describes it.

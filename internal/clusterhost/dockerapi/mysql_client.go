@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // This file has the client programs of the images mysql and mariadb.

@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // ErrNoStart is the error for a server that exits at once, as for a wrong setting.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // runScript runs a script in a shell, with a folder as that of the test. It returns the output and the hash of the

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // Locale is how a PostgreSQL sorts and classifies text: the arguments of initdb, separated by spaces.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // Migration is SQL that runs before a snapshot is taken.

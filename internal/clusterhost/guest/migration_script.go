@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // These match the annotations of goose, sql-migrate, dbmate and tern. Each is a line.

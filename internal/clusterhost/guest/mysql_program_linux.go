@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // The values of Program.Name for the two servers that speak the protocol of MySQL.

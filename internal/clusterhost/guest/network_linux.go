@@ -3,7 +3,7 @@ package guest
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // Event is what passes between a guest and another node, in either direction. It stands for a shm.Frame.

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // Setup is a command for the shell that prepares the data of servers. It is an ordinary process, on real time.

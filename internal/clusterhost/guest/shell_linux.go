@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/windtunnel/windtunnel/internal/firewall"
-	"github.com/windtunnel/windtunnel/internal/sandbox"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 )
 
 // A setup command runs behind a firewall, which blocks all real servers. Where the system allows it, the command also

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/windtunnel/windtunnel/internal/group"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 // nobody is the user of guests if the host runs as root, which PostgreSQL refuses.

@@ -3,7 +3,7 @@ package guest
 import (
 	"net/netip"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 const (

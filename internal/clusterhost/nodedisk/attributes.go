@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // attributeChange is a change of a file's permissions or extended attributes that was not synced.

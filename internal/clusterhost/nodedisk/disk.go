@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/memfile"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/memfile"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

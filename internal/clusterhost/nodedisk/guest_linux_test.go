@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
-	"github.com/windtunnel/windtunnel/internal/shm"
 )
 
 var guests = flag.Bool("guests", false, "run the tests that need a C compiler")

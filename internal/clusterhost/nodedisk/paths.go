@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // maxLinks is how many symbolic links a path may pass, as on Linux.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // maxNameChanges is how many changes of names may be kept apart, as maxChanges for a file.

@@ -3,7 +3,7 @@ package nodes
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 )
 
 // openLog gives a process of a binary the file for the reports of its assertions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // shiftClocks decides the time of day at which the wall clocks of the nodes begin, and tells the test. It is never

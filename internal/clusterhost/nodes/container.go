@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/dockerapi"
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // DockerPort is where a test finds the simulated Docker on its localhost. It is not Docker's own port, at which a child

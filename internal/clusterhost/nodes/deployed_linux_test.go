@@ -24,7 +24,7 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
-			"go run ./cmd/windtunnel test ./internal/e2e/deployed --run '^%s$' --for 10m",
+			"go run ./cmd/windtunnel test ./internal/dev/e2e/deployed --run '^%s$' --for 10m",
 			result.Output, name)
 		if strings.HasPrefix(name, "TestChaos") || strings.HasPrefix(name, "TestTwelve") {
 			require.True(t, slices.ContainsFunc(result.Faults, func(f overlay.Fault) bool { return f.Effects > 0 }),

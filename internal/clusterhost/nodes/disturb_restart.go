@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

@@ -1,7 +1,7 @@
 package nodes
 
 import (
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

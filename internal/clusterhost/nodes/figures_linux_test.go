@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
-	"github.com/windtunnel/windtunnel/internal/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -24,7 +24,7 @@ var runs = flag.Int("runs", 0, "how often each cluster is run, for benchmarks/RE
 // The packages with the clusters that are measured.
 const (
 	raft     = "../../../examples/raft"
-	deployed = "../../e2e/deployed"
+	deployed = "../../dev/e2e/deployed"
 	shop     = "../../../examples/shop"
 	starts   = "testdata/starts"
 )

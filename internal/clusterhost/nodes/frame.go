@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // The kinds of frames.

@@ -3,8 +3,8 @@ package nodes
 import (
 	"cmp"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
-	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // folderOf returns the folder for a server that starts on a node. It finds the files that earlier ones have left.

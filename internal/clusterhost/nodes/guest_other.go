@@ -5,7 +5,7 @@ package nodes
 import (
 	"errors"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 type guestNode struct{}

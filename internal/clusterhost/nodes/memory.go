@@ -1,8 +1,8 @@
 package nodes
 
 import (
-	"github.com/windtunnel/windtunnel/internal/memfile"
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/memfile"
 )
 
 // memory is shared with the process of a node.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // A messageKind is what similar messages have in common, without their ids and values: "GET /orders/*". It is part of

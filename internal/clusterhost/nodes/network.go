@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

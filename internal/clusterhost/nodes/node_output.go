@@ -5,7 +5,7 @@ import (
 	"io"
 	"math"
 
-	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

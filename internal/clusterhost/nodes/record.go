@@ -10,9 +10,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/windtunnel/windtunnel/internal/control"
-	"github.com/windtunnel/windtunnel/internal/eventtext"
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )

@@ -3,8 +3,8 @@ package nodes
 import (
 	"fmt"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
-	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // baseBackupOf returns the files from which the standbys of a node start.

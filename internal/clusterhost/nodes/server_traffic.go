@@ -3,7 +3,7 @@ package nodes
 import (
 	"path/filepath"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 // kindsOfPrograms has the known servers that a test may also start by StartServer.

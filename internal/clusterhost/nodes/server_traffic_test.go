@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/control"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
 func TestOnlyServersOfOneDatabaseHaveServerTraffic(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"os"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/demo"
-	"github.com/windtunnel/windtunnel/internal/garbage"
-	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/internal/process/garbage"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"

@@ -3,7 +3,7 @@ package shards
 import (
 	"errors"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 )
 

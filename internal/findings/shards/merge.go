@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

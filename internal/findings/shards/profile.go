@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/tools/cover"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 // profileFile is the coverage profile in a folder, in the format of `go tool cover`.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 )
 
 // properties returns every invariant and assertion, with what the runs of this merge have shown about it.

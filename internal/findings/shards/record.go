@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 // format is the version of all records. Readers ignore fields that they do not know, so new ones need only a revision.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 )
 
 // Limits of the lists in reports. The record has all.

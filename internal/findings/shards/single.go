@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
 // single is the last search without shards in a folder, as a merge of that one record. Its findings keep the names

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

@@ -3,7 +3,7 @@ package account
 import (
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

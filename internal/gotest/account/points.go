@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/program"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"

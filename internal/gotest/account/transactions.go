@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/windtunnel/windtunnel/internal/probe"
+	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

@@ -11,7 +11,7 @@ package deadline
 import (
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

@@ -4,8 +4,8 @@ import (
 	"os/exec"
 
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/group"
-	"github.com/windtunnel/windtunnel/internal/sandbox"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 )
 
 // cannotIsolate returns why runIsolated cannot run a test on this system, or nil.

@@ -3,8 +3,8 @@ package guide
 import (
 	"math"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

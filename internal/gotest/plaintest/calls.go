@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // operation is an argument of Check that is called.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
-	"github.com/windtunnel/windtunnel/internal/program"
 )
 
 // findings are those of the types in testdata, with a regular expression for what the plain tests print.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/program"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // textForm says how a result of a call is compared, as text.

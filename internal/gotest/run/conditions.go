@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/shm"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

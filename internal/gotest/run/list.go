@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/records"
 )
 
 // ErrSkipsAll is the error for a package that looks like a success to go test, but has tested nothing.

@@ -1,6 +1,6 @@
 package run
 
-import "github.com/windtunnel/windtunnel/internal/program"
+import "github.com/windtunnel/windtunnel/internal/abi/program"
 
 // A test that calls Check of package sim/ops generates concurrent programs. A run of the search plays some of them,
 // each under several schedules. When one fails, the search reduces the program first, and then the delays of a run that

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/control"
 )
 
 // The errors of PostgreSQL, whose quotes a log may have escaped, and what pgx puts in front of them.

@@ -3,9 +3,9 @@ package run
 import (
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 )
 

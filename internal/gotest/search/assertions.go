@@ -1,8 +1,8 @@
 package search
 
 import (
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/assertions"
 )
 
 // countAssertions returns how often each assertion of a search has held, with those in the source that never ran.

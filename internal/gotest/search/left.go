@@ -1,6 +1,6 @@
 package search
 
-import "github.com/windtunnel/windtunnel/internal/campaign"
+import "github.com/windtunnel/windtunnel/internal/findings/campaign"
 
 // maxLeft is how many places are printed at which goroutines are left.
 const maxLeft = 10

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
-	"github.com/windtunnel/windtunnel/internal/journey"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
 func groupOf(test string) journey.Group { return journey.Group{Steps: strings.Split(test, ",")} }

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/program"
-	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -23,7 +23,8 @@ const (
 func InFramework(function, file string) bool {
 	rest, ok := strings.CutPrefix(function, module)
 	return ok && (program.Internal(function, file) || strings.HasPrefix(rest, "sim/cluster.") ||
-		strings.HasPrefix(rest, "sim/check.") || strings.HasPrefix(rest, "internal/dbwire."))
+		strings.HasPrefix(rest, "sim/check.") || strings.HasPrefix(rest, "internal/db/") ||
+		strings.HasPrefix(rest, "internal/dbwire.")) // the database clients of released libraries
 }
 
 // calls reports whether a stack has a function whose name begins with a prefix.

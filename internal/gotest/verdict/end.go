@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/program"
-	"github.com/windtunnel/windtunnel/internal/records"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

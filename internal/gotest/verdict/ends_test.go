@@ -3,7 +3,7 @@ package verdict
 import (
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/internal/records"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // File is a job file that is made of requests.

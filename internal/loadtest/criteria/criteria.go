@@ -10,12 +10,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
-	"github.com/windtunnel/windtunnel/internal/version"
 )
 
 // Criteria are what a command needs, besides what the gate reports, to judge a job and to describe it.

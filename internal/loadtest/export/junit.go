@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/internal/junit"
+	"github.com/windtunnel/windtunnel/internal/base/junit"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 

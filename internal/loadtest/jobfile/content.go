@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // content is a body that is written as something else than its text.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // The prefixes of placeholders for environment variables.

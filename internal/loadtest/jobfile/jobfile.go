@@ -30,7 +30,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // Builtin is the name of the target that windtunnel starts itself.

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 const good = `name: quickstart

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // multipart returns a form of names with a part each, or a list of parts. A list of such names keeps an order in which

@@ -12,7 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // Request is a job without a file: one request, sent at a rate for a duration. The fields are the values of the

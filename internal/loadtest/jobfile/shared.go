@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/internal/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
 // planKeys are the keys that describe the load of a workflow. At the top of a job file they describe a load that all

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 

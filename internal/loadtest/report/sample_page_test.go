@@ -10,7 +10,7 @@ import (
 
 var samplePage = flag.String("sample-page", "", "write the report of a sample result to this file, for the manual")
 
-// internal/pictures takes the manual's screenshot of this page.
+// internal/dev/pictures takes the manual's screenshot of this page.
 func TestTheSamplePageIsThatOfACurrentResult(t *testing.T) {
 	d := sample()
 	for i := range d.Workflows {

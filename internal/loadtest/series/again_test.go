@@ -9,7 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/effort"
 )
 
 // Live views ask every second. Only what has changed is computed then, and nothing that has changed is missed.

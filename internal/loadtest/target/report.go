@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
 // Report is the content of the report's file.

@@ -3,7 +3,7 @@ package timeline
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/transport"
 )
 

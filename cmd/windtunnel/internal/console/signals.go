@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 // sameInterrupt is how long after the first signal further ones count as the same interrupt. timeout(1) signals the

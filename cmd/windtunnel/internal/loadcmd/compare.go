@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
 	"github.com/windtunnel/windtunnel/internal/loadtest/export"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/findrate"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"

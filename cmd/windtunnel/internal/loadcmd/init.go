@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/convert"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/export"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 // standardOutput is the path that means standard output.

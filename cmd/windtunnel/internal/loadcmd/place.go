@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/report"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )

@@ -17,7 +17,7 @@ import (
 	iterations "github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"

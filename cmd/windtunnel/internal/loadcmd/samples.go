@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/samples"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 func (r *RunCommand) samples() output { return output{"--samples", r.Samples} }

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
@@ -24,7 +25,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
-	"github.com/windtunnel/windtunnel/internal/version"
 )
 
 // watchConfig is what watch needs to know about a job.

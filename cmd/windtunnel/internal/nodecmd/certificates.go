@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
-	"github.com/windtunnel/windtunnel/internal/certificates"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 // decisionHandler keeps the records about who may do what apart from a node's log. Refusals are in both. Who is refused

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 	"github.com/windtunnel/windtunnel/storage"

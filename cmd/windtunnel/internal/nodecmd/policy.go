@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/core/gate"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
-	"github.com/windtunnel/windtunnel/internal/livefile"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/livefile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 )
 

@@ -10,11 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
-	"github.com/windtunnel/windtunnel/internal/version"
 )
 
 // resultsFlags say which results a gate keeps.

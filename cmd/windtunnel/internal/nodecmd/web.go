@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
@@ -26,7 +27,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
-	"github.com/windtunnel/windtunnel/internal/version"
 )
 
 // webFlag is the flag of nodes that can be looked at in a browser, and by Prometheus.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/certificates"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 )
 
 // CertificateFlags name a certificate that somebody else has issued.

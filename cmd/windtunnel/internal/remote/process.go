@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/internal/certificates"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/transport"
 )

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/bisect"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/recheck/bisect"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/demo"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
 )
 
 // DemoCommand shows how the simulator finds one of the nine faults.

@@ -5,8 +5,8 @@ import (
 	"runtime"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/container"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/process/container"
 )
 
 // requireLinux returns an error on other systems, and prints how to run the same command in a container.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/campaign"
+	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 // pictures are the flags for files that show a run.

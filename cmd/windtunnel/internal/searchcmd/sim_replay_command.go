@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"

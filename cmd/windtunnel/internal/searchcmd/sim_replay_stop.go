@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"

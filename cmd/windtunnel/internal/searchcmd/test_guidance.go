@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/outfile"
 )
 
 // testGuidance has the flags of windtunnel test that steer a search and measure what it reaches.

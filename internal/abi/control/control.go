@@ -1,0 +1,166 @@
+// Package control has the messages by which a test starts the nodes of its cluster and disturbs them.
+//
+// Package sim/cluster sends a Request to the host, the process that runs the nodes, over an ordinary connection of the
+// simulated network: so each action takes effect at one moment of virtual time. The host answers with a Reply. Both are
+// lines of JSON.
+//
+//simvet:outside it reads the environment of a process
+package control
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+// Address is where the host listens in the network of the nodes. No node can have the name.
+const Address = "cluster.windtunnel:1"
+
+// Epoch is when a run begins, in ns since 1970.
+const Epoch = shm.Epoch
+
+// An Action is what a test asks for.
+type Action string
+
+// The actions. Those with a node need Request.Node.
+const (
+	Clear     Action = "clear"     // all nodes and faults are removed
+	Add       Action = "add"       // a new node without a program
+	Start     Action = "start"     // Program or Function, with Args and Env; a node that is new is added
+	PowerOff  Action = "power off" // of a node: nobody is notified
+	Kill      Action = "kill"      // its process; the machine closes its connections
+	Restart   Action = "restart"   // its program, after its end
+	Pause     Action = "pause"     // its process, while time passes
+	Resume    Action = "resume"
+	Signal    Action = "signal"    // to its process
+	SetClock  Action = "set clock" // of a node: By is how much it is ahead of the right time
+	Output    Action = "output"    // what its process has printed
+	Wait      Action = "wait"      // for the end of its process
+	Partition Action = "partition" // of the network: nothing passes between Nodes and all others
+	Split     Action = "split"     // of the network: between Nodes and Split.Others
+	Busiest   Action = "busiest"   // which server that is
+	Heal      Action = "heal"      // all partitions
+	Latency   Action = "latency"   // of the network: Min and Max
+
+	Setenv        Action = "setenv"          // Env, for the programs that a node starts later
+	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
+
+	Disturb    Action = "disturb"     // the cluster, or only Nodes, by Faults
+	Calm       Action = "calm"        // the end of that
+	Disks      Action = "disks"       // of nodes that start later: Disk.Strict and Disk.Sector
+	BreakDisk  Action = "break disk"  // of a node, as Disk says
+	CutPower   Action = "cut power"   // of a node, at an operation that is Disk.Operation away
+	CrashAgain Action = "crash again" // the disk of a node becomes another state of its latest power cut
+	ReadFile   Action = "read file"   // of a node: Disk.Name
+	WriteFile  Action = "write file"  // of a node: Disk.Name and Disk.Data
+
+	// DisturbWorkload is Disturb for a ready workload, in which cuts, slow links and pauses also hit single replies.
+	DisturbWorkload Action = "disturb workload"
+	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
+	// workload. Reply.Absent means that it does not.
+	DisturbStart Action = "disturb start"
+	// IsBaseline asks whether the run has the default seed and no injected fault so far. Reply.Absent means no.
+	IsBaseline Action = "is baseline"
+)
+
+// Request asks the host for an action.
+type Request struct {
+	Action   Action        `json:"action"`
+	Node     string        `json:"node,omitempty"`
+	Program  string        `json:"program,omitempty"`  // a package with a main function
+	Function uint64        `json:"function,omitempty"` // or one of the test binary, relative to another function
+	Args     []string      `json:"args,omitempty"`
+	Env      []string      `json:"env,omitempty"`
+	Ends     bool          `json:"ends,omitempty"`  // the program is expected to end by itself
+	Codes    []int         `json:"codes,omitempty"` // of exits; none: all
+	Signal   int           `json:"signal,omitempty"`
+	By       time.Duration `json:"by,omitempty"`
+	Nodes    []string      `json:"nodes,omitempty"`
+	Min      time.Duration `json:"min,omitempty"`
+	Max      time.Duration `json:"max,omitempty"`
+	Faults   []string      `json:"faults,omitempty"` // the names of their kinds
+	Disk     Disk          `json:"disk,omitzero"`
+	Split    Links         `json:"split,omitzero"`
+	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
+	Shared   *Shared       `json:"shared,omitempty"`
+
+	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
+	MayLosePower bool `json:"doomed,omitempty"`
+}
+
+// Links says which links of some nodes a partition affects, and how.
+type Links struct {
+	Others []string `json:"others,omitempty"`  // the nodes at their other ends; none: all other servers
+	OneWay bool     `json:"one_way,omitempty"` // only what is sent to Others
+	Loss   int      `json:"loss,omitempty"`    // of a thousand packets; 0: none passes
+}
+
+// Finished is the datagram that a test sends to Address when it has ended. It is no Request, which would take time.
+const Finished = "finished"
+
+// Disk says what is to happen to the disk of a node.
+type Disk struct {
+	Strict      bool          `json:"strict,omitempty"`        // a name needs a sync of its folder
+	MayBeStrict bool          `json:"may_be_strict,omitempty"` // of a node that is added: the run decides Strict
+	Sector      int           `json:"sector,omitempty"`        // bytes that are written as a whole
+	Failing     int           `json:"failing,omitempty"`       // so many of a thousand operations
+	Full        bool          `json:"full,omitempty"`
+	Slow        time.Duration `json:"slow,omitempty"`
+	FailSync    int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
+	Name        string        `json:"name,omitempty"`      // of a file
+	Data        []byte        `json:"data,omitempty"`      // of a file that is written
+	Offset      int64         `json:"offset,omitempty"`    // of a sector of it that is wrong
+	Operation   int           `json:"operation,omitempty"`
+	After       bool          `json:"after,omitempty"` // the operation takes effect before the power fails
+}
+
+// Reply is the answer. It follows when the action has taken effect.
+type Reply struct {
+	Error  string `json:"error,omitempty"`
+	Node   string `json:"node,omitempty"` // the name of the busiest one
+	Output []byte `json:"output,omitempty"`
+	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
+	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
+	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
+	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
+
+	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies
+
+	// Database replaces the constant Database for a server that the command has prepared.
+	Database string `json:"database,omitempty"`
+}
+
+// TestVariable is set in the environment of a test that has a cluster.
+const TestVariable = "WINDTUNNEL_CLUSTER"
+
+// SecondModelVariable is set in the environment of a test that replays a failure of the first or second model of the
+// machine. Its checks must then make exactly the requests that they made when the failure was recorded.
+const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
+
+const functionVariable = "WINDTUNNEL_FUNCTION"
+
+// Variable returns the request as an environment variable, NAME=VALUE, of the process that is to run its function.
+func (r Request) Variable() string {
+	text, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // it has only numbers and strings
+	}
+	return functionVariable + "=" + string(text)
+}
+
+// AssignedFunction returns the request whose function this process is to run, if there is one. It removes the variable,
+// which is not for processes that this one starts.
+func AssignedFunction() (r Request, ok bool) {
+	text, ok := os.LookupEnv(functionVariable)
+	if !ok {
+		return Request{}, false
+	}
+	if err := json.Unmarshal([]byte(text), &r); err != nil {
+		panic(fmt.Sprintf("the environment variable %s must not be set by hand: %v", functionVariable, err))
+	}
+	_ = os.Unsetenv(functionVariable) // its name is valid
+	return r, true
+}

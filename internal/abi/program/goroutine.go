@@ -1,0 +1,74 @@
+package program
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Role is what a goroutine does in a program, as reports name it.
+type Role string
+
+// The roles of goroutines. Those of the concurrent calls have RoleOf.
+const (
+	First  Role = "first"  // makes a call before the others start
+	Then   Role = "then"   // makes a call when they have returned
+	Caller Role = "caller" // one of many that make the same call
+)
+
+// RoleOf returns the role of the goroutine with a number, from 0, among those that make concurrent calls.
+func (p Program) RoleOf(number int) Role {
+	if p.Crowd() {
+		return Caller
+	}
+	return Role(fmt.Sprintf("goroutine %d", number+1))
+}
+
+// Start runs f in a goroutine. Reports of `windtunnel test` name goroutines by the function that they run, so that each
+// role has one of its own.
+func (r Role) Start(f func()) {
+	switch r {
+	case First:
+		first(f)
+	case Then:
+		then(f)
+	case "goroutine 1":
+		goroutine1(f)
+	case "goroutine 2":
+		goroutine2(f)
+	case "goroutine 3":
+		goroutine3(f)
+	default:
+		go f()
+	}
+}
+
+//go:noinline
+func first(f func()) { go func() { f() }() }
+
+//go:noinline
+func then(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine1(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine2(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine3(f func()) { go func() { f() }() }
+
+// RoleIn returns the role of the goroutine that runs a function, or "" if it belongs to no program.
+func RoleIn(function string) Role {
+	name, ok := cutPackage(function)
+	name, _, started := strings.Cut(name, ".func")
+	number, numbered := strings.CutPrefix(name, "goroutine")
+	switch {
+	case ok && started && numbered:
+		return Role("goroutine " + number)
+	case ok && started && name == string(First), ok && started && name == string(Then):
+		return Role(name)
+	case Internal(function, ""):
+		return Caller
+	}
+	return ""
+}

@@ -1,0 +1,63 @@
+package program
+
+import "strings"
+
+const module = "github.com/windtunnel/windtunnel/"
+
+// Internal reports whether a function of a stack belongs to what makes the calls of programs, not to what is tested.
+func Internal(function, file string) bool {
+	_, own := cutPackage(function)
+	return !strings.HasSuffix(file, "_test.go") && // the tests of sim/ops have types of their own
+		(own || strings.HasPrefix(function, module+"sim/ops."))
+}
+
+// cutPackage returns the name of a function of this package without the import path. A test may be linked with a
+// released library, in which the path is internal/program.
+func cutPackage(function string) (name string, ok bool) {
+	if name, ok = strings.CutPrefix(function, module+"internal/abi/program."); ok {
+		return name, true
+	}
+	return strings.CutPrefix(function, module+"internal/program.")
+}
+
+// WithoutInternals returns the output of a process with shorter stacks: without the functions that make the calls of
+// programs. It knows the stacks of the runtime and those of the race detector.
+func WithoutInternals(output string) string {
+	var b strings.Builder
+	reflected := "" // frames by which an internal function may have made a call
+	lines := strings.SplitAfter(output, "\n")
+	for i := 0; i < len(lines); i++ {
+		function, file, ok := frameAt(lines[i:])
+		switch {
+		case !ok:
+			b.WriteString(reflected + lines[i])
+			reflected = ""
+			continue
+		case Internal(function, file):
+			reflected = ""
+		case strings.HasPrefix(function, "reflect."):
+			reflected += lines[i] + lines[i+1]
+		default:
+			b.WriteString(reflected + lines[i] + lines[i+1])
+			reflected = ""
+		}
+		i++ // a frame has two lines
+	}
+	return b.String() + reflected
+}
+
+// frameAt returns the frame with which lines begin.
+func frameAt(lines []string) (function, file string, ok bool) {
+	if len(lines) < 2 {
+		return "", "", false
+	}
+	place, ok := strings.CutPrefix(lines[1], "\t")
+	if !ok {
+		place, ok = strings.CutPrefix(lines[1], "      ")
+	}
+	file, _, isPlace := strings.Cut(place, ".go:")
+	if !ok || !isPlace || strings.Contains(file, "\t") {
+		return "", "", false
+	}
+	return strings.TrimPrefix(strings.TrimSpace(lines[0]), "created by "), file + ".go", true
+}

@@ -1,0 +1,102 @@
+package records
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+// Kind says what an Entry reports.
+type Kind uint64
+
+// The kinds of entries. Unless a comment says otherwise, the name of an entry is that of a test.
+const (
+	Main        Kind = shm.EntryMain        // testing.M.Run was called
+	Listed      Kind = shm.EntryListed      // -test.list has found a test
+	Subtest     Kind = shm.EntrySubtest     // the first subtest has started
+	Failed      Kind = shm.EntryFailed      // the first call of Fail; the text is the test's latest message
+	Skipped     Kind = shm.EntrySkipped     // a call of SkipNow; the text is the test's latest message
+	Ended       Kind = shm.EntryEnded       // a top-level test has ended without a failure
+	EndedFailed Kind = shm.EntryEndedFailed // a top-level test has ended with a failure
+	Left        Kind = shm.EntryLeft        // the text has the stacks of the goroutines that the test has left behind
+	Exit        Kind = shm.EntryExit        // os.Exit was called with another code than 0
+	Race        Kind = shm.EntryRace        // the race detector has begun its first report
+	Recovered   Kind = shm.EntryRecovered   // a panic that Ginkgo may recover
+
+	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
+	Broken       Kind = shm.EntryBroken       // the name is that of an invariant, and the text says how it is broken
+	Store        Kind = shm.EntryStore        // the text is a control.StoreFailure
+	Program      Kind = shm.EntryProgram      // the text is a report of a program.Reporter
+
+	// Held says that the check of a cluster with this name has held; the text is the name of its method. The patched
+	// packages do not know this kind, so its number is far from theirs.
+	Held Kind = 1 << 16
+	// Mark ends a period of a journey, whose name it has. The text is a journey.Mark.
+	Mark Kind = Held + 1
+)
+
+// Entry is one fact.
+type Entry struct {
+	Kind       Kind
+	At         time.Duration // At is the virtual time since the run began.
+	Name, Text string
+	Stack      []Frame // Failed, Skipped, Exit and Recovered have one, the innermost frame first.
+}
+
+// Frame is a line of a stack.
+type Frame struct {
+	Function string
+	File     string
+	Line     int
+}
+
+// Log is what one process has recorded.
+type Log struct {
+	Entries []Entry
+	// Dump is what the runtime has printed when the process crashed: the cause, and the stacks of all goroutines.
+	Dump       string
+	Deadlocked bool    // it crashed because no goroutine could run
+	Race       []Frame // Race has the frames of the race detector's reports, in their order.
+	Completed  int     // This many tests without subtests have run to their end, unskipped.
+	OldLibrary bool    // its version of package sim/ops prints its reports
+
+	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
+	Node *Node
+}
+
+// Node is a node whose program has exited unexpectedly, has crashed, or has had a data race.
+type Node struct {
+	Name   string
+	Code   int           // Code is the exit code, or -1 if a signal has ended the process.
+	At     time.Duration // At is the virtual time since the run began.
+	Output string        // Its latest process has printed this.
+	Log    Log
+}
+
+// First returns the first entry that has one of the kinds. It is not ok if there is none.
+func (l Log) First(kinds ...Kind) (_ Entry, ok bool) {
+	at := slices.IndexFunc(l.Entries, func(e Entry) bool { return slices.Contains(kinds, e.Kind) })
+	if at < 0 {
+		return Entry{}, false
+	}
+	return l.Entries[at], true
+}
+
+// Has reports whether an entry has one of the kinds.
+func (l Log) Has(kinds ...Kind) bool {
+	_, ok := l.First(kinds...)
+	return ok
+}
+
+// All returns the entries of a kind.
+func (l Log) All(kind Kind) []Entry {
+	return slices.DeleteFunc(slices.Clone(l.Entries), func(e Entry) bool { return e.Kind != kind })
+}
+
+// Quit reports whether SIGQUIT has ended the process. Its host sends that to learn where it waits.
+func (l Log) Quit() bool { return strings.HasPrefix(l.Dump, "SIGQUIT: ") }
+
+// Crashed reports whether the process has panicked, has had a fatal error, or has had a data race.
+func (l Log) Crashed() bool { return l.Dump != "" && !l.Quit() || len(l.Race) > 0 }

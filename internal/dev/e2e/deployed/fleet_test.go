@@ -1,0 +1,151 @@
+package deployed
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+// The programs of the nodes.
+const (
+	windtunnel = "../../../../cmd/windtunnel"
+	etcd       = "./testdata/etcd"
+)
+
+// fleet is a control plane with a target. Each node has a machine of its name.
+type fleet struct {
+	*cluster.Cluster
+	t        *testing.T
+	target   *target
+	programs map[string]string // by command, if it is not this version's
+	nodes    map[string]*cluster.Node
+	args     map[string][]string // of the nodes
+	gates    []string            // their addresses
+	managers map[string][]string // their addresses, by datacenter
+	clients  int                 // that were started
+	idle     []*cluster.Node     // machines for clients
+}
+
+func newFleet(t *testing.T) *fleet {
+	return &fleet{
+		Cluster: cluster.New(t), t: t, target: newTarget(t), programs: map[string]string{},
+		nodes: map[string]*cluster.Node{}, args: map[string][]string{}, managers: map[string][]string{},
+	}
+}
+
+// machine returns the machine of a node. It adds one that is new.
+func (f *fleet) machine(name string) *cluster.Node {
+	if f.nodes[name] == nil {
+		f.nodes[name] = f.Add(name)
+	}
+	return f.nodes[name]
+}
+
+func (f *fleet) program(command string) string {
+	if program := f.programs[command]; program != "" {
+		return program
+	}
+	return windtunnel
+}
+
+func (f *fleet) start(name string, args ...string) {
+	f.t.Helper()
+	f.args[name] = args
+	f.machine(name).Start(f.program(args[0]), args...)
+}
+
+// restart starts a node that has ended, with the version that its command has now.
+func (f *fleet) restart(name string) {
+	f.t.Helper()
+	f.start(name, f.args[name]...)
+}
+
+// shutDown sends SIGTERM to nodes at the same time, and waits until they have ended without an error.
+func (f *fleet) shutDown(names ...string) {
+	f.t.Helper()
+	for _, name := range names {
+		f.nodes[name].Signal(syscall.SIGTERM)
+	}
+	for _, name := range names {
+		require.Zero(f.t, f.nodes[name].Wait(), "%s: %s", name, f.nodes[name].Output())
+	}
+}
+
+func (f *fleet) startGate(name string, more ...string) {
+	address := name + ":7400"
+	f.gates = append(f.gates, address)
+	f.start(name, append([]string{"gate", "--listen", address}, more...)...)
+}
+
+func (f *fleet) startManager(dc, name string, more ...string) {
+	address := name + ":7410"
+	f.managers[dc] = append(f.managers[dc], address)
+	f.start(name, append([]string{"manager", "--datacenter", dc, "--name", name, "--listen", address,
+		"--gate", strings.Join(f.gates, ",")}, more...)...)
+}
+
+func (f *fleet) startWorker(dc, name string, more ...string) {
+	f.start(name, append([]string{"worker", "--name", name, "--manager", strings.Join(f.managers[dc], ",")},
+		more...)...)
+}
+
+// startDatacenters starts in each a manager "dc-a" and the workers "dc-a-w1" and "dc-a-w2" with two cores. A workflow
+// with three has a shard on each worker, and leaves a core for one that takes over.
+func (f *fleet) startDatacenters(names ...string) {
+	for _, dc := range names {
+		f.startManager(dc, dc)
+		f.startWorker(dc, dc+"-w1", "--cores", "2")
+		f.startWorker(dc, dc+"-w2", "--cores", "2")
+	}
+	time.Sleep(2 * time.Second) // until all are connected
+}
+
+// startEtcd starts the members "etcd-1" to "etcd-3", and returns the value of --ledger.
+func (f *fleet) startEtcd() string {
+	names := []string{"etcd-1", "etcd-2", "etcd-3"}
+	var peers, endpoints []string
+	for _, name := range names {
+		peers = append(peers, fmt.Sprintf("%[1]s=http://%[1]s:2380", name))
+		endpoints = append(endpoints, name+":2379")
+	}
+	for _, name := range names {
+		f.machine(name).Start(etcd, "--name", name, "--data-dir", "/data", "--log-level", "error",
+			"--initial-cluster", strings.Join(peers, ","),
+			"--listen-peer-urls", "http://0.0.0.0:2380", "--initial-advertise-peer-urls", "http://"+name+":2380",
+			"--listen-client-urls", "http://0.0.0.0:2379", "--advertise-client-urls", "http://"+name+":2379")
+	}
+	time.Sleep(3 * time.Second) // until one leads
+	return "etcd://" + strings.Join(endpoints, ",") + "/windtunnel"
+}
+
+// leader returns the name of the only gate that knows a job. The others must name it.
+func (f *fleet) leader(job string) string {
+	f.t.Helper()
+	leaders := slices.DeleteFunc(slices.Clone(f.gates), func(gate string) bool {
+		output, code := f.launchAt(gate, "", "status", job).end()
+		if code != 0 {
+			require.Contains(f.t, output, "leads: give --gate the addresses of all gates")
+		}
+		return code != 0
+	})
+	require.Len(f.t, leaders, 1)
+	name, _, _ := strings.Cut(leaders[0], ":")
+	return name
+}
+
+// steady returns a job that sends 20 requests a second in each of its datacenters, with three cores.
+func steady(duration time.Duration, datacenters ...string) string {
+	return fmt.Sprintf(`name: steady
+target: %s
+datacenters: [%s]
+workflows:
+  - {name: steady, rate: %d/s, duration: %v, cores: 3, http: {url: /}}
+`, targetURL, strings.Join(datacenters, ", "), 20*len(datacenters), duration)
+}

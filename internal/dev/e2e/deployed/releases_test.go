@@ -1,0 +1,173 @@
+package deployed
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
+)
+
+// released returns the program of a released version. The variable RELEASES names a folder with the source of some, as
+// `.ci/run deployed releases` takes them from the history.
+func released(t *testing.T, commit string) string {
+	folder := os.Getenv("RELEASES")
+	program := filepath.Join(folder, commit, "cmd", "windtunnel")
+	if _, err := os.Stat(program); folder == "" || err != nil {
+		t.Skipf("RELEASES names no folder with the released version %s", commit)
+	}
+	return program
+}
+
+func TestNodesOfTheFirstReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "afa659d")) }
+
+func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "4fca5a1c")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
+
+// The gate is what stores jobs: it is upgraded under a job with steps.
+func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
+	for _, commit := range []string{"4fca5a1c", "dec3f642"} {
+		t.Run(commit, func(t *testing.T) {
+			program := released(t, commit)
+			f := newFleet(t)
+			for _, role := range []string{"gate", "manager", "worker"} {
+				f.programs[role] = program
+			}
+			f.startGate("gate", "--data", "/data")
+			f.startDatacenters("dc-a")
+			job := f.run(jobWithSteps + lenient).loaded()
+			time.Sleep(5 * time.Second)
+			f.nodes["gate"].Kill()
+			delete(f.programs, "gate")
+			f.restart("gate")
+			r := job.result(whole, "COMPLETED")
+			require.Equal(t, [2]uint64{120, 120}, [2]uint64{r.Requests, f.target.total()})
+		})
+	}
+}
+
+const jobWithSteps = `name: shop
+target: ` + targetURL + `
+datacenters: [dc-a]
+workflows:
+  - {name: buy, rate: 4/s, duration: 15s, steps: [{name: list, http: {url: /list}}, {name: pay, http: {url: /pay}}]}
+`
+
+// A cluster is upgraded node by node: each role must work with the others when only it runs the released version,
+// and when only it runs this one.
+func worksWithOurs(t *testing.T, program string) {
+	play := func(name string, programs map[string]string, test func(*fleet)) {
+		t.Run(name, func(t *testing.T) {
+			f := newFleet(t)
+			f.programs = programs
+			test(f)
+		})
+	}
+	roles := []string{"gate", "manager", "worker", "run"}
+	for _, role := range roles {
+		alone, others := map[string]string{role: program}, map[string]string{}
+		for _, other := range roles {
+			if other != role {
+				others[other] = program
+			}
+		}
+		play("old "+role, alone, (*fleet).survivesFailures)
+		play("new "+role, others, (*fleet).survivesFailures)
+		if role == "gate" { // the first released gate keeps no jobs
+			play("upgrade after the gate", others, (*fleet).restartsAll)
+		} else {
+			play("upgrade of each "+role, alone, (*fleet).restartsAll)
+		}
+	}
+}
+
+const mixedJob = `name: mixed
+target: ` + targetURL + `
+datacenters: [dc-a, dc-b]
+accept_lost: true
+workflows:
+  - {name: login, rate: 4/s, duration: 500ms, http: {url: /login}, provide: {token: {json: /token}}}
+  - {name: steady, after: [login], rate: 12/s, duration: %s, cores: 3, http: {url: "/${login.token}"}}
+`
+
+// survivesFailures runs a job during which a worker is replaced and a manager restarts, and another that is
+// cancelled.
+func (f *fleet) survivesFailures() {
+	f.startGate("gate")
+	f.startDatacenters("dc-a", "dc-b")
+	job := f.run(fmt.Sprintf(mixedJob, "25s") + lenient)
+	time.Sleep(4 * time.Second)
+	restarted(kill)(f.nodes["dc-a-w1"])
+	time.Sleep(2 * time.Second)
+	restarted(kill)(f.nodes["dc-b"])
+	r, received := job.result(whole, "COMPLETED"), f.target.total()
+	require.Equal(f.t, []string{"dc-a-w1"}, lostWorkers(r))
+	require.NotEmpty(f.t, r.Lost[0].Next, "nobody ran the remainder")
+	require.NoError(f.t, audit.Explains(r, received))
+
+	job = f.run(fmt.Sprintf(mixedJob, "10m"))
+	time.Sleep(4 * time.Second)
+	r = job.interrupt().result(exitcode.Cancelled, "CANCELLED")
+	require.Positive(f.t, r.Requests)
+	require.Equal(f.t, r.Requests, f.target.total()-received, "a cancelled job is counted exactly")
+}
+
+// Only the gate of a cluster with certificates is upgraded. Without a policy its clients may do what they could before:
+// use any priority and datacenter, and their own jobs, but not those of others.
+func TestClientsOfTheSecondReleaseKeepTheirRights(t *testing.T) {
+	program := released(t, "4fca5a1c")
+	f := newFleet(t)
+	for command := range strings.FieldsSeq("gate manager worker run list status follow cancel") {
+		f.programs[command] = program
+	}
+	gate := []string{"--authority", "/authority", "--data", "/data"}
+	f.startGate("gate", gate...)
+	f.await(f.nodes["gate"], "listens on")
+	f.shutDown("gate")
+	token := func(words ...string) string {
+		args := append([]string{"token", "--authority", "/authority", "--out", "/token"}, words...)
+		output, code := f.nodes["gate"].Run(program, args...)
+		require.Zero(t, code, output)
+		text, _ := f.nodes["gate"].Disk().ReadFile("/token")
+		return "--join=" + strings.TrimSpace(string(text))
+	}
+	ann, ben, manager, worker := token("client", "ann"), token("client", "ben"), token("manager"), token("worker")
+	job := func(duration time.Duration) string {
+		oneCore := strings.Replace(steady(duration, "dc-a"), "cores: 3", "cores: 1", 1)
+		return oneCore + "priority: 9\nshare_target: true\n"
+	}
+	f.restart("gate")
+	f.startManager("dc-a", "dc-a", manager)
+	f.startWorker("dc-a", "w1", worker)
+	id := f.submit(job(time.Hour), ann)
+	time.Sleep(5 * time.Second)
+	require.Positive(t, f.target.total())
+
+	f.nodes["gate"].Kill()
+	delete(f.programs, "gate")
+	f.restart("gate")
+	f.startWorker("dc-a", "w2", worker) // gets its certificate from the new gate
+	done := f.run(job(time.Second), ben).result(whole, "COMPLETED")
+	for _, command := range []string{"status", "follow", "cancel"} {
+		f.launch(command, id, ben).ends(exitcode.NotStarted, "the job belongs to ann")
+	}
+	require.NotContains(t, f.launch("list", ben).ends(0, done.Job), id)
+	f.launch("list", ann).ends(0, id)
+	f.launch("status", id, ann).ends(0, "RUNNING")
+
+	f.nodes["gate"].Kill() // and back: the released gate continues what the new one has stored
+	f.programs["gate"] = program
+	f.restart("gate")
+	time.Sleep(5 * time.Second)
+	f.launch("status", done.Job, ben).ends(0, "COMPLETED")
+	f.launch("cancel", id, ann).ends(0, "is cancelled")
+	cancelled := f.launch("follow", id, ann).result(exitcode.Cancelled, "CANCELLED")
+	require.Equal(t, f.target.total(), done.Requests+cancelled.Requests)
+}

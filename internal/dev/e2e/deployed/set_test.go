@@ -1,0 +1,54 @@
+package deployed
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+)
+
+// The target sees each change, also when the gate loses its power as soon as it has confirmed one.
+func TestTheRateOfAJobIsChanged(t *testing.T) {
+	f := newFleet(t)
+	f.startGate("gate", "--data", "/data")
+	f.startDatacenters("dc-a", "dc-b")
+	text := strings.Replace(steady(40*time.Second, "dc-a", "dc-b"), "url: /", `url: "/${counter}"`, 1)
+	job := f.run(text + lenient).loaded()
+	id := job.job()
+	for _, c := range []struct {
+		flag string
+		rate float64
+	}{{"--rate=100/s", 100}, {"--pause", 0}, {"--resume", 100}, {"--rate=10/s", 10}} {
+		f.launch("set", id, c.flag).ends(0)
+		restarted(powerOff)(f.nodes["gate"])
+		time.Sleep(6 * time.Second)
+		before := f.target.total()
+		time.Sleep(2 * time.Second)
+		require.InDelta(t, 2*c.rate, f.target.total()-before, c.rate/10, c.flag)
+	}
+	r := job.result(whole, "COMPLETED")
+	require.Len(t, r.Changes, 4)
+	require.Equal(t, r.Planned, r.Requests)
+	require.Equal(t, r.Requests, f.target.total())
+	require.Len(t, f.target.counts(), int(r.Requests), "no number is used twice")
+}
+
+func TestReleasedNodesKeepAJobFromBeingChanged(t *testing.T) {
+	for _, role := range []string{"gate", "manager", "worker"} {
+		t.Run(role, func(t *testing.T) {
+			program := released(t, "4fca5a1c")
+			f := newFleet(t)
+			f.programs[role] = program
+			f.startGate("gate")
+			f.startDatacenters("dc-a")
+			job := f.run(steady(5*time.Second, "dc-a")).loaded()
+			output, code := f.launch("set", job.job(), "--pause").end()
+			require.NotEqual(t, exitcode.OK, code)
+			require.Regexp(t, role+".* older version of windtunnel", output)
+			job.completes(100)
+		})
+	}
+}

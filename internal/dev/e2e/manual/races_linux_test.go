@@ -1,0 +1,117 @@
+package manual_test
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The guide runs in a copy of the shop whose module does not require windtunnel.
+func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
+	if !*withDatabases {
+		t.Skip("needs PostgreSQL and Redis; .ci/run databases runs it")
+	}
+	s := copyShop(t)
+	requirements := filepath.Join(s.folder, "go.mod")
+	printed, err := exec.Command("go", "mod", "edit", "-droprequire", module, "-dropreplace", module,
+		requirements).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	before, err := os.ReadFile(requirements)
+	require.NoError(t, err)
+
+	path := "PATH=" + filepath.Dir(s.windtunnel) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	play(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
+
+	after, err := os.ReadFile(requirements)
+	require.NoError(t, err)
+	require.Equal(t, string(before), string(after))
+}
+
+// The service has a cookie, a provided ID, a file and a second program. Its findings pass through the commands of a CI.
+func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
+	if !*withDatabases {
+		t.Skip("needs PostgreSQL; .ci/run databases runs it")
+	}
+	s := copyShop(t)
+	folder := filepath.Join(s.folder, "tickets")
+	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/tickets")))
+	windtunnel := func(wantCode int, args ...string) string {
+		command, messages := exec.Command(s.windtunnel, args...), &strings.Builder{}
+		command.Dir, command.Stderr = folder, messages
+		printed, _ := command.Output() // The exit code is checked.
+		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s%s", printed, messages)
+		return string(printed)
+	}
+	races := func(wantCode int, flags ...string) string {
+		return windtunnel(wantCode, slices.Concat(strings.Fields("races journey.yaml --with postgres "+
+			"--env DATABASE_URL=postgres://postgres@localhost/postgres --files testdata/schema.sql "+
+			"--node mail.test=./mail --quiet-period 5s --responses --copies 3 --idempotent create "+
+			"--seed 1 --seeds 8 --for 1h --shrink 0"), flags, []string{"--", "."})...)
+	}
+
+	var titles []string
+	for _, shard := range []string{"1", "2"} {
+		printed := races(1, "--run=retry|sell,sell|close,close", "--shard="+shard+"/2", "--out=out"+shard, "--json")
+		for text := range strings.Lines(printed) {
+			var line struct{ Title string }
+			require.NoError(t, json.Unmarshal([]byte(text), &line))
+			if title, _, _ := strings.Cut(line.Title, " ("); title != "" {
+				titles = append(titles, title)
+			}
+		}
+	}
+	require.ElementsMatch(t, []string{
+		`"create" retried: wrong data`, `"sell" 3 times: wrong data`, `"close" 3 times: only responses differ`,
+	}, titles)
+	windtunnel(1, "merge", "out1", "out2", "--out=merged", "--junit=merged.xml")
+	junit, err := os.ReadFile(filepath.Join(folder, "merged.xml"))
+	require.NoError(t, err)
+	require.Equal(t, 3, strings.Count(string(junit), "<failure"), "%s", junit)
+
+	files, err := filepath.Glob(filepath.Join(folder, "merged", "sell-*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	require.Contains(t, windtunnel(1, "replay", files[0]), "replayed: identical")
+	require.Contains(t, windtunnel(1, "verify", files[0]), "still fails")
+
+	kept, name := filepath.Join(folder, "testdata", "failures"), filepath.Base(files[0])
+	require.NoError(t, os.MkdirAll(kept, 0o750))
+	require.NoError(t, os.Rename(files[0], filepath.Join(kept, name)))
+	accepted := "format: 1\naccepted:\n  " + name + ": overselling is our policy\n"
+	require.NoError(t, os.WriteFile(filepath.Join(kept, "accepted.yaml"), []byte(accepted), 0o600))
+	require.Contains(t, races(0, "--run=sell,sell"), "overselling is our policy")
+}
+
+// The service is in Python, and finds PostgreSQL on its localhost.
+func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
+	const python = "/usr/bin/python3"
+	if !*withDatabases {
+		t.Skip("needs PostgreSQL; .ci/run databases runs it")
+	}
+	if runtime.GOARCH != "amd64" || exec.Command(python, "-c", "import flask, psycopg2").Run() != nil {
+		t.Skip("needs amd64, python3-flask and python3-psycopg2")
+	}
+	windtunnel, folder := copyShop(t).windtunnel, t.TempDir()
+	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/vouchers")))
+	races := func(wantCode int, flags ...string) string {
+		command := exec.Command(windtunnel, slices.Concat(
+			strings.Fields("races journey.yaml --with postgres --seed 1 --seeds 1 --for 1h --shrink 0"),
+			[]string{"--setup=psql -q -f schema.sql"}, flags, []string{"--", python, "app.py"})...)
+		command.Dir = folder
+		printed, _ := command.CombinedOutput() // The exit code is checked.
+		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s", printed)
+		return string(printed)
+	}
+	require.Contains(t, races(3, "--env=LOCK=", "--env=LIMIT=1"), "turn off the rate limiter")
+	printed := races(1, "--env=LOCK=")
+	require.Contains(t, printed, `"redeem" twice: wrong data`)
+	require.Contains(t, printed, "SELECT used FROM vouchers")
+	require.Contains(t, printed, " of 2 runs", "the first run finds it, and does not end the search")
+}

@@ -1,0 +1,133 @@
+package campaign
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/coverage"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+)
+
+const (
+	module = "github.com/windtunnel/windtunnel"
+	// sourceVariable is set for a process that has counters, to the folder of the source that it was built from.
+	sourceVariable = "WINDTUNNEL_COVERED_SOURCE"
+	// saveCoverageEvery is longer than for counts, since a profile needs the go command.
+	saveCoverageEvery = 10 * time.Second
+)
+
+// Coverage measures which code of the control plane this process runs. A nil one measures nothing.
+type Coverage struct {
+	source, out string
+	saved       time.Time
+}
+
+// Covered returns the coverage of this process, which is kept in the folder out, or nil if it has no counters.
+func Covered(out string) *Coverage {
+	if source := os.Getenv(sourceVariable); source != "" {
+		return &Coverage{source: source, out: out}
+	}
+	return nil
+}
+
+// RunCovered builds windtunnel with counters, and runs that with the arguments of this process. Where the system
+// allows it, it takes the place of this process, so that signals reach it. Otherwise its exit code is returned.
+func RunCovered(ctx context.Context, out string) (code int, err error) {
+	source, err := goCommand(ctx, "list", "-m", "-f={{.Dir}}", module)
+	if err != nil {
+		return 0, fmt.Errorf("--cover rebuilds windtunnel, so it needs the go command and a clone: %w", err)
+	}
+	folder, err := filepath.Abs(builtFolder(out))
+	if err == nil {
+		err = errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o750))
+	}
+	if err != nil {
+		return 0, fmt.Errorf("--cover: %w", err)
+	}
+	defer os.RemoveAll(folder)
+	binary := filepath.Join(folder, "windtunnel.exe")
+	// Only the counters of the atomic mode can be read while the program runs.
+	if _, err := goCommand(ctx, "build", "-ldflags=-w", "-buildvcs=false", "-covermode=atomic",
+		"-coverpkg="+module+"/core/...,"+module+"/cmd/windtunnel", "-o", binary, module+"/cmd/windtunnel"); err != nil {
+		return 0, fmt.Errorf("--cover: %w", err)
+	}
+	return replaceProcess(binary, append(os.Environ(), sourceVariable+"="+source, "GOCOVERDIR="+folder))
+}
+
+// builtFolder has the program with counters while it runs, and what it writes at its start and end.
+func builtFolder(out string) string { return filepath.Join(out, "record", "cover") }
+
+func goCommand(ctx context.Context, args ...string) (string, error) {
+	var problems bytes.Buffer
+	command := exec.CommandContext(ctx, "go", args...)
+	command.Stderr = &problems
+	command.WaitDelay = time.Second // compilers that outlive it keep its output open
+	output, err := command.Output()
+	if err != nil {
+		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, bytes.TrimSpace(problems.Bytes()))
+	}
+	return strings.TrimSpace(string(output)), nil
+}
+
+// Save writes cover.out, unless that was done in the last seconds.
+func (c *Coverage) Save() error {
+	if c == nil || time.Since(c.saved) < saveCoverageEvery {
+		return nil
+	}
+	c.saved = time.Now()
+	_, err := c.write()
+	return err
+}
+
+// Finish writes cover.out for the last time, and a copy of it unless that name is empty. Save must not be running.
+func (c *Coverage) Finish(profile string) (*cover.Summary, error) {
+	if c == nil {
+		return nil, nil //nolint:nilnil // nothing was measured
+	}
+	_ = os.Remove(filepath.Join(builtFolder(c.out), "windtunnel.exe")) // on Windows, the first process does that
+	counters, err := c.write()
+	if err != nil {
+		return nil, err
+	}
+	if profile != "" {
+		err = outfile.Write(profile, counters.Profile())
+	}
+	return new(counters.Summary()), err
+}
+
+func (c *Coverage) write() (*cover.Counters, error) {
+	counters, err := c.read()
+	if err == nil {
+		err = outfile.Write(filepath.Join(c.out, "cover.out"), counters.Profile())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--cover: %w", err)
+	}
+	return counters, nil
+}
+
+func (c *Coverage) read() (*cover.Counters, error) {
+	folder, err := os.MkdirTemp(builtFolder(c.out), "")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(folder)
+	if err := errors.Join(coverage.WriteMetaDir(folder), coverage.WriteCountersDir(folder)); err != nil {
+		return nil, err
+	}
+	profile := filepath.Join(folder, "profile")
+	// An interrupted search has coverage, too.
+	if _, err := goCommand(context.Background(), "tool", "covdata", "textfmt", "-i="+folder, "-o="+profile,
+		"-pkg="+module+"/core/..."); err != nil {
+		return nil, err
+	}
+	return cover.ReadProfile(profile, module, c.source)
+}

@@ -1,0 +1,78 @@
+package container
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A shell function stands for docker, and prints its arguments.
+func TestAShellPassesTheArgumentsUnchanged(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs a POSIX shell")
+	}
+	c := call{
+		goos: "darwin", version: "v1.2.3", root: "/Users/ann/my shop", below: "/api",
+		args: []string{"test", "./...", "--run", `^TestA\.b$`, "--setup=psql -c 'SELECT 1'", ""},
+	}
+	const docker = `docker() { if [ "$1" = build ]; then echo "image-of-$4"; else printf '%s\n' "$@"; fi; }; `
+	printed, err := exec.Command("sh", "-c", docker+c.command()).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	want := []string{
+		"run", "--rm", "--init", "-v", "/Users/ann/my shop:/src", "-w", "/src/api", "-v", "windtunnel:/cache",
+		"image-of-VERSION=v1.2.3", "windtunnel",
+	}
+	require.Equal(t, strings.Join(append(want, c.args...), "\n")+"\n", string(printed))
+}
+
+func TestTheCommandForPowerShell(t *testing.T) {
+	c := call{
+		goos: "windows", root: `C:\Ann's\shop`, below: `\api\v2`,
+		args: []string{"test", `.\...`, "--run", `a\.b`, "--out=a.b"},
+	}
+	require.Equal(t, `docker run --rm --init -v 'C:\Ann''s\shop:/src' -w /src/api/v2 -v windtunnel:/cache `+
+		`$(docker build -q --build-arg VERSION=latest '`+buildContext+`') `+
+		`windtunnel test ./... --run 'a\.b' '--out=a.b'`, c.command())
+}
+
+func TestAnUnpublishedBuildGetsTheLatestVersion(t *testing.T) {
+	for _, version := range []string{"", "(devel)", "v0.0.0-20260101000000-0123456789ab+dirty"} {
+		require.Contains(t, call{version: version}.command(), " VERSION=latest ")
+	}
+}
+
+func TestTheWholeProjectIsMounted(t *testing.T) {
+	root := t.TempDir()
+	inner := filepath.Join(root, "shop", "simtests")
+	require.NoError(t, os.MkdirAll(inner, 0o750))
+	for _, folder := range []string{inner, filepath.Dir(inner)} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), nil, 0o600))
+	}
+	if projectRoot(root) == root { // Otherwise the temporary folder lies in a project itself.
+		require.Equal(t, filepath.Dir(inner), projectRoot(inner))
+	}
+	require.NoError(t, os.Mkdir(filepath.Join(root, ".git"), 0o750))
+	require.Equal(t, root, projectRoot(inner))
+	t.Chdir(inner)
+	require.Contains(t, Command(), " -w /src/shop/simtests ")
+}
+
+func TestTheImageHasWhatTheCommandNames(t *testing.T) {
+	_, folder, _ := strings.Cut(buildContext, "#:")
+	image, err := os.ReadFile(filepath.Join("../../..", folder, "Dockerfile"))
+	require.NoError(t, err)
+	for _, text := range []string{"ARG VERSION=latest", "WORKDIR " + sourceFolder, "XDG_CACHE_HOME=" + cacheFolder} {
+		require.Contains(t, string(image), text)
+	}
+	text, err := os.ReadFile(filepath.Join("../../..", folder, "devcontainer.json"))
+	require.NoError(t, err)
+	var settings struct{ RemoteUser string }
+	require.NoError(t, json.Unmarshal(text, &settings))
+	require.Contains(t, string(image), "\nUSER "+settings.RemoteUser+"\n")
+}

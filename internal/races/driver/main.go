@@ -1,0 +1,53 @@
+// Command driver is the test binary of `windtunnel races`, which builds and runs it. Its test is a group of a
+// journey.Spec, which is known only at run time, so it is a program and not a package with tests.
+//
+// A group starts the databases and the service, sends the steps that lead to its state, and hands its requests to
+// package sim/cluster. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. Without
+// a group, it has a test for each journey, which sends it once for the planner.
+//
+//simvet:outside it runs programs
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"log"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+func main() {
+	var spec journey.Spec
+	var group *journey.Group
+	text, err := os.ReadFile(os.Getenv(journey.SpecVariable))
+	if err == nil {
+		err = cmp.Or(json.Unmarshal(text, &spec),
+			json.Unmarshal([]byte(cmp.Or(os.Getenv(journey.GroupVariable), "null")), &group),
+			os.Unsetenv(journey.SpecVariable), os.Unsetenv(journey.GroupVariable)) // The service inherits the rest.
+	}
+	if err != nil {
+		log.Fatalf("this program is run by windtunnel races: %v", err)
+	}
+	testing.Main(regexp.MatchString, testsOf(spec, group), nil, nil)
+}
+
+func testsOf(spec journey.Spec, g *journey.Group) (tests []testing.InternalTest) {
+	add := func(name string, run func(*testing.T)) {
+		tests = append(tests, testing.InternalTest{Name: name, F: func(t *testing.T) {
+			records.Exempt(true) // Only the service is delayed.
+			run(t)
+		}})
+	}
+	if g != nil {
+		add(g.Name(), func(t *testing.T) { check(t, spec, *g) })
+		return tests
+	}
+	for _, j := range spec.Journeys {
+		add(j.Steps[0].ID, func(t *testing.T) { observe(t, spec, j) })
+	}
+	return tests
+}

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+// service is one start of the service with its databases.
+type service struct {
+	// One of these is nil.
+	postgres *cluster.Postgres
+	mysql    *cluster.MySQL
+	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
+	// cookies and redirects depend.
+	routes []string
+}
+
+// startService starts the instances one after the other, because each may run migrations.
+func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service {
+	s, settings := &service{}, spec.Settings
+	var tables, keys []string
+	for _, name := range settings.Ignore {
+		if key, isKey := strings.CutPrefix(name, journey.RedisPrefix); isKey {
+			keys = append(keys, key)
+		} else {
+			tables = append(tables, name)
+		}
+	}
+	for _, server := range spec.Servers {
+		switch server.Kind {
+		case control.Postgres:
+			s.postgres = c.Postgres(server.Node)
+			s.postgres.Ignore(tables...)
+		case control.MySQL:
+			s.mysql = c.MySQL(server.Node)
+			s.mysql.Ignore(tables...)
+		default:
+			c.Redis(server.Node, server.Args...).Ignore(keys...)
+		}
+	}
+	if settings.Quiet > 0 {
+		c.QuietPeriod(settings.Quiet)
+	}
+	start := func(name, program string, args ...string) *cluster.Node {
+		node := c.Add(name)
+		for _, variable := range spec.Env {
+			name, value, _ := strings.Cut(variable, "=")
+			node.Setenv(name, value)
+		}
+		node.Start(program, args...)
+		return node
+	}
+	for _, node := range settings.Nodes {
+		host, program, _ := strings.Cut(node, "=")
+		start(host, program)
+	}
+	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
+	for i := range settings.Instances {
+		name := "service"
+		if settings.Instances > 1 {
+			name += strconv.Itoa(i + 1)
+		}
+		node := start(name, settings.Program, settings.Args...)
+		ip, err := awaitListener(name, address)
+		if err != nil {
+			t.Fatalf("%v\nits output:\n%s", err, node.Output())
+		}
+		s.routes = append(s.routes, address+":"+ip)
+	}
+	return s
+}
+
+// awaitListener returns the IP address of a node when that accepts connections on the port of an address.
+func awaitListener(node, address string) (ip string, err error) {
+	const maxStart, interval = 2 * time.Minute, 100 * time.Millisecond
+	_, port, _ := net.SplitHostPort(address) // The command has checked it.
+	for deadline := time.Now().Add(maxStart); time.Now().Before(deadline); time.Sleep(interval) {
+		if conn, err := net.DialTimeout("tcp", net.JoinHostPort(node, port), maxStart); err == nil {
+			ip, _, err = net.SplitHostPort(conn.RemoteAddr().String())
+			conn.Close()
+			return ip, err
+		}
+	}
+	return "", fmt.Errorf("the service accepts no connection on port %s within %v: it must listen on the port of the "+
+		"journey's target, and on all interfaces, as with :%[1]s and not 127.0.0.1:%[1]s", port, maxStart)
+}
+
+// settleTime follows each step that is sent alone, for the work that the service does after its response.
+const settleTime = time.Second
+
+// play sends journeys step by step, and returns the user of the last one. It calls begins before that journey, and sent
+// after each of its steps.
+func (s *service) play(journeys journey.Journeys, begins func(), sent func(newCookie bool)) (u *user, err error) {
+	shared := map[string]load.Value{}
+	for i, j := range journeys {
+		u = newUser(j, shared)
+		isLast := i == len(journeys)-1
+		if isLast {
+			begins()
+		}
+		for _, step := range j.Steps {
+			cookies := u.cookies.names()
+			if err := u.take(step, s.routes[0]); err != nil {
+				return nil, fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))
+			}
+			time.Sleep(max(settleTime, step.Pause))
+			if isLast {
+				sent(u.cookies.names() > cookies)
+			}
+		}
+	}
+	return u, nil
+}

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+// user sends the steps of one journey. It uses the client of the load tester, so a job file means the same to both.
+type user struct {
+	*journey.Scope
+	cookies jar
+	secrets []load.Value
+}
+
+func newUser(j journey.Journey, shared map[string]load.Value) *user {
+	return &user{Scope: journey.NewScope(j, shared), secrets: j.Secrets}
+}
+
+func (u *user) mask(text string) string { return load.Target{Secrets: u.secrets}.Mask(text) }
+
+// take sends a step that must pass its checks, and keeps its values and cookies.
+func (u *user) take(step journey.Step, route string) error {
+	request, err := u.Fill(step)
+	if err != nil {
+		return err
+	}
+	answer, err := send(request, route, &u.cookies)
+	if err != nil {
+		return err
+	}
+	if answer.Outcome != stats.OK {
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", textOf(answer), answer.Cause), ", "))
+	}
+	extractor, err := loadhttp.NewExtractor(request.Provide)
+	if err != nil {
+		return err
+	}
+	for _, v := range extractor.From(answer) {
+		u.Provide(step, v)
+	}
+	return nil
+}
+
+// sendInGroup sends a request as cluster.HTTP does. Its checks do not apply, as it is compared with serial runs, and
+// its cookies are not kept, as the other requests of the group are already on their way.
+func (u *user) sendInGroup(request load.Target, route string) (response string, err error) {
+	request.Checks = nil
+	cookies := slices.Clone(u.cookies)
+	answer, err := send(request, route, &cookies)
+	if errors.Is(err, errNoResponse) { // The service listens, so its handler has panicked or hangs.
+		return "", statusError{u.mask(err.Error()), http.StatusBadGateway}
+	} else if err != nil {
+		return "", errors.New(u.mask(err.Error()))
+	}
+	text := u.mask(textOf(answer))
+	if code := answer.Status; code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500 {
+		return "", statusError{"status " + text, code}
+	}
+	return text, nil
+}
+
+// statusError is a response whose status makes it an error.
+type statusError struct {
+	text string
+	code int
+}
+
+func (e statusError) Error() string { return e.text }
+
+// StatusOfResponse tells package cluster whether the request was declined.
+func (e statusError) StatusOfResponse() int { return e.code }
+
+func textOf(a loadhttp.Answer) string {
+	body := a.Decoded()
+	if body == nil {
+		body = a.Body
+	}
+	return strings.TrimSpace(fmt.Sprintf("%d %s", a.Status, body))
+}
+
+var errNoResponse = errors.New("no response")
+
+// send sends a request once, on a new connection. The error means that there is no response.
+func send(t load.Target, route string, cookies *jar) (loadhttp.Answer, error) {
+	t.Resolve, t.Proxy, t.Retries, t.NoKeepAlive = []string{route}, "", 0, true
+	t.Timeout = max(t.Timeout, time.Minute) // The search may delay the service for seconds.
+	if err := t.ValidateFilled(); err != nil {
+		return loadhttp.Answer{}, err
+	}
+	request, err := loadhttp.NewRequest(t)
+	if err != nil {
+		return loadhttp.Answer{}, err
+	}
+	env := clock{began: time.Now()}
+	client, err := loadhttp.NewClient(context.Background(), env, loadhttp.Config{})
+	if err != nil {
+		return loadhttp.Answer{}, err
+	}
+	defer client.Close()
+	answer := client.Do(loadhttp.Call{Request: request, Planned: env.Now(), Keep: loadhttp.MaxKept, Jar: cookies})
+	if answer.Status == 0 || answer.Outcome != stats.OK && answer.Outcome != stats.Failed {
+		return answer, fmt.Errorf("%w: %w", errNoResponse, cmp.Or(answer.Err, errors.New(answer.Cause)))
+	}
+	return answer, nil
+}
+
+// clock is the only part of core.Env that a client uses.
+type clock struct {
+	core.Env
+	began time.Time
+}
+
+// Now implements core.Env.
+func (c clock) Now() core.Instant { return core.Instant(time.Since(c.began)) }
+
+// jar is a cookie jar that can be copied. It keeps what responses have set.
+type jar []setCookies
+
+type setCookies struct {
+	url     *url.URL
+	cookies []*http.Cookie
+}
+
+// SetCookies implements http.CookieJar.
+func (j *jar) SetCookies(u *url.URL, cookies []*http.Cookie) { *j = append(*j, setCookies{u, cookies}) }
+
+// Cookies implements http.CookieJar.
+func (j *jar) Cookies(u *url.URL) []*http.Cookie {
+	var filled loadhttp.Jar
+	for _, set := range *j {
+		filled.SetCookies(set.url, set.cookies)
+	}
+	return filled.Cookies(u)
+}
+
+// names returns how many different cookies have been set.
+func (j *jar) names() int {
+	names := map[string]bool{}
+	for _, set := range *j {
+		for _, cookie := range set.cookies {
+			names[cookie.Name] = true
+		}
+	}
+	return len(names)
+}

@@ -1,0 +1,274 @@
+package journey
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+)
+
+// Effect is what a step has done when the journey ran sequentially.
+type Effect struct {
+	Statements []dbwire.Statement
+	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
+	NewCookie  bool // NewCookie says that the response has set a cookie that the user did not have.
+}
+
+// Plan is the groups of a journey.
+type Plan struct {
+	Groups  []Group // Groups has the likeliest ones first.
+	Writers int     // Writers is the number of steps that write.
+	Similar int     // Similar is the number of groups that are left out, because enough others have their routes.
+}
+
+// maxSimilar is the number of groups with the same routes. A recorded test suite sends most routes many times.
+const maxSimilar = 3
+
+// maxRepeatedSteps is the number of steps before a group from which on it leaves out episodes. They may have left
+// something behind, so a short journey is repeated as it is.
+const maxRepeatedSteps = 16
+
+// The likelihoods of a race, from the highest.
+const (
+	readsThenWrites = iota // Each request reads what the other one writes.
+	writesSameRows
+	writesTwice
+	oneWay // Only one request reads what the other one writes, or they share only their route.
+	otherEpisode
+	unrelated
+)
+
+// candidate is a group by the positions of its steps.
+type candidate struct {
+	first, second int
+	likelihood    int
+	earlier       int  // earlier is the number of likelier candidates with the same routes.
+	aimed         bool // See Group.
+}
+
+// Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair of
+// which one writes what the other reads or writes.
+func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
+	all := j.footprints(effects)
+	episodes := j.episodes(all)
+	var candidates []candidate
+	for first, a := range all {
+		if a.writes {
+			p.Writers++
+			twice := candidate{first: first, second: first, likelihood: min(a.likelihood(a), writesTwice)}
+			candidates = append(candidates, twice)
+		}
+		for second := first + 1; second < len(all); second++ {
+			b := all[second]
+			// A request that only reads can leave no wrong data.
+			matters := (a.writes || b.writes) && (a.mayWrite && b.mayWrite || settings.Responses)
+			if !matters || b.uses[first] {
+				continue
+			}
+			c := candidate{first: first, second: second}
+			switch {
+			case j.createsUser(episodes, first, second):
+				c.likelihood = unrelated
+			case !endsBetween(episodes, first, second):
+				c.likelihood = a.likelihood(b)
+			case j.mayAim(first, second):
+				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
+			case len(all) > maxRepeatedSteps && a.route != b.route && belongsTo(episodes, second):
+				c.likelihood = unrelated // They belong to different tests of a suite.
+			default:
+				c.likelihood = max(a.likelihood(b), otherEpisode)
+			}
+			if c.likelihood != unrelated {
+				candidates = append(candidates, c)
+			}
+		}
+	}
+	for _, id := range settings.Idempotent {
+		if j.index(id) >= 0 {
+			p.Groups = append(p.Groups, Group{Steps: []string{id}})
+		}
+	}
+	for _, c := range ordered(candidates, all) {
+		if c.earlier >= maxSimilar {
+			p.Similar++
+		} else {
+			p.Groups = append(p.Groups, j.group(c, all, episodes, settings.Copies))
+		}
+	}
+	return p
+}
+
+// ordered sorts candidates by their likelihood, and moves those back whose routes an earlier one has.
+func ordered(candidates []candidate, all []footprint) []candidate {
+	slices.SortStableFunc(candidates, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(a.likelihood, b.likelihood), cmp.Compare(a.second-a.first, b.second-b.first))
+	})
+	type routes struct {
+		a, b  string
+		twice bool
+	}
+	seen := map[routes]int{}
+	for i, c := range candidates {
+		a, b := all[c.first].route, all[c.second].route
+		key := routes{min(a, b), max(a, b), c.first == c.second}
+		candidates[i].earlier = seen[key]
+		seen[key]++
+	}
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(a.earlier, b.earlier) })
+	return candidates
+}
+
+// group names the steps of a candidate. Of the steps between them, it needs those whose values the second one uses, and
+// those that insert rows which it touches, unless they depend on the first one.
+func (j Journey) group(c candidate, all []footprint, episodes []episode, copies int) Group {
+	g := Group{Steps: []string{j.Steps[c.first].ID, j.Steps[c.second].ID}, Aimed: c.aimed}
+	for _, e := range episodes {
+		if e.last < c.first && c.first > maxRepeatedSteps {
+			g.Omits = append(g.Omits, [2]string{j.Steps[e.first].ID, j.Steps[e.last].ID})
+		}
+	}
+	if c.first == c.second {
+		g.Steps = slices.Repeat(g.Steps[:1], copies)
+	}
+	if c.first == c.second || c.aimed {
+		return g
+	}
+	needed := maps.Clone(all[c.second].uses)
+	for i := c.first + 1; i < c.second; i++ {
+		if !all[i].uses[c.first] && !endsBetween(episodes, i, c.second) && all[i].createsRowsOf(all[c.second]) {
+			needed[i] = true
+			maps.Copy(needed, all[i].uses)
+		}
+	}
+	for i := c.first + 1; i < c.second; i++ {
+		if needed[i] {
+			g.Needs = append(g.Needs, j.Steps[i].ID)
+		}
+	}
+	return g
+}
+
+// footprint is what a step touches.
+type footprint struct {
+	route      string
+	statements []dbwire.Statement
+	writes     bool
+	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
+	mayWrite bool
+	opaque   bool         // opaque says that it writes in a way that its statements do not show, as in a function.
+	uses     map[int]bool // uses has the steps whose values or cookies it needs, also indirectly.
+}
+
+func (j Journey) footprints(effects []Effect) []footprint {
+	bookkeeping := j.bookkeeping(effects)
+	all := make([]footprint, len(j.Steps))
+	for i, step := range j.Steps {
+		f := footprint{route: step.route(), uses: map[int]bool{}}
+		f.statements = slices.DeleteFunc(slices.Clone(effects[i].Statements), func(s dbwire.Statement) bool {
+			return bookkeeping[Shape(s.Text)]
+		})
+		isSafe := slices.Contains([]string{"GET", "HEAD", "OPTIONS"}, step.Request.Method)
+		f.opaque = effects[i].Wrote && !isSafe && !slices.ContainsFunc(f.statements, isWrite)
+		f.writes = f.opaque || slices.ContainsFunc(f.statements, isWrite)
+		f.mayWrite = f.writes || !isSafe
+		providers := map[int]bool{}
+		for _, name := range step.Request.IterationPlaceholders() {
+			providers[j.provider(i, name)] = true
+		}
+		// An administrator who locks an account needs no cookie of its login, and may race with that.
+		needsCookies := !slices.ContainsFunc(step.Request.Headers, isAuthorization)
+		for earlier := range i {
+			if providers[earlier] || needsCookies && effects[earlier].NewCookie {
+				f.uses[earlier] = true
+				maps.Copy(f.uses, all[earlier].uses)
+			}
+		}
+		all[i] = f
+	}
+	return all
+}
+
+// bookkeeping returns the shapes of the writes that most routes have, such as that of the time of the last login.
+func (j Journey) bookkeeping(effects []Effect) map[string]bool {
+	const minRoutes = 4
+	all, routesOf := map[string]bool{}, map[string]map[string]bool{}
+	for i, step := range j.Steps {
+		all[step.route()] = true
+		for _, s := range effects[i].Statements {
+			if shape := Shape(s.Text); isWrite(s) {
+				if routesOf[shape] == nil {
+					routesOf[shape] = map[string]bool{}
+				}
+				routesOf[shape][step.route()] = true
+			}
+		}
+	}
+	common := map[string]bool{}
+	for shape, routes := range routesOf {
+		common[shape] = len(routes) >= minRoutes && 4*len(routes) > 3*len(all)
+	}
+	return common
+}
+
+func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
+
+// likelihood estimates how likely two steps have a race.
+func (a footprint) likelihood(b footprint) int {
+	switch {
+	case a.readsWritesOf(b) && b.readsWritesOf(a):
+		return readsThenWrites
+	case a.anyPair(b, func(x, y dbwire.Statement) bool { return writesOf(x).Conflicts(writesOf(y)) }):
+		return writesSameRows
+	case a.readsWritesOf(b), b.readsWritesOf(a), a.opaque, b.opaque, a.route == b.route:
+		return oneWay
+	}
+	return unrelated
+}
+
+func (a footprint) readsWritesOf(b footprint) bool {
+	return a.anyPair(b, func(x, y dbwire.Statement) bool {
+		read := dbwire.Access{Read: x.Read}
+		if !isWrite(x) { // The constants of a statement that writes describe the written rows.
+			read.Values = x.Values
+		}
+		return read.Conflicts(writesOf(y))
+	})
+}
+
+func (a footprint) createsRowsOf(b footprint) bool {
+	return a.anyPair(b, func(x, y dbwire.Statement) bool {
+		verb, _, _ := strings.Cut(x.Text, " ")
+		return strings.EqualFold(verb, "INSERT") && writesOf(x).Conflicts(y.Access)
+	})
+}
+
+func writesOf(s dbwire.Statement) dbwire.Access {
+	return dbwire.Access{Written: s.Written, Values: s.Values}
+}
+
+func (a footprint) anyPair(b footprint, holds func(x, y dbwire.Statement) bool) bool {
+	return slices.ContainsFunc(a.statements, func(x dbwire.Statement) bool {
+		return slices.ContainsFunc(b.statements, func(y dbwire.Statement) bool { return holds(x, y) })
+	})
+}
+
+var (
+	constant     = regexp.MustCompile(`'(?:[^']|'')*'|\b\d+\b`)
+	pathVariable = regexp.MustCompile(`\$\{[^}]*\}|\b\d+\b`)
+)
+
+// Shape returns the text of a statement without its constants.
+func Shape(statement string) string { return constant.ReplaceAllString(statement, "?") }
+
+// route returns the method and the path of a step, without the parts that look like IDs.
+func (s Step) route() string {
+	return s.Request.Method + " " + pathVariable.ReplaceAllString(s.withoutQuery(), "*")
+}
+
+func (s Step) withoutQuery() string {
+	path, _, _ := strings.Cut(s.Path(), "?")
+	return path
+}

@@ -1,0 +1,65 @@
+package journey
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+)
+
+// SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON.
+const SpecVariable = "WINDTUNNEL_JOURNEY"
+
+// GroupVariable is the environment variable with the driver's only test, a Group in JSON. A run so does not depend on
+// which other groups a search has. Without it, each journey is a test that is sent once, with Marks. The name of that
+// test is the ID of its first step.
+const GroupVariable = "WINDTUNNEL_GROUP"
+
+// Spec has what the tests of the driver share.
+type Spec struct {
+	Settings Settings
+	Servers  []Server
+	Journeys Journeys
+	Env      []string // Env has the variables of the flags. Only Go programs inherit any others.
+}
+
+// Server is a database on the localhost of the service.
+type Server struct {
+	Node string
+	Kind control.GuestKind
+	Args []string // Args are those of Redis.
+}
+
+// A Mark ends a period of a journey that is sent once. The first mark ends the start of the service, the second a
+// period without requests, the third the journeys that this one waits for, and each further one a step.
+type Mark struct {
+	At        time.Duration `json:"-"` // At is the virtual time since the run began.
+	Wrote     bool          // See Effect.
+	NewCookie bool
+}
+
+// FirstStepMark is the index of the mark that ends the first step.
+const FirstStepMark = 3
+
+// Effects assigns the statements of the service to the steps of a journey. It leaves out those that the service also
+// sends while it is idle, such as the polling of a queue.
+func Effects(marks []Mark, statements []dbwire.Statement) []Effect {
+	between := func(from, until Mark) []dbwire.Statement {
+		return slices.DeleteFunc(slices.Clone(statements), func(s dbwire.Statement) bool {
+			return s.At <= from.At || s.At > until.At || s.Failed
+		})
+	}
+	background := map[string]bool{}
+	for _, s := range between(marks[0], marks[1]) {
+		background[Shape(s.Text)] = true
+	}
+	var effects []Effect
+	for i := FirstStepMark; i < len(marks); i++ {
+		own := slices.DeleteFunc(between(marks[i-1], marks[i]), func(s dbwire.Statement) bool {
+			return background[Shape(s.Text)]
+		})
+		effects = append(effects, Effect{own, marks[i].Wrote, marks[i].NewCookie})
+	}
+	return effects
+}

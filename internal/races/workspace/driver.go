@@ -1,0 +1,69 @@
+package workspace
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+const (
+	module       = "github.com/windtunnel/windtunnel"
+	driverFolder = "internal/races/driver"
+)
+
+// BuildDriver compiles the driver of package journey. It does so within windtunnel's own module, which has all that the
+// driver requires.
+func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
+	source, err := findSource(ctx, o)
+	if err != nil {
+		return fmt.Errorf("windtunnel races needs its own source: %w", err)
+	}
+	build := goCommand(ctx, o, source, "build", "-trimpath=false", "-buildvcs=false", "-mod=readonly",
+		"-overlay", o.File, "-o", binary, "./"+driverFolder)
+	if messages, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("build %s in %s: %w\n%s", driverFolder, source, err, strings.TrimSpace(string(messages)))
+	}
+	return nil
+}
+
+// goCommand returns a command to which the user's workspace does not apply.
+func goCommand(ctx context.Context, o overlay.Overlay, folder string, args ...string) *exec.Cmd {
+	command := o.Command(ctx, folder, args...)
+	command.Env = append(command.Env, "GOWORK=off")
+	return command
+}
+
+// findSource returns the folder from which this program was built: a checkout, or a version in the module cache. If
+// that is gone, the go command downloads the same version.
+func findSource(ctx context.Context, o overlay.Overlay) (string, error) {
+	if _, file, _, ok := runtime.Caller(0); ok && filepath.IsAbs(file) {
+		root := filepath.Join(filepath.Dir(file), "..", "..", "..")
+		if _, err := os.Stat(filepath.Join(root, driverFolder, "main.go")); err == nil {
+			return root, nil
+		}
+	}
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Main.Path != module || !strings.HasPrefix(info.Main.Version, "v") ||
+		strings.HasSuffix(info.Main.Version, "+dirty") {
+		return "", errors.New("the folder in which it was built is gone: install it again with go install")
+	}
+	version := module + "@" + info.Main.Version
+	text, err := goCommand(ctx, o, os.TempDir(), "mod", "download", "-json", version).Output()
+	var downloaded struct{ Dir, Error string }
+	if json.Unmarshal(text, &downloaded) == nil && downloaded.Error != "" {
+		err = errors.New(downloaded.Error)
+	}
+	if err != nil {
+		return "", fmt.Errorf("go mod download %s: %w", version, err)
+	}
+	return downloaded.Dir, nil
+}

@@ -1,0 +1,56 @@
+package bisect
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+)
+
+// here is the work tree of the user.
+const here = tree(".")
+
+// inWorkTree checks out a commit in the entry treeFolder of a temporary folder, calls do, and removes both. prefix is
+// the working directory within the user's work tree.
+func inWorkTree(ctx context.Context, commit string, do func(folder, prefix string) error) (err error) {
+	prefix, err := here.git(ctx, "rev-parse", "--show-prefix")
+	if err != nil {
+		return err
+	}
+	folder, err := os.MkdirTemp("", "windtunnel-bisect-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(folder)
+	checkout := filepath.Join(folder, treeFolder)
+	if _, err := here.git(ctx, "worktree", "add", "--detach", checkout, commit); err != nil {
+		return err
+	}
+	defer func() {
+		_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
+		err = errors.Join(err, left)
+	}()
+	return do(folder, prefix)
+}
+
+// AtCommit calls do with the working directory in a temporary checkout of a commit. scratch lies beside it.
+func AtCommit(ctx context.Context, name string, do func(scratch string) error) error {
+	commit, err := here.resolve(ctx, name)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	back, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	return inWorkTree(ctx, commit, func(folder, prefix string) error {
+		scratch := filepath.Join(folder, "scratch")
+		err := errors.Join(os.Mkdir(scratch, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
+		if err == nil {
+			err = do(scratch)
+		}
+		return errors.Join(err, os.Chdir(back))
+	})
+}
