@@ -79,14 +79,3 @@ func (f *Failure) replace() error {
 
 // Beside returns the path of a file that belongs to a failure file: with another ending, such as ".html".
 func Beside(path, ending string) string { return strings.TrimSuffix(path, ".json") + ending }
-
-// ShellQuote quotes an argument of a replay command for a POSIX shell, where that is necessary.
-func ShellQuote(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool {
-		plain := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
-		return !plain && !strings.ContainsRune("/._-+=:@%,", r)
-	}) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -67,7 +67,7 @@ const (
 
 // Verdict returns the verdict, and a few words that explain it.
 func (a Answer) Verdict() (Verdict, string) {
-	runs := campaign.Plural(a.Clean+a.Failed, "run")
+	runs := textfmt.Plural(a.Clean+a.Failed, "run")
 	switch {
 	case a.Found != nil:
 		return Fails, "fails"

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -59,18 +60,18 @@ func (o observed) result() Result {
 	if o.before.IsKnown() {
 		r.Needed = o.needed(o.before)
 	}
-	passed := "the replay and " + campaign.Plural(r.Runs, "new run") + " pass"
+	passed := "the replay and " + textfmt.Plural(r.Runs, "new run") + " pass"
 	switch {
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
 	case all.Found != nil:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
 		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
-			all.Times, campaign.Plural(r.Runs, "new run"))
+			all.Times, textfmt.Plural(r.Runs, "new run"))
 	case all.Failed > 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
 		r.Reason = fmt.Sprintf("neither the replay nor any of %s has the recorded failure, but the test fails",
-			campaign.Plural(r.Runs, "new run"))
+			textfmt.Plural(r.Runs, "new run"))
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
 	case !all.Doubts.None():
@@ -91,7 +92,7 @@ func (o observed) result() Result {
 }
 
 func (o observed) describeBefore() string {
-	return fmt.Sprintf("%d of %s failed", o.before.Failed, campaign.Plural(o.before.Runs, "run"))
+	return fmt.Sprintf("%d of %s failed", o.before.Failed, textfmt.Plural(o.before.Runs, "run"))
 }
 
 // shortfall says what too few clean runs show, and how to get enough.

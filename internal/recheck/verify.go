@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -60,7 +60,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 		return a.Problem
 	case a.Times == 0:
 		return fmt.Errorf("none of %s has the failure: name a commit that has it, or use a longer --for",
-			campaign.Plural(a.runs(), "run"))
+			textfmt.Plural(a.runs(), "run"))
 	}
 	v.Before, v.Seen = evidence.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // It is of a released version.
@@ -86,7 +86,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 			needed = v.needed(v.Before)
 		}
 		if e.replay.Failed == 0 {
-			fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", campaign.Plural(needed, "run"))
+			fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(needed, "run"))
 		}
 		began := time.Now()
 		// After the first search, a longer one would not remove a doubt.
@@ -137,7 +137,7 @@ func (v *Verification) searchUntil(
 		if time.Since(printed) >= progressEvery {
 			printed = time.Now()
 			fmt.Fprintf(v.Progress, "%v: %s, %d of them failed\n",
-				time.Since(began).Round(time.Second), campaign.Plural(a.runs(), "run"), a.Times+a.Failed)
+				time.Since(began).Round(time.Second), textfmt.Plural(a.runs(), "run"), a.Times+a.Failed)
 		}
 	}
 	return a

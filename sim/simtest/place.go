@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -36,7 +36,7 @@ func replayCommand(test, file string) string {
 	if root, err := moduleRoot(); err == nil {
 		folder, shown = packageFolder(root), relativeToRoot(root, file)
 	}
-	return fmt.Sprintf("go test %s -run '%s' -sim.replay=%s", folder, runPattern(test), findings.ShellQuote(shown))
+	return fmt.Sprintf("go test %s -run '%s' -sim.replay=%s", folder, runPattern(test), textfmt.ShellQuote(shown))
 }
 
 // seedCommand returns the command that runs a seed again without a failure file, to be run at the module's

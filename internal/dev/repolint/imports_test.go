@@ -49,7 +49,7 @@ func importRules() []importRule {
 				"core", "core/rpc", "core/wire", "internal/abi/control", "internal/process/group", "internal/base/peers",
 				"internal/db/dbwire", "internal/base/eventtext", "internal/findings", "internal/abi/program", "internal/abi/shm",
 				"internal/findings/evidence", "internal/process/firewall", "internal/process/memfile", "internal/abi/records", "sim/...",
-				"internal/db/equivalence",
+				"internal/db/equivalence", "internal/base/textfmt",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",

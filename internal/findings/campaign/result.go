@@ -3,7 +3,7 @@ package campaign
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -47,7 +47,7 @@ type Failure struct {
 }
 
 // ReplayCommand returns the command that replays a failure file.
-func ReplayCommand(path string) string { return "windtunnel replay " + findings.ShellQuote(path) }
+func ReplayCommand(path string) string { return "windtunnel replay " + textfmt.ShellQuote(path) }
 
 // sums returns the sums over all scenarios. failures counts causes and everything else that makes the campaign
 // fail: a seed with two traces, histories that could not be checked in time, kept files that could not be replayed.

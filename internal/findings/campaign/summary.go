@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -52,18 +53,10 @@ func failed(out io.Writer, r Result) {
 			fmt.Fprintf(out, "failed: %s: a history took too long to check\n", s.Scenario)
 		}
 		for _, f := range s.Failures {
-			fmt.Fprintf(out, "failed: %s: %s, in %s\n", s.Scenario, f.Cause.Key, Plural(f.Times, "run"))
+			fmt.Fprintf(out, "failed: %s: %s, in %s\n", s.Scenario, f.Cause.Key, textfmt.Plural(f.Times, "run"))
 			if f.File != "" {
 				fmt.Fprintf(out, "  replay: %s\n", ReplayCommand(f.File))
 			}
 		}
 	}
-}
-
-// Plural returns a number with its noun: "1 run", "2 runs".
-func Plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -232,7 +233,7 @@ func (m *Merged) replay(f Finding) string {
 	if f.File == "" {
 		return ""
 	}
-	return cmp.Or(f.Replayer, "windtunnel replay") + " " + findings.ShellQuote(filepath.Join(m.folder, f.File))
+	return cmp.Or(f.Replayer, "windtunnel replay") + " " + textfmt.ShellQuote(filepath.Join(m.folder, f.File))
 }
 
 // title names a finding in one line.

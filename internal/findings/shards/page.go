@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
@@ -70,7 +71,7 @@ func (m *Merged) commands(f Finding) []triage.Command {
 	if f.File == "" {
 		return nil
 	}
-	file := findings.ShellQuote(filepath.Join(m.folder, f.File))
+	file := textfmt.ShellQuote(filepath.Join(m.folder, f.File))
 	return []triage.Command{
 		{Name: "replay", Line: m.replay(f)},
 		{Name: "verify", Line: "windtunnel verify " + file, Note: "Run it on your fix."},
@@ -91,7 +92,7 @@ func bisectCommand(file string, h History) triage.Command {
 	}
 	const digits = 12
 	c.Line = fmt.Sprintf("windtunnel bisect %s %s %s", file,
-		findings.ShellQuote(good[:min(len(good), digits)]), findings.ShellQuote(bad[:min(len(bad), digits)]))
+		textfmt.ShellQuote(good[:min(len(good), digits)]), textfmt.ShellQuote(bad[:min(len(bad), digits)]))
 	return c
 }
 

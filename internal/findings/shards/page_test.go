@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
@@ -52,7 +53,7 @@ func TestSevenNightsAreOnThePage(t *testing.T) {
 	require.Equal(t, "7.7 h", p.Tonight().CPU())
 	require.Equal(t, triage.Fraction{Count: 766, Total: 1000}, p.Tonight().Statements)
 	known := p.Findings[1]
-	file := findings.ShellQuote(filepath.Join("merged", known.File))
+	file := textfmt.ShellQuote(filepath.Join("merged", known.File))
 	require.Equal(t, "windtunnel replay "+file, known.Commands[0].Line)
 	require.Equal(t, "windtunnel verify "+file, known.Commands[1].Line)
 	require.Contains(t, known.Commands[2].Line, " "+commitOf(2)[:12]+" "+commitOf(3)[:12])

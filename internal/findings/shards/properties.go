@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
@@ -81,7 +81,7 @@ func (t *Tally) judgeInvariant(name string) triage.Property {
 	switch {
 	case scenarios > 0:
 		p.Result, p.Detail = triage.Held, fmt.Sprintf("true in %s of %s aimed at it",
-			triage.Runs(runs), campaign.Plural(scenarios, "scenario"))
+			triage.Runs(runs), textfmt.Plural(scenarios, "scenario"))
 	case ran:
 		p.Detail = "no scenario that aims at it has reached all its states"
 	default:

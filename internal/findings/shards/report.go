@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 )
 
 // Limits of the lists in reports. The record has all.
@@ -66,13 +66,13 @@ func (m *Merged) describe(f Finding) string {
 }
 
 func (f Finding) note() string {
-	return fmt.Sprintf("%s, %s", f.Status, campaign.Plural(f.Runs, "run"))
+	return fmt.Sprintf("%s, %s", f.Status, textfmt.Plural(f.Runs, "run"))
 }
 
 // totals returns the lines about runs, coverage and findings.
 func (m *Merged) totals() []string {
 	runs := fmt.Sprintf("%s in %s",
-		campaign.Plural(m.Tally.Runs(), "run"), campaign.Plural(len(counted(m.Calls)), "shard"))
+		textfmt.Plural(m.Tally.Runs(), "run"), textfmt.Plural(len(counted(m.Calls)), "shard"))
 	if earlier := m.Earlier.Runs(); earlier > 0 {
 		runs += fmt.Sprintf(", %d with earlier merges", m.Tally.Runs()+earlier)
 	}
@@ -184,7 +184,7 @@ func (m *Merged) Report() findings.Report {
 	}
 	for _, scenario := range slices.Sorted(maps.Keys(m.Tally.Scenarios)) {
 		counts := m.Tally.Scenarios[scenario]
-		c := findings.Case{Class: class, Name: scenario, Title: scenario, Text: campaign.Plural(counts.Runs, "run")}
+		c := findings.Case{Class: class, Name: scenario, Title: scenario, Text: textfmt.Plural(counts.Runs, "run")}
 		if counts.Runs == 0 {
 			c.Verdict, c.Message = findings.Skipped, cmp.Or(counts.NotSearched, "it had no run")
 		}

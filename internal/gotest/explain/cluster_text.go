@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 )
@@ -22,7 +22,7 @@ func (f Finding) machines(b *strings.Builder) {
 			withLine(fault.What, fault.Place))
 		lost := fault.Lost[max(0, len(fault.Lost)-maxLost):]
 		if more := len(fault.Lost) - len(lost); more > 0 {
-			fmt.Fprintf(b, "    %s lost\n", campaign.Plural(more, "earlier change"))
+			fmt.Fprintf(b, "    %s lost\n", textfmt.Plural(more, "earlier change"))
 		}
 		for _, change := range lost {
 			fmt.Fprintf(b, "    %s\n", withLine(change.What+", by", change.Place))

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
@@ -101,7 +101,7 @@ func (s *Engine) build(patterns []string) error {
 		}
 	}
 	s.printf("built the tests of %s in %v\n",
-		campaign.Plural(built, "package"), time.Since(started).Round(100*time.Millisecond))
+		textfmt.Plural(built, "package"), time.Since(started).Round(100*time.Millisecond))
 	return nil
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -19,7 +19,7 @@ func (t Config) seedCommand(test run.Test, seed uint64) string {
 
 // searchCommand returns the command that searches one test, with further flags.
 func (t Config) searchCommand(test run.Test, flags string) string {
-	flags = t.withFlags(" --run "+findings.ShellQuote(test.Pattern())+" "+flags) + t.With.Flags()
+	flags = t.withFlags(" --run "+textfmt.ShellQuote(test.Pattern())+" "+flags) + t.With.Flags()
 	if t.Races != nil {
 		return "windtunnel races " + racesArguments(*t.Races, flags)
 	}
@@ -30,32 +30,32 @@ func (t Config) searchCommand(test run.Test, flags string) string {
 func racesArguments(settings journey.Settings, flags string) string {
 	quoted := func(words []string) (text string) {
 		for _, word := range words {
-			text += " " + findings.ShellQuote(word)
+			text += " " + textfmt.ShellQuote(word)
 		}
 		return text
 	}
-	return findings.ShellQuote(settings.File) + flags + quoted(settings.Flags()) + " --" +
+	return textfmt.ShellQuote(settings.File) + flags + quoted(settings.Flags()) + " --" +
 		quoted(append([]string{settings.Program}, settings.Args...))
 }
 
 // replayCommand returns the command that replays a failure file.
 func (t Config) replayCommand(path string) string {
-	return t.withFlags("windtunnel test --replay "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
+	return t.withFlags("windtunnel test --replay "+textfmt.ShellQuote(shortPath(path))) + t.replayFlags()
 }
 
 // verifyCommand returns the command that finds out whether the failure of a file is fixed.
 func (t Config) verifyCommand(path string) string {
-	return Config{Tags: t.Tags}.withFlags("windtunnel verify "+findings.ShellQuote(shortPath(path))) + t.replayFlags()
+	return Config{Tags: t.Tags}.withFlags("windtunnel verify "+textfmt.ShellQuote(shortPath(path))) + t.replayFlags()
 }
 
 // Selection returns the arguments that decide which tests are searched, and how they are built.
 func (t Config) Selection(packages []string) string {
 	selection := slices.Sorted(slices.Values(packages))
 	if t.Pattern != "." {
-		selection = append(selection, "--run="+findings.ShellQuote(t.Pattern))
+		selection = append(selection, "--run="+textfmt.ShellQuote(t.Pattern))
 	}
 	if t.Changed != "" {
-		selection = append(selection, "--changed-since="+findings.ShellQuote(t.Changed))
+		selection = append(selection, "--changed-since="+textfmt.ShellQuote(t.Changed))
 	}
 	flags := strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
 	if t.Races != nil {
@@ -68,7 +68,7 @@ func (t Config) Selection(packages []string) string {
 func (t Config) withFlags(command string) string {
 	for _, flag := range []struct{ name, value string }{{"tags", t.Tags}, {"skip", t.Without}} {
 		if flag.value != "" {
-			command += " --" + flag.name + "=" + findings.ShellQuote(flag.value)
+			command += " --" + flag.name + "=" + textfmt.ShellQuote(flag.value)
 		}
 	}
 	for _, flag := range []struct {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -213,7 +213,7 @@ func (s *Engine) outOfTime() {
 	case s.Races != nil:
 		advice = "use a longer --for, or select groups with --run"
 	}
-	s.printf("not searched: %s for which no time was left; %s\n", campaign.Plural(tests, s.Noun()), advice)
+	s.printf("not searched: %s for which no time was left; %s\n", textfmt.Plural(tests, s.Noun()), advice)
 }
 
 // skip notes a test, or a whole package, that skips itself.
@@ -245,10 +245,10 @@ func (s *Engine) reportSkipped() {
 		return
 	}
 	if s.Races != nil {
-		s.printf("%s could check nothing:\n", campaign.Plural(tests, "group"))
+		s.printf("%s could check nothing:\n", textfmt.Plural(tests, "group"))
 	} else {
-		s.printf("%s and %s are skipped:\n", campaign.Plural(tests, "test"),
-			campaign.Plural(len(lines)-tests, "subtest"))
+		s.printf("%s and %s are skipped:\n", textfmt.Plural(tests, "test"),
+			textfmt.Plural(len(lines)-tests, "subtest"))
 	}
 	for _, line := range lines[:min(len(lines), maxExcluded)] {
 		s.printf("  %s\n", line)

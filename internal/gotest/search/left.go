@@ -1,6 +1,6 @@
 package search
 
-import "github.com/windtunnel/windtunnel/internal/findings/campaign"
+import "github.com/windtunnel/windtunnel/internal/base/textfmt"
 
 // maxLeft is how many places are printed at which goroutines are left.
 const maxLeft = 10
@@ -30,12 +30,12 @@ func (s *Engine) leftBehind(searched []Searched) {
 	s.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
 	for i, place := range places {
 		if i == maxLeft {
-			s.printf("  and at %s; --json lists all\n", campaign.Plural(len(places)-i, "more place"))
+			s.printf("  and at %s; --json lists all\n", textfmt.Plural(len(places)-i, "more place"))
 			return
 		}
 		by := first[place]
 		if more[place] > 0 {
-			by += " and " + campaign.Plural(more[place], "more test")
+			by += " and " + textfmt.Plural(more[place], "more test")
 		}
 		s.printf("  %s, by %s\n", place, by)
 	}

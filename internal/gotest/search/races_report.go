@@ -12,10 +12,10 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
@@ -179,7 +179,7 @@ func (s *Engine) sayExamined(c *candidate) {
 	} else if elapsed-s.progress.printed >= 5*time.Second {
 		s.progress.printed = elapsed
 		fmt.Fprintf(s.Err, "%v: the first runs of %s are done\n", elapsed,
-			campaign.Plural(s.progress.groups, "group"))
+			textfmt.Plural(s.progress.groups, "group"))
 	}
 }
 
@@ -205,7 +205,7 @@ func (s *Engine) summarizeGroups() {
 				continue
 			}
 			if b, examined := s.examined[s.Races.Package()+"."+g.Name()]; examined && b.Obstacle == run.NoObstacle {
-				s.printf("%s  %s, in %s\n", heading, g.Title(), campaign.Plural(others[at].Held, "run"))
+				s.printf("%s  %s, in %s\n", heading, g.Title(), textfmt.Plural(others[at].Held, "run"))
 				heading = ""
 			}
 			others = slices.Delete(others, at, at+1)

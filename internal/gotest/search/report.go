@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -162,7 +162,7 @@ func (s *Engine) list() {
 	if len(s.result.Findings) < 2 {
 		return
 	}
-	s.printf("\n%s:\n", campaign.Plural(len(s.result.Findings), "failure"))
+	s.printf("\n%s:\n", textfmt.Plural(len(s.result.Findings), "failure"))
 	for i, f := range s.result.Findings {
 		same := ""
 		if i > 0 && f.Group != 0 && f.Group == s.result.Findings[i-1].Group {

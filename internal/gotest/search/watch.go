@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -30,7 +30,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 	if time.Since(w.printed) > 5*time.Second {
 		w.printed = time.Now()
 		fmt.Fprintf(w.search.Err, "%v: %s, %d of them failed\n",
-			time.Since(w.started).Round(time.Second), campaign.Plural(w.runs, "run"), w.failed)
+			time.Since(w.started).Round(time.Second), textfmt.Plural(w.runs, "run"), w.failed)
 	}
 }
 

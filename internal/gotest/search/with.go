@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
@@ -60,7 +61,7 @@ type untrustedSetup struct{ file, flags string }
 
 func (e untrustedSetup) Error() string {
 	return "a failure file does not run its setup command by itself; if you trust it, use\n" +
-		"  windtunnel test --replay " + findings.ShellQuote(e.file) + e.flags
+		"  windtunnel test --replay " + textfmt.ShellQuote(e.file) + e.flags
 }
 
 // ErrOutside is the error for Config.Outside with servers.

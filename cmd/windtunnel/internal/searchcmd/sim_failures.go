@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
@@ -156,7 +157,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) []campaig
 			continue
 		}
 		fmt.Fprintf(s.c.Err, "--- known failure: %s: %s, again in %s\nreplay: %s\n",
-			report.Scenario, cause.Cause.Key, campaign.Plural(cause.Times, "run"), campaign.ReplayCommand(cause.File))
+			report.Scenario, cause.Cause.Key, textfmt.Plural(cause.Times, "run"), campaign.ReplayCommand(cause.File))
 		known = append(known, cause.Failure)
 	}
 	return append(known, fresh...)

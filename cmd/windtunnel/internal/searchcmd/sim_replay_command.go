@@ -11,7 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -30,7 +30,7 @@ func (r *ReplayCommand) replayOther(c *console.Console, file explore.File) error
 	args := r.simtestArgs(cmp.Or(location, unknownPackage), test)
 	command := "go"
 	for _, arg := range args {
-		command += " " + findings.ShellQuote(arg)
+		command += " " + textfmt.ShellQuote(arg)
 	}
 	if location == "" {
 		return exitcode.With(exitcode.Usage,

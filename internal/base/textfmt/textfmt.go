@@ -1,0 +1,26 @@
+// Package textfmt formats counts and the arguments of commands for messages.
+package textfmt
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Plural returns a number with its noun: "1 run", "2 runs".
+func Plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// ShellQuote quotes an argument for a POSIX shell, where that is necessary.
+func ShellQuote(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool {
+		plain := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+		return !plain && !strings.ContainsRune("/._-+=:@%,", r)
+	}) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
