@@ -44,10 +44,10 @@ type Action uint8
 
 // The actions. Only the first three have a stack.
 const (
-	Performs  Action = iota // It executes the operation of a point.
-	IsDelayed               // It is delayed at a point, which it performs later.
-	Blocks                  // It begins to wait.
-	IsWoken                 // It is started, or its wait ends.
-	Runs                    // It is picked to run.
-	Selects                 // Its select statement has chosen a case.
+	Performs  Action = iota // executes the operation of a point
+	IsDelayed               // is delayed at a point, which it performs later
+	Blocks                  // begins to wait
+	IsWoken                 // is started, or its wait ends
+	Runs                    // is picked to run
+	Selects                 // has chosen a case of a select statement
 )

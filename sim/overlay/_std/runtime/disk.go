@@ -27,16 +27,16 @@ const (
 
 // seededDisk is what this process knows of its disk.
 var seededDisk struct {
-	memory   *shm.Disk    // It is nil if the program uses the files of the machine.
-	draws    uint64       // This counts the random numbers drawn for injected errors.
-	streams  [3][2]uint64 // These are the device and inode of each standard stream.
+	memory   *shm.Disk    // nil if the program uses the files of the machine
+	draws    uint64       // the count of random numbers drawn for injected errors
+	streams  [3][2]uint64 // the device and inode of each standard stream
 	maps     [seededDiskMaxMaps]seededDiskMapping
 	mapsUsed int // Entries of maps from this index on have never been used.
 
-	pid     []byte                  // This is the name of the process in /proc.
-	binary  []byte                  // This is the path of its executable on the machine.
-	program []byte                  // This is the path that the program sees, if that differs.
-	texts   [2 * seededMaxPath]byte // This is the storage of pid, binary and program.
+	pid     []byte                  // the name of the process in /proc
+	binary  []byte                  // the path of its executable on the machine
+	program []byte                  // the path that the program sees, if that differs
+	texts   [2 * seededMaxPath]byte // the storage of pid, binary and program
 
 	// The remaining fields are scratch space for the current system call.
 	creates bool // The call opens a file that does not exist yet.

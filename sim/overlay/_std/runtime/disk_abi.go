@@ -161,7 +161,7 @@ const (
 
 // These are the arguments of the calls whose names end in "at".
 const (
-	linux_AT_FDCWD            = ^uintptr(99) // This is -100 in a register.
+	linux_AT_FDCWD            = ^uintptr(99) // -100 in a register
 	linux_AT_SYMLINK_NOFOLLOW = 0x100
 	linux_AT_REMOVEDIR        = 0x200
 	linux_AT_SYMLINK_FOLLOW   = 0x400
@@ -212,6 +212,6 @@ const (
 	linux_LANDLOCK_ACCESS_FS_WRITE_FILE   = 1 << 1
 	linux_LANDLOCK_ACCESS_FS_MAKE_CHAR    = 1 << 6
 	linux_LANDLOCK_ACCESS_FS_MAKE_BLOCK   = 1 << 11
-	linux_LANDLOCK_ACCESS_FS_TRUNCATE     = 1 << 14 // It needs version 3.
-	linux_LANDLOCK_SCOPE_SIGNAL           = 1 << 1  // It needs version 6.
+	linux_LANDLOCK_ACCESS_FS_TRUNCATE     = 1 << 14 // since Landlock version 3
+	linux_LANDLOCK_SCOPE_SIGNAL           = 1 << 1  // since Landlock version 6
 )

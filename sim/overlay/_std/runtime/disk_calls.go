@@ -112,10 +112,10 @@ func seededDiskPaths(trap uintptr) int {
 type seededLast int
 
 const (
-	seededFollow      seededLast = iota // The call follows the link.
-	seededFollowSlash                   // It follows the link only if a slash comes after it.
-	seededFollowName                    // It follows the link only if no slash comes after it.
-	seededKeep                          // It creates, renames or removes the link itself.
+	seededFollow      seededLast = iota // follows the link
+	seededFollowSlash                   // follows the link only if a slash comes after it
+	seededFollowName                    // follows the link only if no slash comes after it
+	seededKeep                          // creates, renames or removes the link itself
 )
 
 // seededDiskLast returns what a call does with a link at the end of the path in the given argument.

@@ -54,7 +54,7 @@ func seededDiskRefuses(call *[7]uintptr) (errno uintptr) {
 		if call[2]&linux_IOC_IN != 0 {
 			return seededDiskCheckDescriptor(call[1])
 		}
-	case sys_fchmod, sys_fchown, sys_fsetxattr, sys_fremovexattr: // These also work on a read-only descriptor.
+	case sys_fchmod, sys_fchown, sys_fsetxattr, sys_fremovexattr: // allowed even on a read-only descriptor
 		return seededDiskCheckDescriptor(call[1])
 	}
 	return 0
@@ -74,7 +74,7 @@ func seededDiskCheckDescriptor(fd uintptr) (errno uintptr) {
 func seededDiskLandlock() {
 	const (
 		maxInherited = 64
-		changeNames  = 1<<14 - 1<<4 // These are the rights from LANDLOCK_ACCESS_FS_REMOVE_DIR to _REFER.
+		changeNames  = 1<<14 - 1<<4 // the rights from LANDLOCK_ACCESS_FS_REMOVE_DIR to _REFER
 		makeDevices  = linux_LANDLOCK_ACCESS_FS_MAKE_CHAR | linux_LANDLOCK_ACCESS_FS_MAKE_BLOCK
 	)
 	version, errno := seededSystemCall(sys_landlock_create_ruleset, 0, 0, linux_LANDLOCK_CREATE_RULESET_VERSION, 0)

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	seededMaxPath  = 4096 // This is PATH_MAX, which includes the final zero.
-	seededMaxLinks = 40   // This is MAXSYMLINKS.
+	seededMaxPath  = 4096 // PATH_MAX, which includes the final zero
+	seededMaxLinks = 40   // MAXSYMLINKS
 )
 
 // seededDiskResolve replaces the paths of a system call by those that the disk has on the machine.

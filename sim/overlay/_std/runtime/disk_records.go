@@ -42,7 +42,7 @@ func (r *seededDiskRecord) add(name, second string, parts *seededIovec, count in
 		part := parts.at(i)
 		copyPart(unsafe.Pointer(part.address), uint64(part.size))
 	}
-	m.Used += r.Size // This comes last, because the process may be killed at any time.
+	m.Used += r.Size // last, because the process may be killed at any time
 }
 
 // seededIovec is struct iovec.

@@ -21,7 +21,7 @@ var seededLog struct {
 		stack uint32
 	}
 	line    seededTaken // Each line of a stack is formatted here.
-	running guintptr    // This goroutine was picked last.
+	running guintptr    // the goroutine that was picked last
 }
 
 // seededLogs reports whether operations are logged.

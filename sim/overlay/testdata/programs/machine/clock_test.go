@@ -28,7 +28,7 @@ func TestWallClocks(t *testing.T) {
 		older.ModTime().Before(written.ModTime()))
 }
 
-var allocated = new([100]byte) // It follows the initialisation of package lister.
+var allocated = new([100]byte) // allocated after package lister is initialised
 
 func TestAfterListing(*testing.T) {
 	observe(time.Now().UnixNano(), lister.Ticks.Load(), drawn, &allocated[0])
