@@ -47,8 +47,8 @@ func (a *Answer) add(f explore.FileFailure, isWanted bool, runs int, path string
 
 // Doubts are what may hide the failure, or be the same bug in another form.
 type Doubts struct {
-	Failures []explore.FileFailure // These are the other failures.
-	Skipped  []string              // These subtests skip themselves.
+	Failures []explore.FileFailure // failures other than the recorded one
+	Skipped  []string              // subtests that skip themselves
 	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
 	// is the text of its line, or its position if the file has nothing else.
 	Unreached, Removed []string

@@ -15,7 +15,7 @@ const (
 
 // Standard says what it takes to call a bug fixed.
 type Standard struct {
-	Confidence float64 // It is in percent, above 0 and below 100.
+	Confidence float64 // in percent, above 0 and below 100
 	Rarer      float64 // The runs must also rule out a bug that has become this many times rarer. It is at least 1.
 }
 

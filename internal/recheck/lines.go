@@ -18,7 +18,7 @@ type tracker struct {
 
 	module  string
 	found   []move
-	removed []evidence.Line // These checks no longer exist. Any other line may be what a fix has changed.
+	removed []evidence.Line // checks that no longer exist; any other line may be what a fix has changed
 }
 
 // move is a line before and after an edit.

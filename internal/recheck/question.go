@@ -41,9 +41,9 @@ type subject interface {
 type round struct {
 	seed       uint64
 	runs       int
-	limit      time.Duration // It is 0 if a simulation gets all of its runs.
-	folder     string        // This folder gets its files.
-	untilFound bool          // It ends when the failure has happened.
+	limit      time.Duration // 0 if a simulation gets all of its runs
+	folder     string        // where the search writes its files
+	untilFound bool          // The search ends at the first run with the failure.
 }
 
 // session is a question about one version of the code.

@@ -27,7 +27,7 @@ const (
 // Result is what a verification has found out.
 type Result struct {
 	Status     Status  `json:"verdict"`
-	Confidence float64 `json:"confidence,omitempty"` // It is in percent, and set only for Fixed.
+	Confidence float64 `json:"confidence,omitempty"` // in percent, and set only for Fixed
 	Reason     string  `json:"reason"`
 	Advice     string  `json:"advice,omitempty"`
 	// Failures has the recorded failure as it is now, or else the others.

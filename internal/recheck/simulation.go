@@ -30,9 +30,9 @@ const (
 type simulation struct {
 	session        *session
 	binary, folder string
-	placed         []bool // It says which watched lines have a probe.
+	placed         []bool // whether each watched line has a probe
 
-	runs int // These runs have taken this long.
+	runs int // runs so far; took is their total time
 	took time.Duration
 }
 

@@ -32,8 +32,8 @@ type Verification struct {
 	Question
 	Standard
 	Before   evidence.Rate // Before is the rate of the failure without the fix.
-	Corpus   string        // This folder may have the corpus of the search that has found the failure.
-	Out      string        // This folder gets the file of a new run that fails.
+	Corpus   string        // folder that may have the corpus of the search that found the failure
+	Out      string        // folder for the file of a new run that fails
 	Progress io.Writer
 
 	round int // Each search has this many runs.
@@ -63,7 +63,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 			textfmt.Plural(a.runs(), "run"))
 	}
 	v.Before, v.Seen = evidence.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
-	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // It is of a released version.
+	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
 		found := v.File
 		found.Failure = *a.Found
 		v.File.Config = evidence.AddLines(found, s.module).Config

@@ -15,20 +15,20 @@ type Account struct {
 	Delays []Delay
 	// Machines has what went wrong on the nodes of a cluster.
 	Machines []MachineFault
-	Steps    []Step // These operations race, or lead to the failure.
+	Steps    []Step // the operations that race, or lead to the failure
 	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
 	// run, they are those of the failing goroutine that may have come too late.
 	Rivals []Rival
 	// Suspects are, in a run without delays, the operations of other goroutines on which the last ones of the failing
 	// goroutine depend. A delay at one of them is likely to make the test pass.
 	Suspects []overlay.Taken
-	Passing  *Passing // It is nil until Compare is called.
-	Notes    []string // They say what the test wanted from outside: "refused tcp 192.0.2.1:80".
+	Passing  *Passing // nil until Compare is called
+	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
 	Log, LastLines Log
-	Statements     *Statements // It is nil if the test has no databases.
+	Statements     *Statements // nil if the test has no databases
 	Conditions
 	verdict.Details
 
@@ -48,10 +48,10 @@ type Rival struct {
 type Passing struct {
 	// Delays make the test pass. There are none unless the failing run has none.
 	Delays []Delay
-	Steps  []Step // These are the racing operations in the order of this run.
+	Steps  []Step // the racing operations in the order of this run
 	// Subtest names the subtest that has failed first and passes now, if others still fail.
 	Subtest string
-	Took    time.Duration // This is the virtual time until the test has ended.
+	Took    time.Duration // virtual time until the end of the test
 }
 
 // narrator describes the runs of one test.

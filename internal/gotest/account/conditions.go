@@ -15,16 +15,16 @@ import (
 type Conditions struct {
 	// Began is the time at which the run began. It is zero if that is the usual one, or if nothing has read the clock.
 	Began      time.Time   `json:"began,omitzero"`
-	ShortReads []ShortRead `json:"short_reads,omitempty"` // It has the first one of each line.
+	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first one of each line
 	// Warnings say what of its installed servers is not simulated, which may be the cause of the failure.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ShortRead is a read from a TCP connection that has returned only a part of a write.
 type ShortRead struct {
-	gotest.Place     // It is empty if only the standard library is on the stack
+	gotest.Place     // empty if only the standard library is on the stack
 	Got          int `json:"got"`   // bytes
-	Whole        int `json:"whole"` // It returns so many bytes if the write arrives at once.
+	Whole        int `json:"whole"` // bytes that the read returns if the write arrives at once
 }
 
 func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditions) {

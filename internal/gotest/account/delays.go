@@ -16,12 +16,12 @@ const MaxDelays = 12
 
 // Delay describes where a goroutine is delayed.
 type Delay struct {
-	Goroutine string `json:"goroutine"` // It is named after the function that it runs.
+	Goroutine string `json:"goroutine"` // named after the function that it runs
 	// When is "before" or "after" the line, or "from" for a goroutine that is started there and delayed everywhere.
 	When string `json:"when"`
 	gotest.Place
 	Origin   Origin `json:"origin,omitempty"`
-	Function string `json:"function,omitempty"` // This function has the line.
+	Function string `json:"function,omitempty"` // the function that contains the line
 	// Callers has the lines of the module that lead to the line, innermost first.
 	Callers []Caller `json:"callers,omitempty"`
 	// Operation is the function of the standard library that the line calls: "sync.(*Mutex).Lock".
@@ -33,7 +33,7 @@ type Delay struct {
 	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
 	Deadline bool `json:"deadline,omitempty"`
 
-	Excerpt []string `json:"-"` // These are the numbered lines around the line.
+	Excerpt []string `json:"-"` // the numbered lines around the line
 	Pass    int      `json:"-"` // Goroutines had passed the line so often before.
 	// Lasted is the virtual time that has passed during the delay. Beside goroutines that poll, it can be long.
 	Lasted time.Duration `json:"-"`

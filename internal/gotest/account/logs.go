@@ -15,7 +15,7 @@ import (
 // LogLine is a line that the program of a node has printed.
 type LogLine struct {
 	Node string        `json:"node"`
-	At   time.Duration `json:"at"` // This virtual time is exact to about the latency of the network.
+	At   time.Duration `json:"at"` // virtual time, exact to about the latency of the network
 	Text string        `json:"text"`
 }
 

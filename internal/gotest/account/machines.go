@@ -15,7 +15,7 @@ import (
 type MachineFault struct {
 	Kind string        `json:"kind"`
 	Node string        `json:"node,omitempty"`
-	At   time.Duration `json:"at"` // This is the virtual time since the test began.
+	At   time.Duration `json:"at"` // virtual time since the test began
 	What string        `json:"what"`
 	gotest.Place
 	Lost []LostChange `json:"lost,omitempty"` // A power cut has lost these changes, the latest ones last.

@@ -8,8 +8,8 @@ import (
 
 // These limits say how much of a race a report has.
 const (
-	maxBefore = 2 // It shows so many lines of the delayed goroutine before the delay.
-	maxAfter  = 4 // It shows so many after the delay.
+	maxBefore = 2 // lines of the delayed goroutine before the delay
+	maxAfter  = 4 // lines after the delay
 	maxNear   = 8 // Rivals are sought for so many lines after the delay, and a third as many before it.
 	maxRivals = 4
 )
@@ -20,7 +20,7 @@ type race struct {
 	goroutine uint32
 	// with is the run that has the delay, and without one that lacks it. The timeline of the latter may be nil.
 	with, without view
-	rivals        []int // These are indexes of events in with, the closest to the delay first.
+	rivals        []int // indexes of events in with, the closest to the delay first
 }
 
 // view is a run with the index of the event at which the goroutine of a race reaches the point of the delay.
@@ -106,7 +106,7 @@ func (v view) conflicts(end int) map[eventKey]int {
 		}
 		if n := slices.IndexFunc(near, e.conflicts); n >= 0 {
 			distance[e.key()] = n + 1
-			if e.origin == Dependency { // It is often the polling loop of a library.
+			if e.origin == Dependency { // often the polling loop of a library
 				distance[e.key()] += len(near)
 			}
 		}

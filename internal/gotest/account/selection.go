@@ -9,9 +9,9 @@ import (
 const (
 	maxSteps  = 20 // Only the delays and their rivals can exceed it.
 	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
-	maxNew    = 4  // It shows so many lines that the passing run never reaches.
-	maxWaits  = 6  // It shows so many waits that never end.
-	maxEnding = 3  // It shows so many of the last lines of the goroutine that fails.
+	maxNew    = 4  // lines that the passing run never reaches
+	maxWaits  = 6  // waits that never end
+	maxEnding = 3  // last lines of the goroutine that fails
 )
 
 // selection chooses the events of a run that a report shows.
@@ -19,7 +19,7 @@ type selection struct {
 	*timeline
 	end    int // Later events follow the failure.
 	chosen map[int]bool
-	rivals map[int]bool // These events overtake a delayed goroutine.
+	rivals map[int]bool // the events that overtake a delayed goroutine
 }
 
 func newSelection(l *timeline, end int) *selection {

@@ -19,24 +19,24 @@ import (
 
 // Statements is what the databases of a cluster were asked, as far as it matters for a failure.
 type Statements struct {
-	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // Some of them seem to form it.
-	Shown   []Statement        `json:"shown"`             // They are ordered by time.
+	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // the anomaly that some of the statements seem to form
+	Shown   []Statement        `json:"shown"`             // ordered by time
 	Total   int                `json:"total"`
-	TestLog []string           `json:"test_log,omitempty"` // These are the last lines of the test itself.
+	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself logged
 }
 
 // Statement is an SQL statement or a Redis command.
 type Statement struct {
-	At     time.Duration `json:"at"`     // It has reached the server at this virtual time.
-	Client string        `json:"client"` // It names the node, and its goroutine or connection if several are shown.
+	At     time.Duration `json:"at"`     // virtual time of arrival at the server
+	Client string        `json:"client"` // the node, and its goroutine or connection if several are shown
 	Server string        `json:"server"`
 	Text   string        `json:"text"`
-	Result string        `json:"result,omitempty"` // It is empty if the server has not replied.
-	Waited time.Duration `json:"waited,omitempty"` // It has waited so long, for example for a lock.
+	Result string        `json:"result,omitempty"` // empty if the server has not replied
+	Waited time.Duration `json:"waited,omitempty"` // time spent blocked, for example on a lock
 	Lost   bool          `json:"lost,omitempty"`   // The reply has not reached the client.
 	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
-	gotest.Place        // This innermost line of the test's or the program's module has sent it.
+	gotest.Place        // the sender's innermost line in the module of the test or program
 }
 
 // statements selects those of a described run that has failed. It is nil if there are none.
@@ -238,7 +238,7 @@ func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events 
 		report = cmp.Or(t.statements(r, f), report)
 	}
 	d, senders := deliveriesOf(r.Trace), sendersOf(t.Package, r.Guests)
-	var last trace.Event // This is the latest relevant one before the failure.
+	var last trace.Event // the latest relevant event before the failure
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
 			for _, s := range statementsOf(tx, tx.Client, senders) {

@@ -18,7 +18,7 @@ import (
 type Step struct {
 	Goroutine string
 	gotest.Place
-	Notes []string // They say in which function the line is, and what happens there: "woken by worker".
+	Notes []string // the function of the line, and what happens there: "woken by worker"
 }
 
 // storyteller turns the chosen events of a failing run, and of a passing one, into steps.
@@ -132,7 +132,7 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	file, number, _ := findings.Position(f)
 	place := gotest.Place{File: file}
-	place.Line, _ = strconv.Atoi(number) // It is 0 without a position.
+	place.Line, _ = strconv.Atoi(number) // 0 without a position
 	for _, folder := range []string{t.Package.Module, t.Package.ModuleCache, ""} {
 		if place.Text == "" && file != "" {
 			at := overlay.Frame{File: filepath.Join(folder, file), Line: place.Line}

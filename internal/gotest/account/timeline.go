@@ -11,13 +11,13 @@ import (
 type event struct {
 	*site
 	goroutine    uint32
-	first, point uint32 // These are the numbers of its first and last points.
+	first, point uint32 // the numbers of the event's first and last points
 	stack        uint32
 	uses         []use
 	phase        phase
 	blocks       bool  // The goroutine waits at its end.
-	closed       bool  // Its channel is closed.
-	panicking    bool  // It is a deferred call of a panic.
+	closed       bool  // The channel is closed.
+	panicking    bool  // The event is in a deferred call during a panic.
 	selected     bool  // A select statement has ended, with the case chosen.
 	chosen       int32 // See shm.Operation.Case.
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
@@ -82,8 +82,8 @@ type timeline struct {
 	events  []event
 	stacks  map[uint32]overlay.Taken
 	sent    map[uint64]bool
-	last    map[uint32]int // It has the index of the last event of each goroutine.
-	running uint32         // This goroutine ran last.
+	last    map[uint32]int // index of the last event of each goroutine
+	running uint32         // the goroutine that ran last
 	// failedAt is the number of events before the first failed check, and failed its goroutine, or 0 if there is none.
 	failedAt int
 	failed   uint32

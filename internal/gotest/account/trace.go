@@ -118,7 +118,7 @@ func inOrder(events []trace.Event) []trace.Event {
 	last := trace.Event{Step: 1}
 	for i := range events {
 		e := &events[i]
-		if e.Kind == trace.Log { // It is neither numbered nor hashed.
+		if e.Kind == trace.Log { // Log lines are neither numbered nor hashed.
 			e.ID, e.Step = 0, last.Step
 			continue
 		}

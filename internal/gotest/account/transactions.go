@@ -42,7 +42,7 @@ var probe = regexp.MustCompile(
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
-	senders := map[moment]uint32{} // It has the goroutines of the requests that are not muted.
+	senders := map[moment]uint32{} // the goroutines of the requests that are not muted
 	for _, s := range g.Traffic {
 		switch {
 		case s.Data == nil:
@@ -94,11 +94,11 @@ type disruption struct {
 
 // How much a transaction has to do with a failure, by reason. They add up.
 const (
-	scoreTable    = 10 // It writes a table that the failure's message names. That outweighs all other reasons.
-	scoreNamed    = 4  // It has a value that the failure's message has, too.
-	scoreHit      = 3  // A disruption of its client or server falls into it, or is next after it.
-	scoreTroubled = 2  // It has an error, or no reply.
-	scoreRelated  = 1  // It shares a row or a value with one that has such a reason.
+	scoreTable    = 10 // writes a table that the failure's message names; outweighs all other reasons
+	scoreNamed    = 4  // shares a value with the failure's message
+	scoreHit      = 3  // overlaps or directly precedes a disruption of its client or server
+	scoreTroubled = 2  // has an error, or no reply
+	scoreRelated  = 1  // shares a row or a value with a transaction that has such a reason
 )
 
 // maxStatements is how many a report shows.

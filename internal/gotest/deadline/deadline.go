@@ -35,7 +35,7 @@ const (
 // Failure is how a run has failed.
 type Failure struct {
 	Class      Class
-	InTestCode bool // It is at a line of a test file.
+	InTestCode bool // The failing line is in a test file.
 }
 
 // Ruling says whether a failure is reported.
@@ -43,9 +43,9 @@ type Ruling int
 
 // The rulings.
 const (
-	Dismiss      Ruling = iota // It follows from the timeout.
-	Count                      // It is a bug.
-	NeedsControl               // It is a bug if the test passes with the delays of [Control].
+	Dismiss      Ruling = iota // a consequence of the timeout
+	Count                      // a bug
+	NeedsControl               // a bug if the test passes with the delays of [Control]
 )
 
 // Judge rules on the failure of a run that has such a delay, and has recorded its visits.

@@ -15,7 +15,7 @@ func LosesSlot(r overlay.Result) bool {
 	if !ok || len(r.Visits) == shm.MaxVisits { // The end of the run is not known.
 		return false
 	}
-	latest := map[uint64]shm.Visit{} // This is the goroutine's latest use of each channel.
+	latest := map[uint64]shm.Visit{} // the goroutine's latest use of each channel
 	for _, v := range before {
 		if v.Goroutine == hold.Goroutine && v.Buffer != shm.NoBuffer {
 			latest[v.Object] = v
@@ -40,7 +40,7 @@ func undoes(v, earlier shm.Visit) bool {
 // acquires reports whether a visit takes a slot: its line is where some goroutine begins to use the channel, and that
 // goroutine later does the opposite.
 func acquires(taken shm.Visit, visits []shm.Visit) bool {
-	first := map[uint32]shm.Visit{} // This is the first use of the channel by each goroutine.
+	first := map[uint32]shm.Visit{} // the first use of the channel by each goroutine
 	for _, v := range visits {
 		if v.Object != taken.Object || v.Buffer == shm.NoBuffer {
 			continue

@@ -157,10 +157,10 @@ func (x Explainer) Confirm(
 
 // plainRunner runs the attempts of one confirmation within its time.
 type plainRunner struct {
-	fails func(attempt) bool // It runs the test once.
-	limit time.Duration      // This is the time for all attempts.
+	fails func(attempt) bool // runs the test once
+	limit time.Duration      // the time for all attempts
 	until time.Time          // No attempt begins later, except for the final runs.
-	first *Confirmation      // This is the result of the first attempt, if that has used up the time by itself.
+	first *Confirmation      // the result of the first attempt, if that has used up the time by itself
 	tried int
 }
 

@@ -15,7 +15,7 @@ import (
 // Explainer reduces failures to the delays that matter, and runs them by plain go test.
 type Explainer struct {
 	Overlay  overlay.Overlay
-	Flags    []string // These flags of go test are for the build.
+	Flags    []string // build flags of go test
 	Parallel int
 	// Share is the time that a failure may take. It shortens its confirmation, within bounds. Zero does not.
 	Share time.Duration
@@ -23,11 +23,11 @@ type Explainer struct {
 
 // Explanation is a failure that was reduced.
 type Explanation struct {
-	Test    run.Test // It plays a single program if the failure is that of one.
+	Test    run.Test // restricted to a single program if the failure is that of one
 	Cause   *explore.Failure
 	File    explore.File
 	Account account.Account
-	Native  *Confirmation // It is nil if plain go test was not tried.
+	Native  *Confirmation // nil if plain go test was not tried
 	// NotTried says why it was not.
 	NotTried error
 }

@@ -16,7 +16,7 @@ type Finding struct {
 	Package string   `json:"package"`
 	Module  string   `json:"-"` // The places of the finding are relative to this folder.
 	Test    string   `json:"test"`
-	Also    []string `json:"also,omitempty"` // These other tests of the package fail in the same way.
+	Also    []string `json:"also,omitempty"` // other tests of the package that fail in the same way
 	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
 	AlsoWrong []string `json:"also_wrong,omitempty"`
 	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
@@ -25,9 +25,9 @@ type Finding struct {
 	Curl     string `json:"curl,omitempty"`
 	Kind     Kind   `json:"kind"`
 	Function string `json:"function,omitempty"` // A crash or a race happened in this function.
-	Key      string `json:"key"`                // It identifies the failure, by a position and what happened there.
+	Key      string `json:"key"`                // identifies the failure by a position and what happened there
 	Message  string `json:"message"`
-	Known    bool   `json:"known"` // Its file existed before.
+	Known    bool   `json:"known"` // The failure file existed before the search.
 	// Accepted is the reason for which it does not make the search fail. It is empty if it does.
 	Accepted string `json:"accepted,omitempty"`
 	Times    int    `json:"times"` // So many runs have failed with it.
@@ -56,8 +56,8 @@ type Finding struct {
 	Plain      *PlainTest `json:"plain,omitempty"`
 	NotWritten string     `json:"not_written,omitempty"`
 	File       string     `json:"file,omitempty"`
-	Replay     string     `json:"replay,omitempty"` // This is the command that replays it.
-	Page       string     `json:"page,omitempty"`   // This file has the space-time diagram of a cluster.
+	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
+	Page       string     `json:"page,omitempty"`   // the file with the space-time diagram of a cluster
 
 	Steps        []account.Step `json:"-"`
 	PassingSteps []account.Step `json:"-"`

@@ -19,7 +19,7 @@ type pause struct {
 	turn int
 	// rival reports that the operation overtakes a delayed goroutine; see account.Rival.
 	rival  bool
-	length time.Duration // It does not sleep if this is 0.
+	length time.Duration // 0 for no sleep
 	pass   int           // In the failing run, goroutines had passed the line so often before the delay.
 	once   bool          // Only that pass sleeps.
 	// simple keeps the sleep out of expressions, which needs no type parameters.
@@ -186,7 +186,7 @@ func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause
 // scheduled returns the pauses with lengths for which the turns of the selected ones follow each other.
 func scheduled(pauses []pause, selected map[int]bool) []pause {
 	all := slices.Clone(pauses)
-	now, ends := time.Duration(0), map[uint32]time.Duration{} // These are the ends of the goroutines' pauses.
+	now, ends := time.Duration(0), map[uint32]time.Duration{} // when the pause of each goroutine ends
 	for i := range all {
 		all[i].length = 0
 		if !selected[i] {

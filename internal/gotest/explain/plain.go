@@ -50,8 +50,8 @@ const (
 	plainRuns = 10
 	// plainTries is the number of runs after which a test that never fails needs sleeps.
 	plainTries   = 2
-	plainFor     = 8 * time.Second  // This is the time for all runs.
-	plainTimeout = 20 * time.Second // This is the time for one run.
+	plainFor     = 8 * time.Second  // for all runs
+	plainTimeout = 20 * time.Second // for one run
 )
 
 // WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go test.

@@ -13,9 +13,9 @@ import (
 type sleep struct {
 	line   int
 	where  position
-	method string // The line calls it: "Unlock". It is empty for an operation of the language, such as a send.
-	number int    // It is different for each sleep of a package, because it names a variable.
-	simple bool   // It stays out of expressions.
+	method string // the method that the line calls, such as "Unlock"; empty for a built-in operation
+	number int    // unique within a package, because it names a variable
+	simple bool   // The sleep is never placed inside an expression.
 }
 
 // position says where a sleep goes, relative to the statement at a line.
@@ -30,8 +30,8 @@ const (
 // statements is what a source file has at a line.
 type statements struct {
 	innermost ast.Stmt
-	literal   *ast.FuncLit   // It begins at the line.
-	function  *ast.BlockStmt // This is the body around the line.
+	literal   *ast.FuncLit   // the function literal that begins at the line
+	function  *ast.BlockStmt // the function body around the line
 }
 
 // sleepVariable begins the names of the variables in the environment that control sleeps. Each has three numbers:

@@ -11,14 +11,14 @@ import (
 type arm int
 
 const (
-	blindArm      arm = iota // The seed draws all delays and faults.
-	pairArm                  // It adds a delay, for a pair of sites or a single one.
-	aimArm                   // It adds a fault at a message or a write.
-	longArm                  // It adds a delay above overlay.MaxStall.
-	deadlineArm              // It adds a delay until a timer fires, or continues a run that has one.
-	dependencyArm            // It adds a delay within a dependency, or continues a run that has one.
-	arms                     // This is the number of arms.
-	siteArm                  // This is no arm of its own: its mutations are for pairArm and longArm.
+	blindArm      arm = iota // lets the seed draw all delays and faults
+	pairArm                  // adds a delay, for a pair of sites or a single one
+	aimArm                   // adds a fault at a message or a write
+	longArm                  // adds a delay above overlay.MaxStall
+	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
+	dependencyArm            // adds a delay within a dependency, or continues a run that has one
+	arms                     // the number of arms
+	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
 	corpusArm                // An entry of the corpus runs again.
 )
 
@@ -31,8 +31,8 @@ type Options struct {
 }
 
 const (
-	openingRuns = 8  // This many runs at the start are blind, except the quiet one.
-	quietRun    = 2  // This is the index of the first run without delays and faults, which later ones mutate.
+	openingRuns = 8  // runs at the start that are blind, except the quiet one
+	quietRun    = 2  // index of the first run without delays and faults, which later ones mutate
 	quietEvery  = 64 // One run in this many is a quiet one with other random numbers.
 	corpusEvery = 3  // One run in this many is an entry of the corpus, while there are any.
 	maxLag      = 64 // At most this many runs are planned before the result of the first of them is known.

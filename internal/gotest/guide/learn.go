@@ -18,7 +18,7 @@ func (g *Guide) learn(r *run) {
 		}
 		g.consider(m, r, context)
 	}
-	var fresh []Feature // These are new, or were reached by a simpler plan than before.
+	var fresh []Feature // features that are new, or were reached by a simpler plan than before
 	novel := 0
 	for _, f := range o.features {
 		before, known := g.costs[f]
@@ -121,7 +121,7 @@ func (g *Guide) consider(m mutation, r *run, context uint64) {
 		add(a, m)
 	}
 	if g.options.LongDelays && a == pairArm && m.arm != pairArm {
-		if m.arm == siteArm { // It races with timeouts, which make no pairs, and which guard frequent sites as well.
+		if m.arm == siteArm { // A site may race with a timeout, which makes no pair and guards frequent sites, too.
 			m.weight = m.longWeight
 		}
 		m.weight /= float64(1 + 4*parent.cost()) // A sleep in a test is outlasted without any other change.

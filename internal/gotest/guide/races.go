@@ -193,7 +193,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	hot := s.visits[v.Site] > hotVisits && position%16 != 0
 	ofSite, oldest := 0, 0
 	for i := len(recent) - 1; i >= 0; i-- {
-		earlier := &recent[i] // This loop is the hottest of the host, so it copies nothing.
+		earlier := &recent[i] // no copy in the hottest loop of the host
 		if earlier.Site == v.Site {
 			if earlier.position == a.position && earlier.Access == a.Access {
 				return // this call has had the object already
@@ -218,7 +218,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 // the timer has concerned it.
 func (s *races) noteDeadline(a access, first bool) {
 	site := uint64(a.Site)
-	if first { // These places must not displace those between two steps.
+	if first { // First accesses must not displace those between two steps.
 		site = ^site
 	}
 	f := featureOf(deadlineFeature, site)

@@ -30,8 +30,8 @@ func framesOf(stack string, frame *regexp.Regexp) (frames []records.Frame) {
 
 // goroutine is one whose stack the runtime has recorded.
 type goroutine struct {
-	function, position string // They name the innermost frame of the program.
-	state              string // An example is "chan receive".
+	function, position string // of the innermost frame of the program
+	state              string // such as "chan receive"
 	stack              string
 }
 

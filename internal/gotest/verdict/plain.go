@@ -64,7 +64,7 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 			return j.locate(DataRace, framesOf(stack, raceFrame)).Same(cause)
 		})
 	case s == Leak:
-		return strings.Contains(output, "found unexpected goroutines") // This is the message of goleak.
+		return strings.Contains(output, "found unexpected goroutines") // goleak's message
 	case s == LostSlot:
 		return Logged([]byte(output), strings.TrimPrefix(cause.Key, string(s)+" at "))
 	case s == Exits:

@@ -16,7 +16,7 @@ import (
 // The entries of the temporary folder of a bisection.
 const (
 	planFile   = "plan.json"
-	doubtsFile = "doubts.json" // It has the doubts of the latest step.
+	doubtsFile = "doubts.json" // the doubts of the latest step
 	treeFolder = "tree"
 )
 
