@@ -1,16 +1,15 @@
 package windtunnel_test
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var runDemo = flag.Bool("demo", false, "run the README's demo, which compiles programs")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 func readme(t *testing.T) string {
 	text, err := os.ReadFile("README.md")
@@ -24,9 +23,7 @@ func TestReadmeIsShort(t *testing.T) {
 
 // The tests of internal/dev/e2e/manual run the example of a failure.
 func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
-	if !*runDemo {
-		t.Skip("compiles programs; .ci/run demo runs it")
-	}
+	need.Compiler(t)
 	const command = "go run ./cmd/windtunnel demo"
 	require.Contains(t, readme(t), "\n"+command+" ")
 	words := strings.Fields(command)

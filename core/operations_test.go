@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -20,27 +20,27 @@ func realEnv(t *testing.T) core.Env {
 }
 
 func TestOperationsOfLatch(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *core.Latch { return core.NewLatch(realEnv(t)) },
 		(*core.Latch).Open, (*core.Latch).IsOpen, (*core.Latch).Wait)
 }
 
 // A signal has one waiter at a time.
 func TestOperationsOfSignal(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() core.Signal { return realEnv(t).NewSignal() }, core.Signal.Notify, ops.Once(core.Signal.Wait))
 }
 
 // A mailbox has one owner, which takes.
 func TestOperationsOfMailbox(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	type mailbox = core.Mailbox[int]
 	ops.Check(t, func() *mailbox { return core.NewMailbox[int](realEnv(t).NewSignal(), 2) },
 		(*mailbox).Put, ops.Once((*mailbox).Take), (*mailbox).Len, (*mailbox).Refused)
 }
 
 func TestOperationsOfGroup(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *core.Group { return core.NewGroup(realEnv(t), context.Background()) },
 		ops.Named("Go", func(g *core.Group, err error) { g.Go("task", func(context.Context) error { return err }) }),
 		(*core.Group).Cancel, ops.End((*core.Group).Wait))

@@ -1,7 +1,6 @@
 package scenarios_test
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,11 +9,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
-
-var write = flag.Bool("write", false, "write SCENARIOS.md instead of comparing it")
 
 const document = "../SCENARIOS.md"
 
@@ -29,7 +27,7 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 		}
 		return names
 	})
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(document, []byte(want), 0o644))
 		return
 	}

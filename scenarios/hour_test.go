@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"context"
-	"flag"
 	"maps"
 	"reflect"
 	"runtime"
@@ -18,14 +17,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
-
-var wholeHour = flag.Bool("hour", false, "hold an hour of jobs to all invariants, not some minutes")
 
 // aRound is the duration of a round. Everything that starts in a round has ended, and is forgotten, by its end.
 const aRound = time.Minute
@@ -157,10 +154,7 @@ func (s *Stage) visit(env core.Env) {
 // An hour of jobs leaves nothing behind, and all other invariants hold, too.
 func TestAnHourLeavesNoResidue(t *testing.T) {
 	t.Parallel()
-	rounds := 6
-	if *wholeHour {
-		rounds = 60
-	}
+	rounds := need.Of(6, 60)
 	outcome := check.Execute(check.Settings{Name: "hour", Chooser: choice.NewSeeded(1)},
 		hour{rounds: rounds}.scenario().Play)
 	require.Nil(t, outcome.Failure)
@@ -191,13 +185,8 @@ func (h hour) playAlone(r *check.Run) {
 // After an hour no role keeps more than after ten minutes, and the heap has grown by no more than the task names
 // that the simulator keeps.
 func TestAnHourLeavesMemoryFlat(t *testing.T) {
-	if !*wholeHour {
-		effort.Long(t)
-	}
-	first, last := 5, 20
-	if *wholeHour {
-		first, last = 10, 60
-	}
+	need.Long(t)
+	const first, last = 10, 60
 	var prints []footprint // by round
 	alone := hour{rounds: last, after: func(s *Stage, _ int) {
 		s.audit.Forget()

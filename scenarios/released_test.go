@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"os"
 	"path/filepath"
 	"testing"
@@ -13,13 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-var record = flag.String("record", "", "write what this version makes into this folder instead of reading "+
-	"testdata/released; see the README there")
 
 // flawedPrograms each fail by one kind of choice. What a failure file says about that choice must keep its
 // meaning.
@@ -174,7 +171,7 @@ func TestFailuresOfReleasedVersionsReplay(t *testing.T) {
 	for name, program := range flawedPrograms {
 		t.Run(name, func(t *testing.T) {
 			scenario := check.Scenario(name, program)
-			if *record != "" {
+			if need.Record() != "" {
 				recordFailure(t, scenario)
 				return
 			}
@@ -205,6 +202,6 @@ func recordFailure(t *testing.T, scenario explore.Scenario) {
 	require.NoError(t, err)
 	data, err := shrunk.File.Encode()
 	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(*record, 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(*record, scenario.Name+".json"), data, 0o644))
+	require.NoError(t, os.MkdirAll(need.Record(), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(need.Record(), scenario.Name+".json"), data, 0o644))
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -19,7 +19,7 @@ import (
 // with -sim.seeds or -sim.for, it must also reach every coverage state that its scenarios name, and be affected by
 // every kind of fault, which takes three times as many runs. If it does not, the absence of failures means little.
 func TestScenarios(t *testing.T) {
-	demands := effort.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
+	demands := need.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
 		one := simtest.Scenario{Name: s.ID, Body: s.Play}

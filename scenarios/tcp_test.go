@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -16,22 +15,21 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-var overTCP = flag.String("tcp", "two-takers", "the scenario to play over TCP, or all")
-
 // TestScenariosOverTCP runs scenarios on real nodes: the same bodies and the same invariants, except for
 // durations, on this machine's clock, scheduler and loopback interface. Runs are perturbed, so that no two are
-// alike.
+// alike. With -race it runs all that need no simulated fault, and otherwise one.
 func TestScenariosOverTCP(t *testing.T) {
 	selected := slices.DeleteFunc(scenarios.All(), func(s *scenarios.Scenario) bool {
-		return !s.OverTCP() || *overTCP != "all" && *overTCP != s.ID
+		return !s.OverTCP() || !need.RaceDetector && s.ID != "two-takers"
 	})
-	require.NotEmpty(t, selected, "no scenario %q runs over TCP", *overTCP)
+	require.NotEmpty(t, selected, "no scenario runs over TCP")
 	before := goleak.IgnoreCurrent()
 	t.Run("group", func(t *testing.T) {
 		for _, s := range selected {

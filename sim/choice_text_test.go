@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 func TestEveryNonDefaultChoiceIsDescribedUnderItsKey(t *testing.T) {
-	for seed := range effort.Of[uint64](1, 4) {
+	for seed := range need.Of[uint64](1, 4) {
 		recorder := choice.NewRecorder(choice.NewSeeded(seed))
 		w := tracedChatter(recorder, everyFault())
 		mustRun(t, w)

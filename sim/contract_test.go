@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/envtest"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -17,9 +17,9 @@ import (
 // themselves request faults that lose messages.
 func TestEnvKeepsTheContract(t *testing.T) {
 	t.Run("quiet", func(t *testing.T) { envtest.Run(t, simulated{seeds: 1, stalls: Quiet()}) })
-	t.Run("stalled", func(t *testing.T) { envtest.Run(t, simulated{seeds: effort.Of[uint64](2, 12)}) })
+	t.Run("stalled", func(t *testing.T) { envtest.Run(t, simulated{seeds: need.Of[uint64](2, 12)}) })
 	t.Run("slow", func(t *testing.T) {
-		envtest.Run(t, simulated{seeds: effort.Of[uint64](2, 6), faults: []FaultKind{
+		envtest.Run(t, simulated{seeds: need.Of[uint64](2, 6), faults: []FaultKind{
 			FaultSlowLink, FaultNarrowLink, FaultHold, FaultSlowCPU, FaultPause,
 		}})
 	})

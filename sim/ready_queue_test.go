@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -53,7 +53,7 @@ func keyOf(w *World) string {
 func TestWhatAPickerDidReplaysByRanks(t *testing.T) {
 	for name, chooser := range pickers {
 		for _, stalls := range []StallWeights{{}, Quiet()} {
-			seeds(t, effort.Of[uint64](20, 100), func(seed uint64) {
+			seeds(t, need.Of[uint64](20, 100), func(seed uint64) {
 				recordAndReplay(t, chooser(seed), func(c choice.Chooser) *World {
 					w := everything(Config{Chooser: c, Stalls: stalls}, func(core.Env) {})
 					require.Nil(t, w.Failure(), "%s, seed %d", name, seed)

@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestWorldWhoseTaskBlocksNativelyIsGivenUp(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	release := make(chan struct{})
 	var mutex sync.Mutex
 	var rw sync.RWMutex
@@ -68,7 +68,7 @@ func TestWorldWhoseTaskBlocksNativelyIsGivenUp(t *testing.T) {
 }
 
 func TestObserverThatBlocksIsNamed(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	release := make(chan struct{})
 	defer close(release)
 	w := NewWorld(Config{StepLimit: ms})

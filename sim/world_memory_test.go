@@ -6,12 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 func TestNothingOfARunIsLeftInItsSpare(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	spare := new(Spare)
 	defer spare.Close()
 	NewWorld(Config{Spare: spare}).AddNode("never run", nil)

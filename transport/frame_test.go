@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestHeaderIsReadAsItWasWritten(t *testing.T) {
@@ -167,7 +167,7 @@ func TestFramesOutOfPlaceAreRefused(t *testing.T) {
 func FuzzFrames(f *testing.F) {
 	b := newBatcher(1 << 20)
 	b.queues[core.Low].refill([][]byte{make([]byte, fragmentSize+1), []byte("short")})
-	effort.AddSeeds(f,
+	need.AddSeeds(f,
 		header{kindWhole, core.High, 2}.append(nil),
 		append(header{kindWhole, core.High, 2}.append(nil), "ok"...),
 		header{kindBegin, core.Low, fragmentSize + 5}.append(nil),
@@ -209,7 +209,7 @@ func recode(t *testing.T, messages []core.Message) []core.Message {
 }
 
 func FuzzHello(f *testing.F) {
-	effort.AddSeeds(f, plainHello().append(nil), []byte(helloMagic))
+	need.AddSeeds(f, plainHello().append(nil), []byte(helloMagic))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		h, err := parseHello(b)
 		if err != nil {

@@ -12,14 +12,14 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/envtest"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestRealEnvironmentKeepsTheContract(t *testing.T) {
-	for _, perturb := range []uint64{1, 2, 0}[:effort.Of(1, 3)] {
+	for _, perturb := range []uint64{1, 2, 0}[:need.Of(1, 3)] {
 		t.Run(fmt.Sprintf("perturb=%d", perturb), func(t *testing.T) {
 			t.Parallel()
 			envtest.Run(t, realWorld{perturb: perturb, limit: testMessageLimit})

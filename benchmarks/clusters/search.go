@@ -122,8 +122,7 @@ func (s settings) repeat(ctx context.Context, test string) (same int, err error)
 		return 0, err
 	}
 	out, err := goCommand(ctx, root, "test", "./internal/clusterhost/nodes", "-count=1", "-timeout=0", "-v",
-		"-run=^TestOneSeedRepeatsAnyCluster$", "-repeat.folder="+folder, "-repeat.test="+test,
-		"-repeat.runs="+strconv.Itoa(s.runs), "-repeat.seed=3")
+		"-run=^TestOneSeedRepeatsAnyCluster$", "-args", folder, test, strconv.Itoa(s.runs))
 	if err != nil || !strings.Contains(out, "--- PASS: TestOneSeedRepeatsAnyCluster") {
 		return 0, errors.Join(fmt.Errorf("%s: the runs of one seed are not all the same:\n%s", test, out), err)
 	}

@@ -1,23 +1,19 @@
 package main
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
-var goTests = flag.Bool("gotests", false, "run seeded tests, which compiles the standard library first")
-
 // The corrected forms are the control: whatever fails there is a false alarm.
 func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests runs it")
-	}
+	need.Compiler(t)
 	source := filepath.Join(t.TempDir(), "kernels")
 	if err := copyFolder(source, filepath.Join("testdata", "kernels")); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/recheck/bisect"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -98,9 +99,7 @@ func TestABisectionSaysHowSureItIs(t *testing.T) {
 
 // Edits move the lines of the bug and change its schedule.
 func TestBisectNamesTheCommitThatBrokeAGoTest(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	read := func(name string) string {
 		text, err := os.ReadFile("testdata/shards/" + name)
 		require.NoError(t, err)
@@ -156,9 +155,7 @@ func TestCount(t *testing.T) {
 
 // The file is of a released version, which took the last logged line for the failure.
 func TestBisectNamesTheCommitThatBrokeAGoTestDespiteARename(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	buggy := strings.Replace(countingTest, "n.Add(1)", "n.Store(n.Load() + 1)", 1)
 	r := newRepository(t)
 	r.commit("add a test", "go.mod", "module example.com/count\n\ngo 1.25\n", "a_test.go", countingTest)
@@ -236,9 +233,7 @@ func newSimulationRepository(t *testing.T) repository {
 
 // The earlier commits have another failure in the same function, and one does not compile.
 func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
-	if !*withShards {
-		t.Skip("builds a test many times; .ci/run shards plays it")
-	}
+	need.Compiler(t)
 	buggy := strings.Replace(simulatedTest, "-7", "7", 1)
 	r := newSimulationRepository(t)
 	r.commit("add a test", "size_test.go", simulatedTest)

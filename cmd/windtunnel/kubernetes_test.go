@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -25,10 +24,9 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
-
-var kubernetes = flag.Bool("kubernetes", false, "apply the manifests to a kube-apiserver; it and etcd must be in PATH")
 
 // manifest is one object of a file in deploy/kubernetes.
 type manifest struct {
@@ -172,9 +170,9 @@ func (s apiServer) create(m manifest) (status int, response, warning string) {
 }
 
 func TestKubernetesAcceptsTheManifests(t *testing.T) {
-	if !*kubernetes {
-		t.Skip("needs kube-apiserver and etcd; make kubernetes plays it")
-	}
+	need.Full(t)
+	need.Program(t, "kube-apiserver")
+	need.Program(t, "etcd")
 	s := startAPIServer(t)
 	shards := readManifests(t, "shards.yaml")[1]
 	for _, mistake := range [][2]string{{"parallelism:", "pods:"}, {"Mode: Indexed", "Mode: NonIndexed"}} {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"flag"
 	"path/filepath"
 	"testing"
 	"time"
@@ -9,10 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
-
-var findRates = flag.Int("findrate", 0, "search so many times for the highest rate of a target, two minutes each")
 
 func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 	t.Parallel()
@@ -39,11 +37,9 @@ func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 
 // The target answers 200 requests a second, whatever else the machine does: see target.Config.Parallel.
 func TestTheHighestRateOfATargetIsFound(t *testing.T) {
-	if *findRates == 0 {
-		t.Skip("takes two minutes or more; .ci/run rates plays it")
-	}
+	need.RealTime(t)
 	target := start(t, "target", "--listen", "127.0.0.1:0", "--latency", "20ms", "--parallel", "4")
-	for range *findRates {
+	for range need.AtFull(1, 5) {
 		out, began := filepath.Join(t.TempDir(), "results.json"), time.Now()
 		code, said, problems := windtunnel(t, "run", "http://"+target.address+"/", "--out", out,
 			"--find-rate", "p99 < 200ms and error_rate < 1%")
@@ -58,9 +54,7 @@ func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 
 // The target does nothing, so that it is faster than the load generator.
 func TestTheLoadGeneratorIsNamedAsTheLimit(t *testing.T) {
-	if *findRates == 0 {
-		t.Skip("takes a minute; .ci/run rates plays it")
-	}
+	need.RealTime(t)
 	target := start(t, "target", "--listen", "127.0.0.1:0")
 	out := filepath.Join(t.TempDir(), "results.json")
 	code, said, problems := windtunnel(t, "run", "http://"+target.address+"/", "--out", out, "--rate", "500/s",

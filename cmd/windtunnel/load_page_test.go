@@ -1,7 +1,6 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -11,9 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var writePage = flag.Bool("write", false, "write the tables of docs/reference/commands.md")
 
 const commandsPage = "../../docs/reference/commands.md"
 
@@ -32,7 +30,7 @@ func TestCommandsPageIsFresh(t *testing.T) {
 		require.True(t, found, end)
 		fresh = before + begin + table + end + after
 	}
-	if *writePage {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(commandsPage, []byte(fresh), 0o644))
 		return
 	}

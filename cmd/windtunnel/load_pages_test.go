@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 var (
@@ -19,6 +21,7 @@ var (
 
 // The commands on the pages have arguments and flags that exist.
 func TestPagesUseTheCommandLine(t *testing.T) {
+	need.NoRaceDetector(t)
 	t.Parallel()
 	pages, err := filepath.Glob("../../docs/*/*.md")
 	require.NoError(t, err)

@@ -15,12 +15,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // The page's job runs with the page's command, here for a shorter time.
 func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	text, err := os.ReadFile("../../docs/load/workloads-in-go.md")
 	require.NoError(t, err)
 	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const jobWithSecrets = `
@@ -37,7 +37,7 @@ workflows:
 
 // A target repeats the secret in all parts of its answers. No output may have it, in any form.
 func TestSecretsAreShownNowhere(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	const secret = `k&y"7f3a9`
 	t.Setenv("KEY", secret)
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const changedJob = `
@@ -28,7 +28,7 @@ workflows:
 
 // The page pauses a job of `run`, and another command finds it and gives it a rate that it could not reach otherwise.
 func TestARunningJobIsChanged(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	if _, err := os.UserCacheDir(); err != nil {
 		t.Skip("there is no folder in which run can leave its address")

@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
@@ -36,7 +36,7 @@ func get(t *testing.T, url string) string {
 
 // A gate has a list of its jobs, a page for each, and metrics that Prometheus' own linter accepts.
 func TestClusterCanBeWatchedInABrowser(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	up := start(t, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0")
 	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
@@ -86,7 +86,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 
 // The page of a run is updated while it runs, and has the verdict at its end.
 func TestRunCanBeWatchedInABrowser(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	running := make(chan struct{})
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-running }))

@@ -24,14 +24,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // TestFiguresOfAFlood measures how long the jobs of a client take, and how much memory the gate has, while another
 // client submits as many jobs as it can. Each job needs the only worker for a second.
 func TestFiguresOfAFlood(t *testing.T) {
-	if *figureRounds == 0 {
-		t.Skip("takes a minute for each round; make takeovers plays it")
-	}
+	need.Full(t)
+	need.RealTime(t)
 	s, target := startSecureCluster(t), newCountingTarget(t)
 	spec := protocol.JobSpec{
 		Name: "second", ShareTarget: true, Deadline: time.Hour,
@@ -41,7 +41,7 @@ func TestFiguresOfAFlood(t *testing.T) {
 		}},
 	}
 	ann, ben := s.client("ann"), s.client("ben")
-	jobs := 10 * *figureRounds
+	jobs := 10 * figureRounds
 	alone, before := runInTurn(t, ben, "alone", spec, jobs), residentMemory(t, s.gate)
 
 	ctx, stop := context.WithCancel(t.Context())

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,10 +19,11 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-var figureRounds = flag.Int("figures", 0, "measure takeovers and the cost of the ledger so many times; for "+
-	"benchmarks/README.md")
+// figureRounds is how often each figure is measured.
+const figureRounds = 3
 
 // observed is how long a client is watched after a death: longer than any takeover takes.
 const observed = 45 * time.Second
@@ -31,14 +31,13 @@ const observed = 45 * time.Second
 // TestFiguresOfTakeovers measures how long the requests that a client sees stand still when the gate that leads, the
 // manager that leads or the only worker of a job is killed. All times have their defaults.
 func TestFiguresOfTakeovers(t *testing.T) {
-	if *figureRounds == 0 {
-		t.Skip("takes a minute for each round; make takeovers plays it")
-	}
+	need.Full(t)
+	need.RealTime(t)
 	for _, role := range []string{"gate", "manager", "worker"} {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()
 			var took []time.Duration
-			for range *figureRounds {
+			for range figureRounds {
 				took = append(took, takeover(t, role).Round(100*time.Millisecond))
 			}
 			slices.Sort(took)
@@ -136,9 +135,8 @@ workflows:
 
 // TestFiguresOfTheLedgersCost compares the processor time of the same job with and without a ledger.
 func TestFiguresOfTheLedgersCost(t *testing.T) {
-	if *figureRounds == 0 {
-		t.Skip("takes a minute for each round; make takeovers plays it")
-	}
+	need.Full(t)
+	need.RealTime(t)
 	etcd := "etcd://" + strings.Join(startEtcd(t, 3).Endpoints(), ",") + "/figures"
 	places := []struct {
 		name string
@@ -149,7 +147,7 @@ func TestFiguresOfTheLedgersCost(t *testing.T) {
 		{"in etcd", []string{"--ledger", etcd}},
 	}
 	gates, others := make([][]time.Duration, len(places)), make([][]time.Duration, len(places))
-	for range *figureRounds {
+	for range figureRounds {
 		for i, place := range places {
 			gate, other := processorTimes(t, place.args)
 			gates[i], others[i] = append(gates[i], gate), append(others[i], other)

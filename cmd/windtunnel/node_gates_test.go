@@ -3,8 +3,6 @@
 package main
 
 import (
-	"errors"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -13,15 +11,14 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// startEtcd starts an etcd cluster, which ends with the test. Without etcd the test is left out.
+// startEtcd starts an etcd cluster, which ends with the test.
 func startEtcd(t *testing.T, members int, flags ...string) *etcdcluster.Cluster {
 	t.Helper()
+	need.Program(t, "etcd")
 	c, err := etcdcluster.Start(t.Context(), members, flags...)
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("there is no etcd in PATH: install etcd-server to test several gates")
-	}
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c

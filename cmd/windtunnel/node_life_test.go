@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 var jobID = regexp.MustCompile(`(?m)^(?:job )?(j[0-9a-z]+)(?: |$)`)
@@ -25,7 +25,7 @@ workflows: [{name: steady, rate: 100/s, duration: 20m, cores: 2, http: {url: /, 
 // Package deployed plays what can happen to nodes on simulated machines. This is its control on a real one: under load,
 // a gate with a ledger and a manager are killed, and a worker is paused and replaced. Each request counts once.
 func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	f := &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}
 	f.start("gate", "gate", "--listen", "127.0.0.1:0", "--data", t.TempDir())

@@ -4,7 +4,6 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -12,13 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // startOnEtcd starts an etcd with further flags, and a cluster whose gate has its jobs there.
 func (r *trial) startOnEtcd(members int, flags ...string) *etcdcluster.Cluster {
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		r.t.Skip("there is no etcdctl in PATH: install etcd-client")
-	}
+	need.Program(r.t, "etcdctl")
 	etcd := startEtcd(r.t, members, flags...)
 	endpoints := r.set("ETCDCTL_ENDPOINTS", strings.Join(etcd.Endpoints(), ","))
 	r.set("MEMBER", etcd.Endpoints()[0])

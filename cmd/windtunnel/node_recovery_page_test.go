@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"flag"
 	"maps"
 	"os"
 	"os/exec"
@@ -16,9 +15,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-)
 
-var recovery = flag.Bool("recovery", false, "try the rows of docs/operating/recovery.md; some need etcd and etcdctl")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 // recoveries has the test of each row of docs/operating/recovery.md, by its first cell.
 var recoveries = map[string]func(*trial){
@@ -39,11 +38,9 @@ func TestEachRowOfTheRecoveryPageHelps(t *testing.T) {
 	rows := readRecoveryPage(t)
 	require.ElementsMatch(t, slices.Collect(maps.Keys(recoveries)), slices.Collect(maps.Keys(rows)),
 		"each row has a test")
-	if !*recovery {
-		return
-	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
+			need.RealTime(t)
 			t.Parallel()
 			r := newTrial(t, row)
 			recoveries[name](r)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,13 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
-
-var record = flag.String("record", "", "write what this version makes into this folder instead of reading "+
-	"testdata/released; see the README there")
 
 // released returns a file that a released version wrote, such as "4fca5a1c/results.json".
 func released(t *testing.T, name string) []byte {
@@ -56,11 +53,11 @@ func commandLine(t *testing.T) map[string][]string {
 
 func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 	now := commandLine(t)
-	if *record != "" {
+	if need.Record() != "" {
 		data, err := json.MarshalIndent(now, "", "  ")
 		require.NoError(t, err)
-		require.NoError(t, os.MkdirAll(*record, 0o755))
-		require.NoError(t, os.WriteFile(filepath.Join(*record, "commands.json"), append(data, '\n'), 0o644))
+		require.NoError(t, os.MkdirAll(need.Record(), 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "commands.json"), append(data, '\n'), 0o644))
 		return
 	}
 	for _, version := range []string{"4fca5a1c", "dec3f642", "0a92090c"} {
@@ -136,9 +133,7 @@ func fields(t *testing.T, data []byte) map[string]string {
 
 // A failure that the released version has found and kept replays after an upgrade.
 func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/gotest")))
 	file := filepath.Join(t.TempDir(), "failure.json")
@@ -151,9 +146,7 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 
 // The module has the failures of an ordinary test and of a cluster, and accepts both.
 func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "../../testdata/released/dec3f642/module")
 	for file, says := range map[string]string{
 		"kept.TestCountsEveryCall-5dd3.json":     "counted 1 calls, want 2",

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,11 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
-
-var withShards = flag.Bool("shards", false, "search in shards, with a build of the command that has two mutants")
 
 // withMutants builds the command with some mutants at once.
 func withMutants(t *testing.T, ids ...string) string {
@@ -94,9 +92,7 @@ func runsOf(t *testing.T, c *exec.Cmd) (runs []simRun) {
 
 // One bug shows in both scenarios, the other in one of them.
 func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
-	if !*withShards {
-		t.Skip("builds the command; .ci/run shards plays it")
-	}
+	need.Compiler(t)
 	buggy, out := withMutants(t, "client-takes-duplicates", "gate-degrade-policy-ignored"), t.TempDir()
 	shard := func(night, i int, flags ...string) (*exec.Cmd, string) {
 		return shardProcess(t, out, append(flags, "lost-worker-policies", "worker-dies", "--strategy", "guided",
@@ -158,9 +154,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 
 // Two tests meet one bug, and a third one another bug in the same function.
 func TestShardsOfGoTestsAreMerged(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	module, out := t.TempDir(), t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/shards")))
 	shard := func(night, i int, seeds string) (*exec.Cmd, string) {

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // endlessJob is shortJob with a duration longer than any test waits.
@@ -74,7 +74,7 @@ func TestARunThatReadsItsJobCanBeEnded(t *testing.T) {
 
 // A killed run cannot stop its target, but the target detects the end of the run.
 func TestAKilledRunLeavesNoTargetBehind(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	report := filepath.Join(t.TempDir(), "target.json")
 	run := show(t, "run", endlessJob(t), "--report", report)
@@ -121,7 +121,7 @@ func TestAResultThatCannotBeWrittenChangesTheExitCode(t *testing.T) {
 }
 
 func TestAResultOnStandardOutputStandsAlone(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	for _, flag := range []string{"--out", "--report"} {
 		code, out, problems := windtunnel(t, "run", jobFile(t, shortJob), flag, "-")

@@ -12,13 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 )
 
 func TestCoverageOfScenariosChangesNoRun(t *testing.T) {
-	if !*withShards {
-		t.Skip("builds the command; .ci/run shards plays it")
-	}
+	need.Compiler(t)
 	profile := filepath.Join(t.TempDir(), "cover.out")
 	search := func(scenario string, flags ...string) []string {
 		c := command(t, append([]string{

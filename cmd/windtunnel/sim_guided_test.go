@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // A guided campaign starts from the runs that the previous one kept, whichever scenarios it has.
 func TestGuidedCampaignContinuesFromKeptRuns(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	out := t.TempDir()
 	path := filepath.Join(out, "guided.jsonl")

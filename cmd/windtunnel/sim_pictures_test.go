@@ -8,14 +8,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // One replay writes them all: it also searches similar schedules, which takes its time.
 func TestReplayExportsItsTrace(t *testing.T) {
-	effort.Long(t)
+	need.NoRaceDetector(t)
+	need.Long(t)
 	t.Parallel()
 	folder := t.TempDir()
 	at := func(name string) string { return filepath.Join(folder, name) }

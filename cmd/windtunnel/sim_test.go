@@ -10,11 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestOneSeedIsOneTraceInEveryProcess(t *testing.T) {
-	effort.Long(t)
+	need.NoRaceDetector(t)
+	need.Long(t)
 	t.Parallel()
 	hashes := func(settings ...string) []string {
 		c := command(t, "sim", "everything", "--seeds", "6", "--seed", "7", "--json")
@@ -44,7 +45,8 @@ func TestCampaignPrintsItsSeedAndResults(t *testing.T) {
 }
 
 func TestDoctorFindsNothingIfASeedHasOneTrace(t *testing.T) {
-	effort.Long(t)
+	need.NoRaceDetector(t)
+	need.Long(t)
 	t.Parallel()
 	code, out, problems := windtunnel(t, "doctor", "everything", "--seed", "7", "--seeds", "1")
 	require.Zero(t, code, "%s%s", out, problems)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // What the comments of package sim/cluster promise, and a race between machines.
@@ -98,9 +99,7 @@ func TestClustersWhoseProgramDoesNotBuildCannotRun(t *testing.T) {
 // inClusterModule changes to a copy of the module with the tests of clusters.
 func inClusterModule(t *testing.T) {
 	t.Helper()
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/cluster")
 }
 

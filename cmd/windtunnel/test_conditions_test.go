@@ -7,13 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // The search varies the time of day and splits writes, also in a cluster, whose clocks and files still agree.
 func TestClustersAndTestsRunUnderOtherConditions(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/conditions")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "40", "--for", "20m", "--shrink", "1m")
 	require.Equal(t, exitcode.Failed, code, out)

@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // inDeadlinesModule changes to a copy of the module whose tests depend on timers.
 func inDeadlinesModule(t *testing.T) {
 	t.Helper()
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests runs it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/deadlines")
 }
 

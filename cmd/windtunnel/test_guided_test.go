@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -19,9 +20,7 @@ import (
 // inGuidedModule changes to a copy of the module with bugs that a blind search seldom finds.
 func inGuidedModule(t *testing.T) {
 	t.Helper()
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests runs it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/guided")
 }
 

@@ -10,13 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // Assertions of both libraries fail tests that check nothing themselves, also on disks that are full or lose power.
 func TestAssertionsOfProgramsAreJudged(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/tickets")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
 	t.Log(out)
@@ -59,9 +58,7 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 }
 
 func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--skip", "Race", "--seed", "1", "--seeds", "1", "--for", "20m")
 	require.Equal(t, exitcode.Failed, code, out)
@@ -72,9 +69,7 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 
 // The example is linearizable. It is not if two writes with one version count as the same.
 func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "../../examples/keyvalue")
 	search := []string{"test", ".", "--seed", "1", "--seeds", "20", "--for", "20m", "--shrink", "0"}
 	code, out := testCommandLine(t, search...)
@@ -93,9 +88,7 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 
 // Runs that continue from before the delay of a goroutine have other delays, so that few of them fail.
 func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--run", "Race", "--seed", "1", "--seeds", "100", "--for", "20m")
 	require.Equal(t, exitcode.Failed, code, out)
@@ -110,9 +103,7 @@ func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 }
 
 func TestChecksOfAClusterAreInTheTriageReport(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--run", "Holds|Always", "--seed", "1", "--seeds", "1", "--for", "20m",
 		"--shrink", "0", "--out", "out")

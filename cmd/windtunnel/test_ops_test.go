@@ -1,7 +1,6 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,15 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var allPlanted = flag.Bool("planted", false, "search all types with planted bugs, not one for each kind of finding")
 
 // Each type of the module has a bug that go test seldom finds, except one that has none.
 func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	module := t.TempDir()
@@ -29,7 +25,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	t.Chdir(module)
 
 	planted := []string{"LostWakeUp", "DoubleClose", "OffByOne", "SendInGoroutine", "LeakOnTimeout"}
-	if *allPlanted {
+	if need.AtFull(false, true) {
 		planted = append(planted, "LockOrder", "SendAfterClose", "StopDuringStart", "CheckThenAct", "StaleAfterReset",
 			"LostUpdate", "CloseDuringSleep", "RestartBesideWait")
 	}
@@ -58,9 +54,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 
 // Goroutines that poll take steps in all later runs of a process. That is no failure, and does not hide one.
 func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/ops")
 	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "1", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 )
@@ -78,9 +79,7 @@ var plantedBugs = map[string]planted{
 }
 
 func TestBugsInAWellKnownModuleAreFoundByItsOwnTests(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	out, err := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", wellKnownModule).Output()
 	require.NoError(t, err, "%s", out)
 	var module struct{ Dir string }

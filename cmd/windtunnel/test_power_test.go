@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // enterModule makes a copy of a folder the working folder, as a module of a workspace that has this module, too.
@@ -31,9 +32,7 @@ func enterModule(t *testing.T, folder string) {
 
 // The check for stores finds and explains each mistake of an example within 100 seeds. Without one, the store passes.
 func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "../../examples/logstore")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "100", "--for", "20m", "--shrink", "10s")
 	t.Log(out)
@@ -65,9 +64,7 @@ func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 
 // Faults of machines and disks happen as the run decides. What a program has synced survives all of them.
 func TestDisturbancesFindAMissingSync(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	enterModule(t, "testdata/ledger")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "60", "--for", "20m", "--shrink", "20s")
 	t.Log(out)
@@ -89,9 +86,7 @@ func TestDisturbancesFindAMissingSync(t *testing.T) {
 
 // Three servers of hashicorp/raft keep what they have confirmed. Without a sync of their log they do not.
 func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run power plays it")
-	}
+	need.Compiler(t)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	enterModule(t, "../../examples/raft")

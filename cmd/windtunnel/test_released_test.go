@@ -8,14 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // `windtunnel replay` finds the test of each file, and the failure has the key that the file has stored.
 func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	for name, module := range map[string]string{
 		"node": "testdata/cluster", "store": "../../examples/logstore", "ops": "testdata/ops",
 	} {
@@ -34,9 +33,7 @@ func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 
 // 0a92090c has searched the module of dec3f642 and merged the result. The next night is that of this version.
 func TestAGoTestFailureOfTheReleasedVersionStaysKnownInItsMergedFolder(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	merged, err := filepath.Abs("../../testdata/released/0a92090c/merged")
 	require.NoError(t, err)
 	enterModule(t, "../../testdata/released/dec3f642/module")

@@ -7,12 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestReportsLeadToTheRacingLines(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests runs it")
-	}
+	need.Compiler(t)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/reports")))
 	t.Chdir(module)

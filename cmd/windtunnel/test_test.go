@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"flag"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,15 +13,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var goTests = flag.Bool("gotests", false, "play `windtunnel test`, which compiles the standard library first")
 
 // An ordinary module with a cache that loads a value twice if two goroutines ask for it at the same time.
 func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/gotest")))
 	t.Chdir(module)

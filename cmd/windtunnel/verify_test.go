@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -43,9 +44,7 @@ func onlyFailure(t *testing.T, folder string) string {
 }
 
 func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"
 	buggy := strings.Replace(countingTest, fix, race, 1)
 	r := newRepository(t)
@@ -114,9 +113,7 @@ func TestCounter(t *testing.T) { ops.Check(t, func() *counter { return &counter{
 
 // The file names one program, but its rate is that of all programs that the test generates.
 func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
-	if !*goTests {
-		t.Skip("compiles the standard library; .ci/run gotests plays it")
-	}
+	need.Compiler(t)
 	r := newSimulationRepository(t)
 	r.commit("count", "a_test.go", operationsTest)
 	found := t.TempDir()
@@ -133,9 +130,7 @@ func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
 }
 
 func TestVerifyJudgesEditsOfASimulation(t *testing.T) {
-	if !*withShards {
-		t.Skip("builds a test many times; .ci/run shards plays it")
-	}
+	need.Compiler(t)
 	r := newSimulationRepository(t)
 	r.commit("add a test", "size_test.go", simulatedTest)
 	kept := filepath.Join("testdata", "failures")

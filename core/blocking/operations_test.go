@@ -9,7 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/blocking"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -22,14 +22,14 @@ func realEnv(t *testing.T) core.Env {
 }
 
 func TestOperationsOfQueue(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	type queue = blocking.Queue[int]
 	ops.Check(t, func() *queue { return blocking.NewQueue[int](realEnv(t), 2) },
 		(*queue).Put, (*queue).Take, (*queue).TryPut, (*queue).TryTake, (*queue).Len, (*queue).Close)
 }
 
 func TestOperationsOfRWLock(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	type lock = blocking.RWLock
 	with := func(take func(*lock, context.Context) error, release func(*lock)) func(*lock, context.Context) error {
 		return func(l *lock, ctx context.Context) error {
@@ -47,7 +47,7 @@ func TestOperationsOfRWLock(t *testing.T) {
 }
 
 func TestOperationsOfWaitGroup(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	type group = blocking.WaitGroup
 	ops.Check(t, func() *group { g := blocking.NewWaitGroup(realEnv(t)); g.Add(1); return g },
 		ops.Named("Work", func(g *group) { g.Add(1); g.Done() }), ops.Once((*group).Done), (*group).Wait,
@@ -81,7 +81,7 @@ func (b *box) Take(ctx context.Context) error {
 }
 
 func TestOperationsOfCond(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *box {
 		env := realEnv(t)
 		lock := env.NewLocker()
@@ -90,6 +90,6 @@ func TestOperationsOfCond(t *testing.T) {
 }
 
 func TestOperationsOfOnce(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *blocking.Once { return blocking.NewOnce(realEnv(t)) }, ops.Returns((*blocking.Once).Do))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 	"github.com/windtunnel/windtunnel/transport/transporttest"
@@ -49,7 +49,7 @@ func receive(s *Session, push protocol.Push) (uint64, error) {
 }
 
 func TestOperationsOfSession(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *Session { return newLoopedSession(t) },
 		ops.Returns(ops.Named("Status", func(s *Session) (uint64, error) { return receive(s, status(1)) })),
 		ops.Returns(ops.Named("Final", func(s *Session) (uint64, error) { return receive(s, ending(2)) })),

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -159,7 +159,7 @@ var keptRequests = []gateRequest{
 }
 
 func TestKeptResultsDoNotDependOnTheStateOfTheGate(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	for _, state := range gateStates {
 		for _, request := range keptRequests {
 			require.Equal(t, "not found", state.answersTo(t, request), "%s: %s", state.name, request.method)
@@ -281,7 +281,7 @@ ledger is full
 // Every request in every state. A gate promises something only if it certainly leads, and what it refuses takes nothing
 // of its budgets. A new state or request is missing in the table until somebody has thought about it.
 func TestAnswersOfAGateInEachState(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	var table strings.Builder
 	for _, state := range gateStates {
 		var lines []string

@@ -15,14 +15,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
 // few seeds are enough to test the thin tasks. The scenarios test the protocol.
-var few = simtest.Options{Seeds: effort.Of(6, 20)}
+var few = simtest.Options{Seeds: need.Of(6, 20)}
 
 const gateAt = core.Address("g:1")
 

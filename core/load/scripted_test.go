@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const ms = time.Millisecond
@@ -91,7 +91,7 @@ func TestAnswersAfterTheTimeoutAreUnknown(t *testing.T) {
 }
 
 func TestScriptDrawsFailuresInProportion(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	script := load.Script{Latency: ms, Tail: ms, Failed: 1000, Unknown: 500}
 	l, err := play(t, newWorld(1), script, assignment(1000, 20*time.Second))
 	require.NoError(t, err)

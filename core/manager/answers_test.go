@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -238,7 +238,7 @@ is leaving
 // Every request in every state. What a manager refuses takes no cores. A new state or request is missing in the table
 // until somebody has thought about it.
 func TestAnswersOfAManagerInEachState(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	var table strings.Builder
 	for _, state := range managerStates {
 		fmt.Fprintf(&table, "\n%s\n", state.name)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // FuzzDecode decodes arbitrary data as each message: it is decoded or refused, without a panic, and what was
@@ -18,7 +18,7 @@ func FuzzDecode(f *testing.F) {
 		fill(reflect.ValueOf(m).Elem(), &next)
 		encoded := wire.Marshal(m)
 		f.Add(uint8(i), encoded)
-		for _, data := range effort.Mutations(effort.Of(0, 200), encoded) {
+		for _, data := range need.Mutations(need.Of(0, 200), encoded) {
 			f.Add(uint8(i), data)
 		}
 		if n := len(encoded); n > 2 {

@@ -3,7 +3,6 @@ package protocol
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,10 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var record = flag.String("record", "", "write what this version makes into this folder instead of reading "+
-	"testdata/released; see the README there")
 
 // recorded is a message of the released version: its bytes, and what its fields held.
 type recorded struct {
@@ -32,7 +29,7 @@ func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 	for _, m := range messages() {
 		known[reflect.TypeOf(m).Elem().Name()] = m
 	}
-	if *record != "" {
+	if need.Record() != "" {
 		recordMessages(t)
 		return
 	}
@@ -93,6 +90,6 @@ func recordMessages(t *testing.T) {
 			reflect.TypeOf(m).Elem().Name(), wire.Marshal(m), fields,
 		}))
 	}
-	require.NoError(t, os.MkdirAll(*record, 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(*record, "messages.jsonl"), lines.Bytes(), 0o644))
+	require.NoError(t, os.MkdirAll(need.Record(), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "messages.jsonl"), lines.Bytes(), 0o644))
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
@@ -27,7 +27,7 @@ func FuzzMessage(f *testing.F) {
 	} {
 		seeds = append(seeds, wireBytes(p))
 	}
-	effort.AddSeeds(f, seeds...)
+	need.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, message []byte) {
 		w := sim.NewWorld(sim.Config{})
 		w.AddNode("b", func(env core.Env) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/ops"
 	"github.com/windtunnel/windtunnel/transport"
 	"github.com/windtunnel/windtunnel/transport/transporttest"
@@ -31,7 +31,7 @@ func (c *caller) Notify(ctx context.Context) error {
 }
 
 func TestOperationsOfNode(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	ops.Check(t, func() *caller {
 		node, err := transport.New(transport.Config{Name: "a"})
 		require.NoError(t, err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -19,11 +18,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/transport"
 )
-
-var record = flag.String("record", "", "write what this version makes into this folder instead of reading "+
-	"testdata/released; see the README there")
 
 // conversation is what two nodes of a released version sent over one TCP connection: a call with 100 bytes and
 // its answer, and one with 33,000.
@@ -84,7 +81,7 @@ func echoInline(n *rpc.Node) {
 }
 
 func TestACallerOfTheReleasedVersionIsAnswered(t *testing.T) {
-	if *record != "" {
+	if need.Record() != "" {
 		recordConversation(t)
 		return
 	}
@@ -204,6 +201,6 @@ func recordConversation(t *testing.T) {
 	both.Wait()
 	data, err := json.Marshal(conversation{sent.Bytes(), answered.Bytes()})
 	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(*record, 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(*record, "conversation.json"), append(data, '\n'), 0o644))
+	require.NoError(t, os.MkdirAll(need.Record(), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "conversation.json"), append(data, '\n'), 0o644))
 }

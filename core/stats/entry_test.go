@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {
@@ -38,7 +38,7 @@ func FuzzWhateverDecodesAsAnEntryIsAppliedOrRefused(f *testing.F) {
 		e.Final = n == 3
 		seeds = append(seeds, wire.Marshal(e))
 	}
-	effort.AddSeeds(f, seeds...)
+	need.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var e, again Entry
 		if wire.Unmarshal(b, &e) != nil {

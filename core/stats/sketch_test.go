@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // anyDuration covers all magnitudes evenly, including 0 and durations beyond the bins.
@@ -171,7 +171,7 @@ func FuzzSketchDecodesOnlyWhatASketchWrites(f *testing.F) {
 		b, _ := s.AppendBinary(nil)
 		seeds = append(seeds, b)
 	}
-	effort.AddSeeds(f, seeds...)
+	need.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var s Sketch
 		if s.UnmarshalBinary(b) != nil {

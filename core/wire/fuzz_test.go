@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func FuzzUnmarshal(f *testing.F) {
@@ -17,6 +17,6 @@ func FuzzUnmarshal(f *testing.F) {
 		In:    inner{N: 1, Sub: make([]inner, 2)},
 		Maybe: &inner{}, List: []inner{{Name: name(strings.Repeat("x", 200))}}, Last: 300,
 	})
-	effort.AddSeeds(f, []byte{}, full, field(16, "\x12\x05a"), []byte{0x88, 0x00, 0x01})
+	need.AddSeeds(f, []byte{}, full, field(16, "\x12\x05a"), []byte{0x88, 0x00, 0x01})
 	f.Fuzz(func(t *testing.T, b []byte) { canonical(t, b) })
 }

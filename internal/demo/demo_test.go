@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"flag"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,9 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
-)
 
-var programs = flag.Bool("programs", false, "also run the tests that build the player")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 func TestSelectIgnoresCaseAndListsTheFaults(t *testing.T) {
 	faults, err := Select("f5")
@@ -101,9 +100,7 @@ func TestAnInterruptedDemoLeavesNoPrograms(t *testing.T) {
 
 // `windtunnel demo all` shows that the steps succeed. This test shows that each of them can fail.
 func TestStepsWithTheWrongResultFail(t *testing.T) {
-	if !*programs {
-		t.Skip("it builds programs: use -programs")
-	}
+	need.Compiler(t)
 	clone, err := Open(".")
 	require.NoError(t, err)
 	ctx, folder := t.Context(), t.TempDir()

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // matter returns the given steps of tasks a, b, c... as those that matter.
@@ -46,7 +46,7 @@ func whole(order string) string { return order }
 
 // TestSURWIsUniformOverInterleavings has programs with C(8,4) = 70, C(10,2) = 45 and 6!/(1!2!3!) = 60 orders.
 func TestSURWIsUniformOverInterleavings(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	const seeds = 70_000
 	for _, program := range []struct {
 		steps  []int

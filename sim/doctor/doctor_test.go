@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -51,7 +51,7 @@ func planted(t *testing.T, name string) string {
 }
 
 func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	for _, plant := range []struct {
 		name     string
 		body     func(*check.Run)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -134,7 +134,7 @@ func TestChoicesSurviveTheFile(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	effort.AddSeeds(f, []byte(sampleText))
+	need.AddSeeds(f, []byte(sampleText))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := explore.Decode(data)
 		if err != nil {

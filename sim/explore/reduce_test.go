@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -148,7 +148,7 @@ func bothWays(t require.TestingT, program [][]int, spare *sim.Spare) (plain, red
 }
 
 func TestReducedSearchReachesTheSameEnds(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	spare := new(sim.Spare)
 	defer spare.Close()
 	plain, reduced := 0, 0
@@ -165,7 +165,7 @@ func TestReducedSearchReachesTheSameEnds(t *testing.T) {
 func TestReductionKnowsWhichOperationsMeet(t *testing.T) {
 	spare := new(sim.Spare)
 	defer spare.Close()
-	idle, step := len(operations)-1, effort.Of(7, 1)
+	idle, step := len(operations)-1, need.Of(7, 1)
 	for a := range operations {
 		for b := range operations {
 			for c := (a + b) % step; c < len(operations); c += step {

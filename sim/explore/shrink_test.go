@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -108,7 +108,7 @@ func TestShrinkingFindsSmallerAnswers(t *testing.T) {
 
 // A run of a large system is slow, so that shrinking has time for few of them.
 func TestShrinkingOfALargeFailureTakesFewRuns(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	p := planted{rounds: 10_000, needs: explore.Choices{"pick s5/x 9000": 1, "delay s2/x 9400": 1}}
 	file := p.failing(t)
 	require.Len(t, file.Choices, 60_000)

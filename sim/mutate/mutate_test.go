@@ -3,7 +3,6 @@ package mutate
 import (
 	"context"
 	"errors"
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,22 +10,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const toy = "testdata/toy"
 
-var programs = flag.Bool("programs", false, "run the tests that compile programs")
-
-// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
-func skipUnlessPrograms(t *testing.T) {
-	t.Helper()
-	if !*programs {
-		t.Skip("compiles programs; .ci/run programs runs it")
-	}
-}
-
 func TestEachMutantGetsItsVerdict(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	mutants, err := Load("testdata/mutants")
 	require.NoError(t, err)
 	require.NotEmpty(t, mutants)

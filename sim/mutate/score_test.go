@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestQuantilesAreSchedulesThatWereSeenAndNeverComesLast(t *testing.T) {
@@ -94,7 +96,7 @@ func TestAPageThatIsNoneIsRefused(t *testing.T) {
 }
 
 func TestEachStrategyHasItsScoreAndTheFirstOneJudges(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	mutants := mutantsNamed(t, "caught")
 	config := Config{
 		Root: toy, Package: "./bank", Bases: 6, Schedules: 200, Strategies: []string{"random", "pct"},
@@ -129,7 +131,7 @@ func mutantsNamed(t *testing.T, ids ...string) []Mutant {
 }
 
 func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	config := Config{
 		Root: toy, Package: "./bank", Bases: 2, Schedules: 200, Strategies: []string{"random"}, Resume: kept,
@@ -175,7 +177,7 @@ func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
 }
 
 func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	enough := errors.New("enough")
@@ -191,7 +193,7 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 }
 
 func TestFewBaseSeedsCastDoubtAndManyDecide(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	config := Config{Root: toy, Package: "./bank", Bases: 8, Schedules: 200}
 	mutants := mutantsNamed(t, "caught", "survives", "tested")
 	full, err := Run(t.Context(), config, mutants)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // TestMain functions that look for goroutines after a success would need many seconds for those of all runs.
@@ -116,7 +116,7 @@ func TestLeakIsFound(t *testing.T) {
 
 // Virtual time does not pass while a goroutine waits for a lock, so one that sleeps with the lock keeps it for ever.
 func TestSleepWithALockIsNoDeadlock(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	var mu sync.Mutex
 	Check(t, func() *correct { return &correct{} }, Named("Slow", func(*correct) {
 		mu.Lock()
@@ -257,7 +257,7 @@ func (p *pooled) Close() {
 
 // Goroutines from before the test have no virtual time.
 func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
 	require.Equal(t, program.Panics, found.Kind)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // sessions has random tokens, and lists them in the order of a map.
@@ -52,7 +52,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 }
 
 func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	found, _ := find(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
 		End((*sessions).Logins))
 	require.Equal(t, program.WrongResult, found.Kind)

@@ -1,7 +1,6 @@
 package overlay_test
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -16,14 +15,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-var (
-	programs = flag.Bool("programs", false, "run testdata/programs under schedules; this compiles the standard library")
-	release  = flag.String("release", "", "the toolchain that builds them, such as go1.27.5; default the installed one")
-	runs     = flag.Int("runs", 20, "how often one seed is run")
-)
+// runs is how often one seed is repeated.
+const runs = 20
 
 var delays = overlay.Strategy{Every: 100, Early: 10, Ranked: 16}
 
@@ -36,12 +33,7 @@ func buildPrograms(t *testing.T, tags ...string) overlay.Run {
 // buildPackage does the same for a package below that folder.
 func buildPackage(t *testing.T, name string, tags ...string) overlay.Run {
 	t.Helper()
-	if !*programs {
-		t.Skip("compiles the standard library; make one-seed runs it")
-	}
-	if *release != "" {
-		t.Setenv("GOTOOLCHAIN", *release)
-	}
+	need.Compiler(t)
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	folder, err := filepath.Abs("testdata/programs")
@@ -63,7 +55,7 @@ func TestOneSeedGivesOneRun(t *testing.T) {
 	first, err := run.Start(t.Context())
 	require.NoError(t, err)
 	require.True(t, first.Passed, "%s", first.Output)
-	for i := range *runs {
+	for i := range need.AtFull(runs, 1000) {
 		again, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, first.Hash, again.Hash, "run %d", i)
@@ -79,7 +71,7 @@ func TestTheTimingOfACollectionDoesNotShow(t *testing.T) {
 	for _, test := range []string{"TestFinalizersAndCleanups", "TestAddressesAfterCollections"} {
 		run.Test = "^" + test + "$"
 		seen := map[string]int{}
-		for range *runs {
+		for range runs {
 			result, err := run.Start(t.Context())
 			require.NoError(t, err)
 			require.True(t, result.Ran && result.Passed, "%s", result.Output)
@@ -321,6 +313,7 @@ func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 // The figures of benchmarks/README.md: processor time from start to end. Each test runs alternately as usual and under
 // a schedule.
 func TestCost(t *testing.T) {
+	need.Full(t)
 	run := buildPrograms(t)
 	plain := filepath.Join(t.TempDir(), "plain.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", plain, ".")
@@ -330,7 +323,7 @@ func TestCost(t *testing.T) {
 	for _, test := range []string{"TestEmpty", "TestComputes", "TestAllocates"} {
 		run.Test = "^" + test + "$"
 		var usual, seeded []time.Duration
-		for range *runs {
+		for range runs {
 			started := usedByChildren(t)
 			command := exec.CommandContext(t.Context(), plain, "-test.run", run.Test)
 			command.Dir = run.Folder
@@ -344,8 +337,8 @@ func TestCost(t *testing.T) {
 		}
 		slices.Sort(usual)
 		slices.Sort(seeded)
-		t.Logf("%s, fastest and median of %d runs: as usual %v, %v; under a schedule %v, %v", test, *runs,
-			usual[0], usual[*runs/2], seeded[0], seeded[*runs/2])
+		t.Logf("%s, fastest and median of %d runs: as usual %v, %v; under a schedule %v, %v", test, runs,
+			usual[0], usual[runs/2], seeded[0], seeded[runs/2])
 	}
 }
 

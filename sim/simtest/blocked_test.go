@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -63,7 +63,7 @@ func TestFixtureStuck(t *testing.T) {
 }
 
 func TestAssertionBeforeANativeBlockIsReportedOnce(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	output, passed := goTest(t, module(t), "stuck", "-test.run=^TestFixtureStuck$", "-sim.seeds=1")
 	assert.False(t, passed)
 	assert.Contains(t, output, "planted")
@@ -73,7 +73,7 @@ func TestAssertionBeforeANativeBlockIsReportedOnce(t *testing.T) {
 }
 
 func TestNativeLockFailsItsTestAndOthersGoOn(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	output, passed := goTest(t, module(t), "blocked,race,fixed", "-test.v",
 		"-test.run=^TestFixture(Blocked|Race)", "-sim.seed=7")
 	assert.False(t, passed)

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -168,7 +168,7 @@ func TestStateSharedBetweenRunsIsNotDeterministic(t *testing.T) {
 }
 
 func TestTheDoctorSaysWhy(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	output, passed := goTest(t, module(t), "shared", "-test.run=^TestFixtureSharedState$", "-sim.doctor")
 	assert.False(t, passed)
 	assert.Regexp(t, `likely cause: state shared between runs, at sim/simtest/fixture_test.go:\d+\n`, output)

@@ -9,14 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/analysis/analysistest"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // Each finding names what replaces the symbol, a range over a map may only gather, package variables that nobody
 // writes may stay, and an exception needs a reason and something to excuse. The packages are loaded together:
 // loading takes most of the time, because their dependencies are checked from source.
 func TestFindingsAreThoseThatTestdataExpects(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	analysistest.Run(t, analysistest.TestData(), Analyzer, "planted", "maps1", "vars", "excused")
 }
 

@@ -1,7 +1,6 @@
 package story_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,19 +11,18 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write the stories under testdata anew")
 
 // golden compares a story with the one on disk. Every caller also asserts what the story must say, so that
 // rewriting the files cannot hide a worse story.
 func golden(t *testing.T, name, text string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".txt")
-	if *rewrite {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
 	want, err := os.ReadFile(path)

@@ -2,10 +2,7 @@ package etcd
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"fmt"
-	"os/exec"
 	"strconv"
 	"testing"
 	"time"
@@ -15,29 +12,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/envtest"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // cluster is an etcd cluster of three members on this machine.
 type cluster struct{ *etcdcluster.Cluster }
 
-var realEtcd = flag.Bool("etcd", false, "run the tests that start etcd")
-
-// skipUnlessEtcd skips a test that starts etcd, unless the flag asks for it.
-func skipUnlessEtcd(t *testing.T) {
-	t.Helper()
-	if !*realEtcd {
-		t.Skip("starts etcd; .ci/run etcd runs it")
-	}
-}
-
-// start starts a cluster, which ends with the test. Without etcd the test is left out.
+// start starts a cluster, which ends with the test.
 func start(t *testing.T) cluster {
 	t.Helper()
-	skipUnlessEtcd(t)
+	need.Program(t, "etcd")
 	c, err := etcdcluster.Start(t.Context(), 3)
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("there is no etcd in PATH: install etcd-server to test the ledger of several gates")
-	}
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	return cluster{c}
@@ -61,6 +46,7 @@ func claim(t *testing.T, l *Ledger) (token uint64) {
 }
 
 func TestEtcdIsALedgerForSeveralProcesses(t *testing.T) {
+	need.RealTime(t)
 	t.Parallel()
 	c := start(t)
 	claim(t, c.open(t, "other"))
@@ -82,6 +68,7 @@ func checkRestored(t *testing.T, l *Ledger) {
 
 // Whatever a commit reported when the member was lost, repeating it is right, and nothing that was reported is lost.
 func TestALedgerSurvivesTheLossOfAMember(t *testing.T) {
+	need.RealTime(t)
 	c := start(t)
 	l := c.open(t, "")
 	token := claim(t, l)
@@ -107,6 +94,7 @@ func TestALedgerSurvivesTheLossOfAMember(t *testing.T) {
 
 // A large commit is in effect once the version names it. The next owner writes what its owner could not.
 func TestTheNextOwnerFinishesALargeCommit(t *testing.T) {
+	need.RealTime(t)
 	c := start(t)
 	l := c.open(t, "")
 	token := claim(t, l)

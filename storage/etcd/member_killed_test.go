@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/envtest"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // killer kills one member after the other while the ledger is in use: at every third call, the member that is down
@@ -112,6 +113,7 @@ func (l besideKills) Release(ctx context.Context, c ledger.Candidate) error {
 
 // A ledger keeps all its promises while members are killed, one at a time.
 func TestEtcdIsALedgerWhileItsMembersAreKilled(t *testing.T) {
+	need.RealTime(t)
 	t.Parallel()
 	k := &killer{cluster: start(t), t: t}
 	require.NoError(t, envtest.CheckLedger(func() (ledger.Ledger, error) {

@@ -1,24 +1,21 @@
 package etcd
 
 import (
-	"errors"
-	"os/exec"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // A gate must start while etcd is down, with a password as without.
 func TestALedgerWithAPasswordWaitsForItsCluster(t *testing.T) {
-	skipUnlessEtcd(t)
+	need.RealTime(t)
 	t.Parallel()
+	need.Program(t, "etcd")
 	started, err := etcdcluster.Start(t.Context(), 1)
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("there is no etcd in PATH: install etcd-server to test the ledger of several gates")
-	}
 	require.NoError(t, err)
 	t.Cleanup(started.Close)
 	c, member := cluster{started}, started.Members[0]

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/windtunnel/windtunnel/core/load/datafile"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const clean = "name,city,price\nMüller,\"Köln, Süd\",12.50\n\"5\"\" pipe\",,3\nBo,Rom,-0.75\n"
@@ -201,7 +201,7 @@ func FuzzParse(f *testing.F) {
 	} {
 		seeds = append(seeds, []byte(text))
 	}
-	effort.AddSeeds(f, seeds...)
+	need.AddSeeds(f, seeds...)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := datafile.Parse(data, datafile.Options{})
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // The rest of a connection must begin at the same place for both readers.
@@ -82,6 +82,6 @@ func TestABriefReaderTakesOnlyPlainAnswers(t *testing.T) {
 }
 
 func FuzzBriefAnswer(f *testing.F) {
-	effort.AddSeeds(f, slices.Sorted(maps.Keys(briefAnswers))...)
+	need.AddSeeds(f, slices.Sorted(maps.Keys(briefAnswers))...)
 	f.Fuzz(func(t *testing.T, answer string) { checkBrief(t, answer) })
 }

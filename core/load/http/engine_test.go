@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -202,7 +202,7 @@ func TestArrivalsBeyondTheBoundAreNotStarted(t *testing.T) {
 }
 
 func TestSentButUnansweredIsUnknown(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	t.Parallel()
 	url, received := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	a := assignment(url, 1000, 20*time.Millisecond)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestProgramsAreReadAsTheyAreWritten(t *testing.T) {
@@ -64,7 +64,7 @@ func TestOrdersKeepThatOfEachGoroutine(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	effort.AddSeeds(f, "before:TryPut.1,100xPut;Put.1.2,Len;Close;after:Len", "12@Acquire.0")
+	need.AddSeeds(f, "before:TryPut.1,100xPut;Put.1.2,Len;Close;after:Len", "12@Acquire.0")
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := Parse(text)
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // show formats a node as one line: texts in quotes, {key: value}, [item].
@@ -205,7 +205,7 @@ func TestAFileThatIsTooLongIsRefusedAtOnce(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	effort.AddSeeds(f,
+	need.AddSeeds(f,
 		"a: &x {b: *x}\n<<: *x\n",
 		"%YAML 1.2\n---\n{\"a\": \"\\ud83d\\ude00\"}\n",
 		"\xff\xfea\x00:\x00",

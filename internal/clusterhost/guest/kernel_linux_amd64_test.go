@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,31 +12,24 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-)
-
-var (
-	sequences     = flag.Int("sequences", 500, "generated sequences of socket operations that are compared with Linux")
-	firstSequence = flag.Int("first", 0, "the seed of the first sequence")
-	isolated      = flag.Bool("isolated", false, "bring up loopback and execute the arguments; for another test")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // TestIsolated is the process that natively starts.
 func TestIsolated(t *testing.T) {
-	if !*isolated {
-		t.Skip("another test runs it")
-	}
+	args := need.Arguments(t)
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	require.NoError(t, err)
 	loopback, err := unix.NewIfreq("lo")
 	require.NoError(t, err)
 	loopback.SetUint16(unix.IFF_UP)
 	require.NoError(t, unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, loopback))
-	require.NoError(t, unix.Exec(flag.Arg(0), flag.Args(), nil))
+	require.NoError(t, unix.Exec(args[0], args, nil))
 }
 
 // natively runs a program in a new network namespace, and returns what it has printed.
 func natively(t *testing.T, path string, args ...string) string {
-	command := exec.Command("/proc/self/exe", "-test.run=^TestIsolated$", "-isolated", path)
+	command := exec.Command("/proc/self/exe", "-test.run=^TestIsolated$", path)
 	command.Args = append(command.Args, args...)
 	command.Dir = t.TempDir()
 	command.SysProcAttr = &unix.SysProcAttr{
@@ -60,7 +52,7 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 		t.Skip("this kernel has no IPv6")
 	}
 	differences := 0
-	for from, end := *firstSequence, *firstSequence+*sequences; from < end; from += perProcess {
+	for from, end := 0, need.AtFull(500, 50000); from < end; from += perProcess {
 		args := []string{fmt.Sprint(from), fmt.Sprint(min(perProcess, end-from))}
 		native := natively(t, path, args...)
 		for _, step := range []string{"accept: ok", "sendto: ok", "edges: ok 1", "ECONNRESET", "SIGPIPE 1"} {

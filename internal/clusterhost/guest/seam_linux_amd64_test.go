@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,14 +14,13 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-var lacking = flag.Bool("lacking", false, "print what this machine lacks for a guest; for another test")
-
 // compileProgram compiles a file of testdata, and returns the path of the program.
 func compileProgram(t *testing.T, name string, flags ...string) string {
-	needServers(t)
+	need.CC(t)
 	path := filepath.Join(publicFolder(t), name)
 	args := append([]string{"-w", "-o", path, "testdata/" + name + ".c", "-pthread"}, flags...)
 	_, err := output(exec.Command("cc", args...))
@@ -149,9 +147,7 @@ func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {
 
 // TestLacking is the process that TestWhatAMachineLacksIsSaid starts.
 func TestLacking(t *testing.T) {
-	if !*lacking {
-		t.Skip("another test runs it")
-	}
+	need.Arguments(t)
 	program, err := Find("true", "/")
 	require.NoError(t, err)
 	m := start(t, Config{Program: program}, nil)
@@ -171,7 +167,7 @@ func TestWhatAMachineLacksIsSaid(t *testing.T) {
 		"^<nil> .*fixed addresses.*seccomp=unconfined":           {unix.SYS_PERSONALITY, noRandomize},
 	} {
 		printed, err := output(exec.Command(without, fmt.Sprint(call[0]), fmt.Sprint(call[1]),
-			self, "-test.run=^TestLacking$", "-lacking"))
+			self, "-test.run=^TestLacking$", "child"))
 		require.NoError(t, err)
 		require.Regexp(t, want, printed)
 	}

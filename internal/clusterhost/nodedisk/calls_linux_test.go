@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,22 +19,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-var isolated = flag.String("isolated", "", "set by the tests: a program of testdata, in a private mount namespace")
-
 // isolate runs the test again in a private mount namespace, where only its temporary folder can be changed. There it
 // returns a program of testdata. Here it returns nothing, when the test has ended there.
 func isolate(t *testing.T, program string) (binary string) {
 	t.Helper()
-	if *isolated != "" {
+	if flag.NArg() > 0 {
 		private := &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY, Propagation: unix.MS_PRIVATE}
 		require.NoError(t, unix.MountSetattr(unix.AT_FDCWD, "/", unix.AT_RECURSIVE, private))
 		require.NoError(t, unix.Mount(os.TempDir(), os.TempDir(), "", unix.MS_BIND, ""))
 		writable := &unix.MountAttr{Attr_clr: unix.MOUNT_ATTR_RDONLY}
 		require.NoError(t, unix.MountSetattr(unix.AT_FDCWD, os.TempDir(), 0, writable))
-		return *isolated
+		return flag.Arg(0)
 	}
-	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$",
-		"-isolated", build(t, program), "-sequences", strconv.Itoa(*sequences), "-first", strconv.Itoa(*first))
+	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$", build(t, program))
 	command.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), "GOTMPDIR=")
 	command.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS,

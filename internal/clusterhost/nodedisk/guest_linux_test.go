@@ -2,7 +2,6 @@ package nodedisk_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,15 +15,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var guests = flag.Bool("guests", false, "run the tests that need a C compiler")
 
 // The same holds for a program that is not written in Go.
 func TestFilesOfGuestsAsInTheKernel(t *testing.T) {
-	if !*guests {
-		t.Skip("needs a C compiler; .ci/run databases runs it")
-	}
+	need.CC(t)
 	// The native run is root in a namespace of its own, so that it may call chroot.
 	native := syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,

@@ -2,7 +2,6 @@ package nodedisk_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -20,13 +19,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
-)
-
-var (
-	sequences = flag.Int("sequences", 300, "generated sequences of each kind that are compared with the kernel")
-	first     = flag.Int("first", 0, "the seed of the first sequence")
 )
 
 const (
@@ -104,13 +99,13 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 func (c comparison) run() {
 	var unseen []string // the steps that have never succeeded
 	differences := 0
-	for from, end := *first, *first+*sequences; from < end; from += sequencesPerProcess {
+	for from, end := 0, need.AtFull(300, 10000); from < end; from += sequencesPerProcess {
 		var all []sequence
 		for seed := from; seed < min(from+sequencesPerProcess, end); seed++ {
 			all = append(all, sequence{seed, seed == from, anyCalls.Example(seed)})
 		}
 		steps, want := c.natively(all...)
-		if from == *first {
+		if from == 0 {
 			unseen = steps
 		}
 		unseen = slices.DeleteFunc(unseen, func(step string) bool {
@@ -123,9 +118,7 @@ func (c comparison) run() {
 			}
 		}
 	}
-	if *sequences >= sequencesPerProcess {
-		require.Empty(c, unseen, "steps that have never succeeded")
-	}
+	require.Empty(c, unseen, "steps that have never succeeded")
 }
 
 // confirm asks the kernel again, which draws ports at random and may be late with a packet. If it still has other
@@ -150,7 +143,7 @@ func (c comparison) confirm(s sequence, got string) (same bool) {
 		}
 		agreed += len(line)
 	}
-	c.Errorf("-first %d -sequences 1\n%sthen with the kernel:\n%sand on a node:\n%s",
+	c.Errorf("sequence %d\n%sthen with the kernel:\n%sand on a node:\n%s",
 		s.Number, got[:agreed], want[0][agreed:], got[agreed:])
 	return false
 }

@@ -1,7 +1,6 @@
 package nodedisk_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,21 +14,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
-)
-
-var (
-	programs = flag.Bool("programs", false, "cut the power of testdata's programs; this compiles the standard library")
-	seeds    = flag.Int("seeds", 25, "power cuts for each kind of store")
 )
 
 // build returns a program of testdata that was built with an overlay.
 func build(t *testing.T, name string) string {
 	t.Helper()
-	if !*programs {
-		t.Skip("compiles the standard library; step gotests of CI runs it")
-	}
+	need.Compiler(t)
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	toolchain, err := overlay.FindToolchain(t.Context(), ".")
@@ -90,6 +83,7 @@ const lastSync = 3 + 2*20 - 1
 
 // What is right loses nothing that it has stored. What lacks a step does, or can no longer be opened.
 func TestLossesOfPowerFindMissingSteps(t *testing.T) {
+	const seeds = 25 // power cuts for each kind of store
 	binary := build(t, "stores")
 	for _, c := range []struct {
 		kind    string
@@ -115,7 +109,7 @@ func TestLossesOfPowerFindMissingSteps(t *testing.T) {
 			require.Equal(t, 19, count(trial.run(c.kind), "stored"))
 			require.Equal(t, "has 20\n", trial.run(c.kind, "check"))
 			operations, failed := trial.Status().Operations, 0
-			for seed := range uint64(*seeds) {
+			for seed := range uint64(seeds) {
 				n := newNode(t, binary, seed, c.options)
 				require.NoError(t, n.SetFaults(c.faults))
 				if c.sync > 0 {
@@ -134,7 +128,7 @@ func TestLossesOfPowerFindMissingSteps(t *testing.T) {
 					require.True(t, c.fails, "seed %d: %s\nthen %s", seed, printed, after)
 				}
 			}
-			t.Logf("%d of %d failed", failed, *seeds)
+			t.Logf("%d of %d failed", failed, seeds)
 			require.Equal(t, c.fails, failed > 0)
 		})
 	}

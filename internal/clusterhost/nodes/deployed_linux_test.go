@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"flag"
 	"os/exec"
 	"slices"
 	"strings"
@@ -9,17 +8,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-var deployedSeed = flag.Uint64("deployed", 0, "run each test of package deployed once, with this seed")
+const deployedSeed = 1
 
 // A search runs each test at least four times. This is one run of each, with faults and delays.
 func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
-	if *deployedSeed == 0 {
-		t.Skip("compiles for minutes; .ci/run deployed runs it")
-	}
+	need.Compiler(t)
 	forEachTest(t, deployed, func(t *testing.T, run Run, name string) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
@@ -35,19 +33,15 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 }
 
 func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
-	if *deployedSeed == 0 {
-		t.Skip("compiles the standard library; .ci/run deployed runs it")
-	}
+	need.Compiler(t)
 	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { passes(t, run) })
 }
 
 func TestOnlyGoroutinesThatAwaitNoNodeAreLeaks(t *testing.T) {
-	if *deployedSeed == 0 {
-		t.Skip("compiles the standard library; .ci/run deployed runs it")
-	}
+	need.Compiler(t)
 	for name, want := range map[string]int{"TestARequestOutlastsTheTest": 0, "TestNodesStopWithTheTest": 1} {
 		run := built(t, "testdata/network", name)
-		run.Chooser, run.JudgesLeaks = choice.NewSeeded(*deployedSeed), true
+		run.Chooser, run.JudgesLeaks = choice.NewSeeded(deployedSeed), true
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.True(t, result.Ran && result.Passed, "%s", result.Output)
@@ -65,8 +59,8 @@ func forEachTest(t *testing.T, folder string, f func(t *testing.T, run Run, name
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run := all
-			run.Chooser, run.Test.Test = choice.NewSeeded(*deployedSeed), "^"+name+"$"
-			run.Test.DelaySeed, run.Test.Strategy = *deployedSeed, overlay.Strategy{Every: 1000, Ranked: 16}
+			run.Chooser, run.Test.Test = choice.NewSeeded(deployedSeed), "^"+name+"$"
+			run.Test.DelaySeed, run.Test.Strategy = deployedSeed, overlay.Strategy{Every: 1000, Ranked: 16}
 			f(t, run, name)
 		})
 	}

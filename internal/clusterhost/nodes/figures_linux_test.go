@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,12 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-var runs = flag.Int("runs", 0, "how often each cluster is run, for benchmarks/README.md")
+// measuredRuns is how often each cluster is run for a figure.
+const measuredRuns = 20
 
 // The packages with the clusters that are measured.
 const (
@@ -55,9 +55,7 @@ func built(t *testing.T, folder, test string) Run {
 // measured returns such a run, whose programs are built.
 func measured(t *testing.T, folder, test string) Run {
 	t.Helper()
-	if *runs == 0 {
-		t.Skip("compiles for minutes; make clusters runs it")
-	}
+	need.Full(t)
 	run := built(t, folder, test)
 	passes(t, run)
 	return run
@@ -82,15 +80,15 @@ func TestFiguresOfSpeed(t *testing.T) {
 			run := measured(t, c.folder, c.test)
 			var virtual time.Duration
 			used := measure(t, func() {
-				for seed := range uint64(*runs) {
+				for seed := range uint64(measuredRuns) {
 					run.Chooser = choice.NewSeeded(seed + 1)
 					virtual += passes(t, run).Virtual
 				}
 			})
 			t.Logf("runs of %v: %.0f virtual seconds a second, %.0f a second of processor time; %.0f runs a minute; "+
 				"the host has %.0f %% of the processor time",
-				(virtual / time.Duration(*runs)).Round(time.Second), virtual.Seconds()/used.real.Seconds(),
-				virtual.Seconds()/used.all().Seconds(), float64(*runs)/used.real.Minutes(),
+				(virtual / measuredRuns).Round(time.Second), virtual.Seconds()/used.real.Seconds(),
+				virtual.Seconds()/used.all().Seconds(), float64(measuredRuns)/used.real.Minutes(),
 				100*used.host.Seconds()/used.all().Seconds())
 		})
 	}
@@ -104,7 +102,7 @@ func TestFiguresOfAStart(t *testing.T) {
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "build", "-o", ordinary, "./"+starts).Run())
 	typical := func(do func()) time.Duration {
 		var times []time.Duration
-		for range *runs {
+		for range measuredRuns {
 			times = append(times, measure(t, do).all())
 		}
 		return median(times)
@@ -121,14 +119,11 @@ func TestFiguresOfAStart(t *testing.T) {
 // and with 200 more tables. They take turns in blocks, so that both meet the same load.
 func TestFiguresOfDatabases(t *testing.T) {
 	const block = 5
-	if *runs > 0 {
-		if _, err := guest.FindPostgres(); err != nil {
-			t.Skip(err)
-		}
-	}
+	need.Full(t)
+	need.Postgres(t)
 	run := measured(t, shop, "TestFixedLostUpdate")
 	var all, host [2][]time.Duration
-	for range (*runs + block - 1) / block {
+	for range (measuredRuns + block - 1) / block {
 		for i, test := range []string{"^TestFixedLostUpdate$", "^TestLargeSchema$"} {
 			run.Test.Test = test
 			for range block {

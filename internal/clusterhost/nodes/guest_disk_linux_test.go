@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,11 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
-
-var guestFiles = flag.Bool("files", false, "run the tests of the files of guests, which need PostgreSQL and Redis")
 
 // copyOfTestFolder returns a copy that the user of guests can read.
 func copyOfTestFolder(t *testing.T, folder, pattern string) string {
@@ -28,9 +26,8 @@ func copyOfTestFolder(t *testing.T, folder, pattern string) string {
 }
 
 func TestTheFilesOfGuests(t *testing.T) {
-	if !*guestFiles {
-		t.Skip("needs PostgreSQL, Redis and a C compiler; .ci/run databases runs it")
-	}
+	need.Postgres(t)
+	need.Redis(t)
 	all := built(t, "testdata/files", "")
 	run := func(t *testing.T, name, folder string, chooser choice.Chooser) overlay.Result {
 		r := all

@@ -1,20 +1,20 @@
 package nodes
 
 import (
-	"flag"
 	"os/exec"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-var guestSockets = flag.Bool("sockets", false, "run the tests of the network of guests, which need a C compiler")
-
 func TestTheNetworkOfGuests(t *testing.T) {
-	if !*guestSockets || runtime.GOARCH != "amd64" {
-		t.Skip("needs amd64 and a C compiler; .ci/run databases runs it")
+	need.CC(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("needs amd64")
 	}
 	run := built(t, "testdata/guests", "")
 	run.Test.Folder = copyOfTestFolder(t, run.Test.Folder, "guests")

@@ -2,8 +2,6 @@ package nodes
 
 import (
 	"encoding/json"
-	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,11 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
-
-var repeatBinary = flag.String("repeat.binary", "", "the built test; TestOneSeedRepeatsForAnyUser sets it")
 
 // ordinaryUser is neither root nor nobody. initdb requires an account, and distributions have one with this ID.
 const ordinaryUser = 1
@@ -33,25 +30,27 @@ type repetition struct {
 	CPU    time.Duration // CPU is that of one run, with all its processes.
 }
 
-// One seed with faults gives one run of each test that -repeat.test lists with commas, from two folders, and if root
-// runs this, also for an ordinary user. The tests may start installed programs and functions, but no Go packages.
+// runsPerPlace is how often each user repeats a seed in each folder.
+const runsPerPlace = 50
+
+// One seed with faults gives one run from two folders, and if root runs this, also for an ordinary user. The arguments
+// are the folder of a package, its tests with commas between them, and in the process of each user the built package.
+// The tests may start installed programs and functions, but no Go packages.
 func TestOneSeedRepeatsForAnyUser(t *testing.T) {
-	if *repeatFolder == "" {
-		t.Skip("compiles the standard library; make programs runs it")
-	}
-	tests := strings.Split(*repeatTest, ",")
-	if *repeatBinary != "" {
-		repeatHere(t, tests)
+	args := need.Arguments(t)
+	source, tests := args[0], strings.Split(args[1], ",")
+	if len(args) > 2 {
+		repeatHere(t, source, args[2], tests)
 		return
 	}
 	users := []int{os.Getuid()}
 	if users[0] == 0 {
 		users = append(users, ordinaryUser)
 	}
-	binary, all := built(t, *repeatFolder, "").Test.Binary, map[string][]repetition{}
+	binary, all := built(t, source, "").Test.Binary, map[string][]repetition{}
 	for _, user := range users {
 		for _, folder := range []string{"a", "another/and-longer-folder"} {
-			for test, r := range repeatAs(t, user, folder, binary, *repeatRuns/len(users)/2) {
+			for test, r := range repeatAs(t, user, source, folder, binary, args[1]) {
 				all[test] = append(all[test], r)
 			}
 		}
@@ -73,14 +72,14 @@ func TestOneSeedRepeatsForAnyUser(t *testing.T) {
 }
 
 // repeatAs runs this test again as a user, with copies of all that it needs. The package is in a folder of that copy.
-func repeatAs(t *testing.T, user int, folder, binary string, runs int) (results map[string]repetition) {
+func repeatAs(t *testing.T, user int, source, folder, binary, tests string) (results map[string]repetition) {
 	home, err := os.MkdirTemp("", "repeat") //nolint:usetesting // Other users cannot enter the folder of a test.
 	require.NoError(t, err)
 	defer os.RemoveAll(home)
 	self, err := os.Executable()
 	require.NoError(t, err)
 	folder = filepath.Join(home, folder)
-	require.NoError(t, os.CopyFS(folder, os.DirFS(*repeatFolder)))
+	require.NoError(t, os.CopyFS(folder, os.DirFS(source)))
 	for name, source := range map[string]string{"host.test": self, "cluster.test": binary} {
 		content, err := os.ReadFile(source)
 		require.NoError(t, err)
@@ -88,8 +87,7 @@ func repeatAs(t *testing.T, user int, folder, binary string, runs int) (results 
 	}
 	require.NoError(t, os.Chmod(home, 0o755))
 	command := exec.Command(filepath.Join(home, "host.test"), "-test.run=^"+t.Name()+"$", "-test.timeout=0",
-		"-repeat.binary", filepath.Join(home, "cluster.test"), "-repeat.folder", folder, "-repeat.test", *repeatTest,
-		fmt.Sprint("-repeat.runs=", max(runs, 1)), fmt.Sprint("-repeat.seed=", *repeatSeed))
+		folder, tests, filepath.Join(home, "cluster.test"))
 	command.Dir = home
 	if user != os.Getuid() {
 		require.NoError(t, os.Chown(home, user, user))
@@ -106,21 +104,21 @@ func repeatAs(t *testing.T, user int, folder, binary string, runs int) (results 
 }
 
 // repeatHere repeats the first seed of each test that has a fault, several at a time, so that the machine is busy.
-func repeatHere(t *testing.T, tests []string) {
+func repeatHere(t *testing.T, source, binary string, tests []string) {
 	results := map[string]repetition{}
 	for _, test := range tests {
 		run := Run{Programs: &Programs{Folder: t.TempDir()}, Test: overlay.Run{
-			Binary: *repeatBinary, Folder: *repeatFolder, Test: "^" + test + "$", Timeout: 10 * time.Minute,
+			Binary: binary, Folder: source, Test: "^" + test + "$", Timeout: 10 * time.Minute,
 			Env: []string{control.TestVariable + "=1"}, Strategy: overlay.Strategy{Every: 1000, Ranked: 16},
 		}}
 		r := repetition{Seed: seedWithFault(t, &run), Hashes: map[uint64]int{}}
 		took := measure(t, func() {
-			for _, result := range repeat(t, run, *repeatRuns, 2*runtime.NumCPU()) {
+			for _, result := range repeat(t, run, runsPerPlace, 2*runtime.NumCPU()) {
 				require.True(t, result.Ran && !result.TimedOut, "%s: %s", test, result.Output)
 				r.Hashes[result.Hash]++
 			}
 		})
-		r.CPU = took.all() / time.Duration(*repeatRuns)
+		r.CPU = took.all() / runsPerPlace
 		results[test] = r
 	}
 	text, err := json.Marshal(results)
@@ -128,11 +126,11 @@ func repeatHere(t *testing.T, tests []string) {
 	require.NoError(t, os.WriteFile("results.json", text, 0o600))
 }
 
-// seedWithFault gives a run the first seed from -repeat.seed on with which a fault has an effect.
+// seedWithFault gives a run the first seed with which a fault has an effect.
 func seedWithFault(t *testing.T, run *Run) uint64 {
 	const maxSeeds = 50
 	isEffective := func(f overlay.Fault) bool { return f.Effects > 0 && f.Kind != slowCommit }
-	for seed := *repeatSeed; seed < *repeatSeed+maxSeeds; seed++ {
+	for seed := uint64(1); seed <= maxSeeds; seed++ {
 		run.Test.Seed, run.Test.DelaySeed, run.Chooser = seed, seed, choice.NewSeeded(seed)
 		result, err := run.Start(t.Context())
 		require.NoError(t, err, run.Test.Test)

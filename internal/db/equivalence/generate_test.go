@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"testing"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // A generated service has one handler. It adds an order with fresh values, reads something, writes what follows from
@@ -262,10 +263,7 @@ func (w *world) runSerially(order []int, kind Repetition) (Run, error) {
 
 // The seeds are fixed, because two random values can always be equal by chance.
 func TestGeneratedServicesGetTheirVerdicts(t *testing.T) {
-	count := 150
-	if os.Getenv("WINDTUNNEL_LONG") != "" {
-		count = 1000
-	}
+	count := need.Of(150, 1000)
 	for seed := range count {
 		w := &world{generated: services.Example(seed), random: rand.New(rand.NewPCG(uint64(seed), 0))}
 		w.now = epoch.Add(time.Duration(w.random.Int64N(int64(day))))

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // asOwner has this test binary start a cluster and wait.
@@ -31,9 +32,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestMembersEndWithAKilledOwner(t *testing.T) {
-	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip("there is no etcd in PATH")
-	}
+	need.Program(t, "etcd")
 	folder, err := os.MkdirTemp("", "own")
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })

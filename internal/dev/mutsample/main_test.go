@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestEachMutantGetsItsOutcome(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	var out strings.Builder
 	o := options{root: "testdata/toy", mutated: []string{"./bank"}, also: []string{"./audit"}, size: 100, parallel: 1}
 	require.NoError(t, run(t.Context(), o, &out))
@@ -35,7 +35,7 @@ func TestEachMutantGetsItsOutcome(t *testing.T) {
 
 // Such tests would seem to catch every mutant.
 func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, os.DirFS("testdata/toy")))
 	broken := "package bank\n\nimport \"testing\"\n\nfunc TestBroken(t *testing.T) { t.Fail() }\n"
@@ -46,7 +46,7 @@ func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 }
 
 func TestAnEndlessLoopIsEnded(t *testing.T) {
-	effort.Long(t)
+	need.Long(t)
 	s := suite{binary: "sh"}
 	result, err := s.run(t.Context(), time.Second, activeVariable+"=0", "-c", "while :; do :; done")
 	require.NoError(t, err)

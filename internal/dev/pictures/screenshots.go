@@ -59,7 +59,7 @@ func nightsPicture(ctx context.Context) ([]byte, error) {
 		frame{page: 1280, width: 1280, height: 320, zoom: 1.25, fragment: "nights"})
 }
 
-// samplePicture shows a part of the page that a test of a package writes with -sample-page.
+// samplePicture shows a part of the page that a test of a package writes with -record.
 func samplePicture(ctx context.Context, pkg, pattern string, f frame) ([]byte, error) {
 	scratch, err := os.MkdirTemp("", "pictures")
 	if err != nil {
@@ -67,7 +67,7 @@ func samplePicture(ctx context.Context, pkg, pattern string, f frame) ([]byte, e
 	}
 	defer os.RemoveAll(scratch)
 	page := filepath.Join(scratch, "report.html")
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", pkg, "-run="+pattern, "-sample-page="+page)
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", pkg, "-run="+pattern, "-record="+scratch)
 	if output, err := test.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, output)
 	}

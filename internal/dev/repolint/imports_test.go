@@ -112,9 +112,9 @@ func toolRules() []importRule {
 		}, {
 			of: []string{"..."},
 			except: []string{
-				"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/dev/effort", "internal/races/driver",
+				"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/dev/need", "internal/races/driver",
 			},
-			never: []string{"testing", "pgregory.net/rapid", "internal/dev/effort"},
+			never: []string{"testing", "pgregory.net/rapid", "internal/dev/need"},
 			tests: []string{"testing", "pgregory.net/rapid"},
 			why:   "a scenario's body also runs in the command, where there is no test",
 		}, {
@@ -169,7 +169,7 @@ func TestTheImportLaw(t *testing.T) {
 			imported, err := strconv.Unquote(spec.Path.Value)
 			require.NoError(t, err)
 			relative, inside := strings.CutPrefix(imported, module+"/")
-			if s.test && relative == "internal/dev/effort" {
+			if s.test && relative == "internal/dev/need" {
 				continue // any test may ask how long it is to take
 			}
 			for _, l := range importRules() {

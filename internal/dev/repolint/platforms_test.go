@@ -1,21 +1,18 @@
 package repolint
 
 import (
-	"flag"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
-)
 
-var platforms = flag.Bool("platforms", false, "type-check the module for macOS and Windows")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 // A type check from source finds what a build for another platform would, without compiling all dependencies.
 func TestOtherPlatformsHaveNoTypeErrors(t *testing.T) {
-	if !*platforms {
-		t.Skip("type-checks all dependencies twice; .ci/run platforms runs it")
-	}
+	need.Compiler(t)
 	for system, arch := range map[string]string{"darwin": "arm64", "windows": "amd64"} {
 		t.Run(system, func(t *testing.T) {
 			loaded, err := packages.Load(&packages.Config{

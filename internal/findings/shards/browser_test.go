@@ -1,7 +1,6 @@
 package shards
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,22 +12,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
-)
-
-var (
-	inBrowser = flag.Bool("browser", false, "use the HTML report in Chromium")
-	largePage = flag.String("large-page", "", "with -browser: write the HTML report of 500 findings to this file")
 )
 
 // testdata/reader.html uses the report as a reader would, and says what it has seen. The server has no other file of
 // the merged folder, so the report must contain everything.
 func TestThePageWorksInABrowser(t *testing.T) {
-	if !*inBrowser {
-		t.Skip("it needs -browser")
-	}
+	need.RealTime(t)
 	chromium, found := browser.Find()
-	require.True(t, found, "-browser needs Chromium")
+	need.Installed(t, "Chromium", found)
 	const markup = `</script></pre><b id="injected">&amp; "{{.}}"</b> <!--`
 	bugs := []sampleBug{{test: markup, key: "z " + markup, message: markup, invariant: true, until: 1, runs: 999}}
 	for i := range 499 {
@@ -39,8 +32,8 @@ func TestThePageWorksInABrowser(t *testing.T) {
 	merged := mergeInto(t, t.TempDir(), sampleNight(t, 1, &Merged{}, bugs)[0])
 	page := pageText(t, merged.folder)
 	require.Less(t, len(page), 2<<20, "the diagrams share their scripts")
-	if *largePage != "" {
-		require.NoError(t, os.WriteFile(*largePage, []byte(page), 0o600))
+	if need.Record() != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "large.html"), []byte(page), 0o600))
 	}
 
 	seen, finished := make(chan string, 1), make(chan struct{})

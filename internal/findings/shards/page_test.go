@@ -1,7 +1,7 @@
 package shards
 
 import (
-	"flag"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,13 +11,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-var samplePage = flag.String("sample-page", "", "write the HTML report of seven nights to this file")
 
 func pageText(t *testing.T, folder string) string {
 	text, err := os.ReadFile(filepath.Join(folder, pageFile))
@@ -29,8 +28,8 @@ func TestSevenNightsAreOnThePage(t *testing.T) {
 	t.Chdir(t.TempDir())
 	merged, folders := sevenNights(t, "merged")
 	p, text := merged.page(), pageText(t, "merged")
-	if *samplePage != "" {
-		require.NoError(t, os.WriteFile(*samplePage, []byte(text), 0o600))
+	if need.Record() != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "report.html"), []byte(text), 0o600))
 	}
 	var rows, nights []string
 	for _, f := range p.Findings {
@@ -183,12 +182,10 @@ func TestAFolderOfRelease0a92090cIsMerged(t *testing.T) {
 	require.Contains(t, pageText(t, out), " GOOD HEAD</code>")
 }
 
-var writeSample = flag.Bool("sample", false, "write testdata/revision2 anew; do so only for a new revision")
-
 // The sample has the records and failure files of the seventh night: its merge, one shard, and a single search.
 func TestRecordsOfRevision2AreRead(t *testing.T) {
-	const sample = "testdata/revision2"
-	if *writeSample {
+	sample := cmp.Or(need.Record(), "testdata/revision2")
+	if need.Record() != "" {
 		_, folders := sevenNights(t, sample)
 		s := shard{folder: folders[0]}
 		_, err := readRecord(s.folder, searchFile, &s.Record)

@@ -2,7 +2,6 @@ package plaintest_test
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 )
 
@@ -37,19 +37,9 @@ var findings = []struct {
 	},
 }
 
-var programs = flag.Bool("programs", false, "run the tests that compile programs")
-
-// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
-func skipUnlessPrograms(t *testing.T) {
-	t.Helper()
-	if !*programs {
-		t.Skip("compiles programs; .ci/run programs runs it")
-	}
-}
-
 // Each plain test needs only the standard library and the tested package, and fails.
 func TestPlainTestsFailForEachKindOfFinding(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	folder, err := filepath.Abs("testdata/kinds")
 	require.NoError(t, err)
 	binary := filepath.Join(t.TempDir(), "kinds.test")

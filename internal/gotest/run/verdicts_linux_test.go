@@ -1,7 +1,6 @@
 package run
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,14 +11,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
-
-var programs = flag.Bool("programs", false, "build tests with the overlay, which takes a minute the first time")
 
 // buildVerdicts builds the module in testdata/verdicts.
 func buildVerdicts(t *testing.T) gotest.Package {
@@ -53,9 +51,7 @@ func withLines(t *testing.T, p gotest.Package, text string) string {
 }
 
 func TestRealTests(t *testing.T) {
-	if !*programs {
-		t.Skip("needs -programs")
-	}
+	need.Compiler(t)
 	p := buildVerdicts(t)
 	t.Run("verdicts", func(t *testing.T) { checkVerdicts(t, p) })
 	t.Run("baselines", func(t *testing.T) { checkBaselines(t, p) })

@@ -2,7 +2,6 @@ package typetest
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,17 +9,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var programs = flag.Bool("programs", false, "run the tests that compile programs")
-
-// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
-func skipUnlessPrograms(t *testing.T) {
-	t.Helper()
-	if !*programs {
-		t.Skip("compiles programs; .ci/run programs runs it")
-	}
-}
 
 const pool = `package pool
 
@@ -109,7 +100,7 @@ func TestPoolOperations(t *testing.T) {
 
 // Tests of all kinds of types compile, and pass or fail for a reason that a reader understands.
 func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	root, err := filepath.Abs("testdata")
 	require.NoError(t, err)
 	replace := map[string]string{}

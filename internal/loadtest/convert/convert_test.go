@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
@@ -347,7 +347,7 @@ func TestFilesAreNamedFromTheFolderOfTheJob(t *testing.T) {
 }
 
 func FuzzCurl(f *testing.F) {
-	effort.AddSeeds(f,
+	need.AddSeeds(f,
 		`curl 'http://127.0.0.1/a' -H 'a: b' --data-raw $'x\n' -F 'a=@b;type=c'`,
 		"curl ^\"http://127.0.0.1/^\" ^\n -d ^\"\\^\"a\\\\^\"",
 		`curl $'0\0'`,

@@ -2,7 +2,6 @@ package convert
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"mime"
@@ -24,12 +23,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
-)
-
-var (
-	withCurl = flag.Bool("curl", false, "compare with the installed curl, too")
-	write    = flag.Bool("write", false, "write what the installed curl sends")
 )
 
 // echo is a server that keeps what it receives.
@@ -149,9 +144,9 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 	require.NoError(t, err)
 	text, err := os.ReadFile(recorded)
 	require.NoError(t, err)
-	_, err = exec.LookPath("curl")
-	if *write || *withCurl {
-		require.NoError(t, err, "curl is not installed")
+	withCurl := need.Write() || need.Of(false, true)
+	if withCurl {
+		need.Program(t, "curl")
 	}
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
@@ -172,12 +167,12 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 		written, want, _ := strings.Cut(entry+"\n", "\n----\n")
 		want = strings.TrimSpace(want)
 		command := e.names(true).Replace(written)
-		if *withCurl || *write {
+		if withCurl {
 			shell := exec.CommandContext(t.Context(), "bash", "-c", command)
 			printed, _ := shell.CombinedOutput()
 			now := e.take()
 			require.NotEmpty(t, now, "%s\n%s", command, printed)
-			if *write {
+			if need.Write() {
 				want = now
 			}
 			assert.Equal(t, now, want, "%s\nthis curl sends something else than the recorded one", written)
@@ -190,7 +185,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 			assert.Equal(t, want, e.take(), "%s\n%s", written, file.Text)
 		}
 	}
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(recorded, []byte(out.String()), 0o600))
 	}
 }
@@ -198,9 +193,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 // The list of the installed curl has every option, and whether it needs a value.
 func TestEveryOptionOfCurlIsKnown(t *testing.T) {
 	help, err := exec.CommandContext(t.Context(), "curl", "--help", "all").Output()
-	if err != nil {
-		t.Skip("curl is not installed: its options are not compared with ours")
-	}
+	need.Installed(t, "curl", err == nil)
 	line := regexp.MustCompile(`^ *(?:-(.), )? *--([^ ]+)( [<\[])?`)
 	found := 0
 	for text := range strings.Lines(string(help)) {

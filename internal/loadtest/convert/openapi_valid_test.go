@@ -4,7 +4,6 @@ package convert
 
 import (
 	"encoding/json"
-	"flag"
 	"strings"
 	"testing"
 
@@ -14,9 +13,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
-)
 
-var validSeeds = flag.Int("descriptions", 200, "how many generated descriptions to validate requests against")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 // object is a part of a generated description.
 type object = map[string]any
@@ -161,7 +160,7 @@ func (d describer) description() (path string, text []byte) {
 }
 
 func TestRequestsValidateAgainstTheirDescription(t *testing.T) {
-	seeds := *validSeeds
+	seeds := need.AtFull(200, 2000)
 	descriptions := rapid.Custom(func(t *rapid.T) [2]string {
 		path, text := describer{t, rapid.Bool().Draw(t, "modern")}.description()
 		return [2]string{path, string(text)}

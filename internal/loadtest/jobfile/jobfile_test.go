@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const good = `name: quickstart
@@ -330,7 +330,7 @@ func TestTenMegabytesOfWorkflowsAreRefused(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	effort.AddSeeds(f, good, second(whole+"http: {headers: {a b: c}}"), dependent, "a: &x {b: *x}\n<<: *x\n")
+	need.AddSeeds(f, good, second(whole+"http: {headers: {a b: c}}"), dependent, "a: &x {b: *x}\n<<: *x\n")
 	f.Fuzz(func(t *testing.T, file string) {
 		job, err := Parse("f", []byte(file))
 		if (job == nil) == (err == nil) {

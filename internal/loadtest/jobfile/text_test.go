@@ -4,7 +4,6 @@ import (
 	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"math/big"
 	"os"
@@ -18,9 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var writePage = flag.Bool("write", false, "write the tables of docs/reference/job-file.md")
 
 //go:generate go test . -run=TestReferencePageListsEveryKey -write
 
@@ -39,7 +37,7 @@ func TestReferencePageListsEveryKey(t *testing.T) {
 		require.True(t, found, end)
 		fresh = before + begin + table + end + after
 	}
-	if *writePage {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))
 		return
 	}

@@ -1,7 +1,6 @@
 package metrics_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -9,10 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
-
-var write = flag.Bool("write", false, "write the table of docs/operating/metrics.md")
 
 // The page lists every metric with its meaning.
 func TestMetricsPageIsFresh(t *testing.T) {
@@ -34,7 +32,7 @@ func TestMetricsPageIsFresh(t *testing.T) {
 		}
 	}
 	fresh := before + begin + table + end + after
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))
 		return
 	}

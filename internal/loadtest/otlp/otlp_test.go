@@ -2,7 +2,6 @@ package otlp
 
 import (
 	"compress/gzip"
-	"flag"
 	"fmt"
 	"io"
 	"math"
@@ -19,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
@@ -309,8 +309,6 @@ func TestBucketsContainTheirTimes(t *testing.T) {
 	}
 }
 
-var write = flag.Bool("write", false, "write the list in docs/operating/metrics.md")
-
 func TestPageListsTheMetrics(t *testing.T) {
 	const path, begin, end = "../../../docs/operating/metrics.md", "<!-- otlp: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(path)
@@ -323,7 +321,7 @@ func TestPageListsTheMetrics(t *testing.T) {
 		table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", m.Name, m.Unit, strings.Join(m.Attributes, ", "), m.Help)
 	}
 	fresh := before + begin + table + end + after
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(path, []byte(fresh), 0o644))
 		return
 	}

@@ -1,16 +1,15 @@
 package ratesearch
 
 import (
-	"flag"
 	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-)
 
-var seeds = flag.Int("seeds", 5, "searches of each queue")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 func config() Config {
 	return Config{Start: 10, Lowest: 1, Highest: 1e6, For: 110 * time.Second, Allowed: 0.01}
@@ -40,6 +39,7 @@ func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 // With a fixed service time, a queue holds all that its servers can do. With random arrivals and service times, the p99
 // reaches its limit before, and needs many requests to be known: then the interval has to say so.
 func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
+	seeds := need.Of(5, 150)
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name         string
@@ -55,7 +55,7 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 		{"M/M/4", queue{servers: 4, service: 20 * ms, limit: 200 * ms, arrive: true, random: true}, 0.3, 0.8},
 	} {
 		truth, near, inside := c.queue.highest(), 0, 0
-		for seed := range *seeds {
+		for seed := range seeds {
 			bounds := config()
 			bounds.Start += float64(seed) // so that searches differ where nothing is random
 			d, _ := search(t, bounds, c.queue, uint64(seed))
@@ -70,9 +70,9 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 				inside++
 			}
 		}
-		t.Logf("%s: %d of %d within 5 %% of %.4g/s, %d intervals contain it", c.name, near, *seeds, truth, inside)
-		require.GreaterOrEqual(t, float64(near), c.near*float64(*seeds), c.name)
-		require.GreaterOrEqual(t, float64(inside), c.inside*float64(*seeds), c.name)
+		t.Logf("%s: %d of %d within 5 %% of %.4g/s, %d intervals contain it", c.name, near, seeds, truth, inside)
+		require.GreaterOrEqual(t, float64(near), c.near*float64(seeds), c.name)
+		require.GreaterOrEqual(t, float64(inside), c.inside*float64(seeds), c.name)
 	}
 }
 

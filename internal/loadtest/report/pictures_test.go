@@ -1,7 +1,6 @@
 package report_test
 
 import (
-	"flag"
 	"fmt"
 	"html"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
 	"github.com/windtunnel/windtunnel/internal/loadtest/report"
@@ -24,14 +24,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-var folder = flag.String("pictures", "", "write pictures of sample results into this folder: `make pictures`")
-
 // Pictures are for people to look at: the report, the pages of a running job and of a gate, and the terminal view.
 func TestPictures(t *testing.T) {
-	if *folder == "" {
-		return
+	if need.Record() == "" {
+		t.Skip("-record names the folder for the pictures")
 	}
-	target, err := filepath.Abs(*folder)
+	target, err := filepath.Abs(need.Record())
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(target, 0o755))
 	b, found := browser.Find()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/report"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
@@ -84,10 +85,7 @@ func TestPageLoadsNothing(t *testing.T) {
 // The policy of the page allows its own script: it shows the values under the pointer.
 func TestBrowserRunsTheScript(t *testing.T) {
 	b, found := browser.Find()
-	if !found {
-		t.Log("no Chromium here: not checked")
-		return
-	}
+	need.Installed(t, "Chromium", found)
 	path := filepath.Join(t.TempDir(), "report.html")
 	// The page's own script does the work: this adds an event only, by a second script that the policy must refuse.
 	refused := `<script>document.title = "a foreign script ran"</script>`

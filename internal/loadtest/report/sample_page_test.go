@@ -1,14 +1,14 @@
 package report_test
 
 import (
-	"flag"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var samplePage = flag.String("sample-page", "", "write the report of a sample result to this file, for the manual")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 // internal/dev/pictures takes the manual's screenshot of this page.
 func TestTheSamplePageIsThatOfACurrentResult(t *testing.T) {
@@ -18,7 +18,7 @@ func TestTheSamplePageIsThatOfACurrentResult(t *testing.T) {
 	}
 	page := written(t, d)
 	require.NotContains(t, page, "An older version")
-	if *samplePage != "" {
-		require.NoError(t, os.WriteFile(*samplePage, []byte(page), 0o644))
+	if need.Record() != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "report.html"), []byte(page), 0o644))
 	}
 }

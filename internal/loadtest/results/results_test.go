@@ -2,7 +2,6 @@ package results
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -15,10 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
-
-var write = flag.Bool("write", false, "write docs/results.schema.json")
 
 const schemaFile = "../../../docs/results.schema.json"
 
@@ -74,7 +72,7 @@ func TestSchemaIsFresh(t *testing.T) {
 	fresh, err := json.MarshalIndent(schema(t), "", "  ")
 	require.NoError(t, err)
 	fresh = append(fresh, '\n')
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(schemaFile, fresh, 0o644))
 		return
 	}

@@ -9,14 +9,14 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/dev/effort"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // Live views ask every second. Only what has changed is computed then, and nothing that has changed is missed.
 func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(80), Duration: 2 * time.Second}
 	places := []place{{"a", "login", ""}, {"a", "buy", ""}, {"b", "login", ""}, {"b", "buy", ""}}
-	for seed := range effort.Of[uint64](3, 20) {
+	for seed := range need.Of[uint64](3, 20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := New(Config{
 			Window: size, Plans: map[string]load.Plan{"login": plan, "buy": plan}, Datacenters: []string{"a", "b"},

@@ -1,24 +1,15 @@
 package main
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
-
-var programs = flag.Bool("programs", false, "run the tests that compile programs")
-
-// skipUnlessPrograms skips a test that compiles programs, unless the flag asks for it.
-func skipUnlessPrograms(t *testing.T) {
-	t.Helper()
-	if !*programs {
-		t.Skip("compiles programs; .ci/run programs runs it")
-	}
-}
 
 func mutants(t *testing.T, args ...string) (code int, out, problems string) {
 	t.Helper()
@@ -29,7 +20,7 @@ func mutants(t *testing.T, args ...string) (code int, out, problems string) {
 }
 
 func TestTheExitCodeSaysWhetherAllWereCaught(t *testing.T) {
-	skipUnlessPrograms(t)
+	need.Compiler(t)
 	code, out, _ := mutants(t, "-dir=../mutants", "tested")
 	require.Equal(t, 0, code)
 	require.Contains(t, out, "\n1 of 1 caught, 0 blunt\n")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,11 +14,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write the data under testdata anew")
 
 func page(t *testing.T) string {
 	t.Helper()
@@ -45,7 +43,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 	require.NoError(t, json.Indent(&pretty, text, "", " "))
 	pretty.WriteByte('\n')
 	path := filepath.Join("testdata", "stale-level.json")
-	if *rewrite {
+	if need.Write() {
 		require.NoError(t, os.MkdirAll("testdata", 0o755))
 		require.NoError(t, os.WriteFile(path, pretty.Bytes(), 0o644))
 	}

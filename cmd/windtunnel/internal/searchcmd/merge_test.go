@@ -2,9 +2,9 @@ package searchcmd
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -17,6 +17,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -240,12 +241,10 @@ func TestCoverageProfilesAddUp(t *testing.T) {
 		textOf(t, m.Out, "cover-merged.out"))
 }
 
-var writeSample = flag.Bool("sample", false, "write testdata/format1 anew; do so only for a new format")
-
 // The sample is a shard of a second night, in its copy of the merged folder of the first.
 func TestAFolderOfFormat1IsMerged(t *testing.T) {
-	const sample = "testdata/format1"
-	if *writeSample {
+	sample := cmp.Or(need.Record(), "testdata/format1")
+	if need.Record() != "" {
 		first := MergeCommand{Out: t.TempDir()}
 		first.Folders = night(t, first.Out, 1, "123", breaks("a", twice))
 		merge(t, first)

@@ -2,7 +2,6 @@ package job
 
 import (
 	"errors"
-	"flag"
 	"os"
 	"reflect"
 	"strings"
@@ -13,11 +12,10 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 //go:generate go test . -run=TestTheArchitectureShowsWhatEachEventDoesInEachStage -write
-
-var write = flag.Bool("write", false, "write the table of docs/internals/architecture.md")
 
 var stageNames = []string{"Active", "Overdue", "Stopping", "Ended", "Kept", "Expired"}
 
@@ -138,7 +136,7 @@ func TestTheArchitectureShowsWhatEachEventDoesInEachStage(t *testing.T) {
 	before, rest, _ := strings.Cut(string(page), begin)
 	shown, after, found := strings.Cut(rest, end)
 	require.True(t, found, "%s has no place for the table", path)
-	if *write {
+	if need.Write() {
 		require.NoError(t, os.WriteFile(path, []byte(before+begin+table+end+after), 0o644))
 		return
 	}

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // The page's test is in a file of its own, which fails on purpose: it has a bug to find.
 const depositsExample = "sim/simtest/testdata/deposits"
 
 func TestConceptsShowATestThatFindsItsBug(t *testing.T) {
-	if !*playGuide {
-		t.Skip("compiles a test; .ci/run guide runs it")
-	}
+	need.Compiler(t)
 	page, err := os.ReadFile("docs/start/concepts.md")
 	require.NoError(t, err)
 	file, err := os.ReadFile(depositsExample + "/deposits_test.go")

@@ -3,7 +3,6 @@ package manual_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"io"
 	"net"
 	"os"
@@ -16,13 +15,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-var withContainers = flag.Bool("containers", false, "run the tests of --with docker, which need PostgreSQL and Redis")
 
 // containerModule is a copy of a module whose tests use Docker.
 type containerModule struct{ folder, windtunnel string }
@@ -64,9 +62,8 @@ func (m containerModule) search(t *testing.T, code int, args ...string) (reasons
 }
 
 func TestContainers(t *testing.T) {
-	if !*withContainers {
-		t.Skip("it needs -containers")
-	}
+	need.Postgres(t)
+	need.Redis(t)
 	m := containerModule{windtunnel: filepath.Join(t.TempDir(), "windtunnel")}
 	printed, err := exec.Command("go", "build", "-o", m.windtunnel, "./cmd/windtunnel").CombinedOutput()
 	require.NoError(t, err, "%s", printed)

@@ -3,7 +3,6 @@ package manual_test
 
 import (
 	"archive/zip"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -16,11 +15,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 const module = "github.com/windtunnel/windtunnel"
-
-var playGuide = flag.Bool("guide", false, "run the guide, which builds windtunnel in a new module")
 
 // TestMain runs the tests in the root of the module, to which all their paths are relative.
 func TestMain(m *testing.M) {
@@ -33,21 +32,22 @@ func TestMain(m *testing.M) {
 // TestTheGuidesRunAsTheyAreWritten installs the command and runs each guide literally. The go command there can reach
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
-	if !*playGuide {
-		t.Skip("takes over a minute; .ci/run guide plays them")
-	}
+	need.Compiler(t)
 	environment := outside(t)
 	play(t, "docs/start/install.md", t.TempDir(), environment)
 	guides := []string{"docs/simulation/tutorial.md", "docs/testing/types.md", "docs/testing/clusters.md"}
-	if *withDatabases {
-		guides = append(guides, "docs/testing/databases.md")
-	}
-	if *withServers {
-		guides = append(guides, "docs/testing/programs.md")
-	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
 	}
+	t.Run("databases.md", func(t *testing.T) {
+		need.Postgres(t)
+		play(t, "docs/testing/databases.md", t.TempDir(), environment)
+	})
+	t.Run("programs.md", func(t *testing.T) {
+		need.Full(t)
+		needFlask(t)
+		play(t, "docs/testing/programs.md", t.TempDir(), environment)
+	})
 	t.Run("README.md", func(t *testing.T) {
 		folder := t.TempDir()
 		const requirements = "module example.com/bank\n\ngo 1.26\n"
@@ -168,12 +168,10 @@ func outside(t *testing.T) []string {
 	require.NoError(t, err, "go mod download: %s", fetched)
 	fetched, err = exec.Command("go", "-C", oldService, "mod", "download").CombinedOutput()
 	require.NoError(t, err, "go mod download: %s", fetched)
-	if *withDatabases {
-		fetch := exec.Command("go", "mod", "download", guideDriver)
-		fetch.Dir = t.TempDir() // our go.sum stays as it is
-		fetched, err = fetch.CombinedOutput()
-		require.NoError(t, err, "go mod download: %s", fetched)
-	}
+	fetch := exec.Command("go", "mod", "download", guideDriver)
+	fetch.Dir = t.TempDir() // our go.sum stays as it is
+	fetched, err = fetch.CombinedOutput()
+	require.NoError(t, err, "go mod download: %s", fetched)
 	out, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	require.NoError(t, err)
 	cache := strings.TrimSpace(string(out))

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // bank is a copy of testdata/integration, whose tests expect PostgreSQL and Redis on localhost.
@@ -58,9 +60,8 @@ func (b bank) read(t *testing.T, name string) string {
 }
 
 func TestIntegrationTestsRunWithSimulatedServers(t *testing.T) {
-	if !*withDatabases {
-		t.Skip("it needs -databases")
-	}
+	need.Postgres(t)
+	need.Redis(t)
 	b := copyBank(t)
 	t.Run("a lost update is found and replayed", b.findsLostUpdate)
 	t.Run("faults need a flag", func(t *testing.T) {

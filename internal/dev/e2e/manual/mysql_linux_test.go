@@ -1,7 +1,6 @@
 package manual_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,11 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var (
-	withMySQL = flag.Bool("mysql", false, "run examples/mysql, which needs MySQL or MariaDB and the client mariadb")
-	fullMySQL = flag.Bool("mysql.full", false, "find its bugs from three base seeds, and run each correction 300 times")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // mysqlBugs has the tests of examples/mysql that must fail, each with a part of its report.
@@ -26,9 +22,8 @@ var mysqlBugs = map[string]string{
 }
 
 func TestMySQL(t *testing.T) {
-	if !*withMySQL {
-		t.Skip("it needs -mysql")
-	}
+	need.MySQL(t)
+	need.Program(t, "mariadb")
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
 	m := containerModule{windtunnel: filepath.Join(t.TempDir(), "windtunnel")}.copyOf(t, "examples/mysql")
@@ -43,7 +38,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("servers", func(t *testing.T) { m.passes(t, "./servers", "--seeds=1") })
 	t.Run("bugs", m.findsMySQLBugs)
 	t.Run("corrected", func(t *testing.T) {
-		m.passes(t, ".", "--run=^TestFixed", map[bool]string{false: "--seeds=1", true: "--seeds=300"}[*fullMySQL])
+		m.passes(t, ".", "--run=^TestFixed", need.AtFull("--seeds=1", "--seeds=300"))
 	})
 	t.Run("mistakes", func(t *testing.T) {
 		reasons, _, printed := m.search(t, 3, "./mistakes", "--seeds=1")
@@ -80,10 +75,7 @@ func (m containerModule) passes(t *testing.T, args ...string) {
 }
 
 func (m containerModule) findsMySQLBugs(t *testing.T) {
-	seeds, shrink := 1, "--shrink=0"
-	if *fullMySQL {
-		seeds, shrink = 3, "--shrink=10m"
-	}
+	seeds, shrink := need.AtFull(1, 3), need.AtFull("--shrink=0", "--shrink=10m")
 	for seed := 1; seed <= seeds; seed++ {
 		for test, report := range mysqlBugs {
 			file, runs := "", 0
@@ -101,7 +93,7 @@ func (m containerModule) findsMySQLBugs(t *testing.T) {
 			}
 			require.NotEmpty(t, file, "%s does not fail in %d runs", test, runs)
 			t.Logf("%s fails within %d runs from base seed %d", test, runs, seed)
-			if *fullMySQL {
+			if need.AtFull(false, true) {
 				m.run(t, 1, "replay", file)
 			}
 			require.NoError(t, os.RemoveAll(filepath.Join(m.folder, "testdata")))

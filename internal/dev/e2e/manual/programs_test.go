@@ -1,7 +1,6 @@
 package manual_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -12,17 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var (
-	withServers = flag.Bool("servers", false, "run examples/programs, which needs the packages that its doc.go lists")
-	serversOnly = flag.String("servers.only", "",
-		"names of recipes with commas between them, or all; by default, all but Rust and Java")
-	serversBases   = flag.Int("servers.bases", 1, "from how many base seeds each bug must be found")
-	serversSeeds   = flag.Int("servers.seeds", 2, "runs of each corrected form")
-	serversShrink  = flag.Duration("servers.shrink", 0, "how long to shrink each failure, which is then replayed")
-	serversRepeats = flag.Int("servers.repeats", 0, "runs of one seed of each corrected form that must give one hash")
-	serversModules = flag.String("servers.modules", "", "a folder with pg for Node.js, if node-pg is not installed")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // recipe is what the report of a bug of examples/programs must have.
@@ -50,17 +40,12 @@ var programRecipes = map[string]recipe{
 // isCompiled reports whether go generate has to build the service of a recipe.
 func isCompiled(name string) bool { return name == "Rust" || name == "Java" }
 
-func chosenRecipes(t *testing.T) []string {
-	all := slices.Sorted(maps.Keys(programRecipes))
-	switch *serversOnly {
-	case "":
-		return slices.DeleteFunc(all, isCompiled)
-	case "all":
-		return all
-	}
-	chosen := strings.Split(*serversOnly, ",")
-	require.Subset(t, all, chosen, "the names of recipes")
-	return chosen
+// needFlask marks a test with a service in Python.
+func needFlask(t *testing.T) {
+	t.Helper()
+	need.Postgres(t)
+	err := exec.Command("/usr/bin/python3", "-c", "import flask, psycopg2").Run()
+	need.Installed(t, "python3-flask with python3-psycopg2", err == nil)
 }
 
 func runFlag(prefix string, names []string) string {
@@ -68,41 +53,45 @@ func runFlag(prefix string, names []string) string {
 }
 
 func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
-	if !*withServers {
-		t.Skip("needs PostgreSQL, Redis, PgBouncer, nginx, Python and Node.js; .ci/run servers runs it")
+	needFlask(t)
+	need.Redis(t)
+	need.Program(t, "/usr/sbin/pgbouncer")
+	need.Program(t, "/usr/sbin/nginx")
+	need.Program(t, "node")
+	names, s := slices.Sorted(maps.Keys(programRecipes)), copyExample(t, "examples/programs")
+	// Debian's node-pg cannot be installed beside a Node.js from elsewhere. CI then unpacks it into this folder.
+	if modules := os.Getenv("WINDTUNNEL_NODE_MODULES"); modules != "" {
+		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "node_modules"), os.DirFS(modules)))
+	} else {
+		need.Program(t, "/usr/share/nodejs/pg")
 	}
-	names, s := chosenRecipes(t), copyExample(t, "examples/programs")
-	if *serversModules != "" {
-		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "node_modules"), os.DirFS(*serversModules)))
-	}
-	if slices.ContainsFunc(names, isCompiled) {
+	if need.AtFull(false, true) {
+		need.Program(t, "rustc")
+		need.Program(t, "javac")
 		printed, err := exec.Command("go", "-C", s.folder, "generate").CombinedOutput()
 		require.NoError(t, err, "%s", printed)
 		require.NoError(t, os.Chmod(filepath.Dir(s.folder), 0o755)) // Under root, another user runs what was built.
+	} else {
+		names = slices.DeleteFunc(names, isCompiled)
 	}
-	if *serversOnly == "" || *serversOnly == "all" {
-		t.Run("replication", func(t *testing.T) {
-			source := os.DirFS("internal/dev/e2e/manual/testdata/replication")
-			require.NoError(t, os.CopyFS(filepath.Join(s.folder, "replication"), source))
-			require.Empty(t, s.search(t, "./replication", "--seed=1", "--seeds=1"))
-		})
-	}
-	t.Run("corrected", func(t *testing.T) {
-		require.Empty(t, s.search(t, runFlag("TestFixed", names), "--seed=1", fmt.Sprint("--seeds=", *serversSeeds)))
+	t.Run("replication", func(t *testing.T) {
+		source := os.DirFS("internal/dev/e2e/manual/testdata/replication")
+		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "replication"), source))
+		require.Empty(t, s.search(t, "./replication", "--seed=1", "--seeds=1"))
 	})
-	for base := 1; base <= *serversBases; base++ {
+	t.Run("corrected", func(t *testing.T) {
+		require.Empty(t, s.search(t, runFlag("TestFixed", names), "--seed=1", need.AtFull("--seeds=2", "--seeds=300")))
+	})
+	for base := 1; base <= need.AtFull(1, 3); base++ {
 		t.Run(fmt.Sprint("bugs from seed ", base), func(t *testing.T) { findRecipes(t, s, names, base) })
 	}
-	if *serversRepeats > 0 {
-		t.Run("one hash", func(t *testing.T) {
-			repeat := exec.Command("go", "test", "-count=1", "-timeout=0", "-v", "-run=^TestOneSeedRepeatsForAnyUser",
-				"./internal/clusterhost/nodes", "-repeat.folder", s.folder,
-				fmt.Sprint("-repeat.runs=", *serversRepeats),
-				"-repeat.test", "TestFixed"+strings.Join(names, ",TestFixed"))
-			repeat.Stdout, repeat.Stderr = t.Output(), t.Output()
-			require.NoError(t, repeat.Run())
-		})
-	}
+	t.Run("one hash", func(t *testing.T) {
+		need.Full(t)
+		repeat := exec.Command("go", "test", "-count=1", "-timeout=0", "-v", "-run=^TestOneSeedRepeatsForAnyUser",
+			"./internal/clusterhost/nodes", "-args", s.folder, "TestFixed"+strings.Join(names, ",TestFixed"))
+		repeat.Stdout, repeat.Stderr = t.Output(), t.Output()
+		require.NoError(t, repeat.Run())
+	})
 }
 
 // findRecipes requires that a search of at most 100 runs finds and explains each bug. A search does not end at a
@@ -112,7 +101,7 @@ func findRecipes(t *testing.T, s exampleCopy, names []string, base int) {
 	for _, runs := range []int{4, 12, 36, 100} {
 		require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata", "failures")))
 		for _, f := range s.search(t, runFlag("TestBug", left), fmt.Sprint("--seed=", base),
-			fmt.Sprint("--seeds=", runs), fmt.Sprint("--shrink=", *serversShrink)) {
+			fmt.Sprint("--seeds=", runs), need.AtFull("--shrink=0", "--shrink=20s")) {
 			for _, test := range append(f.Also, f.Test) {
 				name := strings.TrimPrefix(test, "TestBug")
 				if strings.Contains(f.Message, programRecipes[name].message) {
@@ -139,7 +128,7 @@ func checkReport(t *testing.T, s exampleCopy, f searchLine) {
 	if want := programRecipes[strings.TrimPrefix(f.Test, "TestBug")]; strings.Contains(f.Message, want.message) {
 		require.Contains(t, strings.Join(shown, "\n"), want.statement, f.Test)
 	}
-	if *serversShrink > 0 {
+	if need.AtFull(false, true) {
 		replay := exec.Command(s.windtunnel, "test", "--replay", f.File)
 		replay.Dir = s.folder
 		printed, _ := replay.CombinedOutput() // It fails as the test does.

@@ -11,13 +11,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // The guide runs in a copy of the shop whose module does not require windtunnel.
 func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
-	if !*withDatabases {
-		t.Skip("needs PostgreSQL and Redis; .ci/run databases runs it")
-	}
+	need.Postgres(t)
+	need.Redis(t)
 	s := copyShop(t)
 	requirements := filepath.Join(s.folder, "go.mod")
 	printed, err := exec.Command("go", "mod", "edit", "-droprequire", module, "-dropreplace", module,
@@ -36,9 +37,7 @@ func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 
 // The service has a cookie, a provided ID, a file and a second program. Its findings pass through the commands of a CI.
 func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
-	if !*withDatabases {
-		t.Skip("needs PostgreSQL; .ci/run databases runs it")
-	}
+	need.Postgres(t)
 	s := copyShop(t)
 	folder := filepath.Join(s.folder, "tickets")
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/tickets")))
@@ -92,11 +91,9 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 // The service is in Python, and finds PostgreSQL on its localhost.
 func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	const python = "/usr/bin/python3"
-	if !*withDatabases {
-		t.Skip("needs PostgreSQL; .ci/run databases runs it")
-	}
-	if runtime.GOARCH != "amd64" || exec.Command(python, "-c", "import flask, psycopg2").Run() != nil {
-		t.Skip("needs amd64, python3-flask and python3-psycopg2")
+	needFlask(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("needs amd64")
 	}
 	windtunnel, folder := copyShop(t).windtunnel, t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/vouchers")))

@@ -3,7 +3,6 @@ package manual_test
 import (
 	"bufio"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,9 +15,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var playRecipes = flag.Bool("recipes", false, "run the load tests that the pages show, with less load")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
 
 // shop is where the load tests of the pages go: a target, the same with TLS, and a gate that is not started yet.
 type shop struct {
@@ -31,9 +30,7 @@ type shop struct {
 // TestLoadTestsOfThePagesRun runs the recipes, and every job file of the other pages, as they are written. Only
 // addresses and times are different: ports that are free, and a second instead of a minute.
 func TestLoadTestsOfThePagesRun(t *testing.T) {
-	if !*playRecipes {
-		t.Skip("takes about a minute; .ci/run recipes plays it")
-	}
+	need.RealTime(t)
 	s := openShop(t)
 	text, err := os.ReadFile("docs/load/recipes.md")
 	require.NoError(t, err)

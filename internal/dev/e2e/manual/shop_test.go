@@ -3,7 +3,6 @@ package manual_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -14,11 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-var (
-	withDatabases = flag.Bool("databases", false, "also run what needs PostgreSQL, Redis and a C compiler")
-	shopSeeds     = flag.Int("shop.seeds", 2, "runs of each test of the corrected shop")
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // guideDriver is the module that docs/testing/databases.md needs.
@@ -96,13 +92,12 @@ func (s exampleCopy) search(t *testing.T, args ...string) (failures []searchLine
 }
 
 func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
-	if !*withDatabases {
-		t.Skip("needs PostgreSQL and Redis; .ci/run databases runs it")
-	}
+	need.Postgres(t)
+	need.Redis(t)
 	s := copyShop(t)
 	t.Run("servers", func(t *testing.T) { require.Empty(t, s.search(t, "./servers", "--seed=1", "--seeds=1")) })
 	t.Run("corrected", func(t *testing.T) {
-		require.Empty(t, s.search(t, "--run=^TestFixed", "--seed=1", fmt.Sprint("--seeds=", *shopSeeds)))
+		require.Empty(t, s.search(t, "--run=^TestFixed", "--seed=1", need.AtFull("--seeds=2", "--seeds=1000")))
 	})
 	t.Run("verdicts", func(t *testing.T) {
 		source := os.DirFS("internal/dev/e2e/manual/testdata/verdicts")

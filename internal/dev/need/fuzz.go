@@ -1,4 +1,4 @@
-package effort
+package need
 
 import (
 	"math/rand/v2"
@@ -12,7 +12,11 @@ const mutatedInputs = 5000
 // AddSeeds adds inputs to the seed corpus of a fuzz target. A long run also gets mutations of them. Unlike the inputs
 // of go test -fuzz, they are the same each time, so a commit that has passed passes again.
 func AddSeeds[T ~string | ~[]byte](f *testing.F, seeds ...T) {
-	for _, input := range slices.Concat(seeds, Mutations(Of(0, mutatedInputs), seeds...)) {
+	mutations := Of(0, mutatedInputs)
+	if RaceDetector { // A decoder has one goroutine.
+		mutations = 0
+	}
+	for _, input := range slices.Concat(seeds, Mutations(mutations, seeds...)) {
 		f.Add(input)
 	}
 }
