@@ -1,17 +1,15 @@
 package gotest
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -25,7 +23,7 @@ func ChangedSince(
 	if err != nil || len(files) == 0 {
 		return nil, err
 	}
-	if hasSetup {
+	if hasSetup || gotool.Defaults(o.Toolchain.Flags).Value("overlay") != "" { // An overlay may name any file, too.
 		return packages, nil
 	}
 	graph, err := listImports(ctx, o, folder, flags, packages)
@@ -47,20 +45,12 @@ func listImports(
 	for _, p := range packages {
 		args = append(args, p.Path)
 	}
-	out, err := o.Command(ctx, folder, args...).Output()
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w", withStderr(err))
-	}
+	all, err := gotool.List[*listedPackage](o.Command(ctx, folder, args...))
 	graph := importGraph{}
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var listed listedPackage
-		if err := decoder.Decode(&listed); errors.Is(err, io.EOF) {
-			return graph, nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
-		graph[listed.ImportPath] = &listed
+	for _, listed := range all {
+		graph[listed.ImportPath] = listed
 	}
+	return graph, err
 }
 
 // changedFiles returns the root of the repository, and the files that differ from a commit, also those that git does

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // listedFields names those of listedPackage for go list.
@@ -23,9 +25,9 @@ type listedPackage struct {
 	Imports, Deps        []string
 
 	// readSources sets these for a package in the repository. Paths are relative to its root.
-	folder string   // It is empty for a package outside the repository.
-	files  []string // These are the source files after symbolic links were followed.
-	words  []string // These are the pathWords of its string literals.
+	folder string   // empty for a package outside the repository
+	files  []string // the source files, after symbolic links were followed
+	words  []string // the pathWords of its string literals
 }
 
 // An importGraph has packages by their ImportPath.
@@ -63,7 +65,7 @@ func (g importGraph) readSources(root string) {
 
 // literalWords returns the pathWords of the string literals in a Go file, except those of its imports.
 func literalWords(file string) (words []string, err error) {
-	syntax, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+	syntax, err := gotool.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +98,7 @@ var programRunners = []string{"os/exec", "plugin", "go/build", "github.com/windt
 // inputs describes the files of the repository on which the tests of a package may depend.
 type inputs struct {
 	all     bool
-	folders map[string]bool // These have the packages that the tests are built from.
+	folders map[string]bool // of the packages that the tests are built from
 	trees   []string        // Any file below these folders may be embedded or read.
 	files   map[string]bool
 	words   map[string]bool
@@ -105,7 +107,7 @@ type inputs struct {
 // inputsOf returns those of the tests of a package.
 func (g importGraph) inputsOf(tested string) inputs {
 	binary := g[tested+".test"]
-	if binary == nil || binary.Incomplete || binary.folder == "" { // It does not build, or git does not know it.
+	if binary == nil || binary.Incomplete || binary.folder == "" { // broken, or unknown to git
 		return inputs{all: true}
 	}
 	in := inputs{folders: map[string]bool{}, files: map[string]bool{}, words: map[string]bool{}}

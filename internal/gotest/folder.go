@@ -22,11 +22,12 @@ const maxFiles = 20000
 // Files returns the state of the package's folder and of the folders below it.
 func (p Package) Files() Files {
 	files := Files{}
-	_ = filepath.WalkDir(p.Folder, func(path string, entry fs.DirEntry, err error) error {
+	root := p.Folder + string(filepath.Separator) // With the separator, WalkDir enters a folder that is a link.
+	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || len(files) == maxFiles {
 			return fs.SkipAll // what cannot be read is not written either
 		}
-		if entry.IsDir() && path != p.Folder && shards.IsFolder(path) {
+		if entry.IsDir() && path != root && shards.IsFolder(path) {
 			return fs.SkipDir // searches write there, not tests
 		}
 		if info, err := entry.Info(); err == nil && !entry.IsDir() {

@@ -4,15 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -30,6 +29,11 @@ type Package struct {
 	ModuleCache string // The go command keeps modules in this folder. Nothing can be written there.
 	Cached      bool   // the package is in the module cache
 
+	// Main is the folder of the module in which the package is built, if that has replaced the package's module.
+	Main string
+	// Replaced has the files that an -overlay in GOFLAGS replaces, each with the file that is compiled instead.
+	Replaced map[string]string
+
 	// OneAtATime is held during each run if the tests disturb each other, for example by files in their folder.
 	OneAtATime *sync.Mutex
 }
@@ -38,29 +42,28 @@ type Package struct {
 func Packages(
 	ctx context.Context, o overlay.Overlay, folder string, patterns []string, tags string,
 ) ([]Package, error) {
-	args := []string{"list", "-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,Error", "-tags=" + tags, "--"}
-	command := o.Command(ctx, folder, append(args, patterns...)...)
-	out, err := command.Output()
-	if err != nil {
-		var failed *exec.ExitError
-		if errors.As(err, &failed) {
-			return nil, fmt.Errorf("%s", bytes.TrimSpace(failed.Stderr))
+	type described struct {
+		ImportPath, Dir string
+		Module          struct {
+			Path, Dir string
+			Main      bool
 		}
+		TestGoFiles, XTestGoFiles []string
+		Error                     *struct{ Err string }
+	}
+	args := slices.Concat([]string{"list", "-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,Error"},
+		gotool.Build{Tags: tags}.Flags(), []string{"--"}, patterns)
+	all, err := gotool.List[described](o.Command(ctx, folder, args...))
+	if err != nil {
 		return nil, err
 	}
+	replaced, err := o.Toolchain.Replaced()
+	if err != nil {
+		return nil, err
+	}
+	mainModules := sync.OnceValue(func() []string { return Modules(ctx, o, folder) })
 	var found []Package
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var listed struct {
-			ImportPath, Dir           string
-			Module                    struct{ Path, Dir string }
-			TestGoFiles, XTestGoFiles []string
-			Error                     *struct{ Err string }
-		}
-		if err := decoder.Decode(&listed); err == io.EOF {
-			return found, nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
+	for _, listed := range all {
 		if listed.Dir == "" && listed.Error != nil { // The pattern is wrong.
 			return nil, errors.New(strings.TrimSpace(listed.Error.Err))
 		}
@@ -70,6 +73,10 @@ func Packages(
 			Library:     filepath.Join(o.Toolchain.Root, "src"),
 			ModuleCache: o.Toolchain.Modules,
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),
+			Replaced:    replaced,
+		}
+		if p.Module != "" && !listed.Module.Main && !p.Cached {
+			p.Main = cmp.Or(mainModules()...)
 		}
 		if listed.Error != nil && !strings.HasPrefix(listed.Error.Err, "no non-test Go files") {
 			p.Problem = "go list: " + strings.TrimSpace(listed.Error.Err)
@@ -78,6 +85,31 @@ func Packages(
 			found = append(found, p)
 		}
 	}
+	return found, nil
+}
+
+// Target returns the folder in which the go command builds the package, and its name there.
+func (p Package) Target() (folder, pattern string) {
+	if p.Main != "" {
+		return p.Main, p.Path
+	}
+	return p.Folder, "."
+}
+
+// WithPoints returns the overlay with the points of all files from which the tests of packages are built. The packages
+// were found in folder, and flags are those of the build. See overlay.Overlay.ForPackages.
+func WithPoints(
+	ctx context.Context, o overlay.Overlay, folder string, packages []Package, flags []string, scratch string,
+) (overlay.Overlay, error) {
+	args := slices.Concat(flags, []string{"-test", "--"})
+	for _, p := range packages {
+		if p.Module == "" { // A package that was named by its files has no import path.
+			args = append(args, p.Folder)
+		} else {
+			args = append(args, p.Path)
+		}
+	}
+	return o.ForPackages(ctx, folder, scratch, args...)
 }
 
 const maxBinaryName = 200
@@ -98,7 +130,8 @@ func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, f
 		return nil
 	}
 	binary := filepath.Join(folder, p.binaryName())
-	command := o.BuildCommand(ctx, p.Folder, ".", binary, flags...)
+	in, pattern := p.Target()
+	command := o.BuildCommand(ctx, in, pattern, binary, flags...)
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	err := command.Run()
@@ -117,7 +150,7 @@ func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, f
 // DebugFlags returns the flags of go test with which a debugger shows all variables of the module. The standard library
 // is not compiled again.
 func (p Package) DebugFlags() []string {
-	const off = "-N -l" // These flags turn optimisation and inlining off.
+	const off = "-N -l" // no optimisation, no inlining
 	if p.ModulePath == "" {
 		return []string{"-gcflags=" + off}
 	}

@@ -10,13 +10,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 const (
@@ -37,7 +40,11 @@ type simulation struct {
 }
 
 func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, error) {
-	folders, err := goCommand(ctx, "list", "-tags="+s.Tags, "-f={{.Dir}}\n{{.Module.Dir}}", s.Package)
+	build := gotool.Build{Tags: s.Tags}
+	goOnPackage := func(args ...string) (string, error) {
+		return gotool.Run(ctx, ".", slices.Concat(args, build.Flags(), []string{s.Package})...)
+	}
+	folders, err := goOnPackage("list", "-f={{.Dir}}\n{{.Module.Dir}}")
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +60,14 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 		}
 	}
 	m := &simulation{session: s, binary: filepath.Join(s.scratch, "simulation.test"), folder: folder}
-	replace := map[string]string{}
+	toolchain, err := overlay.FindToolchain(ctx, ".")
+	if err != nil {
+		return nil, err
+	}
+	replace, err := toolchain.Replaced()
+	if err != nil {
+		return nil, err
+	}
 	m.placed, err = probe.Replace(replace, s.locate(module), s.scratch, probe.Code{
 		Imports: `import windtunnel_os "os"`,
 		Call: func(i int) string { // The variable saves a system call each time.
@@ -64,10 +78,9 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 	if err != nil {
 		return nil, err
 	}
-	overlay, err := probe.WriteOverlay(replace, s.scratch)
+	build.Overlay, err = gotool.WriteOverlay(replace, s.scratch)
 	if err == nil {
-		_, err = goCommand(ctx, "test", "-c", "-vet=off", "-tags="+s.Tags, "-overlay="+overlay,
-			"-o="+m.binary, s.Package)
+		_, err = goOnPackage("test", "-c", "-vet=off", "-o="+m.binary)
 	}
 	return m, err
 }
@@ -200,16 +213,4 @@ func isWithin(folder, path string) bool {
 	path, badPath := filepath.EvalSymlinks(path)
 	short, err := filepath.Rel(folder, path)
 	return errors.Join(badFolder, badPath, err) == nil && filepath.IsLocal(short)
-}
-
-// goCommand runs the go command, and returns its standard output.
-func goCommand(ctx context.Context, args ...string) (string, error) {
-	var problems bytes.Buffer
-	c := exec.CommandContext(ctx, "go", args...)
-	c.Stderr = &problems
-	out, err := c.Output()
-	if err != nil {
-		return "", fmt.Errorf("go %s: %w: %s", args[0], err, strings.TrimSpace(problems.String()+string(out)))
-	}
-	return strings.TrimSpace(string(out)), nil
 }

@@ -92,8 +92,8 @@ func awaitBubble(done <-chan bool) (clean bool, end bubbleEnd) {
 	return false, endless
 }
 
-// bubbleGoroutine is the first line of a stack: its state and its bubble.
-var bubbleGoroutine = regexp.MustCompile(`^goroutine \d+ \[([^\],]+)[^\]]*synctest bubble (\d+)\]:`)
+// bubbleGoroutine is the first line of a stack: its state and its bubble. Profiler labels may follow.
+var bubbleGoroutine = regexp.MustCompile(`^goroutine \d+ \[([^\],]+)[^\]]*synctest bubble (\d+)`)
 
 // examineNewestBubble returns why the newest bubble does not end.
 func examineNewestBubble() bubbleEnd { return examineStacks(allStacks()) }

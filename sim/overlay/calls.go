@@ -2,9 +2,12 @@ package overlay
 
 import (
 	"bytes"
-	"encoding/json"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"io/fs"
 	"os"
@@ -13,6 +16,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // atomicFunction matches the functions of sync/atomic.
@@ -22,38 +27,39 @@ var atomicFunction = regexp.MustCompile(
 // withPoints returns the file text with each function of sync/atomic replaced by the one of atomicFunctions, which is a
 // point of the schedule. It returns nil if there is none. Lines stay as they are.
 func withPoints(text []byte) []byte {
-	if !bytes.Contains(text, []byte(`"sync/atomic"`)) {
+	if !bytes.Contains(text, []byte("sync/atomic")) {
 		return nil
 	}
 	positions := token.NewFileSet()
-	file, err := parser.ParseFile(positions, "", text, 0)
+	file, err := gotool.ParseFile(positions, "", text, 0)
 	if err != nil {
-		return nil // the compiler reports it
+		return gotool.Unbuildable(text, err)
 	}
-	name := ""
+	imported := map[string]bool{}
 	for _, spec := range file.Imports {
-		if path, _ := strconv.Unquote(spec.Path.Value); path != "sync/atomic" {
-			continue
-		}
-		name = "atomic"
-		if spec.Name != nil {
-			name = spec.Name.Name
+		if path, _ := strconv.Unquote(spec.Path.Value); path == "sync/atomic" {
+			imported[cmp.Or(spec.Name, ast.NewIdent("atomic")).Name] = true
 		}
 	}
 	var places []int
-	ast.Inspect(file, func(n ast.Node) bool {
-		selector, ok := n.(*ast.SelectorExpr)
-		if !ok {
-			return true
+	// An imported name is not resolved within the file, unlike that of a variable.
+	add := func(function, first *ast.Ident) {
+		if atomicFunction.MatchString(function.Name) && slices.Contains(file.Unresolved, first) {
+			places = append(places, positions.Position(function.Pos()).Offset)
 		}
-		// The name of a package is not resolved within the file, unlike that of a variable.
-		used, ok := selector.X.(*ast.Ident)
-		ok = ok && used.Name == name && slices.Contains(file.Unresolved, used)
-		if ok && atomicFunction.MatchString(selector.Sel.Name) {
-			places = append(places, positions.Position(selector.Sel.Pos()).Offset)
+	}
+	for node := range ast.Preorder(file) {
+		switch n := node.(type) {
+		case *ast.SelectorExpr:
+			if qualifier, ok := n.X.(*ast.Ident); ok && imported[qualifier.Name] {
+				add(n.Sel, qualifier)
+			}
+		case *ast.Ident:
+			if imported["."] {
+				add(n, n)
+			}
 		}
-		return true
-	})
+	}
 	if len(places) == 0 {
 		return nil
 	}
@@ -64,63 +70,105 @@ func withPoints(text []byte) []byte {
 	return text
 }
 
-// ForModule returns the overlay with more files: those of the module around a folder, in which functions of sync/atomic
-// are points of the schedule. The files are written to scratch, and needed as long as the overlay is.
-func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
-	module, err := filepath.Abs(folder)
+// ForPackages returns the overlay with more files, in which functions of sync/atomic are points of the schedule: those
+// that the go command compiles for some packages, except in the standard library and the module cache. args are the
+// flags and patterns for go list in a folder; -test includes the tests. The files are written to scratch, and needed as
+// long as the overlay is.
+func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args ...string) (Overlay, error) {
+	type listed struct {
+		Dir               string
+		Standard          bool
+		GoFiles, CgoFiles []string
+		Module            struct {
+			Path, Dir string
+			Main      bool
+		}
+	}
+	args = append([]string{"list", "-e", "-deps", "-json=Dir,Standard,GoFiles,CgoFiles,Module"}, args...)
+	packages, err := gotool.List[listed](o.Command(ctx, folder, args...))
 	if err != nil {
 		return o, err
 	}
-	for !exists(filepath.Join(module, "go.mod")) {
-		if parent := filepath.Dir(module); parent != module {
-			module = parent
+	var files []string
+	for _, p := range packages {
+		// A clone that replaces windtunnel's own module must give the same schedules as a download of it.
+		isClone := p.Module.Path == "github.com/windtunnel/windtunnel" && !p.Module.Main && p.Module.Dir != ""
+		if p.Standard || isClone {
 			continue
 		}
+		for _, name := range slices.Concat(p.GoFiles, p.CgoFiles) {
+			files = append(files, filepath.Join(p.Dir, name))
+		}
+	}
+	slices.Sort(files)
+	return o.withPointsIn(slices.Compact(files), scratch)
+}
+
+// ForModule is like ForPackages for the files of the module around a folder, whatever their build tags. It leaves out
+// the modules that this one requires, unless they are in its vendor folder, and hidden or linked folders within it.
+func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
+	module := moduleAround(folder)
+	if module == "" {
 		return o, nil
 	}
-	if strings.HasPrefix(module, o.Toolchain.Modules+string(filepath.Separator)) {
-		return o, nil // the go command accepts no changes there
-	}
-	text, err := os.ReadFile(o.File)
-	if err != nil {
-		return o, err
-	}
-	var list struct{ Replace map[string]string }
-	if err := json.Unmarshal(text, &list); err != nil {
-		return o, err
-	}
-	if err := os.MkdirAll(scratch, 0o755); err != nil {
-		return o, err
-	}
-	err = filepath.WalkDir(module, func(path string, entry fs.DirEntry, err error) error {
+	var files []string
+	err := fs.WalkDir(os.DirFS(module), ".", func(name string, entry fs.DirEntry, err error) error {
+		path := filepath.Join(module, name)
 		switch {
-		case err != nil:
-			return nil //nolint:nilerr // the go command reports it if it needs the file
+		case err != nil: // The go command reports it if it needs the folder.
 		case entry.IsDir() && path != module && notOfModule(path):
-			return filepath.SkipDir
-		case entry.IsDir() || !strings.HasSuffix(path, ".go"):
-			return nil
+			return fs.SkipDir
+		case !entry.IsDir() && strings.HasSuffix(path, ".go"):
+			files = append(files, path)
 		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil //nolint:nilerr // as above
-		}
-		text = withPoints(text)
-		if text == nil {
-			return nil
-		}
-		changed := filepath.Join(scratch, strconv.Itoa(len(list.Replace))+".go")
-		list.Replace[path] = changed
-		return os.WriteFile(changed, text, 0o644)
+		return nil
 	})
 	if err != nil {
 		return o, err
 	}
-	if text, err = json.Marshal(list); err != nil {
+	return o.withPointsIn(files, scratch)
+}
+
+// withPointsIn applies withPoints to files as the overlay has them.
+func (o Overlay) withPointsIn(files []string, scratch string) (Overlay, error) {
+	replace, err := gotool.ReadOverlay(o.File, o.Toolchain.folder)
+	if err := errors.Join(err, os.MkdirAll(scratch, 0o755)); err != nil {
 		return o, err
 	}
-	o.File = filepath.Join(scratch, "overlay.json")
-	return o, os.WriteFile(o.File, text, 0o644)
+	for _, path := range files {
+		source, replaced := replace[path]
+		if isBelow(path, o.Toolchain.Modules) || replaced && source == "" {
+			continue // The go command accepts no change of the file, or the overlay deletes it.
+		}
+		text, err := os.ReadFile(cmp.Or(source, path))
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+			continue // The go command generates the file, or cannot read it either.
+		} else if err != nil {
+			return o, err
+		}
+		text = withPoints(text)
+		if text == nil {
+			continue
+		}
+		replace[path] = filepath.Join(scratch, fmt.Sprintf("%x.go", sha256.Sum256([]byte(path))))
+		if err := os.WriteFile(replace[path], text, 0o644); err != nil {
+			return o, err
+		}
+	}
+	o.File, err = gotool.WriteOverlay(replace, scratch)
+	return o, err
+}
+
+// moduleAround returns the nearest folder with a go.mod, from a folder upwards, or "" if there is none.
+func moduleAround(folder string) string {
+	folder, _ = filepath.Abs(folder) // Without a working folder, the go command fails.
+	for !exists(filepath.Join(folder, "go.mod")) {
+		if folder == filepath.Dir(folder) {
+			return ""
+		}
+		folder = filepath.Dir(folder)
+	}
+	return folder
 }
 
 // notOfModule reports whether a folder below a module is not part of it.

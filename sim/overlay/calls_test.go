@@ -40,5 +40,16 @@ func f(n *int32, counters2 other) {
 }
 `, string(changed))
 	require.Nil(t, withPoints([]byte("package a\n\nimport \"sync/atomic\"\n\nvar n atomic.Int32\n")))
-	require.Nil(t, withPoints([]byte("package a\n\nvar broken \"sync/atomic\"")))
+}
+
+func TestNoFormOfAFileHidesItsAtomicFunctions(t *testing.T) {
+	for text, want := range map[string]string{
+		`import . "sync/atomic"; var f = LoadInt32`:                         "= SeededLoadInt32",
+		`import (a "sync/atomic"; b "sync/atomic"); var f = a.LoadInt32`:    "a.SeededLoadInt32",
+		"import `sync/atomic`; var f = atomic.LoadInt32":                    "atomic.SeededLoadInt32",
+		`import "sync/atomic"; func (S) M[T any]() { atomic.LoadInt32(n) }`: "atomic.SeededLoadInt32",
+		`import "sync/atomic"; var f = n => atomic.LoadInt32(n)`:            "windtunnel cannot instrument this file",
+	} {
+		require.Contains(t, string(withPoints([]byte("package a; "+text))), want)
+	}
 }

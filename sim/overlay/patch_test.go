@@ -12,6 +12,8 @@ import (
 	"testing/fstest"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 func TestPatchReplacesWholeLines(t *testing.T) {
@@ -61,7 +63,7 @@ func TestPatchesNameTheReleasesThatTheyAreFor(t *testing.T) {
 // A new release of Go may move a place that a patch needs. Then this test says which, and the tests of windtunnel test,
 // which take minutes, need not run to find out.
 func TestPatchesFitTheToolchain(t *testing.T) {
-	toolchain, err := FindToolchain(t.Context(), ".")
+	toolchain, err := FindToolchain(t.Context(), "testdata/programs")
 	require.NoError(t, err)
 	if toolchain.OS != "linux" {
 		t.Skip("only Linux is supported")
@@ -78,7 +80,7 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 	for original, changed := range list.Replace {
 		require.True(t, strings.HasPrefix(original, o.Toolchain.Root), original)
 		if strings.HasSuffix(changed, ".go") {
-			_, err := parser.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
+			_, err := gotool.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
 			require.NoError(t, err)
 		}
 	}
@@ -91,12 +93,15 @@ func TestUnsupportedToolchainsAreRefusedWithThePlace(t *testing.T) {
 	_, err := patched(fstest.MapFS{}, 26)
 	require.ErrorContains(t, err, "open ")
 	root := t.TempDir()
+	_, err = Prepare(Toolchain{Root: root, Version: "go1.26.99", OS: "linux", Arch: "amd64"}, t.TempDir())
+	require.ErrorContains(t, err, "go1.26.99 is not supported: open ")
+	only := " is not supported, only " + gotool.ReleaseNames()
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.99", OS: "linux", Arch: "amd64"}, t.TempDir())
-	require.ErrorContains(t, err, "go1.99 is not supported: open ")
+	require.EqualError(t, err, "go1.99"+only+": upgrade windtunnel, or set GOTOOLCHAIN="+gotool.Newest())
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.26", OS: "plan9", Arch: "386"}, t.TempDir())
 	require.EqualError(t, err, "plan9/386 is not supported, only linux/amd64 and linux/arm64")
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.24.9", OS: "linux", Arch: "amd64"}, t.TempDir())
-	require.EqualError(t, err, "go1.24.9 is not supported, only Go 1.25 and later")
+	require.EqualError(t, err, "go1.24.9"+only+": set GOTOOLCHAIN="+gotool.Newest())
 }
 
 // Go accepts no overlay for files in the module cache, where it keeps the toolchains that it downloads.

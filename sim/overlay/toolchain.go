@@ -1,7 +1,6 @@
 package overlay
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -14,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // Toolchain is a Go installation.
@@ -23,24 +24,53 @@ type Toolchain struct {
 	OS      string `json:"GOOS"`
 	Arch    string `json:"GOARCH"`
 	Modules string `json:"GOMODCACHE"` // where downloaded toolchains are
+	Flags   string `json:"GOFLAGS"`    // from the environment or from go env -w, with absolute paths
+
+	folder string // where it was found
 }
 
 // FindToolchain returns the toolchain that the go command uses in a folder. It is not the installed one if the module
 // there requires another.
 func FindToolchain(ctx context.Context, folder string) (Toolchain, error) {
-	command := exec.CommandContext(ctx, "go", "env", "-json", "GOROOT", "GOVERSION", "GOOS", "GOARCH", "GOMODCACHE")
-	command.Dir = folder
-	var failed bytes.Buffer
-	command.Stderr = &failed
-	out, err := command.Output()
+	out, err := gotool.Output(gotool.Command(ctx, folder,
+		"env", "-json", "GOROOT", "GOVERSION", "GOOS", "GOARCH", "GOMODCACHE", "GOFLAGS"))
 	if err != nil {
-		return Toolchain{}, fmt.Errorf("go env: %w\n%s", err, failed.Bytes())
+		return Toolchain{}, err
 	}
 	var t Toolchain
 	if err := json.Unmarshal(out, &t); err != nil {
 		return Toolchain{}, fmt.Errorf("go env: %w", err)
 	}
-	return t, nil
+	t.folder, err = filepath.Abs(folder)
+	t.Flags = string(gotool.Defaults(t.Flags).Absolute(t.folder))
+	return t, err
+}
+
+// Replaced returns the files that an -overlay in Flags replaces, each with the file that is read instead. The go
+// command takes only one overlay, so every other one must include these.
+func (t Toolchain) Replaced() (map[string]string, error) {
+	return gotool.ReadOverlay(gotool.Defaults(t.Flags).Value("overlay"), t.folder)
+}
+
+// checkSupported returns an error for a platform or a release that the patches are not made for. That they fit another
+// release does not show that they control all of its runtime.
+func (t Toolchain) checkSupported() error {
+	if t.OS != "linux" || t.Arch != "amd64" && t.Arch != "arm64" {
+		return fmt.Errorf("%s/%s is not supported, only linux/amd64 and linux/arm64", t.OS, t.Arch)
+	}
+	if slices.ContainsFunc(gotool.Releases(), func(known string) bool { return release(known) == release(t.Version) }) {
+		return nil
+	}
+	remedy := "set GOTOOLCHAIN=" + gotool.Newest()
+	if release(t.Version) > release(gotool.Newest()) {
+		remedy = "upgrade windtunnel, or " + remedy
+	}
+	return fmt.Errorf("%s is not supported, only %s: %s", t.Version, gotool.ReleaseNames(), remedy)
+}
+
+// isBelow reports whether a path is below a folder. None is below "".
+func isBelow(path, folder string) bool {
+	return folder != "" && strings.HasPrefix(path, filepath.Clean(folder)+string(filepath.Separator))
 }
 
 // Overlay is a toolchain with changed files for go test -overlay.
@@ -51,20 +81,24 @@ type Overlay struct {
 	Fresh bool
 }
 
-// firstRelease is the first release of Go 1 that is supported. Earlier ones have no bubbles.
-const firstRelease = 25
-
-// Prepare writes the overlay of a toolchain to a folder below cache, or finds it there. The error for a toolchain that
-// is not supported names the place that is different.
+// Prepare writes the overlay of a toolchain to a folder below cache, or finds it there. It includes what
+// Toolchain.Replaced returns. If a patch does not fit, the error names the place that is different.
 func Prepare(t Toolchain, cache string) (Overlay, error) {
-	if t.OS != "linux" || t.Arch != "amd64" && t.Arch != "arm64" {
-		return Overlay{}, fmt.Errorf("%s/%s is not supported, only linux/amd64 and linux/arm64", t.OS, t.Arch)
+	if err := t.checkSupported(); err != nil {
+		return Overlay{}, err
 	}
-	if release(t.Version) < firstRelease {
-		return Overlay{}, fmt.Errorf("%s is not supported, only Go 1.%d and later", t.Version, firstRelease)
-	}
-	t, err := t.outsideModuleCache(cache)
+	replace, err := t.Replaced()
 	if err != nil {
+		return Overlay{}, err
+	}
+	digest := sha256.New()
+	for _, path := range slices.Sorted(maps.Keys(replace)) {
+		if isBelow(path, t.Root) {
+			return Overlay{}, fmt.Errorf("the -overlay in GOFLAGS must not change the standard library: %s", path)
+		}
+		fmt.Fprintf(digest, "%q %q\n", path, replace[path])
+	}
+	if t, err = t.outsideModuleCache(cache); err != nil {
 		return Overlay{}, err
 	}
 	library := filepath.Join(t.Root, "src")
@@ -73,7 +107,6 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 		return Overlay{}, fmt.Errorf("%s is not supported: %w", t.Version, err)
 	}
 	names := slices.Sorted(maps.Keys(files))
-	digest := sha256.New()
 	for _, name := range names {
 		fmt.Fprintf(digest, "%s %d\n", filepath.Join(library, name), len(files[name]))
 		digest.Write(files[name])
@@ -84,11 +117,11 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 		return o, nil
 	}
 	o.Fresh = true
-	return o, writeOverlay(folder, library, names, files)
+	return o, writeOverlay(folder, library, files, replace)
 }
 
-// writeOverlay writes the files and the list of what they replace. It appears whole or not at all.
-func writeOverlay(folder, library string, names []string, files map[string][]byte) error {
+// writeOverlay writes the files, and the list replace with them added. The folder appears whole or not at all.
+func writeOverlay(folder, library string, files map[string][]byte, replace map[string]string) error {
 	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
 		return err
 	}
@@ -97,19 +130,14 @@ func writeOverlay(folder, library string, names []string, files map[string][]byt
 		return err
 	}
 	defer os.RemoveAll(unfinished)
-	replace := map[string]string{}
-	for _, name := range names {
+	for name, text := range files {
 		flat := strings.ReplaceAll(name, "/", "_")
 		replace[filepath.Join(library, name)] = filepath.Join(folder, flat)
-		if err := os.WriteFile(filepath.Join(unfinished, flat), files[name], 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(unfinished, flat), text, 0o644); err != nil {
 			return err
 		}
 	}
-	list, err := json.MarshalIndent(map[string]any{"Replace": replace}, "", "\t")
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(unfinished, "overlay.json"), list, 0o644); err != nil {
+	if _, err := gotool.WriteOverlay(replace, unfinished); err != nil {
 		return err
 	}
 	err = os.Rename(unfinished, folder)
@@ -122,7 +150,7 @@ func writeOverlay(folder, library string, names []string, files map[string][]byt
 // outsideModuleCache returns the toolchain, or a copy of it if Go has downloaded it: the go command accepts no overlay
 // for files in the module cache. The copy consists of hard links where that is possible.
 func (t Toolchain) outsideModuleCache(cache string) (Toolchain, error) {
-	if t.Modules == "" || !strings.HasPrefix(t.Root, t.Modules+string(filepath.Separator)) {
+	if !isBelow(t.Root, t.Modules) {
 		return t, nil
 	}
 	folder := filepath.Join(cache, "toolchain-"+t.Version)
@@ -177,16 +205,36 @@ func copyFile(from, to string) error {
 func (o Overlay) Command(ctx context.Context, folder string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, filepath.Join(o.Toolchain.Root, "bin", "go"), args...)
 	command.Dir = folder
-	command.Env = append(os.Environ(), "GOROOT="+o.Toolchain.Root, "GOTOOLCHAIN=local")
+	// Environ sets PWD, by which the go command names files as the overlay does, also below a symbolic link.
+	command.Env = append(command.Environ(), "GOROOT="+o.Toolchain.Root, "GOTOOLCHAIN=local")
+	if o.Toolchain.Flags != "" {
+		command.Env = append(command.Env, o.defaultsIn(folder).Variable())
+	}
 	return command
+}
+
+// defaultsIn returns GOFLAGS for a command in a folder.
+func (o Overlay) defaultsIn(folder string) gotool.Defaults {
+	// The output must have the form that was asked for, and Go's coverage would count in files without their points.
+	flags := gotool.Defaults(o.Toolchain.Flags).Without("json", "cover", "covermode", "coverpkg", "coverprofile")
+	if flags.Value("overlay") != "" {
+		flags = flags.With("overlay", o.File)
+	}
+	if moduleAround(folder) != moduleAround(o.Toolchain.folder) { // Another module has requirements of its own.
+		flags = flags.Without("modfile")
+		if flags.Value("mod") == "vendor" {
+			flags = flags.Without("mod")
+		}
+	}
+	return flags
 }
 
 // BuildCommand returns the command that compiles the tests of a package in a folder to a binary. flags are for go test:
 // -race, -tags and so on. Stacks have the names of files on this machine, also if GOFLAGS has -trimpath: by them,
 // reports name lines, and sleeps are inserted.
 func (o Overlay) BuildCommand(ctx context.Context, folder, pkg, binary string, flags ...string) *exec.Cmd {
-	args := []string{"test", "-c", "-vet=off", "-trimpath=false", "-overlay", o.File, "-o", binary}
-	return o.Command(ctx, folder, append(append(args, flags...), pkg)...)
+	return o.Command(ctx, folder, slices.Concat([]string{"test", "-c", "-vet=off"},
+		gotool.Build{Overlay: o.File}.Flags(), []string{"-o", binary}, flags, []string{pkg})...)
 }
 
 // Build runs BuildCommand.

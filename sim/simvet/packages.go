@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
 
@@ -39,9 +40,7 @@ func Packages(config Config) ([]Finding, error) {
 			packages.NeedTypes | packages.NeedTypesSizes | packages.NeedTypesInfo | packages.NeedSyntax |
 			packages.NeedExportFile,
 		Dir: config.Dir, Tests: config.Tests || config.TestTasks,
-	}
-	if config.Tags != "" {
-		load.BuildFlags = []string{"-tags=" + config.Tags}
+		BuildFlags: gotool.Build{Tags: config.Tags}.Flags(),
 	}
 	loaded, err := loadPackages(load, patterns)
 	if err != nil {

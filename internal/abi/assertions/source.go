@@ -9,6 +9,8 @@ import (
 	"path"
 	"slices"
 	"strconv"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // Declared is an assertion in the source, or a check of a cluster.
@@ -27,7 +29,7 @@ func declaredIn(name string, text []byte) []Declared {
 		return nil
 	}
 	positions := token.NewFileSet()
-	file, err := parser.ParseFile(positions, name, text, parser.SkipObjectResolution)
+	file, err := gotool.ParseFile(positions, name, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil // it was changed after the build
 	}

@@ -1,14 +1,12 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // A goPackage is what go list says about a package.
@@ -28,32 +26,8 @@ type sourceFile struct {
 	source      []byte
 }
 
-// runGo runs the go command in root and returns its standard output.
-func runGo(ctx context.Context, root string, args ...string) ([]byte, error) {
-	var stderr bytes.Buffer
-	command := exec.CommandContext(ctx, "go", args...)
-	command.Dir, command.Stderr = root, &stderr
-	output, err := command.Output()
-	if err != nil {
-		return nil, fmt.Errorf("go %s: %w: %s", args[0], err, strings.TrimSpace(stderr.String()))
-	}
-	return output, nil
-}
-
 func listPackages(ctx context.Context, root string, patterns []string) ([]goPackage, error) {
-	output, err := runGo(ctx, root, append([]string{"list", "-json"}, patterns...)...)
-	if err != nil {
-		return nil, err
-	}
-	var packages []goPackage
-	for decoder := json.NewDecoder(bytes.NewReader(output)); decoder.More(); {
-		var p goPackage
-		if err := decoder.Decode(&p); err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
-		packages = append(packages, p)
-	}
-	return packages, nil
+	return gotool.List[goPackage](gotool.Command(ctx, root, append([]string{"list", "-json"}, patterns...)...))
 }
 
 // readSources returns the files of packages, without their tests.

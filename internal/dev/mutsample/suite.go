@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // maxMemoryKiB bounds the data of a test process, because a mutant may allocate in an endless loop.
@@ -64,7 +66,7 @@ func (s *suite) run(ctx context.Context, limit time.Duration, variable string, a
 // buildSuite compiles the tests of a package into dir, and runs each of them alone to learn which mutants it reaches.
 func buildSuite(ctx context.Context, p goPackage, dir, overlay string) (*suite, error) {
 	s := &suite{goPackage: p, binary: filepath.Join(dir, strings.ReplaceAll(p.ImportPath, "/", "_")+".test")}
-	_, err := runGo(ctx, p.Dir, "test", "-c", "-vet=off", "-ldflags=-w", "-overlay", overlay, "-o", s.binary)
+	_, err := gotool.Run(ctx, p.Dir, "test", "-c", "-vet=off", "-ldflags=-w", "-overlay", overlay, "-o", s.binary)
 	if err != nil {
 		return nil, err
 	}

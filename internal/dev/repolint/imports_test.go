@@ -49,7 +49,7 @@ func importRules() []importRule {
 				"core", "core/rpc", "core/wire", "internal/abi/control", "internal/process/group", "internal/base/peers",
 				"internal/db/dbwire", "internal/base/eventtext", "internal/findings", "internal/abi/program", "internal/abi/shm",
 				"internal/findings/evidence", "internal/process/firewall", "internal/process/memfile", "internal/abi/records", "sim/...",
-				"internal/db/equivalence", "internal/base/textfmt",
+				"internal/db/equivalence", "internal/base/textfmt", "internal/base/gotool",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -121,7 +121,7 @@ func toolRules() []importRule {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
-			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."},
+			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool"},
 			why:  "tools read source and need no world",
 		}, {
 			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},

@@ -1,17 +1,15 @@
 package campaign
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime/coverage"
-	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 )
@@ -41,7 +39,7 @@ func Covered(out string) *Coverage {
 // RunCovered builds windtunnel with counters, and runs that with the arguments of this process. Where the system
 // allows it, it takes the place of this process, so that signals reach it. Otherwise its exit code is returned.
 func RunCovered(ctx context.Context, out string) (code int, err error) {
-	source, err := goCommand(ctx, "list", "-m", "-f={{.Dir}}", module)
+	source, err := gotool.Run(ctx, ".", "list", "-m", "-f={{.Dir}}", module)
 	if err != nil {
 		return 0, fmt.Errorf("--cover rebuilds windtunnel, so it needs the go command and a clone: %w", err)
 	}
@@ -55,7 +53,7 @@ func RunCovered(ctx context.Context, out string) (code int, err error) {
 	defer os.RemoveAll(folder)
 	binary := filepath.Join(folder, "windtunnel.exe")
 	// Only the counters of the atomic mode can be read while the program runs.
-	if _, err := goCommand(ctx, "build", "-ldflags=-w", "-buildvcs=false", "-covermode=atomic",
+	if _, err := gotool.Run(ctx, ".", "build", "-ldflags=-w", "-buildvcs=false", "-covermode=atomic",
 		"-coverpkg="+module+"/core/...,"+module+"/cmd/windtunnel", "-o", binary, module+"/cmd/windtunnel"); err != nil {
 		return 0, fmt.Errorf("--cover: %w", err)
 	}
@@ -64,18 +62,6 @@ func RunCovered(ctx context.Context, out string) (code int, err error) {
 
 // builtFolder has the program with counters while it runs, and what it writes at its start and end.
 func builtFolder(out string) string { return filepath.Join(out, "record", "cover") }
-
-func goCommand(ctx context.Context, args ...string) (string, error) {
-	var problems bytes.Buffer
-	command := exec.CommandContext(ctx, "go", args...)
-	command.Stderr = &problems
-	command.WaitDelay = time.Second // compilers that outlive it keep its output open
-	output, err := command.Output()
-	if err != nil {
-		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, bytes.TrimSpace(problems.Bytes()))
-	}
-	return strings.TrimSpace(string(output)), nil
-}
 
 // Save writes cover.out, unless that was done in the last seconds.
 func (c *Coverage) Save() error {
@@ -125,7 +111,7 @@ func (c *Coverage) read() (*cover.Counters, error) {
 	}
 	profile := filepath.Join(folder, "profile")
 	// An interrupted search has coverage, too.
-	if _, err := goCommand(context.Background(), "tool", "covdata", "textfmt", "-i="+folder, "-o="+profile,
+	if _, err := gotool.Run(context.Background(), ".", "tool", "covdata", "textfmt", "-i="+folder, "-o="+profile,
 		"-pkg="+module+"/core/..."); err != nil {
 		return nil, err
 	}

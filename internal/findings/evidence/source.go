@@ -9,6 +9,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // readFolder returns the lines of the Go files in a folder of a module.
@@ -38,7 +40,7 @@ func linesOf(file, text string) (lines []Line) {
 		lines = append(lines, Line{File: file, Number: len(lines) + 1, Text: strings.Join(strings.Fields(line), " ")})
 	}
 	positions := token.NewFileSet()
-	syntax, err := parser.ParseFile(positions, file, text, parser.SkipObjectResolution)
+	syntax, err := gotool.ParseFile(positions, file, []byte(text), parser.SkipObjectResolution)
 	if err != nil {
 		return lines
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -50,7 +51,7 @@ type selectCase struct {
 // selectCases returns the cases of the select statement that begins at a line.
 func selectCases(path string, line int) (cases []selectCase) {
 	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	file, err := gotool.ParseFile(files, path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil
 	}

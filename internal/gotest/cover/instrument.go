@@ -2,13 +2,13 @@ package cover
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"go/parser"
 	"go/token"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -31,6 +31,7 @@ type Tested struct {
 // listed is a package as go list describes it.
 type listed struct {
 	ImportPath, Dir                    string
+	Module                             struct{ Dir string }
 	GoFiles, CgoFiles                  []string
 	Imports, TestImports, XTestImports []string
 }
@@ -45,15 +46,16 @@ type instrumenter struct {
 }
 
 // Instrument returns an overlay in which the modules of some packages have counters, except in their tests. tags are
-// build tags. The files are written to scratch, and needed as long as the overlay is.
+// build tags. The files are written to scratch, and needed as long as the overlay is. Add points afterwards, because
+// they move the columns.
 func Instrument(
 	ctx context.Context, o overlay.Overlay, tested []Tested, tags, scratch string,
 ) (overlay.Overlay, *Counters, error) {
-	replace, err := readOverlay(o)
+	replace, err := gotool.ReadOverlay(o.File, ".")
 	if err := errors.Join(err, os.MkdirAll(scratch, 0o700)); err != nil {
 		return o, nil, err
 	}
-	tool, err := output(o.Command(ctx, ".", "tool", "-n", "cover"))
+	tool, err := gotool.Output(o.Command(ctx, ".", "tool", "-n", "cover"))
 	if err != nil {
 		return o, nil, err
 	}
@@ -78,37 +80,19 @@ func Instrument(
 			}
 		}
 	}
-	o.File, err = probe.WriteOverlay(replace, scratch)
+	o.File, err = gotool.WriteOverlay(replace, scratch)
 	return o, in.counters, err
 }
 
-// output runs a command. Its error has what the command has printed.
-func output(command *exec.Cmd) ([]byte, error) {
-	var messages bytes.Buffer
-	command.Stderr = &messages
-	out, err := command.Output()
-	if err != nil {
-		return nil, fmt.Errorf("%v: %w\n%s", command, err, bytes.TrimSpace(messages.Bytes()))
-	}
-	return out, nil
-}
-
+// listPackages returns the packages of a module. The pattern leaves out those in linked or hidden folders, so it also
+// follows the imports.
 func listPackages(ctx context.Context, o overlay.Overlay, module, tags string) ([]listed, error) {
-	const fields = "-json=ImportPath,Dir,GoFiles,CgoFiles,Imports,TestImports,XTestImports"
-	out, err := output(o.Command(ctx, module, "list", "-e", fields, "-tags="+tags, "./..."))
-	if err != nil {
-		return nil, err
-	}
-	var all []listed
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var p listed
-		if err := decoder.Decode(&p); err == io.EOF {
-			return all, nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
-		all = append(all, p)
-	}
+	const fields = "-json=ImportPath,Dir,Module,GoFiles,CgoFiles,Imports,TestImports,XTestImports"
+	args := slices.Concat([]string{"list", "-e", "-deps", fields}, gotool.Build{Tags: tags}.Flags(), []string{"./..."})
+	all, err := gotool.List[listed](o.Command(ctx, module, args...))
+	all = slices.DeleteFunc(all, func(p listed) bool { return p.Module.Dir != module })
+	slices.SortFunc(all, func(a, b listed) int { return cmp.Compare(a.ImportPath, b.ImportPath) })
+	return all, err
 }
 
 func (in instrumenter) addPackage(p listed, module string, searched bool) error {
@@ -129,15 +113,20 @@ func (in instrumenter) addPackage(p listed, module string, searched bool) error 
 	return nil
 }
 
-// addFile replaces a file by one with counters. One that does not parse has none: the compiler reports it.
+// addFile replaces a file by one with counters.
 func (in instrumenter) addFile(path string) (file, error) {
 	f := file{first: len(in.counters.ran)}
-	positions := token.NewFileSet()
-	syntax, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
+	source := cmp.Or(in.replace[path], path)
+	original, err := os.ReadFile(source)
 	if err != nil {
-		return f, nil //nolint:nilerr // see above
+		return f, nil //nolint:nilerr // the compiler cannot read it either, and says so
 	}
-	counted, err := in.runTool(path)
+	positions := token.NewFileSet()
+	syntax, err := gotool.ParseFile(positions, path, original, parser.SkipObjectResolution)
+	if err != nil {
+		return f, in.replaceFile(path, gotool.Unbuildable(original, err))
+	}
+	counted, err := in.runTool(source)
 	if err != nil {
 		return f, err
 	}
@@ -148,25 +137,24 @@ func (in instrumenter) addFile(path string) (file, error) {
 		return f, fmt.Errorf("the modules have more than %d blocks of code", shm.MaxBlocks)
 	}
 	f.functions = functionsOf(positions, syntax, f.blocks)
-	if changed := in.replace[path]; changed != "" { // it has the same blocks, in other columns
-		if counted, err = in.runTool(changed); err != nil {
-			return f, err
-		}
-	}
 	text, err := withCalls(counted, f.first)
 	if err != nil {
 		return f, fmt.Errorf("%s: %w", path, err)
 	}
 	in.counters.ran = append(in.counters.ran, make([]bool, len(f.blocks))...)
-	in.replace[path] = filepath.Join(in.scratch, strconv.Itoa(f.first)+".go")
-	return f, os.WriteFile(in.replace[path], text, 0o600)
+	return f, in.replaceFile(path, text)
+}
+
+func (in instrumenter) replaceFile(path string, text []byte) error {
+	in.replace[path] = filepath.Join(in.scratch, fmt.Sprintf("%x.go", sha256.Sum256([]byte(path))))
+	return os.WriteFile(in.replace[path], text, 0o600)
 }
 
 // variable is the name under which the cover tool declares the counters of a file. It then becomes that of an import.
 const variable = "windtunnel_cover_"
 
 func (in instrumenter) runTool(path string) ([]byte, error) {
-	return output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+variable, path))
+	return gotool.Output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+variable, path))
 }
 
 // What the cover tool adds: a line directive, a statement in each block, and a declaration with their positions and

@@ -1,11 +1,10 @@
 package cover
 
 import (
-	"encoding/json"
-	"os"
 	"slices"
 	"strconv"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -13,7 +12,7 @@ import (
 // Watch returns an overlay with a counter for each of some lines, which may be those of tests. The files are written to
 // scratch, and needed as long as the overlay is.
 func Watch(o overlay.Overlay, lines []probe.Line, scratch string) (overlay.Overlay, *Counters, error) {
-	replace, err := readOverlay(o)
+	replace, err := gotool.ReadOverlay(o.File, ".")
 	if err != nil {
 		return o, nil, err
 	}
@@ -28,7 +27,7 @@ func Watch(o overlay.Overlay, lines []probe.Line, scratch string) (overlay.Overl
 	for _, hasProbe := range placed {
 		counters.ran = append(counters.ran, !hasProbe)
 	}
-	o.File, err = probe.WriteOverlay(replace, scratch)
+	o.File, err = gotool.WriteOverlay(replace, scratch)
 	return o, counters, err
 }
 
@@ -40,15 +39,4 @@ func (c *Counters) Reached() []bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.ran)
-}
-
-// readOverlay returns the files that an overlay replaces.
-func readOverlay(o overlay.Overlay) (map[string]string, error) {
-	text, err := os.ReadFile(o.File)
-	if err != nil {
-		return nil, err
-	}
-	var list struct{ Replace map[string]string }
-	err = json.Unmarshal(text, &list)
-	return list.Replace, err
 }

@@ -2,8 +2,8 @@ package explain
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -47,15 +48,20 @@ func (x Explainer) buildNative(
 			return n, err
 		}
 	}
-	replace, err := replaceModules(p, folder, changed, n.copies)
+	goMod := filepath.Join(cmp.Or(p.Main, p.Module), "go.mod")
+	if !p.Cached {
+		goMod = cmp.Or(gotool.Defaults(x.Overlay.Toolchain.Flags).Value("modfile"), goMod)
+	}
+	replace, err := replaceModules(p, goMod, folder, changed, n.copies)
 	if err != nil {
 		return n, err
 	}
-	plain := overlay.Overlay{Toolchain: x.Overlay.Toolchain, File: filepath.Join(folder, "overlay.json")}
-	if err := writeChanged(plain.File, replace); err != nil {
+	plain := overlay.Overlay{Toolchain: x.Overlay.Toolchain}
+	if plain.File, err = writeChanged(p, folder, replace); err != nil {
 		return n, err
 	}
-	return n, plain.Build(ctx, p.Folder, ".", n.binary, x.Flags...)
+	in, pattern := p.Target()
+	return n, plain.Build(ctx, in, pattern, n.binary, x.Flags...)
 }
 
 // moveOutOfCache copies the module of a package that is in the module cache, where the go command accepts no change. It
@@ -79,8 +85,8 @@ func (n native) moveOutOfCache(
 }
 
 // replaceModules returns changed files that the go command accepts. It refuses those in the module cache: instead, the
-// go.mod of the package's module gets a replacement by a copy of the other module, which has the changes.
-func replaceModules(p gotest.Package, folder string, changed map[string][]byte, copies map[string]string) (
+// file goMod gets a replacement by a copy of the other module, which has the changes.
+func replaceModules(p gotest.Package, goMod, folder string, changed map[string][]byte, copies map[string]string) (
 	map[string][]byte, error,
 ) {
 	accepted := map[string][]byte{}
@@ -114,12 +120,11 @@ func replaceModules(p gotest.Package, folder string, changed map[string][]byte, 
 	if replacements.Len() == 0 {
 		return accepted, nil
 	}
-	list := filepath.Join(p.Module, "go.mod")
-	text, err := os.ReadFile(list)
+	text, err := os.ReadFile(p.Compiled(goMod))
 	if err != nil {
 		return nil, err
 	}
-	accepted[list] = append(text, replacements.String()...)
+	accepted[goMod] = append(text, replacements.String()...)
 	return accepted, nil
 }
 
@@ -191,21 +196,17 @@ func pathInCache(p gotest.Package, folder string) string {
 	})
 }
 
-// writeChanged writes changed files beside the list of what they replace.
-func writeChanged(list string, changed map[string][]byte) error {
+// writeChanged writes changed files to a folder, and returns an overlay file with them and with those of the user.
+func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (string, error) {
 	replace := map[string]string{}
-	for file, text := range changed {
-		copied := filepath.Join(filepath.Dir(list), fmt.Sprintf("changed%d%s", len(replace), filepath.Ext(file)))
-		if err := os.WriteFile(copied, text, 0o600); err != nil {
-			return err
+	maps.Copy(replace, p.Replaced)
+	for i, file := range slices.Sorted(maps.Keys(changed)) {
+		replace[file] = filepath.Join(folder, fmt.Sprintf("changed%d%s", i, filepath.Ext(file)))
+		if err := os.WriteFile(replace[file], changed[file], 0o600); err != nil {
+			return "", err
 		}
-		replace[file] = copied
 	}
-	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(list, text, 0o600)
+	return gotool.WriteOverlay(replace, folder)
 }
 
 // run runs the test once as go test does. env says how long places sleep.

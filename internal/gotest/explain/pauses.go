@@ -210,7 +210,7 @@ func withPauses(pkg gotest.Package, pauses []pause) (changed map[string][]byte, 
 		}
 		text, again := changed[at.File]
 		if !again {
-			if text, err = os.ReadFile(at.File); err != nil {
+			if text, err = os.ReadFile(pkg.Compiled(at.File)); err != nil {
 				return nil, err
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"go/parser"
 	"go/token"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // sleep is a call to insert into a source file, where a goroutine was delayed.
@@ -75,7 +77,7 @@ type insertion struct {
 // insert returns the source file with the sleep. No line moves.
 func (s sleep) insert(text []byte) ([]byte, error) {
 	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)
+	file, err := gotool.ParseFile(files, "", text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}

@@ -2,15 +2,16 @@ package probe
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // Line is a line of a source file.
 type Line struct {
-	Path   string // It is absolute.
+	Path   string // absolute
 	Number int
 }
 
@@ -42,10 +43,10 @@ func Replace(replace map[string]string, lines []Line, scratch string, code Code)
 		}
 		changed, hasPlace, err := insert(source, code.Imports, probes)
 		if err != nil {
-			continue // The compiler reports it.
+			changed = gotool.Unbuildable(source, err)
 		}
-		for at, i := range own {
-			placed[i] = hasPlace[at]
+		for at, has := range hasPlace {
+			placed[own[at]] = has
 		}
 		replace[path] = filepath.Join(scratch, fmt.Sprintf("probed%d.go", own[0]))
 		if err := os.WriteFile(replace[path], changed, 0o600); err != nil {
@@ -53,14 +54,4 @@ func Replace(replace map[string]string, lines []Line, scratch string, code Code)
 		}
 	}
 	return placed, nil
-}
-
-// WriteOverlay writes the file for the flag -overlay of the go command to the folder scratch, and returns its path.
-func WriteOverlay(replace map[string]string, scratch string) (string, error) {
-	text, err := json.Marshal(struct{ Replace map[string]string }{replace})
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(scratch, "overlay.json")
-	return path, os.WriteFile(path, text, 0o600)
 }

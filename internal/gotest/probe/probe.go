@@ -6,6 +6,8 @@ import (
 	"go/parser"
 	"go/token"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // probe is a statement that runs when a line is reached.
@@ -18,7 +20,7 @@ type probe struct {
 // probe whether it has a place: a line outside of all functions has none.
 func insert(source []byte, imports string, probes []probe) (changed []byte, placed []bool, err error) {
 	positions := token.NewFileSet()
-	syntax, err := parser.ParseFile(positions, "", source, parser.SkipObjectResolution)
+	syntax, err := gotool.ParseFile(positions, "", source, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -18,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// prepareOverlay writes the overlay for the modules that the go command works on in a folder, and returns these.
+// prepareOverlay writes the overlay of the toolchain of a folder, and returns the modules that it works on there.
 func (s *Engine) prepareOverlay(folder string) (modules []string, err error) {
 	if s.folder, err = group.TempFolder("build"); err != nil {
 		return nil, err
@@ -36,14 +37,7 @@ func (s *Engine) prepareOverlay(folder string) (modules []string, err error) {
 		return nil, err
 	}
 	s.library = s.overlay
-	modules = gotest.Modules(s.ctx, s.overlay, folder)
-	for i, module := range modules {
-		scratch := filepath.Join(s.folder, fmt.Sprintf("overlay%d", i))
-		if s.overlay, err = s.overlay.ForModule(module, scratch); err != nil {
-			return nil, err
-		}
-	}
-	return modules, nil
+	return gotest.Modules(s.ctx, s.overlay, folder), nil
 }
 
 // prepare writes the overlay, and finds the packages that match patterns.
@@ -52,6 +46,7 @@ func (s *Engine) prepare(patterns []string) error {
 	if err != nil {
 		return err
 	}
+	s.Race = s.Race || gotool.Defaults(s.overlay.Toolchain.Flags).Enabled("race")
 	patterns = gotest.InWorkspace(workingFolder(), modules, patterns)
 	if s.packages, err = gotest.Packages(s.ctx, s.overlay, ".", patterns, s.Tags); err != nil {
 		return err
@@ -77,6 +72,10 @@ func (s *Engine) build(patterns []string) error {
 	if err := s.instrument(); err != nil {
 		return err
 	}
+	o, err := gotest.WithPoints(s.ctx, s.overlay, ".", s.packages, s.flags(), filepath.Join(s.folder, "points"))
+	if err != nil {
+		return err
+	}
 	s.programs = &nodes.Programs{Overlay: s.overlay, Folder: s.folder, Flags: s.flags(), Building: s.sayProgram}
 	started := time.Now()
 	stop := s.sayBuilding()
@@ -86,7 +85,7 @@ func (s *Engine) build(patterns []string) error {
 		if s.Debug {
 			flags = append(flags, s.packages[i].DebugFlags()...)
 		}
-		failed[i] = s.packages[i].Build(s.ctx, s.overlay, s.folder, flags)
+		failed[i] = s.packages[i].Build(s.ctx, o, s.folder, flags)
 	}
 	build(0) // the others find the standard library compiled
 	inParallel(s.Parallel, len(s.packages)-1, func(i int) { build(i + 1) })
@@ -137,13 +136,7 @@ func (s *Engine) sayProgram(program string) (done func(error)) {
 const firstBuild = "; the first time, that includes all dependencies and takes a minute or more"
 
 // flags returns the flags of go test for the build.
-func (t Config) flags() []string {
-	flags := []string{"-tags=" + t.Tags}
-	if t.Race {
-		flags = append(flags, "-race")
-	}
-	return flags
-}
+func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Race}.Flags() }
 
 // test returns a test with the flags of this search, whose nodes run its programs.
 func (s *Engine) test(p gotest.Package, name string) run.Test {

@@ -102,6 +102,7 @@ func (s *Engine) recordEarly(scenario string, found explore.Found) {
 	f := s.finding(test, cause, nil)
 	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", s.repeatCommand(test, found)
 	if !cause.Blocked {
+		found.File.Go = s.overlay.Toolchain.Version
 		path, err := found.File.Write(s.Folder)
 		if err != nil {
 			s.Warn(err)

@@ -222,6 +222,7 @@ func (s *Engine) report(found *foundFailure, limit time.Duration, delays *[]over
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
 	describe(&f, e.Account, e.File.Choices)
+	e.File.Go = s.overlay.Toolchain.Version // Another Go may have built this command.
 	written := findings.Failure{File: withEvidence(test.Name, e, f)}
 	if err := written.Write(s.failureFolder(test.Package), s.replayCommand); err != nil {
 		s.problem(err)

@@ -53,10 +53,10 @@ func projectRoot(folder string) string {
 // A call is a command of windtunnel, with the place where it was typed.
 type call struct {
 	goos    string
-	version string   // This is the version of windtunnel's module, if the binary knows it.
-	root    string   // This folder is mounted.
-	below   string   // This is the working folder, relative to root.
-	args    []string // These follow the name of the program.
+	version string   // of windtunnel's module, if the binary knows it
+	root    string   // the folder that is mounted
+	below   string   // the working folder, relative to root
+	args    []string // without the name of the program
 }
 
 func (c call) command() string {

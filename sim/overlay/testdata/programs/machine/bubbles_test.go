@@ -36,13 +36,17 @@ func TestStackNamesBubble(t *testing.T) {
 }
 
 func TestStackNamesDurableWaits(t *testing.T) {
+	text := make([]byte, 1<<16)
+	stacks := func() string { return string(text[:runtime.Stack(text, true)]) }
+	for !strings.Contains(stacks(), "[chan receive") { // The goroutine that has started the test may not wait yet.
+		time.Sleep(time.Millisecond)
+	}
 	synctest.Test(t, func(*testing.T) {
 		done := make(chan bool)
 		defer close(done)
 		go func() { <-done }()
 		synctest.Wait()
-		text := make([]byte, 1<<16)
-		all := string(text[:runtime.Stack(text, true)])
+		all := stacks()
 		observe(strings.Contains(all, "[chan receive (durable), synctest bubble 1]"),
 			strings.Contains(all, "[chan receive]"))
 	})

@@ -1,0 +1,108 @@
+package gotool
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Build is what windtunnel asks of a build. GOFLAGS decides about all that is left zero.
+type Build struct {
+	Tags    string
+	Race    bool
+	Overlay string // the file for -overlay
+}
+
+// Flags returns the flags for go build, go list or go test. None is empty, because that would override GOFLAGS. With
+// an overlay, stacks have the names of files on this machine: reports read these, and changed copies replace them.
+func (b Build) Flags() []string {
+	var flags []string
+	if b.Tags != "" {
+		flags = append(flags, "-tags="+b.Tags)
+	}
+	if b.Race {
+		flags = append(flags, "-race")
+	}
+	if b.Overlay != "" {
+		flags = append(flags, "-trimpath=false", "-overlay", b.Overlay)
+	}
+	return flags
+}
+
+// Defaults is a value of GOFLAGS: flags of the form -name or -name=value, each of which may be in quotes.
+type Defaults string
+
+var defaultFlag = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+
+func splitFlag(flag string) (name, value string) {
+	if quote := flag[:1]; quote == `'` || quote == `"` {
+		flag = strings.Trim(flag, quote)
+	}
+	name, value, hasValue := strings.Cut(strings.TrimLeft(flag, "-"), "=")
+	if !hasValue {
+		value = "true"
+	}
+	return name, value
+}
+
+// Value returns the last value of a flag, or "" if it is not there.
+func (d Defaults) Value(name string) string {
+	for _, flag := range slices.Backward(defaultFlag.FindAllString(string(d), -1)) {
+		if found, value := splitFlag(flag); found == name {
+			return value
+		}
+	}
+	return ""
+}
+
+// Enabled reports whether a boolean flag is on.
+func (d Defaults) Enabled(name string) bool {
+	on, _ := strconv.ParseBool(d.Value(name)) // The go command reports a wrong value.
+	return on
+}
+
+// Without returns the defaults without some flags.
+func (d Defaults) Without(names ...string) Defaults {
+	kept := slices.DeleteFunc(defaultFlag.FindAllString(string(d), -1), func(flag string) bool {
+		name, _ := splitFlag(flag)
+		return slices.Contains(names, name)
+	})
+	return Defaults(strings.Join(kept, " "))
+}
+
+// With returns the defaults with another value of a flag.
+func (d Defaults) With(name, value string) Defaults {
+	quote := `'`
+	if strings.Contains(value, quote) {
+		quote = `"`
+	}
+	return d.Without(name) + Defaults(" "+quote+"-"+name+"="+value+quote)
+}
+
+// Absolute returns defaults that name the same files in every folder as d does in this one.
+func (d Defaults) Absolute(folder string) Defaults {
+	for _, name := range []string{"modfile", "overlay", "pgo"} {
+		file := d.Value(name)
+		isMode := name == "pgo" && (file == "auto" || file == "off")
+		if file != "" && !isMode {
+			d = d.With(name, absolute(folder, file))
+		}
+	}
+	return d
+}
+
+// Variable returns the entry of an environment. The value is never empty: that of go env -w would then apply.
+func (d Defaults) Variable() string { return "GOFLAGS=" + string(d) + " " }
+
+// absolute returns a path that starts at a folder, unless it is absolute or empty.
+func absolute(folder, path string) string {
+	switch {
+	case path == "":
+		return ""
+	case filepath.IsAbs(path):
+		return filepath.Clean(path)
+	}
+	return filepath.Join(folder, path)
+}
