@@ -24,6 +24,9 @@ const (
 // driver requires.
 func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
 	source, err := findSource(ctx, o)
+	if err == nil {
+		err = checkSource(source)
+	}
 	if err != nil {
 		return fmt.Errorf("windtunnel races needs its own source: %w", err)
 	}

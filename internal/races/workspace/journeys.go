@@ -2,8 +2,8 @@
 // sees, and the source of the driver. It changes nothing there.
 //
 // ReadJourneys interprets a job file as the load tester does, except that it needs no load. ReadFiles takes one copy of
-// the working folder, so all runs of a search see the same files. BuildDriver does not check that a checkout of
-// windtunnel is still the one from which the command was built.
+// the working folder, so all runs of a search see the same files. BuildDriver refuses a checkout of windtunnel in
+// which the source of the driver has changed since the command was built.
 //
 //simvet:outside it reads files and runs the go command
 package workspace

@@ -1,0 +1,20 @@
+package windtunnel
+
+import (
+	"embed"
+
+	"github.com/windtunnel/windtunnel/internal/base/version"
+)
+
+// driverSource has the packages that the driver of `windtunnel races` imports. Only a package in this folder can embed
+// them all. A test of internal/races/workspace fails if one is missing.
+//
+//go:embed go.mod internal/abi/*/*.go internal/races/*/*.go internal/db/*/*.go
+//go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go
+//go:embed core/*.go core/internal/bounds/*.go core/load/*.go core/load/*/*.go core/stats/*.go core/wire/*.go
+//go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go
+//go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/goroutines/*.go sim/linear/*.go
+//go:embed sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
+var driverSource embed.FS
+
+func init() { version.DriverSource = driverSource }
