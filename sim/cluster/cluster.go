@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
@@ -38,8 +39,13 @@ func New(t testing.TB) *Cluster {
 	// Failure files name a delay by the number of its point, so the points of these two calls must stay.
 	t.Cleanup(func() { _ = t.Failed() })
 	_, hosted := os.LookupEnv(control.TestVariable)
-	if work, searched := program.AssignedWork(); searched && work.Seeded && !hosted {
-		records.NeedsCluster.Send(t.Name(), "") // `windtunnel test` runs the test again, as a node
+	if work, searched := program.AssignedWork(); searched && work.Seeded {
+		if err := handshake.Announce(); err != nil {
+			t.Fatalf("cluster: %v", err)
+		}
+		if !hosted {
+			records.NeedsCluster.Send(t.Name(), "") // `windtunnel test` runs the test again, as a node
+		}
 	}
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())

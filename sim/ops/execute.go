@@ -234,7 +234,7 @@ func (r *run) await(caller *caller, i int) {
 	if i >= len(r.p.Before) {
 		role = program.Then
 	}
-	role.Start(func() {
+	startAs(role, func() {
 		caller.call(i)
 		done <- struct{}{}
 	})
@@ -261,7 +261,7 @@ func (c *checker) concurrent(p program.Program) outcome {
 			own, first := all.share(g, len(p.Beside)), next
 			next += len(calls)
 			r.own++
-			p.RoleOf(g).Start(func() {
+			startAs(p.RoleOf(g), func() {
 				if !c.seeded {
 					startTogether(&ready, len(p.Beside))
 				}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
@@ -124,6 +125,9 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 
 // searchSeeded plays programs under the seeded scheduler of `windtunnel test`, which has started this process.
 func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, error) {
+	if err := handshake.Announce(); err != nil {
+		return nil, progress{}, err
+	}
 	reporter(w).Report(program.CheckWord, c.t.Name())
 	text, named, err := c.programInPattern()
 	switch {

@@ -37,7 +37,7 @@ const SharedVariable = "WINDTUNNEL_SHARED"
 
 // Variable returns the task as an environment variable, NAME=VALUE.
 func (t SharedTask) Variable() string {
-	text, _ := json.Marshal(t) // It has only strings.
+	text, _ := json.Marshal(t) // Strings always encode.
 	return SharedVariable + "=" + string(text)
 }
 

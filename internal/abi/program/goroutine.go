@@ -23,40 +23,6 @@ func (p Program) RoleOf(number int) Role {
 	return Role(fmt.Sprintf("goroutine %d", number+1))
 }
 
-// Start runs f in a goroutine. Reports of `windtunnel test` name goroutines by the function that they run, so that each
-// role has one of its own.
-func (r Role) Start(f func()) {
-	switch r {
-	case First:
-		first(f)
-	case Then:
-		then(f)
-	case "goroutine 1":
-		goroutine1(f)
-	case "goroutine 2":
-		goroutine2(f)
-	case "goroutine 3":
-		goroutine3(f)
-	default:
-		go f()
-	}
-}
-
-//go:noinline
-func first(f func()) { go func() { f() }() }
-
-//go:noinline
-func then(f func()) { go func() { f() }() }
-
-//go:noinline
-func goroutine1(f func()) { go func() { f() }() }
-
-//go:noinline
-func goroutine2(f func()) { go func() { f() }() }
-
-//go:noinline
-func goroutine3(f func()) { go func() { f() }() }
-
 // RoleIn returns the role of the goroutine that runs a function, or "" if it belongs to no program.
 func RoleIn(function string) Role {
 	name, ok := cutPackage(function)

@@ -7,17 +7,18 @@ const module = "github.com/windtunnel/windtunnel/"
 // Internal reports whether a function of a stack belongs to what makes the calls of programs, not to what is tested.
 func Internal(function, file string) bool {
 	_, own := cutPackage(function)
-	return !strings.HasSuffix(file, "_test.go") && // the tests of sim/ops have types of their own
-		(own || strings.HasPrefix(function, module+"sim/ops."))
+	return own && !strings.HasSuffix(file, "_test.go") // the tests of sim/ops have types of their own
 }
 
-// cutPackage returns the name of a function of this package without the import path. A test may be linked with a
-// released library, in which the path is internal/program.
+// cutPackage returns the name of a function of sim/ops or of this package without the import path. A test may be linked
+// with a released library, in which the path of this package is internal/program.
 func cutPackage(function string) (name string, ok bool) {
-	if name, ok = strings.CutPrefix(function, module+"internal/abi/program."); ok {
-		return name, true
+	for _, path := range []string{"sim/ops.", "internal/abi/program.", "internal/program."} {
+		if name, ok = strings.CutPrefix(function, module+path); ok {
+			return name, true
+		}
 	}
-	return strings.CutPrefix(function, module+"internal/program.")
+	return function, false
 }
 
 // WithoutInternals returns the output of a process with shorter stacks: without the functions that make the calls of

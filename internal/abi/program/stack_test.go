@@ -1,7 +1,6 @@
 package program
 
 import (
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -60,27 +59,7 @@ Goroutine 8 (running) created at:
 `))
 }
 
-func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
-	p, err := Parse("A;B;C")
-	require.NoError(t, err)
-	crowd, err := Parse("4@A")
-	require.NoError(t, err)
-	for _, role := range []Role{First, Then, p.RoleOf(0), p.RoleOf(1), p.RoleOf(2), crowd.RoleOf(3)} {
-		running := make(chan string)
-		role.Start(func() {
-			pc := make([]uintptr, 10)
-			frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
-			function := ""
-			for frame, more := frames.Next(); more; frame, more = frames.Next() {
-				function = frame.Function // the last one but runtime.goexit
-			}
-			running <- function
-		})
-		function := <-running
-		if role == Caller { // here the function is one of this test
-			function = "github.com/windtunnel/windtunnel/sim/ops.(*checker).concurrent.func1.1"
-		}
-		require.Equal(t, role, RoleIn(function), function)
-	}
-	require.Empty(t, RoleIn("example.com/a.work"))
+func TestReleasedLibrariesHaveRoles(t *testing.T) {
+	require.Equal(t, Role("goroutine 2"), RoleIn(module+"internal/program.goroutine2.func1"))
+	require.Equal(t, Then, RoleIn(module+"internal/program.then.func1"))
 }

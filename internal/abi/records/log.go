@@ -37,6 +37,9 @@ const (
 	Mark Kind = Held + 1
 )
 
+// Protocol has the number of the library's protocol as its name; see package handshake.
+const Protocol Kind = 1 << 17
+
 // Entry is one fact.
 type Entry struct {
 	Kind       Kind
@@ -59,7 +62,7 @@ type Log struct {
 	Dump       string
 	Deadlocked bool    // it crashed because no goroutine could run
 	Race       []Frame // Race has the frames of the race detector's reports, in their order.
-	Completed  int     // This many tests without subtests have run to their end, unskipped.
+	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
 	OldLibrary bool    // its version of package sim/ops prints its reports
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
@@ -71,7 +74,7 @@ type Node struct {
 	Name   string
 	Code   int           // Code is the exit code, or -1 if a signal has ended the process.
 	At     time.Duration // At is the virtual time since the run began.
-	Output string        // Its latest process has printed this.
+	Output string        // what its latest process has printed
 	Log    Log
 }
 

@@ -12,6 +12,9 @@ type patchedRuntime interface {
 // patched is nil in a program that was built without the overlay.
 var patched, _ = any((*runtime.Frames)(nil)).(patchedRuntime)
 
+// Supported reports whether this program was built with an overlay that keeps records.
+func Supported() bool { return patched != nil }
+
 // Send records an entry of this kind. It does nothing in an ordinary run.
 func (k Kind) Send(name, text string) {
 	if patched != nil {

@@ -47,6 +47,7 @@ func importRules() []importRule {
 			of: []string{"transport/...", "sim/..."},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/abi/control", "internal/process/group", "internal/base/peers",
+				"internal/abi/handshake",
 				"internal/db/dbwire", "internal/base/eventtext", "internal/findings", "internal/abi/program", "internal/abi/shm",
 				"internal/findings/evidence", "internal/process/firewall", "internal/process/memfile", "internal/abi/records", "sim/...",
 				"internal/db/equivalence", "internal/base/textfmt", "internal/base/gotool",

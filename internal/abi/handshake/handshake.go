@@ -1,0 +1,68 @@
+// Package handshake lets the command and the library find out whether they fit. A module requires one version of the
+// packages sim/cluster and sim/ops, and any other version of the command may search its tests.
+//
+// The library calls Announce, which refuses a command that is too old. The command calls Check, which refuses a library
+// that is too new. Neither adds a point to a run, so failure files keep their schedules.
+//
+//simvet:outside it talks to the process that has started this one
+package handshake
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+)
+
+// protocol is the version of what the library and the command say to each other. Raise it if an earlier command would
+// give a wrong verdict with this library.
+//
+//	1  the library prints its reports: 4fca5a1c, dec3f642 and 0a92090c
+//	2  it sends records: since 78240dc7, which neither announces nor checks the number
+const protocol = 2
+
+const remedy = "install the command in the version of the library: " +
+	"go install github.com/windtunnel/windtunnel/cmd/windtunnel@VERSION, with the VERSION in go.mod"
+
+// ErrOldCommand means that the command cannot judge the tests of this library.
+var ErrOldCommand = errors.New("the command windtunnel is older than the library of this module; " + remedy)
+
+// wantsCluster makes a command of protocol 1 run the test as a node. Such a command leaves out a test that fails in
+// every run, with exit code 0, unless it is a node.
+const wantsCluster = "windtunnel: this test needs a cluster\n"
+
+// Announce tells the command the protocol of the library. Call it only in a process that the command has started, and
+// fail the test with the error.
+func Announce() error {
+	if !records.Supported() {
+		fmt.Fprint(os.Stderr, wantsCluster)
+		return ErrOldCommand
+	}
+	records.Protocol.Send(strconv.Itoa(protocol), "")
+	return nil
+}
+
+// Check returns ErrOldCommand if the library of a process has announced a protocol that this command does not know.
+func Check(log records.Log) error {
+	announced, ok := log.First(records.Protocol)
+	if !ok {
+		return nil
+	}
+	if number, err := strconv.Atoi(announced.Name); err != nil || number > protocol {
+		return ErrOldCommand
+	}
+	return nil
+}
+
+// ClusterWarnings returns what differs for a test because of the version of its package sim/cluster. The log is that of
+// the process which has asked for a cluster.
+func ClusterWarnings(log records.Log) []string {
+	if log.Has(records.NeedsCluster) {
+		return nil
+	}
+	return []string{"this module has the library of 0a92090c or earlier. Unlike the command of 0a92090c, this one " +
+		"does not hit single replies with Cuts, SlowLinks and Pauses, except beside installed servers, so it may " +
+		"miss failures. Upgrade the library, and pass LostReplies, StalledReplies and PausedReaders to Disturb"}
+}

@@ -1,0 +1,38 @@
+package ops
+
+import "github.com/windtunnel/windtunnel/internal/abi/program"
+
+// startAs runs f in a goroutine. Reports of `windtunnel test` name goroutines by the function that they run, so each
+// role has one of its own; see program.RoleIn. They must be in this package: every version of the command leaves its
+// frames out of the key of a failure.
+func startAs(r program.Role, f func()) {
+	switch r {
+	case program.First:
+		first(f)
+	case program.Then:
+		then(f)
+	case "goroutine 1":
+		goroutine1(f)
+	case "goroutine 2":
+		goroutine2(f)
+	case "goroutine 3":
+		goroutine3(f)
+	default:
+		go f()
+	}
+}
+
+//go:noinline
+func first(f func()) { go func() { f() }() }
+
+//go:noinline
+func then(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine1(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine2(f func()) { go func() { f() }() }
+
+//go:noinline
+func goroutine3(f func()) { go func() { f() }() }

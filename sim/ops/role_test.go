@@ -1,0 +1,41 @@
+package ops
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
+	p, err := program.Parse("A;B;C")
+	require.NoError(t, err)
+	crowd, err := program.Parse("4@A")
+	require.NoError(t, err)
+	for _, role := range []program.Role{
+		program.First, program.Then, p.RoleOf(0), p.RoleOf(1), p.RoleOf(2), crowd.RoleOf(3),
+	} {
+		running := make(chan string)
+		startAs(role, func() {
+			pc := make([]uintptr, 10)
+			frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
+			function := ""
+			for frame, more := frames.Next(); more; frame, more = frames.Next() {
+				function = frame.Function // the last one but runtime.goexit
+			}
+			running <- function
+		})
+		function := <-running
+		require.Contains(t, function, "/sim/ops.", "released commands must know it as a frame of the library")
+		require.Equal(t, role, program.RoleIn(function), function)
+	}
+	require.Empty(t, program.RoleIn("example.com/a.work"))
+}
+
+// Like the commands before 78240dc7, go test builds no runtime that keeps records.
+func TestACommandWithoutRecordsIsRefused(t *testing.T) {
+	_, _, err := (&checker{t: t}).searchSeeded(program.Work{Seeded: true})
+	require.ErrorContains(t, err, "older than the library")
+}
