@@ -28,7 +28,7 @@ const maxLines = 6
 // position is known.
 type Line struct {
 	Role     Role
-	File     string // It is relative to the module, with slashes.
+	File     string // relative to the module, with slashes
 	Number   int
 	Function string
 	Text     string
@@ -72,7 +72,7 @@ func LinesOf(file explore.File) (lines []Line) {
 	for _, role := range []Role{Failing, Racing} {
 		for i := range maxLines {
 			if parts := storedLine.FindStringSubmatch(file.Config[lineSetting(role, i)]); parts != nil {
-				number, _ := strconv.Atoi(parts[2]) // It has only digits.
+				number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
 				lines = append(lines, Line{role, parts[1], number, parts[3], parts[4]})
 			}
 		}
@@ -88,7 +88,7 @@ func linesInKey(f explore.FileFailure) (lines []Line) {
 		return nil
 	}
 	for _, parts := range position.FindAllStringSubmatch(f.Key, -1) {
-		number, _ := strconv.Atoi(parts[2]) // It has only digits.
+		number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
 		lines = append(lines, Line{Role: Failing, File: parts[1], Number: number})
 	}
 	return lines

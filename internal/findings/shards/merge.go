@@ -81,7 +81,7 @@ func (m Merge) sorted() []string {
 // candidates returns the failures of a shard. One whose file is damaged still counts.
 func (s shard) candidates() (all []candidate, damaged []string) {
 	for _, f := range s.Failures {
-		c := candidate{Failure: f, call: s.Call, size: []int{2}}
+		c := candidate{Failure: f, call: s.Call, size: []int{2}, formerKeys: s.formerKeys(f)}
 		if f.File != "" {
 			path := filepath.Join(s.folder, f.File)
 			file, err := explore.ReadFile(path)

@@ -47,7 +47,7 @@ const (
 	Known    Status = "known"
 	Accepted Status = "accepted"
 	Gone     Status = "gone"
-	Stale    Status = "stale" // It was not seen, and cannot be replayed as recorded: the bug may still exist.
+	Stale    Status = "stale" // not seen, and not replayable as recorded: the bug may still exist
 )
 
 var statuses = []Status{New, Known, Accepted, Stale, Gone}
@@ -89,6 +89,8 @@ type candidate struct {
 	call Call
 	path string // of its file; empty if it has none that can be read
 	size []int  // lower is simpler
+
+	formerKeys []string // see Renaming
 }
 
 // combine merges the shards and their failures. previous is the last merge, or the zero value. accepted has reasons by
@@ -117,7 +119,13 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		}
 	}
 	for _, old := range previous.Findings {
-		if seen[old.ID] == nil {
+		switch {
+		case seen[old.ID] != nil:
+		case !old.Status.ended() && slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
+			// An upgrade has given it the key of another finding. Each keeps its status until its own file passes.
+			old.Status, old.Seen, old.Runs = Known, nil, 0
+			m.Findings = append(m.Findings, old)
+		default:
 			m.addUnseen(old, passed[old.File], shards)
 		}
 	}
@@ -219,15 +227,18 @@ func groupFailures(failures []candidate, previous []Finding) map[string][]candid
 }
 
 // earlierIDs returns the earlier finding that each cause continues. The replay of its file is the best evidence,
-// also if an edit has changed its line or its wording: another bug may be at the old line now.
+// also if an edit has changed its line or its wording: another bug may be at the old line now. A finding is
+// continued once, so if an upgrade tells apart the bugs that had one key, the others are new.
 func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	ids, continued := map[Cause]string{}, map[string]bool{}
 	for _, continues := range []func(old Finding, f candidate) bool{
 		func(old Finding, f candidate) bool { return f.File == old.File && f.Cause == old.Cause },
+		func(old Finding, f candidate) bool { return f.renames(old) },
 		func(old Finding, f candidate) bool {
 			return f.File == old.File && f.File != "" && f.Cause.place() == old.Cause.place()
 		},
 		func(old Finding, f candidate) bool { return f.Cause == old.Cause },
+		func(old Finding, f candidate) bool { return f.hadKeyOf(old) },
 	} {
 		for _, old := range previous {
 			for _, f := range failures {
@@ -322,7 +333,8 @@ func (m *Merged) problems() (undecided, notStarted []string) {
 			}
 		}
 	}
-	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Tally.Runs() == 0 && len(m.Tally.Scenarios) > 0 {
+	needsRuns := len(m.Tally.Scenarios) > 0 && slices.ContainsFunc(m.Calls, func(c Call) bool { return !c.OnlySkips })
+	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Tally.Runs() == 0 && needsRuns {
 		notStarted = append(notStarted, "none of these tests could be searched")
 	}
 	return undecided, notStarted

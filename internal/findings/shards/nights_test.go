@@ -104,7 +104,7 @@ func sampleNight(t testing.TB, night int, last *Merged, bugs []sampleBug) (folde
 			}
 		}
 		for _, f := range last.Findings {
-			r.Passed = append(r.Passed, f.File) // This counts only for those that no run has.
+			r.Passed = append(r.Passed, f.File) // A pass counts only for findings that no run has.
 		}
 		writeShard(t, folder, r)
 		profile := fmt.Sprintf("mode: set\n%[1]sorders/a.go:1.1,2.2 %d 1\n%[1]sorders/a.go:3.1,4.2 %[3]d 0\n",

@@ -59,6 +59,8 @@ type Call struct {
 	CPUSeconds      float64   `json:"cpu_seconds,omitempty"` // with builds, and with the processes of its runs
 	// LateFeatures counts the features that were new to a test after its first triage.EarlyRuns runs.
 	LateFeatures *int `json:"late_features,omitempty"`
+	// OnlySkips reports that the call has searched a change, and that all of its tests have skipped themselves.
+	OnlySkips bool `json:"only_skips,omitempty"`
 }
 
 // Failure is a failure that a shard has found, or whose file it has replayed.
@@ -89,6 +91,8 @@ type Record struct {
 	Stale map[string]string `json:"stale,omitempty"`
 	// Removed has the scenarios and tests of earlier findings that no longer exist.
 	Removed []string `json:"removed,omitempty"`
+	// Renamed has the failures whose keys an upgrade of windtunnel has changed.
+	Renamed []Renaming `json:"renamed,omitempty"`
 }
 
 func (r *Record) validate() error {

@@ -160,6 +160,9 @@ func (r *Recorder) SetAssertions(counts []assertions.Count) {
 	})
 }
 
+// SetOnlySkips sets Call.OnlySkips.
+func (r *Recorder) SetOnlySkips() { r.update(func(record *Record) { record.OnlySkips = true }) }
+
 // SetNovelty records when the runs had new features.
 func (r *Recorder) SetNovelty(novelty guide.Novelty) {
 	late := 0

@@ -1,0 +1,35 @@
+package shards
+
+import "slices"
+
+// Renaming says which keys earlier versions of windtunnel may have given to a failure that has another one now.
+type Renaming struct {
+	Scenario string   `json:"scenario"`
+	Key      string   `json:"key"`
+	Former   []string `json:"former"`
+}
+
+// Renamed records the former keys of a failure, by which a merge finds its earlier finding.
+func (r *Recorder) Renamed(renaming Renaming) {
+	if len(renaming.Former) > 0 {
+		r.update(func(record *Record) { record.Renamed = append(record.Renamed, renaming) })
+	}
+}
+
+// formerKeys returns the former keys of a failure of the record.
+func (r *Record) formerKeys(f Failure) (keys []string) {
+	for _, renaming := range r.Renamed {
+		if renaming.Scenario == f.Scenario && renaming.Key == f.Cause.Key {
+			keys = append(keys, renaming.Former...)
+		}
+	}
+	return keys
+}
+
+// hadKeyOf reports whether an earlier version may have given the failure the key of a finding.
+func (c candidate) hadKeyOf(old Finding) bool {
+	return c.Scenario == old.Scenario && slices.Contains(c.formerKeys, old.Cause.Key)
+}
+
+// renames reports whether the failure is the replay of a finding, under another key.
+func (c candidate) renames(old Finding) bool { return c.File == old.File && c.hadKeyOf(old) }

@@ -1,0 +1,60 @@
+package shards
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+)
+
+func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
+	at := func(key, file string, former ...string) candidate {
+		return candidate{
+			Failure: Failure{Cause: Cause{Key: key}, Scenario: "a.TestA", File: file},
+			call:    Call{ID: "tonight"}, path: file, formerKeys: former,
+		}
+	}
+	previous := Merged{Findings: []Finding{
+		{ID: "a", Status: Accepted, Failure: at("old a", "a.json").Failure},
+		{ID: "b", Status: Known, Failure: at("old b", "b.json").Failure},
+	}}
+	for name, c := range map[string]struct {
+		failures []candidate
+		want     map[string]Status
+	}{
+		"both are replayed": {
+			[]candidate{at("x", "a.json", "old a"), at("y", "b.json", "old b")},
+			map[string]Status{"x": Accepted, "y": Known},
+		},
+		"one is found anew": {
+			[]candidate{at("x", "found.json", "old a")}, map[string]Status{"x": Accepted, "old b": Gone},
+		},
+		"one key was that of two bugs": {
+			[]candidate{at("y", "0.json", "old a"), at("x", "a.json", "old a")},
+			map[string]Status{"x": Accepted, "y": New, "old b": Gone},
+		},
+		"two keys were those of one bug": {
+			[]candidate{at("x", "a.json", "old a"), at("x", "b.json", "old b")},
+			map[string]Status{"x": Accepted, "old b": Known},
+		},
+		"the replay meets another bug": {
+			[]candidate{at("x", "a.json", "old x")}, map[string]Status{"x": New, "old a": Gone, "old b": Gone},
+		},
+	} {
+		tonight := shard{Record: Record{Call: Call{ID: "tonight", Done: true}, Passed: []string{"a.json", "b.json"}}}
+		got := map[string]Status{}
+		for _, f := range combine([]shard{tonight}, c.failures, previous, map[string]string{"a": "harmless"}).Findings {
+			got[f.Cause.Key] = f.Status
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}
+
+func TestAMergeWithoutRunsPassesOnlyIfAllTestsOfAChangeSkip(t *testing.T) {
+	m := Merged{Calls: []Call{{OnlySkips: true}, {}}}
+	m.Tally.addCounts("a.TestA", Counts{NotSearched: "skipped: no database"})
+	require.Equal(t, exitcode.NotStarted, m.ExitCode())
+	m.Calls[1].OnlySkips = true
+	require.Equal(t, exitcode.OK, m.ExitCode())
+}
