@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -25,7 +26,7 @@ type goTest struct {
 
 func openTest(ctx context.Context, s *session) (subject, error) {
 	config := search.Config{
-		Tags: s.Tags, With: s.With, Parallel: s.Parallel,
+		Suite: races.SuiteOf(s.File), Tags: s.Tags, With: s.With, Parallel: s.Parallel,
 		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
 	config.Watch = func(p gotest.Package) []probe.Line {

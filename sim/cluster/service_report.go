@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
@@ -15,6 +16,9 @@ type wording struct{ name, how string }
 func (s *serviceCheck) report(w wording, run equivalence.Run, v equivalence.Verdict) {
 	s.c.t.Helper()
 	name, explanation := w.name+" in "+s.c.t.Name(), w.explain(v)
+	if v.Throttled {
+		records.Throttled.Send(s.c.t.Name(), "")
+	}
 	if reporter, ok := s.c.t.(equivalence.Reporter); ok {
 		reporter.Report(v, listRequests(s.requests, run.Responses)+explanation)
 		return
@@ -22,7 +26,7 @@ func (s *serviceCheck) report(w wording, run equivalence.Run, v equivalence.Verd
 	switch v.Finding {
 	case equivalence.Equivalent:
 		if v.Throttled {
-			s.c.undecided(name+equivalence.ThrottledSuffix, "the service has let in at most one of the requests")
+			s.c.undecided(name+": throttled", "the service has let in at most one of the requests")
 		}
 		return
 	case equivalence.NoOrder:

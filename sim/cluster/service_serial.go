@@ -89,7 +89,7 @@ var errNotShared = errors.New("the serial run is not shared")
 // getShared asks the host for a serial run.
 func (s *serviceCheck) getShared(p serialPlan) (equivalence.Run, error) {
 	s.c.t.Helper()
-	key, _ := json.Marshal(p) // It has only numbers and strings.
+	key, _ := json.Marshal(p) // Strings and numbers cannot fail.
 	reply := s.c.do(control.Request{
 		Action: control.GetShared, Shared: &control.Shared{Test: s.c.t.Name(), Key: string(key)},
 	})

@@ -35,6 +35,10 @@ const (
 	Held Kind = 1 << 16
 	// Mark ends a period of a journey, whose name it has. The text is a journey.Mark.
 	Mark Kind = Held + 1
+	// Throttled says that a service has let in at most one of the concurrent requests, so that nothing was checked.
+	Throttled Kind = Held + 16
+	// Verdict has a journey.Verdict as its text, and the name of the invariant that it breaks.
+	Verdict Kind = Held + 17
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -6,7 +6,3 @@ type Reporter interface {
 	// Report gets each verdict, with the lines that a failure would have.
 	Report(v Verdict, description string)
 }
-
-// ThrottledSuffix ends the name of the state that a test reaches in a run with Verdict.Throttled. The search does not
-// count such a run.
-const ThrottledSuffix = ": throttled"

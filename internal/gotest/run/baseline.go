@@ -42,7 +42,7 @@ type Baseline struct {
 
 	Notes    []string      `json:"notes,omitempty"`    // Notes say what it wanted from outside.
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
-	Points   uint64        `json:"points"`             // Its goroutines synchronise this often.
+	Points   uint64        `json:"points"`             // how often its goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
 	Alone    bool          `json:"alone,omitempty"`    // it had neither another goroutine nor a pending timer
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
@@ -77,10 +77,10 @@ const otherSchedules = 40
 // Examine runs the test twice without delays, each time for at most limit.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout = limit
-	first, err := t.Run(ctx, Options{visits: t.With == nil}) // They show whether a deadline can pass.
+	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	b := t.judgeFirst(first, err)
-	if b.Found != nil && t.Service != nil && first.Failure.Invariant {
-		// A group is judged at the end of its run, so this one gives the limits. Others may have other findings.
+	if b.Found != nil && t.harness().Rules(t.Name).JudgedAtEnd && first.Failure.Invariant {
+		// This run gives the limits. Others may have other findings.
 		return b.measured(first)
 	}
 	if b.Obstacle != NoObstacle || b.Found != nil {

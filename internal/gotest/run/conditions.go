@@ -18,7 +18,7 @@ const (
 	usualTime beginning = iota
 	beforeMidnight
 	afterMidnight
-	beforeHour // It is midnight in some time zone.
+	beforeHour // midnight in some time zone
 	beforeMinute
 	beforeSecond
 	anyTime
@@ -68,7 +68,7 @@ func distance(variant int, limit time.Duration) time.Duration {
 // chooseConditions draws the conditions of a run. Installed servers keep the usual time, for which their data was
 // prepared: a key that was set to expire in an hour must still be there.
 func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, splits [shm.SplitGroups]uint8) {
-	if t.model != currentModel || t.Service != nil { // What a short read breaks is no race of a group.
+	if t.model != currentModel || t.harness().Rules(t.Name).UsualConditions {
 		return 0, splits
 	}
 	if t.With == nil && !t.servers {

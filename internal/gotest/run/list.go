@@ -19,12 +19,9 @@ var ErrSkipsAll = errors.New("its TestMain exits without running the tests")
 // listTimeout limits how long a test binary may take to list its tests: its init functions and TestMain run first.
 const listTimeout = time.Minute
 
-// List returns the tests of the package that match a pattern of go test -run; see gotest.Select. The binary lists them
-// in a simulated run, because its init functions and its TestMain must not reach real servers.
-func (t Test) List(ctx context.Context, pattern string) ([]string, error) {
-	if t.Service != nil {
-		return gotest.Select(pattern, t.Service.list()), nil
-	}
+// List implements Harness. The binary lists its tests in a simulated run, because its init functions and its TestMain
+// must not reach real servers.
+func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error) {
 	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list", "."), listTimeout, nil
 	if t.With != nil { // its TestMain may migrate a database
 		t.Timeout = maxReplay

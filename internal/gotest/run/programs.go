@@ -8,13 +8,13 @@ import "github.com/windtunnel/windtunnel/internal/abi/program"
 
 const (
 	programsOfRun = 8  // A run of the search plays this many programs.
-	runsOfProgram = 15 // It runs each of them this often.
+	runsOfProgram = 15 // runs of each program
 	runsOfTry     = 40 // Each program of a Play runs this often.
 )
 
 // Play selects the programs of a run.
 type Play struct {
-	Test     string // This test or subtest plays them. If it is empty, the run generates its programs.
+	Test     string // the test or subtest that plays the programs; empty if the run generates them
 	Programs []string
 	Specify  bool // report what the first one does sequentially, instead of running it concurrently
 }

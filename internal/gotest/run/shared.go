@@ -66,7 +66,7 @@ func (t Test) computeShared(ctx context.Context, shared control.Shared) ([]byte,
 	t.Profile = Profile{Timeout: maxReplay, Cluster: true, servers: true, model: t.model}
 	task := &control.SharedTask{Shared: shared, File: filepath.Join(folder, "result")}
 	o := Options{Chooser: choice.NewReplayer(nil, nil), task: task}
-	r, err := t.start(ctx, t.process(o), o)
+	r, err := t.harness().Start(ctx, t, t.process(o), o)
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,16 @@
 package run
 
 import (
+	"cmp"
+	"context"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // Test is one test of a package, with the settings that all of its runs share.
@@ -16,23 +20,22 @@ type Test struct {
 	Args    []string   // The test binary gets these arguments.
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // With is nil if the test has no servers on localhost.
-	// Service is set for a group of windtunnel races. The programs that it starts then have the servers of With.
-	Service *Service
+	Harness Harness    // GoTest by default
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
 	Profile
 
-	NodePrograms *nodes.Programs      // It builds the programs that the test starts on nodes.
+	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
 	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
-	Cover        *cover.Counters      // It gets the blocks that runs reach, and may be nil.
-	Plans        *Plans               // It keeps the plans of the search beyond its end, and may be nil.
+	Cover        *cover.Counters      // the blocks that runs reach; may be nil
+	Plans        *Plans               // those of the search, kept beyond its end; may be nil
 	Shared       *SharedResults       // If it is nil, each run computes them again.
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
 type Profile struct {
 	Timeout time.Duration // A run may take this much real time.
-	Points  uint64        // Its goroutines synchronise this often in a run without delays.
+	Points  uint64        // how often its goroutines synchronise in a run without delays
 	// MaxSteps is how often goroutines may be picked to run before the test counts as one that does not end; 0: no
 	// limit.
 	MaxSteps uint64
@@ -50,3 +53,27 @@ func (t Test) ScenarioName() string { return t.Package.Path + "." + t.Name }
 
 // Pattern returns the value of -test.run that selects the test.
 func (t Test) Pattern() string { return gotest.PatternOf(t.Name) }
+
+// A Harness is a kind of test binary: GoTest, or the driver of package races.
+type Harness interface {
+	// List returns the tests of t's package that match a pattern of go test -run; see gotest.Select.
+	List(ctx context.Context, t Test, pattern string) ([]string, error)
+	// Start runs a process of a test to its end.
+	Start(ctx context.Context, t Test, p overlay.Run, o Options) (Result, error)
+	Rules(test string) Rules
+}
+
+// Rules say how the runs of a test differ from those of a Go test.
+type Rules struct {
+	Settings        []explore.Setting // what its failure files need to run it again
+	UsualConditions bool              // runs have neither another time of day nor short reads
+	JudgedAtEnd     bool              // a run that breaks an invariant still has its full length
+}
+
+// GoTest is the Harness of a binary that go test has built.
+type GoTest struct{}
+
+// Rules implements Harness.
+func (GoTest) Rules(string) Rules { return Rules{} }
+
+func (t Test) harness() Harness { return cmp.Or[Harness](t.Harness, GoTest{}) }

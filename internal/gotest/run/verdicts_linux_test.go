@@ -57,7 +57,7 @@ func TestRealTests(t *testing.T) {
 	t.Run("baselines", func(t *testing.T) { checkBaselines(t, p) })
 	t.Run("old keys", func(t *testing.T) { checkOldKeys(t, p) })
 	t.Run("list", func(t *testing.T) {
-		names, err := Test{Package: p}.List(t.Context(), "Printed|TestPrintsAndF")
+		names, err := GoTest{}.List(t.Context(), Test{Package: p}, "Printed|TestPrintsAndF")
 		require.NoError(t, err)
 		require.Equal(t, []string{"TestPrintsAndFails"}, names)
 	})

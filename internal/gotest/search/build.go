@@ -1,30 +1,56 @@
 package search
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// prepareOverlay writes the overlay of the toolchain of a folder, and returns the modules that it works on there.
-func (s *Engine) prepareOverlay(folder string) (modules []string, err error) {
-	if s.folder, err = group.TempFolder("build"); err != nil {
+// Build has what runs need: the test binaries, the programs of nodes, and the servers. A Suite fills it.
+type Build struct {
+	Folder   string // temporary, for the binaries
+	Overlay  overlay.Overlay
+	Packages []gotest.Package
+	Programs *nodes.Programs // what tests start on nodes
+
+	env       *env
+	cache     string          // the folder for what calls share
+	counters  *cover.Counters // nil without Cover or Watch
+	localhost *run.Localhost  // nil without Config.With
+	binaries  *assertions.Binaries
+	shared    *run.SharedResults
+}
+
+// Config returns the settings of the search.
+func (b *Build) Config() Config { return b.env.Config }
+
+// PrepareOverlay writes the overlay of the toolchain of a folder, and returns the modules that it works on there.
+func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
+	if b.Folder, err = group.TempFolder("build"); err != nil {
 		return nil, err
 	}
-	toolchain, err := overlay.FindToolchain(s.ctx, folder)
+	toolchain, err := overlay.FindToolchain(b.env.ctx, folder)
 	if err != nil {
 		return nil, err
 	}
@@ -32,80 +58,100 @@ func (s *Engine) prepareOverlay(folder string) (modules []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.cache = filepath.Join(cache, "windtunnel")
-	if s.overlay, err = overlay.Prepare(toolchain, s.cache); err != nil {
+	b.cache = filepath.Join(cache, "windtunnel")
+	if b.Overlay, err = overlay.Prepare(toolchain, b.cache); err != nil {
 		return nil, err
 	}
-	s.library = s.overlay
-	return gotest.Modules(s.ctx, s.overlay, folder), nil
+	return gotest.Modules(b.env.ctx, b.Overlay, folder), nil
 }
 
 // prepare writes the overlay, and finds the packages that match patterns.
-func (s *Engine) prepare(patterns []string) error {
-	modules, err := s.prepareOverlay(".")
+func (b *Build) prepare(patterns []string) error {
+	modules, err := b.PrepareOverlay(".")
 	if err != nil {
 		return err
 	}
-	s.Race = s.Race || gotool.Defaults(s.overlay.Toolchain.Flags).Enabled("race")
-	patterns = gotest.InWorkspace(workingFolder(), modules, patterns)
-	if s.packages, err = gotest.Packages(s.ctx, s.overlay, ".", patterns, s.Tags); err != nil {
+	b.env.Race = b.env.Race || gotool.Defaults(b.Overlay.Toolchain.Flags).Enabled("race")
+	patterns = gotest.InWorkspace(WorkingFolder(), modules, patterns)
+	if b.Packages, err = gotest.Packages(b.env.ctx, b.Overlay, ".", patterns, b.env.Tags); err != nil {
 		return err
 	}
-	if len(s.packages) == 0 {
+	if len(b.Packages) == 0 {
 		return errors.New("these packages have no tests")
 	}
-	if err := firewall.Check(); err != nil && !s.Outside {
-		s.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
+	if err := firewall.Check(); err != nil && !b.env.Outside {
+		b.env.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
 	}
-	if s.Changed != "" {
-		hasSetup := s.With.Setup != ""
-		s.packages, err = gotest.ChangedSince(s.ctx, s.overlay, ".", s.Changed, s.flags(), hasSetup, s.packages)
+	if b.env.Changed != "" {
+		flags, hasSetup := b.env.flags(), b.env.With.Setup != ""
+		b.Packages, err = gotest.ChangedSince(b.env.ctx, b.Overlay, ".", b.env.Changed, flags, hasSetup, b.Packages)
 	}
 	return err
 }
 
+// Instrument adds counters to the watched lines, or for Cover to the modules of the packages. It sets Programs.
+func (b *Build) Instrument() (err error) {
+	if b.env.Watch != nil {
+		lines := b.env.Watch(b.Packages[0])
+		b.Overlay, b.counters, err = cover.Watch(b.Overlay, lines, filepath.Join(b.Folder, "watch"))
+	} else if b.env.Cover {
+		var tested []cover.Tested
+		for _, p := range b.Packages {
+			tested = append(tested, cover.Tested{Path: p.Path, Module: p.Module})
+		}
+		b.Overlay, b.counters, err = cover.Instrument(b.env.ctx, b.Overlay, tested, b.env.Tags,
+			filepath.Join(b.Folder, "cover"))
+		if err != nil {
+			return fmt.Errorf("--cover: %w", err)
+		}
+	}
+	b.Programs = &nodes.Programs{Overlay: b.Overlay, Folder: b.Folder, Flags: b.env.flags(), Building: b.sayProgram}
+	return err
+}
+
 // build compiles the tests of the packages that match patterns.
-func (s *Engine) build(patterns []string) error {
-	if err := s.prepare(patterns); err != nil || len(s.packages) == 0 {
+func (b *Build) build(patterns []string) error {
+	if err := b.prepare(patterns); err != nil || len(b.Packages) == 0 {
 		return err
 	}
-	if err := s.instrument(); err != nil {
+	if err := b.Instrument(); err != nil {
 		return err
 	}
-	o, err := gotest.WithPoints(s.ctx, s.overlay, ".", s.packages, s.flags(), filepath.Join(s.folder, "points"))
+	o, err := gotest.WithPoints(b.env.ctx, b.Overlay, ".", b.Packages, b.env.flags(), filepath.Join(b.Folder, "points"))
 	if err != nil {
 		return err
 	}
-	s.programs = &nodes.Programs{Overlay: s.overlay, Folder: s.folder, Flags: s.flags(), Building: s.sayProgram}
-	started := time.Now()
-	stop := s.sayBuilding()
-	failed := make([]error, len(s.packages))
+	started, stop := time.Now(), b.SayBuilding()
+	failed := make([]error, len(b.Packages))
 	build := func(i int) {
-		flags := s.flags()
-		if s.Debug {
-			flags = append(flags, s.packages[i].DebugFlags()...)
+		flags := b.env.flags()
+		if b.env.Debug {
+			flags = append(flags, b.Packages[i].DebugFlags()...)
 		}
-		failed[i] = s.packages[i].Build(s.ctx, o, s.folder, flags)
+		failed[i] = b.Packages[i].Build(b.env.ctx, o, b.Folder, flags)
 	}
 	build(0) // the others find the standard library compiled
-	inParallel(s.Parallel, len(s.packages)-1, func(i int) { build(i + 1) })
+	inParallel(b.env.Parallel, len(b.Packages)-1, func(i int) { build(i + 1) })
 	stop()
 	if err := errors.Join(failed...); err != nil {
 		return err
 	}
-	built := 0
-	for _, p := range s.packages {
-		if p.Binary != "" {
-			built++
-		}
-	}
-	s.printf("built the tests of %s in %v\n",
-		textfmt.Plural(built, "package"), time.Since(started).Round(100*time.Millisecond))
+	b.env.printf("built the tests of %s in %v\n",
+		textfmt.Plural(len(b.testBinaries()), "package"), time.Since(started).Round(100*time.Millisecond))
 	return nil
 }
 
-// sayBuilding prints that a long build still runs, until stop is called.
-func (s *Engine) sayBuilding() (stop func()) {
+func (b *Build) testBinaries() (paths []string) {
+	for _, p := range b.Packages {
+		if p.Binary != "" {
+			paths = append(paths, p.Binary)
+		}
+	}
+	return paths
+}
+
+// SayBuilding prints that a long build still runs, until stop is called.
+func (b *Build) SayBuilding() (stop func()) {
 	started, ticks, built := time.Now(), time.NewTicker(10*time.Second), make(chan struct{})
 	var printing sync.WaitGroup
 	printing.Go(func() {
@@ -113,7 +159,7 @@ func (s *Engine) sayBuilding() (stop func()) {
 		for reason := firstBuild; ; reason = "" {
 			select {
 			case <-ticks.C:
-				fmt.Fprintf(s.Err, "%v: compiling%s\n", time.Since(started).Round(time.Second), reason)
+				fmt.Fprintf(b.env.Err, "%v: compiling%s\n", time.Since(started).Round(time.Second), reason)
 			case <-built:
 				return
 			}
@@ -123,12 +169,12 @@ func (s *Engine) sayBuilding() (stop func()) {
 }
 
 // sayProgram prints that a program is built for a node, until done is called.
-func (s *Engine) sayProgram(program string) (done func(error)) {
-	started, stop := time.Now(), s.sayBuilding()
+func (b *Build) sayProgram(program string) (done func(error)) {
+	started, stop := time.Now(), b.SayBuilding()
 	return func(err error) {
 		stop()
 		if err == nil {
-			fmt.Fprintf(s.Err, "built %s in %v\n", program, time.Since(started).Round(100*time.Millisecond))
+			fmt.Fprintf(b.env.Err, "built %s in %v\n", program, time.Since(started).Round(100*time.Millisecond))
 		}
 	}
 }
@@ -138,35 +184,30 @@ const firstBuild = "; the first time, that includes all dependencies and takes a
 // flags returns the flags of go test for the build.
 func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Race}.Flags() }
 
-// test returns a test with the flags of this search, whose nodes run its programs.
-func (s *Engine) test(p gotest.Package, name string) run.Test {
-	test := run.Test{Package: p, Name: name, Outside: s.Outside, NodePrograms: s.programs, Assertions: &s.binaries}
-	test.Plans, test.Cover, test.With = &run.Plans{}, s.counters, s.localhost
-	test.LongDelays, test.Service, test.Shared = s.LongDelays, s.service, &s.shared
-	if s.Without != "" { // it may name subtests
-		test.Args = append(test.Args, "-test.skip="+s.Without)
+// Test returns a test with the flags of this search, whose nodes run its programs.
+func (b *Build) Test(p gotest.Package, name string) run.Test {
+	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
+	test.Plans, test.Cover, test.With = &run.Plans{}, b.counters, b.localhost
+	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
+	if b.env.Without != "" { // it may name subtests
+		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}
-	if s.Short {
+	if b.env.Short {
 		test.Args = append(test.Args, "-test.short")
 	}
 	return test
 }
 
-func workingFolder() string {
-	folder, err := os.Getwd()
-	if err != nil {
-		return "."
-	}
-	return folder
+// WorkingFolder returns the absolute path of the working directory, or else ".".
+func WorkingFolder() string {
+	folder, _ := os.Getwd()
+	return cmp.Or(folder, ".")
 }
 
 // inParallel calls do for 0 to n-1, several at a time; 0 means one per core.
 func inParallel(workers, n int, do func(int)) {
-	if workers == 0 {
-		workers = runtime.GOMAXPROCS(0)
-	}
 	var running sync.WaitGroup
-	free := make(chan struct{}, workers)
+	free := make(chan struct{}, cmp.Or(workers, runtime.GOMAXPROCS(0)))
 	for i := range n {
 		free <- struct{}{}
 		running.Go(func() {
@@ -176,3 +217,119 @@ func inParallel(workers, n int, do func(int)) {
 	}
 	running.Wait()
 }
+
+// programsErr returns an error if the program of a node does not build.
+func (b *Build) programsErr() error {
+	if err := b.Programs.Err(); err != nil {
+		return fmt.Errorf("the program of a node does not build: %w", err)
+	}
+	return nil
+}
+
+func (b *Build) explainer() explain.Explainer {
+	return explain.Explainer{Overlay: b.Overlay, Flags: b.env.flags(), Parallel: b.env.Parallel}
+}
+
+// countAssertions returns how often each assertion of a search has held, with those in the source that never ran.
+func (b *Build) countAssertions(tally *assertions.Tally) ([]assertions.Count, error) {
+	declared, err := b.binaries.Declared(b.testBinaries()...)
+	counts := tally.Counts(declared)
+	for i, c := range counts {
+		for _, p := range b.Packages { // those of a workspace have several modules
+			counts[i].File = p.Relative(c.File)
+			if counts[i].File != c.File {
+				break
+			}
+		}
+	}
+	return counts, err
+}
+
+// isRemoved reports whether a test certainly does not exist. One that the flags leave out does, and so may one whose
+// package does not build.
+func (b *Build) isRemoved(scenario string) bool {
+	path, name, isTest := TestOf(scenario)
+	if !isTest {
+		return false
+	}
+	at := slices.IndexFunc(b.Packages, func(p gotest.Package) bool { return p.Path == path })
+	if at < 0 {
+		return slices.ContainsFunc(b.Packages, func(p gotest.Package) bool { return lacksTests(p, path) })
+	}
+	if b.Packages[at].Problem != "" {
+		return false
+	}
+	names, err := b.env.Suite.List(b.env.ctx, b.Test(b.Packages[at], ""), gotest.PatternOf(name))
+	return err == nil && len(names) == 0
+}
+
+// lacksTests reports whether an import path is in the module of a package, and has no test files there.
+func lacksTests(beside gotest.Package, path string) bool {
+	below, inModule := strings.CutPrefix(path+"/", beside.ModulePath+"/")
+	if !inModule || beside.Module == "" {
+		return false
+	}
+	entries, err := os.ReadDir(filepath.Join(beside.Module, filepath.FromSlash(below)))
+	return (err == nil || errors.Is(err, fs.ErrNotExist)) &&
+		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return gotest.IsTestFile(e.Name()) })
+}
+
+// prepareServers finds the servers of the search, if it has any, and runs their setup command.
+func (b *Build) prepareServers() (err error) {
+	if !b.env.With.IsSet() {
+		return nil
+	}
+	if !filepath.IsAbs(b.env.With.Folder) {
+		b.env.With.Folder = WorkingFolder()
+	}
+	if b.env.With.Setup != "" {
+		fmt.Fprintf(b.env.Err, "running the setup command: %s\n", b.env.With.Setup)
+	}
+	if b.localhost, err = b.env.With.Prepare(b.env.ctx); err != nil {
+		return err
+	}
+	b.env.printf("%v", b.localhost)
+	return group.GuardTempFolders()
+}
+
+// PrepareRecordedServers prepares those of a failure in a package. Flags replace them, but not their faults. Files
+// travel between machines, so only a flag can name a command.
+func (b *Build) PrepareRecordedServers(file explore.File, p gotest.Package) error {
+	recorded, err := run.WithOf(file)
+	if err != nil {
+		return err
+	}
+	switch {
+	case b.env.With.IsSet():
+		b.env.With.Disturb = recorded.Disturb
+	case recorded.Setup != "":
+		return untrustedSetup{file: "FILE", flags: recorded.Flags()}
+	case recorded.IsSet() && b.env.Outside:
+		return ErrOutside
+	default:
+		b.env.With = recorded
+	}
+	if recorded.Folder != "" && b.env.With.Setup == recorded.Setup {
+		b.env.With.Folder = filepath.Join(p.Folder, filepath.FromSlash(recorded.Folder))
+	}
+	return b.prepareServers()
+}
+
+// untrustedSetup is the error for a failure file whose setup command no flag names.
+type untrustedSetup struct{ file, flags string }
+
+func (e untrustedSetup) Error() string {
+	return "a failure file does not run its setup command by itself; if you trust it, use\n" +
+		"  windtunnel test --replay " + textfmt.ShellQuote(e.file) + e.flags
+}
+
+// ErrorIn adds the path of a failure file to an error of Recorded.
+func ErrorIn(path string, err error) error {
+	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
+		return untrustedSetup{path, untrusted.flags}
+	}
+	return fmt.Errorf("%s: %w", path, err)
+}
+
+// ErrOutside is the error for Config.Outside with servers.
+var ErrOutside = errors.New("--outside cannot be combined with --with: tests could reach a real database")

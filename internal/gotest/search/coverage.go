@@ -5,9 +5,9 @@ import "fmt"
 // Coverage counts the tests by how much they were searched, with earlier calls.
 type Coverage struct {
 	Searched int `json:"searched"`
-	Hardly   int `json:"hardly"` // These have had fewer than enoughRuns runs.
+	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs
 	Not      int `json:"not"`
-	Skipped  int `json:"skipped,omitempty"` // These skip themselves, and are part of Not.
+	Skipped  int `json:"skipped,omitempty"` // the tests of Not that skip themselves
 }
 
 // Coverage returns how much of the tests was searched.

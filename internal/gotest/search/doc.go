@@ -1,16 +1,12 @@
-// Package search is the engine of `windtunnel test`. It takes ordinary Go tests through these steps:
+// Package search is the engine of `windtunnel test` and `windtunnel races`. An Engine takes the tests of a Suite
+// through these parts:
 //
-//	build.go     compile the tests with the runtime overlay
-//	list.go      find the tests that the flags select
-//	replay.go    replay the failure files that earlier searches have kept
-//	examine.go   run each test without delays, to see whether it repeats
-//	excluded.go  say why a test cannot be searched
-//	search.go    run the tests under many schedules, and account for each of them
-//	report.go    shrink each failure, write its files, and confirm it with plain go test
-//	record.go    keep counts and failures in the folder of a shard
-//	stale.go     record the failures whose tests are removed or skipped
-//
-// For a single test, again.go searches with the settings of its failure file.
+//	Build      compiles the tests with the runtime overlay, and prepares their servers
+//	roster     lists the tests, and accounts for each: how much it was searched, or why it was not
+//	replayer   replays the failure files that earlier searches have kept
+//	scheduler  runs each test without delays, and then under many schedules in a Campaign
+//	reducer    shrinks each failure, writes its files, and confirms it with plain go test
+//	recorder   keeps the findings in the folder of a shard
 //
 // Package run runs a single test, and package explain explains a failure. Package findings handles failure files.
 //

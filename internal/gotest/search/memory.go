@@ -1,13 +1,13 @@
 package search
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -53,10 +53,7 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 		return m, err
 	}
 	m.Binary = fmt.Sprintf("%x", digest.Sum(nil))
-	text, err := os.ReadFile(m.path)
-	if err != nil {
-		return m, nil // There was no earlier call, or its memory cannot be read.
-	}
+	text, _ := os.ReadFile(m.path) // A file that cannot be read is like a damaged one.
 	earlier := Memory{path: m.path}
 	if json.Unmarshal(text, &earlier) != nil || earlier.Format != m.Format || earlier.Binary != m.Binary ||
 		earlier.Tests == nil {
@@ -65,68 +62,22 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	return earlier, nil
 }
 
-// Note adds a search of a test. One that has failed is searched from the beginning the next time: otherwise a call that
-// has less time for it could pass. Nothing is kept of a cluster, whose programs may change while its test does not.
-func (m Memory) Note(test string, e run.Baseline, searched Progress, failed bool) {
-	if e.Cluster {
-		return
-	}
-	r := Remembered{Examined: e, Progress: m.Tests[test].Progress.plus(searched)}
+// Note stores the progress of a test. One that has failed is searched from the beginning the next time: otherwise a
+// call that has less time for it could pass. Nothing is kept of a cluster, whose programs may change without its test.
+func (m Memory) Note(test string, e run.Baseline, total Progress, failed bool) {
 	if failed {
-		r.Progress = Progress{}
+		total = Progress{}
 	}
-	m.Tests[test] = r
+	if !e.Cluster {
+		m.Tests[test] = Remembered{e, total}
+	}
 }
 
 // Write stores the memory for the next call.
 func (m Memory) Write() error {
-	if err := os.MkdirAll(filepath.Dir(m.path), 0o755); err != nil {
-		return err
-	}
 	text, err := json.Marshal(m)
-	if err != nil {
+	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(m.path), 0o755)); err != nil {
 		return err
 	}
 	return outfile.Write(m.path, text)
-}
-
-// recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.
-func (s *Engine) recall() {
-	s.memory = map[string]Memory{}
-	if !s.Resume || s.With.IsSet() { // the data of servers may change while the tests do not
-		return
-	}
-	for _, p := range s.packages {
-		if p.Binary == "" {
-			continue
-		}
-		flags := slices.Concat(s.test(p, "").Args, []string{fmt.Sprint(s.Outside, s.Leaks)})
-		memory, err := Recall(p, s.cache, flags)
-		if err != nil {
-			s.Warn(err)
-			continue
-		}
-		s.memory[p.Path] = memory
-	}
-}
-
-// remember stores what was searched for the next call.
-func (s *Engine) remember(reports []Report) {
-	for _, report := range reports {
-		test := s.tests[report.Scenario]
-		failed := report.Diverged != nil || len(report.Unknown) > 0
-		for _, found := range report.Found {
-			k := s.known.Find(report.Scenario, found.Outcome.Failure)
-			failed = failed || k == nil || k.finding.Accepted == ""
-		}
-		if memory := s.memory[test.Package.Path]; memory.Tests != nil {
-			memory.Note(test.Name, s.examined[report.Scenario], report.Progress, failed)
-		}
-	}
-	for _, memory := range s.memory {
-		if err := memory.Write(); err != nil {
-			s.Warn(fmt.Errorf("the next call will not know what was searched: %w", err))
-			return
-		}
-	}
 }

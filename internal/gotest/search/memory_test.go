@@ -33,7 +33,7 @@ func TestASearchGoesOnWhereTheLastOneEnded(t *testing.T) {
 	m = recall()
 	require.Equal(t, Remembered{examined, ten}, m.Tests["TestX"])
 	require.Equal(t, Remembered{examined, Progress{}}, m.Tests["TestFails"], "it fails next time, too")
-	m.Note("TestX", examined, ten, false)
+	m.Note("TestX", examined, Progress{Runs: 20}, false)
 	require.Equal(t, 20, m.Tests["TestX"].Progress.Runs)
 	require.Empty(t, recall("-test.short").Tests, "other flags are another search")
 

@@ -4,31 +4,28 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// failureFolder returns where new failures of a package are written.
-func (s *Engine) failureFolder(p gotest.Package) string {
-	if s.Folder != "" {
-		return s.Folder
-	}
-	return p.FailureFolder(workingFolder())
+// recorder keeps the findings of a search in its folder, if it has one.
+type recorder struct {
+	env   *env
+	build *Build
+	early []string // failure files that were written before they were shrunk
 }
 
 // causeOf returns what identifies a finding among those of other tests. A crash, race, deadlock or leak in the program
 // is the same in every test, and an assertion in every test of its package. The rest belongs to its test.
 func causeOf(f explain.Finding) shards.Cause {
-	top, _, _ := strings.Cut(f.Test, "/")
-	test := f.Package + "." + top
+	test := f.Package + "." + topOf(f.Test)
 	cause := &explore.Failure{Key: f.Key, Invariant: f.Kind == explain.Broken, Function: f.Function, Message: f.Message}
 	switch {
 	case cause.Invariant:
@@ -41,41 +38,41 @@ func causeOf(f explain.Finding) shards.Cause {
 
 // record adds a finding to the record of the search. A failure file of a package is copied to the folder, unless it is
 // accepted.
-func (s *Engine) record(f explain.Finding) {
-	if s.Recorder == nil {
+func (r *recorder) record(f explain.Finding) {
+	if r.env.Recorder == nil {
 		return
 	}
-	top, _, _ := strings.Cut(f.Test, "/")
 	recorded := shards.Failure{
-		Cause: causeOf(f), Scenario: f.Package + "." + top, Runs: f.Times, Message: f.Message, Accepted: f.Accepted,
+		Cause: causeOf(f), Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
+		Message: f.Message, Accepted: f.Accepted,
 	}
 	for _, test := range f.Also {
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
 	}
-	if f.File != "" && (f.Accepted == "" || filepath.Dir(f.File) == s.Folder) {
-		path, err := s.inFolder(f.File)
+	if f.File != "" && (f.Accepted == "" || filepath.Dir(f.File) == r.env.Folder) {
+		path, err := r.inFolder(f.File)
 		if err != nil {
-			s.problem(err)
+			r.env.problem(err)
 		} else {
 			recorded.File = filepath.Base(path)
-			recorded.Replayer = s.withFlags("windtunnel test") + s.replayFlags() + " --replay"
+			recorded.Replayer = r.env.withFlags("windtunnel test") + r.env.replayFlags() + " --replay"
 			f.Replay, f.Page = "", ""
 		}
 	}
 	recorded.Summary, recorded.Report = f.Summary(), f.Text()
-	s.Recorder.Found(recorded)
+	r.env.Recorder.Found(recorded)
 }
 
 // inFolder returns the path of a failure file in the folder of the search, to which it is copied if necessary.
-func (s *Engine) inFolder(path string) (string, error) {
-	if filepath.Dir(path) == s.Folder {
+func (r *recorder) inFolder(path string) (string, error) {
+	if filepath.Dir(path) == r.env.Folder {
 		return path, nil
 	}
 	file, err := explore.ReadFile(path)
 	if err != nil {
 		return "", err
 	}
-	copied, err := file.Write(s.Folder)
+	copied, err := file.Write(r.env.Folder)
 	if err != nil {
 		return "", err
 	}
@@ -86,71 +83,74 @@ func (s *Engine) inFolder(path string) (string, error) {
 	if err == nil {
 		err = outfile.Write(findings.Beside(copied, ".html"), diagram)
 	}
-	if err != nil {
-		s.Warn(err) // The finding counts without its diagram.
-	}
+	r.env.warn(err) // The finding counts without its diagram.
 	return copied, nil
 }
 
 // recordEarly records a failure as it was found, so that a search that is killed does not lose it.
-func (s *Engine) recordEarly(scenario string, found explore.Found) {
+func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string) {
 	cause := found.Outcome.Failure
-	if s.Recorder == nil || found.Diverged != nil || s.known.Find(scenario, cause) != nil {
+	if r.env.Recorder == nil {
 		return
 	}
-	test := s.tests[scenario]
-	f := s.finding(test, cause, nil)
-	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", s.repeatCommand(test, found)
+	f := findingOf(test, cause, nil)
+	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", repeat
 	if !cause.Blocked {
-		found.File.Go = s.overlay.Toolchain.Version
-		path, err := found.File.Write(s.Folder)
+		found.File.Go = r.build.Overlay.Toolchain.Version
+		path, err := found.File.Write(r.env.Folder)
 		if err != nil {
-			s.Warn(err)
+			r.env.Warn(err)
 		} else {
-			f.File, s.early = path, append(s.early, path)
+			f.File, r.early = path, append(r.early, path)
 		}
 	}
-	s.record(f)
+	r.record(f)
 }
 
 // recordAll records the findings of the search, in the place of the early ones.
-func (s *Engine) recordAll() {
+func (r *recorder) recordAll(result Result) {
 	final := map[string]bool{}
-	for _, f := range s.result.Findings {
-		s.record(f)
+	for _, f := range result.Findings {
+		r.record(f)
 		final[f.File] = true
 	}
-	s.Recorder.SetAssertions(s.result.Assertions)
+	r.env.Recorder.SetAssertions(result.Assertions)
 	var replaced []string
-	for _, path := range s.early {
+	for _, path := range r.early {
 		if !final[path] {
-			s.Recorder.Forget(filepath.Base(path))
+			r.env.Recorder.Forget(filepath.Base(path))
 			replaced = append(replaced, path)
 		}
 	}
-	if err := s.Recorder.Save(); err != nil { // the saved record must never name a file that is gone
-		s.Warn(err)
+	if err := r.env.Recorder.Save(); err != nil { // the saved record must never name a file that is gone
+		r.env.Warn(err)
 		return
 	}
-	for _, path := range replaced {
-		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-			s.Warn(err)
-		}
+	r.env.remove(replaced...)
+}
+
+// recordRemoved records the tests with earlier findings that no longer exist. selected are the tests of all shards.
+func (r *recorder) recordRemoved(selected []run.Test) {
+	for _, test := range r.env.Recorder.FindRemoved(func(scenario string) bool {
+		_, _, isSelected := testOfKept(selected, scenario)
+		return !isSelected && r.build.isRemoved(scenario)
+	}) {
+		r.env.printf("not replayed: the failures of %s, which no longer exists\n", test)
 	}
 }
 
-// replayFolder replays the failure files in the folder of the search. What a package accepts stays accepted.
-func (s *Engine) replayFolder(all []run.Test) {
-	if s.Folder == "" {
+// recordSkipped records the files in the folder whose tests skip themselves: that their replays pass shows nothing.
+func (r *recorder) recordSkipped(result Result) {
+	if r.env.Recorder == nil {
 		return
 	}
-	kept, unreadable := findings.Read(s.Folder)
-	for _, err := range unreadable {
-		s.problem(err)
-	}
+	kept, _ := findings.Read(r.env.Folder) // replayFolder has reported the errors.
 	for _, k := range kept {
-		if test, scenario, ok := testOfKept(all, k.File.Scenario); ok && s.ctx.Err() == nil {
-			s.replayOne(test, scenario, k, "")
+		path, name, _ := TestOf(k.File.Scenario)
+		if slices.ContainsFunc(result.Tests, func(t Searchable) bool {
+			return t.Skipped && t.Package == path && (t.Test == "" || t.Test == topOf(name))
+		}) {
+			r.env.Recorder.Stale(filepath.Base(k.Path), "its test skips itself")
 		}
 	}
 }

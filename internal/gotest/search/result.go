@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -31,7 +32,7 @@ type Result struct {
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
 	Novelty guide.Novelty
-	Cover   *cover.Summary // It is nil if code coverage was not measured.
+	Cover   *cover.Summary // nil if code coverage was not measured
 }
 
 // Status says how the search of a test has ended. Every test has one.
@@ -39,9 +40,9 @@ type Status string
 
 // The statuses.
 const (
-	WasSearched Status = "searched" // It has no failure.
+	WasSearched Status = "searched" // without a failure
 	HasFailed   Status = "failed"
-	WasSkipped  Status = "skipped" // It has skipped itself.
+	WasSkipped  Status = "skipped" // by the test itself
 	CouldNotRun Status = "could not run"
 )
 
@@ -85,18 +86,20 @@ func (s Searchable) skippedCases() (cases []findings.Case) {
 	return cases
 }
 
+// topOf returns the name of a test without its subtests.
+func topOf(test string) string { return strings.Split(test, "/")[0] }
+
 // setStatuses gives each test its status.
 func (r Result) setStatuses() {
 	failed := map[string]bool{}
 	for _, f := range r.Findings {
 		for _, test := range append([]string{f.Test}, f.Also...) {
-			top, _, _ := strings.Cut(test, "/")
-			failed[f.Package+"."+top] = true
+			failed[f.Package+"."+topOf(test)] = true
 		}
 	}
 	for i, s := range r.Tests {
-		switch top, _, _ := strings.Cut(s.Test, "/"); {
-		case failed[s.Package+"."+top]:
+		switch {
+		case failed[s.Package+"."+topOf(s.Test)]:
 			r.Tests[i].Status = HasFailed
 		case s.Skipped:
 			r.Tests[i].Status = WasSkipped
@@ -115,8 +118,7 @@ func (r Result) Failed() bool {
 }
 
 // Runs returns the number of runs of all tests.
-func (r Result) Runs() int {
-	runs := 0
+func (r Result) Runs() (runs int) {
 	for _, t := range r.Tests {
 		runs += t.Runs
 	}
@@ -124,8 +126,7 @@ func (r Result) Runs() int {
 }
 
 // Searched returns the number of tests that had runs.
-func (r Result) Searched() int {
-	searched := 0
+func (r Result) Searched() (searched int) {
 	for _, t := range r.Tests {
 		if t.Runs > 0 {
 			searched++
@@ -147,41 +148,33 @@ func (r Result) Skipped() (tests, subtests int) {
 
 // JSON writes a line for each test, failure, assertion and problem, and a last one with totals. The field type
 // says which it is.
-func JSON(out io.Writer, r Result) error {
+func JSON(out io.Writer, r Result) (err error) {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
 	for _, t := range r.Tests {
-		if err := encoder.Encode(struct {
+		err = cmp.Or(err, encoder.Encode(struct {
 			Type string `json:"type"`
 			Searchable
-		}{"test", t}); err != nil {
-			return err
-		}
+		}{"test", t}))
 	}
 	for _, f := range r.Findings {
-		if err := encoder.Encode(struct {
+		err = cmp.Or(err, encoder.Encode(struct {
 			Type string `json:"type"`
 			explain.Finding
-		}{"failure", f}); err != nil {
-			return err
-		}
+		}{"failure", f}))
 	}
 	demanded, _ := assertions.Split(r.Assertions)
 	for _, a := range demanded {
-		if err := encoder.Encode(struct {
+		err = cmp.Or(err, encoder.Encode(struct {
 			Type string `json:"type"`
 			assertions.Count
-		}{"assertion", a}); err != nil {
-			return err
-		}
+		}{"assertion", a}))
 	}
 	for _, problem := range r.Problems {
-		if err := encoder.Encode(map[string]any{"type": "problem", "message": problem.Error()}); err != nil {
-			return err
-		}
+		err = cmp.Or(err, encoder.Encode(map[string]any{"type": "problem", "message": problem.Error()}))
 	}
 	skipped, skippedSubtests := r.Skipped()
-	return encoder.Encode(struct {
+	return cmp.Or(err, encoder.Encode(struct {
 		Type     string   `json:"type"`
 		Base     uint64   `json:"base_seed"`
 		Tests    int      `json:"tests"`
@@ -200,7 +193,7 @@ func JSON(out io.Writer, r Result) error {
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
 		r.Total, r.Novelty, r.Cover, skipped, skippedSubtests,
-	})
+	}))
 }
 
 // Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.

@@ -21,14 +21,17 @@ import (
 func TestNewFailureIsPrintedWithTheCommandThatRepeatsIt(t *testing.T) {
 	var problems bytes.Buffer
 	s := New(t.Context(), Config{Race: true, Err: &problems})
-	s.tests = map[string]run.Test{
-		"example.com/a.TestX/sub": {Package: gotest.Package{Path: "example.com/a"}, Name: "TestX/sub"},
+	s.roster.tests["example.com/a.TestX/sub"] = run.Test{
+		Package: gotest.Package{Path: "example.com/a"}, Name: "TestX/sub",
 	}
-	s.notice("example.com/a.TestX/sub", explore.Found{Seed: 7, Outcome: explore.Outcome{Failure: &explore.Failure{
+	w := s.scheduler.watch
+	w.newFailure("example.com/a.TestX/sub", explore.Found{Seed: 7, Outcome: explore.Outcome{Failure: &explore.Failure{
 		Key: "a_test.go:9", Message: "\nloaded 2 times\nmore",
-	}}}, 90*time.Second)
-	require.Equal(t, "new failure after 1m30s: example.com/a.TestX/sub: a_test.go:9\n  loaded 2 times\n"+
-		"  repeat it: windtunnel test example.com/a --run '^TestX$/sub' --seed 7 --seeds 1 --race\n", problems.String())
+	}}})
+	_, printed, _ := strings.Cut(problems.String(), "s: ")
+	require.Regexp(t, `^new failure after \d`, problems.String())
+	require.Equal(t, "example.com/a.TestX/sub: a_test.go:9\n  loaded 2 times\n"+
+		"  repeat it: windtunnel test example.com/a --run '^TestX$/sub' --seed 7 --seeds 1 --race\n", printed)
 }
 
 func TestFailuresOfSubtestsNameTheirPackage(t *testing.T) {
@@ -47,11 +50,11 @@ func TestFailuresOfSubtestsNameTheirPackage(t *testing.T) {
 
 func TestFlagsOfASearchApplyToItsReplays(t *testing.T) {
 	command := New(t.Context(), Config{Short: true, Outside: true, Race: true, Tags: "a b"})
-	test := command.test(gotest.Package{}, "TestX")
+	test := command.build.Test(gotest.Package{}, "TestX")
 	require.Equal(t, []string{"-test.short"}, test.Args)
 	require.True(t, test.Outside)
 	require.Equal(t, "windtunnel test --replay 'my queue.json' --tags='a b' --race --short --outside",
-		command.replayCommand("my queue.json"))
+		command.env.replayCommand("my queue.json"))
 }
 
 func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
@@ -61,10 +64,11 @@ func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 		Seeds: 1, For: time.Minute, Base: 1, Out: io.Discard, Err: io.Discard,
 		Warn: func(err error) { problems.WriteString(err.Error()) },
 	})
-	s.tests = map[string]run.Test{"example.com/a.TestX": test}
-	require.NoError(t, s.search([]Searched{{Test: test}}, time.Minute, &searchWatch{search: s}))
-	require.NoError(t, s.conclude())
-	require.True(t, s.result.Failed())
+	s.roster.tests["example.com/a.TestX"] = test
+	require.NoError(t, s.scheduler.search([]Searched{{Test: test}}, time.Minute))
+	result, err := s.finish(s.conclude())
+	require.NoError(t, err)
+	require.True(t, result.Failed())
 	require.Contains(t, problems.String(), "example.com/a.TestX: there are runs without a result: fork/exec /does/not")
 }
 
@@ -78,10 +82,10 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 			test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + "ABC"[i:i+1]}
 			all = append(all, &candidate{test: test, baseline: b})
 		}
-		s.leftBehind(s.admit(all))
+		s.roster.leftBehind(s.roster.admit(all))
 		said := strings.Contains(out.String(), "\n  example.com/a: "+place+", by TestA and 1 more test\n")
 		require.Equal(t, !leaks, said, out.String())
-		require.Equal(t, leaks, s.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
+		require.Equal(t, leaks, s.roster.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
 	}
 }
 
@@ -108,7 +112,7 @@ func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
 	s := New(t.Context(), Config{})
 	var reports []explore.Report
 	for _, name := range []string{"TestA", "TestB", "TestC"} {
-		s.tests["example.com/a."+name] = run.Test{Package: a, Name: name}
+		s.roster.tests["example.com/a."+name] = run.Test{Package: a, Name: name}
 		report := explore.Report{Scenario: "example.com/a." + name, Runs: 10}
 		for _, key := range []string{
 			"no end at a_test.go:5", "a_test.go:" + name, "panic at a.go:7", "panic at a_test.go:3",
@@ -119,8 +123,8 @@ func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
 		}
 		reports = append(reports, report)
 	}
-	known, _ := s.known.Add("example.com/a.TestC", &explore.Failure{Key: "a_test.go:TestC"})
-	all := s.distinct(reports)
+	known, _ := s.replayer.known.Add("example.com/a.TestC", &explore.Failure{Key: "a_test.go:TestC"})
+	all := s.reducer.distinct(reports)
 	require.Len(t, all, 1+3+2+3)
 	require.Equal(t, "no end at a_test.go:5", all[8].Outcome.Failure.Key, "its runs take long")
 	require.Equal(t, "panic at a.go:7", all[0].Outcome.Failure.Key, "a crash of the program comes first")
@@ -143,7 +147,7 @@ func TestFailuresThatShrinkToOneKeyAreOne(t *testing.T) {
 		{Test: "TestA", Key: "a", Times: 1, File: "first.json"}, {Test: "TestB", Key: "a", Times: 1},
 		{Test: "TestA", Key: "a", Times: 2, File: second},
 	} {
-		all = s.addReduced(all, f)
+		all = s.reducer.addReduced(all, f)
 	}
 	require.Len(t, all, 2)
 	require.Equal(t, 3, all[0].Times)

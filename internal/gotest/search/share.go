@@ -31,16 +31,6 @@ func (p Progress) newness() float64 {
 	return max(float64(p.Once+1)/float64(p.Runs+1), minNewness)
 }
 
-// plus returns the progress of two searches. An order that both have had counts for each.
-func (p Progress) plus(other Progress) Progress {
-	return Progress{p.Runs + other.Runs, p.Once + other.Once, p.Spent + other.Spent, p.Throttled + other.Throttled}
-}
-
-// minus returns the progress since an earlier one.
-func (p Progress) minus(before Progress) Progress {
-	return Progress{p.Runs - before.Runs, p.Once - before.Once, p.Spent - before.Spent, p.Throttled - before.Throttled}
-}
-
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
@@ -48,8 +38,8 @@ type contender struct {
 	sensitive bool          // see Searched
 	quiet     bool          // its runs no longer have anything new
 	took      time.Duration // A run without delays takes this long.
-	begun     int           // This search has begun this many runs.
-	active    int           // This many of them have not ended.
+	begun     int           // runs that this search has begun
+	active    int           // runs that have not ended
 }
 
 // finished reports whether more runs of the test would show nothing.

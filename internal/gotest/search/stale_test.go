@@ -18,7 +18,7 @@ func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(module, file), nil, 0o600))
 	}
 	s := New(t.Context(), Config{})
-	s.packages = []gotest.Package{
+	s.build.Packages = []gotest.Package{
 		{Path: "example.com/m/broken", Module: module, ModulePath: "example.com/m", Problem: "it does not build"},
 	}
 	for scenario, want := range map[string]bool{
@@ -26,7 +26,7 @@ func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
 		"example.com/m.TestX": false, "example.com/m/unselected.TestX": false, "example.com/m/broken.TestX": false,
 		"example.com/more.TestX": false, "stale-level": false,
 	} {
-		require.Equal(t, want, s.isRemoved(scenario), scenario)
+		require.Equal(t, want, s.build.isRemoved(scenario), scenario)
 	}
 }
 

@@ -5,43 +5,89 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// searchWatch prints what happens during a search.
+// searchWatch prints and records what happens during a search.
 type searchWatch struct {
-	search           *Engine
+	env      *env
+	recorder *recorder
+	learning *learning
+	known    *findings.ByCause[knownFailure]
+	tests    map[string]run.Test // by scenario
+	failing  failingRuns
+
 	started, printed time.Time
 	runs, failed     int
-	noticed          map[string]bool // It is by package and key, because many tests may fail in one place.
+	noticed          map[string]bool // by package and key, because many tests may fail in one place
+	mu               sync.Mutex      // serializes sawBaseline
+	baselines        int
+}
+
+// progress prints a line, but at most one in five seconds.
+func (w *searchWatch) progress(format string, args ...any) {
+	if time.Since(w.printed) > 5*time.Second {
+		w.printed = time.Now()
+		fmt.Fprintf(w.env.Err, "%v: %s\n", w.elapsed(), fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *searchWatch) elapsed() time.Duration { return time.Since(w.started).Round(time.Second) }
+
+// sawBaseline is called when the first runs of a test have ended.
+func (w *searchWatch) sawBaseline(b run.Baseline) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.baselines++
+	switch {
+	case !w.env.traits.ShowsFirstRuns:
+	case b.Found != nil:
+		fmt.Fprintf(w.env.Err, "new failure after %v: %s\n", w.elapsed(), b.Found.Outcome.Failure.Key)
+	default:
+		w.progress("the first runs of %s are done", textfmt.Plural(w.baselines, w.env.traits.Noun))
+	}
+}
+
+// recordBaseline records the failure that an admitted test has without delays, if it has one.
+func (w *searchWatch) recordBaseline(c *candidate) {
+	if found, name := c.baseline.Found, c.test.ScenarioName(); found != nil {
+		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
+		if w.known.Find(name, found.Outcome.Failure) == nil {
+			w.recorder.recordEarly(c.test, *found, w.learning.repeatCommand(c.test, *found))
+		}
+	}
 }
 
 // saw is called with each run.
 func (w *searchWatch) saw(ran explore.Ran) {
 	w.runs++
-	w.search.Recorder.Saw(ran)
+	w.env.Recorder.Saw(ran)
 	if ran.Outcome.Failure != nil {
 		w.failed++
-		w.search.failing.add(ran)
+		w.failing.add(ran)
 	}
-	if time.Since(w.printed) > 5*time.Second {
-		w.printed = time.Now()
-		fmt.Fprintf(w.search.Err, "%v: %s, %d of them failed\n",
-			time.Since(w.started).Round(time.Second), textfmt.Plural(w.runs, "run"), w.failed)
-	}
+	w.progress("%s, %d of them failed", textfmt.Plural(w.runs, "run"), w.failed)
 }
 
 // newFailure is called with the first failure of each key of a test.
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
-	cause := found.Outcome.Failure
-	place := w.search.tests[scenario].Package.Path + " " + cause.Key
-	w.search.recordEarly(scenario, found)
-	if found.Diverged == nil && w.search.known.Find(scenario, cause) == nil && !w.noticed[place] {
+	test, cause := w.tests[scenario], found.Outcome.Failure
+	if found.Diverged != nil || w.known.Find(scenario, cause) != nil {
+		return
+	}
+	repeat := w.learning.repeatCommand(test, found)
+	w.recorder.recordEarly(test, found, repeat)
+	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
 		w.noticed[place] = true
-		w.search.notice(scenario, found, time.Since(w.started))
+		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
+		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", w.elapsed(), scenario,
+			cause.Key, message, repeat)
 	}
 }
 
@@ -56,31 +102,19 @@ type failingRun struct {
 // maxFailingRuns is how many are kept of each failure: those with the fewest delays, which are the easiest to reduce.
 const maxFailingRuns = 4
 
-func (f *failingRuns) add(ran explore.Ran) {
-	if *f == nil {
-		*f = failingRuns{}
-	}
+func (f failingRuns) add(ran explore.Ran) {
 	key := ran.Scenario + " " + ran.Outcome.Failure.Key
-	runs := slices.Concat((*f)[key], []failingRun{{ran.Seed, ran.Outcome.NonDefault}})
+	runs := slices.Concat(f[key], []failingRun{{ran.Seed, ran.Outcome.NonDefault}})
 	slices.SortStableFunc(runs, func(a, b failingRun) int { return cmp.Compare(a.delays, b.delays) })
-	(*f)[key] = runs[:min(len(runs), maxFailingRuns)]
+	f[key] = runs[:min(len(runs), maxFailingRuns)]
 }
 
 // others returns the seeds of other runs with a failure.
-func (f *failingRuns) others(scenario string, found explore.Found) []uint64 {
-	var seeds []uint64
-	for _, run := range (*f)[scenario+" "+found.Outcome.Failure.Key] {
+func (f failingRuns) others(scenario string, found explore.Found) (seeds []uint64) {
+	for _, run := range f[scenario+" "+found.Outcome.Failure.Key] {
 		if run.seed != found.Seed {
 			seeds = append(seeds, run.seed)
 		}
 	}
 	return seeds
-}
-
-// notice prints a new failure while the search continues. When it ends, the failure is reduced and reported.
-func (s *Engine) notice(scenario string, found explore.Found, after time.Duration) {
-	test, cause := s.tests[scenario], found.Outcome.Failure
-	message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
-	fmt.Fprintf(s.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", after.Round(time.Second), scenario,
-		cause.Key, message, s.repeatCommand(test, found))
 }

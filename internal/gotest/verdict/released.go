@@ -22,6 +22,7 @@ const (
 	releasedNew        = module + "sim/cluster.New"
 	releasedBrokenMark = "windtunnel: broken invariant "
 	releasedStoreMark  = "windtunnel:store "
+	releasedThrottled  = ": throttled"
 )
 
 // NeedsCluster reports whether a test has asked for a cluster, and must run again as a node.
@@ -38,6 +39,11 @@ func withReleasedLibraries(r overlay.Result) records.Log {
 	if log.OldLibrary && bytes.Contains(r.Output, []byte("\nwindtunnel ops: ")) {
 		untilRace, _, _ := strings.Cut(string(r.Output), raceWarning)
 		log.Entries = slices.Insert(slices.Clone(log.Entries), 0, records.Entry{Kind: records.Program, Text: untilRace})
+	}
+	for _, a := range r.Assertions {
+		if strings.HasPrefix(a.Name, "undecided: ") && strings.HasSuffix(a.Name, releasedThrottled) {
+			add(records.Entry{Kind: records.Throttled})
+		}
 	}
 	check, _ := log.First(records.Failed)
 	if !calls(check.Stack, module+"sim/cluster.") {

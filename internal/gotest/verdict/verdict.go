@@ -26,6 +26,7 @@ type Verdict struct {
 	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
 	LeftAt        []string // LeftAt has each place at which goroutines were left.
 	PlaysPrograms bool     // the test has called ops.Check
+	Throttled     bool     // see records.Throttled
 
 	formerKeys []string // see HadKey
 }
@@ -64,6 +65,7 @@ type judge struct {
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	j := judge{pkg: p, run: r, log: withReleasedLibraries(r)}
 	v := Verdict{Skipped: skips(j.log), LeftAt: j.leftAt(), PlaysPrograms: playsPrograms(j.log)}
+	v.Throttled = j.log.Has(records.Throttled)
 	_, v.CheckFailed = j.failedCheck()
 	switch {
 	case j.failed(rules):

@@ -74,7 +74,7 @@ func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	rank, isFinding := rankOf(v)
 	switch {
 	case v.Throttled:
-		count(t.group.Name() + equivalence.ThrottledSuffix)
+		count(t.group.ThrottledKey())
 	case v.Finding == equivalence.Equivalent:
 	case v.Finding == equivalence.NoEffect && t.mayCancelOut():
 	case !isFinding:
@@ -82,11 +82,11 @@ func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
 		count(t.group.Key(rank))
 	default:
-		key := t.group.Key(rank)
+		found := journey.Verdict{Rank: rank}
 		if rank == journey.WrongData {
-			key = t.group.Key(rank, dataPlaces(v)...)
+			found.Places = dataPlaces(v)
 		}
-		records.Broken.Send(key, strings.TrimSpace(description))
+		found.Send(t.group, strings.TrimSpace(description))
 		t.FailNow()
 	}
 }

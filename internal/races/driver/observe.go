@@ -21,7 +21,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	latest := ""
 	mark := func(newCookie bool) {
 		next := s.writeMark()
-		text, _ := json.Marshal(journey.Mark{Wrote: next != latest, NewCookie: newCookie}) // It has only booleans.
+		text, _ := json.Marshal(journey.Mark{Wrote: next != latest, NewCookie: newCookie}) // Booleans cannot fail.
 		records.Mark.Send(j.Name, string(text))
 		latest = next
 	}

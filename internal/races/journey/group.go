@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // Group is one check: steps that are sent at the same time, or a single one that is repeated under faults. It starts
@@ -32,7 +34,7 @@ func (g Group) Name() string {
 
 // Variable returns the group as an environment variable of the driver, NAME=VALUE.
 func (g Group) Variable() string {
-	text, _ := json.Marshal(g) // It has only strings.
+	text, _ := json.Marshal(g) // Strings cannot fail.
 	return GroupVariable + "=" + string(text)
 }
 
@@ -121,13 +123,29 @@ func (g Group) Key(r Rank, places ...string) string {
 // UncheckedKey returns the name under which the search counts the group's runs that could check nothing.
 func (g Group) UncheckedKey() string { return g.Name() + ": nothing was checked" }
 
-// ParseKey is the inverse of Key. The key of any other failure is Unranked.
-func (g Group) ParseKey(key string) (r Rank, places []string) {
-	if list, ok := strings.CutPrefix(key, g.Key(WrongData)+" in "); ok {
-		return WrongData, strings.Split(list, ", ")
+// ThrottledKey returns the name under which the search counts the group's runs whose requests have not met.
+func (g Group) ThrottledKey() string { return g.Name() + ": throttled" }
+
+// Verdict is what the driver has found in a run of a group.
+type Verdict struct {
+	Rank   Rank
+	Places []string // tables and columns with wrong data
+}
+
+// Send records the verdict and the invariant that it breaks. The record has a byte for the rank, and a NUL before each
+// place: package json takes locks, which would add points to the schedule.
+func (v Verdict) Send(g Group, description string) {
+	key := g.Key(v.Rank, v.Places...)
+	records.Verdict.Send(key, strings.Join(append([]string{string(rune(v.Rank))}, v.Places...), "\x00"))
+	records.Broken.Send(key, description)
+}
+
+// ReadVerdict returns the verdict that a run has sent, with the key of its failure.
+func ReadVerdict(log records.Log) (key string, v Verdict, ok bool) {
+	e, ok := log.First(records.Verdict)
+	if ok {
+		places := strings.Split(e.Text[1:], "\x00")[1:]
+		v = Verdict{Rank(e.Text[0]), slices.Compact(slices.Sorted(slices.Values(places)))}
 	}
-	for r < Unranked && g.Key(r) != key {
-		r++
-	}
-	return r, nil
+	return e.Name, v, ok
 }

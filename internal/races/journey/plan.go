@@ -77,7 +77,7 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			case j.mayAim(first, second):
 				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
 			case len(all) > maxRepeatedSteps && a.route != b.route && belongsTo(episodes, second):
-				c.likelihood = unrelated // They belong to different tests of a suite.
+				c.likelihood = unrelated // The steps belong to different tests of a suite.
 			default:
 				c.likelihood = max(a.likelihood(b), otherEpisode)
 			}

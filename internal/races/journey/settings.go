@@ -22,7 +22,7 @@ type Settings struct {
 	File    string   `json:"file"`    // File is the job file, relative to the working folder.
 	Program string   `json:"program"` // Program is the folder of a main package, or an installed program.
 	Args    []string `json:"args,omitempty"`
-	Files   []string `json:"files,omitempty"` // The service sees these files and folders. By default it sees most.
+	Files   []string `json:"files,omitempty"` // what a Go service sees in place of the working folder
 	// Nodes has programs that the service calls, each as HOST=FOLDER.
 	Nodes     []string `json:"nodes,omitempty"`
 	Instances int      `json:"instances"`
@@ -101,19 +101,10 @@ func (s Settings) Flags() (flags []string) {
 	return flags
 }
 
-// packagePrefix begins the scenarios of groups, as in "races:journey.deposit,deposit". No import path has a colon.
-const packagePrefix = "races:"
-
-// Package returns what stands for an import path in the names of the groups: "races:" and the name of the job file.
-func (s Settings) Package() string {
+// Name returns that of the job file, as the scenarios of its groups have it.
+func (s Settings) Name() string {
 	name, _, _ := strings.Cut(s.File[strings.LastIndexByte(s.File, '/')+1:], ".")
-	return packagePrefix + uniqueID(name, map[string]bool{})
-}
-
-// GroupOf splits the name of a scenario into its Package and the name of its group. It is not ok for other scenarios.
-func GroupOf(scenario string) (path, name string, ok bool) {
-	path, name, ok = strings.Cut(scenario, ".")
-	return path, name, ok && strings.HasPrefix(path, packagePrefix)
+	return uniqueID(name, map[string]bool{})
 }
 
 // Recorded is what a failure file needs to run its group again.
@@ -126,7 +117,7 @@ const settingName = "races"
 
 // Setting returns r for a failure file.
 func (r Recorded) Setting() explore.Setting {
-	text, _ := json.Marshal(r) // It has only strings and numbers.
+	text, _ := json.Marshal(r) // Strings and numbers cannot fail.
 	return explore.Setting{Name: settingName, Value: string(text)}
 }
 

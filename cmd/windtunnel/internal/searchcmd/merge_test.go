@@ -141,7 +141,7 @@ func TestFindingsAreComparedWithTheLastMerge(t *testing.T) {
 		return merged
 	}
 	type want = map[string]shards.Status
-	const a, b = "stale-level", "two-takers" // These exist also in a night that does not search them.
+	const a, b = "stale-level", "two-takers" // Both exist also in a night that does not search them.
 	first := next(exitcode.Failed, want{"twice": shards.New}, breaks(a, twice)).Findings[0]
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.New}, breaks(a, twice), breaks(b, lost))
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.Known}, breaks("other")) // nothing is replayed

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -55,7 +56,7 @@ func (r *ReplayCommand) replayOther(c *console.Console, file explore.File) error
 
 // replayTest replays a failure of an ordinary test, which may generate programs or start a cluster.
 func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error {
-	engine := search.New(c.Ctx, withOutput(search.Config{}, c))
+	engine := search.New(c.Ctx, withOutput(search.Config{Suite: races.SuiteOf(file)}, c))
 	defer engine.Close()
 	test, file, err := engine.Recorded(file)
 	if err != nil {

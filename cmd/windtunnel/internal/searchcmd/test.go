@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
-	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -49,7 +49,7 @@ type TestCommand struct {
 	testGuidance
 	simReports
 
-	races *journey.Settings // RacesCommand sets it.
+	suite search.Suite // set by RacesCommand; Go tests otherwise
 }
 
 // Help returns what --help prints besides the flags.
@@ -79,11 +79,10 @@ func (t *TestCommand) Run(c *console.Console) error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	defer garbage.CollectLessOften(100)() // no more: the heap has the disks of all nodes
+	t.suite = cmp.Or[search.Suite](t.suite, search.GoTests{Packages: t.Packages})
 	if t.Replay == "" {
 		return t.search(c, base)
 	}
-	engine := search.New(c.Ctx, t.config(c, base))
-	defer engine.Close()
 	file, err := explore.ReadFile(t.Replay)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
@@ -92,6 +91,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 		return exitcode.With(exitcode.Usage,
 			fmt.Errorf("%s is not a failure of a Go test: use `windtunnel replay`", t.Replay))
 	}
+	t.suite = races.SuiteOf(file)
+	engine := search.New(c.Ctx, t.config(c, base))
+	defer engine.Close()
 	result, err := engine.Replay(findings.Kept{Path: t.Replay, File: file}, t.Packages)
 	return t.finish(c, result, err, nil)
 }
@@ -103,10 +105,8 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 	if t.Out != "" {
 		var err error
 		if config.Folder, err = filepath.Abs(t.Out); err == nil {
-			whole := shards.Search{Command: "test", Selection: config.Selection(t.Packages), Base: base}
-			if t.races != nil {
-				whole.Command = "races"
-			}
+			whole := shards.Search{Command: t.suite.Traits().Command, Base: base}
+			whole.Selection = config.Selection(t.Packages)
 			config.Recorder, err = shards.Begin(t.Out, whole, t.Shard)
 		}
 		if err != nil {
@@ -115,7 +115,7 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 	}
 	engine := search.New(c.Ctx, config)
 	defer engine.Close()
-	result, failed := engine.Search(t.Packages)
+	result, failed := engine.Search()
 	total, unwritten := config.Recorder.Finish(result.Report(), c.Ctx.Err() == nil, failed)
 	if t.Out != "" {
 		result.Total = &total
@@ -128,7 +128,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
-		With: t.with(), Races: t.races, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
+		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 	}, c)
 	if t.JSON {
@@ -163,7 +163,7 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 	case t.Replay == "" && result.Coverage().Percent() < t.MinDone:
 		return exitcode.With(exitcode.Incomplete, errors.Join(unwritten, fmt.Errorf(
 			"%d%% of the %ss were searched, fewer than --min-searched %d", result.Coverage().Percent(),
-			search.Config{Races: t.races}.Noun(), t.MinDone)))
+			t.suite.Traits().Noun, t.MinDone)))
 	case unwritten != nil:
 		return exitcode.With(exitcode.NotWritten, unwritten)
 	}

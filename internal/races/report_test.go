@@ -1,4 +1,4 @@
-package search
+package races
 
 import (
 	"strings"
@@ -14,11 +14,20 @@ import (
 
 func groupOf(test string) journey.Group { return journey.Group{Steps: strings.Split(test, ",")} }
 
-func signatureInGroup(f explain.Finding) signature { return signatureOf(f, groupOf(f.Test)) }
+// verdicts has those of the findings that the tests have made, by key.
+var verdicts = map[string]journey.Verdict{}
+
+func keyOf(test string, rank journey.Rank, places ...string) string {
+	key := groupOf(test).Key(rank, places...)
+	verdicts[key] = journey.Verdict{Rank: rank, Places: places}
+	return key
+}
+
+func signatureInGroup(f explain.Finding) signature { return signatureOf(f, verdicts[f.Key]) }
 
 // wrongData returns a finding in some places, which is a lost update if it has statements.
 func wrongData(test, places string, statements ...string) explain.Finding {
-	f := explain.Finding{Test: test, Key: groupOf(test).Key(journey.WrongData, strings.Fields(places)...)}
+	f := explain.Finding{Test: test, Key: keyOf(test, journey.WrongData, strings.Fields(places)...)}
 	if len(statements) > 0 {
 		f.Statements = &account.Statements{Anomaly: dbwire.LostUpdate}
 	}
@@ -67,7 +76,7 @@ func TestFindingsWithoutAnAnomalyAreMergedOnlyInTheirGroup(t *testing.T) {
 func TestServerErrorsWithoutAnAnomalyAreMergedIfAllTheirStatementsAreEqual(t *testing.T) {
 	serverError := func(test string, statements ...string) explain.Finding {
 		f := wrongData(test, "", statements...)
-		f.Key = groupOf(test).Key(journey.ServerError)
+		f.Key = keyOf(test, journey.ServerError)
 		if f.Statements != nil {
 			f.Statements.Anomaly = ""
 		}

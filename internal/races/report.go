@@ -1,41 +1,32 @@
-package search
+package races
 
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// describeGroup gives the finding of a group its title, and writes its curl commands beside its file. It does nothing
-// for other tests.
-func (s *Engine) describeGroup(f *explain.Finding) {
-	if s.service == nil {
-		return
-	}
-	g, _ := s.service.Group(f.Test)
-	script, err := s.service.Journeys.Script(g)
+// Describe implements search.Suite. It gives a finding its title, and writes its curl commands beside its file.
+func (s *suite) Describe(f *explain.Finding) error {
+	g, _ := s.group(f.Test)
+	script, err := s.spec.Journeys.Script(g)
 	if err != nil {
-		s.Warn(err)
-		return
+		return err
 	}
 	what := f.Kind.String()
-	if rank, _ := g.ParseKey(f.Key); rank != journey.Unranked {
+	if rank := s.verdictOf(f.Key).Rank; rank != journey.Unranked {
 		what = rank.String()
 	}
 	if f.Statements != nil && f.Statements.Anomaly != "" {
@@ -46,51 +37,32 @@ func (s *Engine) describeGroup(f *explain.Finding) {
 		f.Steps, f.PassingSteps = nil, nil
 	}
 	if f.File == "" || g.Retries() { // curl cannot inject a fault.
-		return
+		return nil
 	}
 	path := findings.Beside(f.File, ".sh")
 	if err := outfile.Write(path, []byte(script.Curl(g.Title()))); err != nil {
-		s.Warn(err)
-		return
+		return err
 	}
-	f.Curl = shortPath(path)
+	f.Curl = search.ShortPath(path)
+	return nil
 }
 
-// rankGroups orders the findings of groups by their ranks, and reports each cause once. It removes the files of the
-// findings that it leaves out. The findings of other tests stay as they are.
-func (s *Engine) rankGroups(all []explain.Finding) []explain.Finding {
-	if s.service == nil {
-		return all
-	}
-	kept, merged := mergeCauses(all, func(f explain.Finding) signature {
-		g, _ := s.service.Group(f.Test)
-		return signatureOf(f, g)
-	})
-	for _, f := range merged {
-		for _, path := range []string{f.File, f.Page, f.Log, f.Curl} {
-			if path == "" {
-				continue
-			}
-			if err := os.Remove(path); err != nil {
-				s.Warn(err)
-			}
-		}
-	}
-	return kept
+// Merge implements search.Suite. It orders the findings by their ranks, and keeps one for each cause.
+func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
+	return mergeCauses(all, func(f explain.Finding) signature { return signatureOf(f, s.verdictOf(f.Key)) })
 }
 
 // signature is what is compared to tell whether one finding explains another.
 type signature struct {
 	rank       journey.Rank
 	group      string
-	places     []string // These tables and columns have wrong data.
+	places     []string // tables and columns with wrong data
 	anomaly    dbwire.AnomalyKind
-	statements []string // These are the lines and shapes of those that its report shows.
+	statements []string // lines and shapes of the statements in the report
 }
 
-func signatureOf(f explain.Finding, g journey.Group) signature {
-	c := signature{group: g.Name()}
-	c.rank, c.places = g.ParseKey(f.Key)
+func signatureOf(f explain.Finding, v journey.Verdict) signature {
+	c := signature{group: f.Test, rank: v.Rank, places: v.Places}
 	// Wrong data without an anomaly has its group in place of statements, because any of them may be the cause.
 	if f.Statements == nil || f.Statements.Anomaly == "" && c.rank == journey.WrongData {
 		return c
@@ -128,6 +100,12 @@ func tablesOf(places []string) (tables []string) {
 	return tables
 }
 
+func appendNew(list, more []string, except ...string) []string {
+	return slices.Concat(list, slices.DeleteFunc(slices.Clone(more), func(s string) bool {
+		return slices.Contains(list, s) || slices.Contains(except, s)
+	}))
+}
+
 func isSubset(part, all []string) bool {
 	return !slices.ContainsFunc(part, func(s string) bool { return !slices.Contains(all, s) })
 }
@@ -148,74 +126,39 @@ func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (k
 			kept = append(kept, f)
 			continue
 		}
-		for _, test := range append([]string{f.Test}, f.Also...) {
-			if test != kept[at].Test && !slices.Contains(kept[at].Also, test) {
-				kept[at].Also = append(slices.Clip(kept[at].Also), test)
-			}
-		}
+		kept[at].Also = appendNew(kept[at].Also, append([]string{f.Test}, f.Also...), kept[at].Test)
 		if own := sign(kept[at]); own.group == sign(f).group && own.anomaly != "" {
-			for _, place := range sign(f).places {
-				if !slices.Contains(own.places, place) && !slices.Contains(kept[at].AlsoWrong, place) {
-					kept[at].AlsoWrong = append(slices.Clip(kept[at].AlsoWrong), place)
-				}
-			}
+			kept[at].AlsoWrong = appendNew(kept[at].AlsoWrong, sign(f).places, own.places...)
 		}
 		merged = append(merged, f)
 	}
 	return kept, merged
 }
 
-// sayExamined prints the progress of the first runs of groups, which take long: they wait for their serial runs.
-func (s *Engine) sayExamined(c *candidate) {
-	if s.service == nil {
-		return
-	}
-	s.progress.Lock()
-	defer s.progress.Unlock()
-	s.progress.groups++
-	elapsed := time.Since(s.began).Round(time.Second)
-	if found := c.baseline.Found; found != nil {
-		fmt.Fprintf(s.Err, "new failure after %v: %s\n", elapsed, found.Outcome.Failure.Key)
-	} else if elapsed-s.progress.printed >= 5*time.Second {
-		s.progress.printed = elapsed
-		fmt.Fprintf(s.Err, "%v: the first runs of %s are done\n", elapsed,
-			textfmt.Plural(s.progress.groups, "group"))
-	}
-}
-
-// groupProgress is the state of sayExamined, which runs concurrently.
-type groupProgress struct {
-	sync.Mutex
-	groups  int
-	printed time.Duration
-}
-
-// summarizeGroups prints the faults that retried steps have met, and the groups with runs that have neither passed
-// nor failed.
-func (s *Engine) summarizeGroups() {
-	s.printf("%s", faultsOf(slices.DeleteFunc(slices.Clone(s.reports), func(r explore.Report) bool {
-		g, _ := s.service.Group(s.tests[r.Scenario].Name)
+// Summarize implements search.Suite. It lists the faults that retried steps have met, and the groups with runs that
+// have neither passed nor failed.
+func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count) {
+	searched := map[string]bool{}
+	text := search.FaultsOf(slices.DeleteFunc(slices.Clone(reports), func(r explore.Report) bool {
+		_, name, _ := search.TestOf(r.Scenario)
+		g, _ := s.group(name)
+		searched[name] = true
 		return !g.Retries()
-	})))
-	others := slices.Clone(s.result.Assertions)
+	}))
+	others := slices.Clone(counts)
 	list := func(heading string, key func(journey.Group) string) {
-		for _, g := range s.service.Groups {
-			at := slices.IndexFunc(others, func(count assertions.Count) bool { return count.Name == key(g) })
-			if at < 0 {
-				continue
-			}
-			if b, examined := s.examined[s.Races.Package()+"."+g.Name()]; examined && b.Obstacle == run.NoObstacle {
-				s.printf("%s  %s, in %s\n", heading, g.Title(), textfmt.Plural(others[at].Held, "run"))
-				heading = ""
-			}
-			others = slices.Delete(others, at, at+1)
+		for _, g := range s.groups {
+			others = slices.DeleteFunc(others, func(count assertions.Count) bool {
+				if count.Name == key(g) && searched[g.Name()] {
+					text += fmt.Sprintf("%s  %s, in %s\n", heading, g.Title(), textfmt.Plural(count.Held, "run"))
+					heading = ""
+				}
+				return count.Name == key(g) || count.Name == g.ThrottledKey() // The engine reports throttled runs.
+			})
 		}
 	}
 	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
 		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
 	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
-	others = slices.DeleteFunc(others, func(count assertions.Count) bool { // account has reported these.
-		return strings.HasSuffix(count.Name, equivalence.ThrottledSuffix)
-	})
-	s.printf("%s", assertions.Describe(others, s.tally.Runs))
+	return text, others
 }

@@ -1,7 +1,8 @@
-package search
+package races
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,114 +19,125 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/workspace"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// This file turns the journeys of windtunnel races into tests. From there on, they are searched like any others.
-
 const maxPrintedGroups = 40
 
-// searchRaces sends each journey once, plans its groups, and searches these.
-func (s *Engine) searchRaces() error {
-	if err := s.buildService(); err != nil {
+// Validate finds the mistakes in the arguments and the job file before anything is started.
+func Validate(settings journey.Settings, with run.With) error {
+	if settings.File == "-" {
+		return errors.New("the journey must be a file, because a replay reads it again")
+	}
+	_, noServers := with.ServiceServers()
+	_, _, noProgram := goPackages(settings)
+	_, noJourneys := workspace.ReadJourneys(settings)
+	return cmp.Or(settings.Validate(), noServers, noProgram, noJourneys)
+}
+
+// Build implements search.Suite. It sends each journey once, and plans its groups.
+func (s *suite) Build(ctx context.Context, b *search.Build) error {
+	if err := s.buildService(ctx, b); err != nil {
 		return err
 	}
 	var groups []journey.Group
 	var steps, writers, similar int
-	for _, j := range s.service.Journeys {
-		effects, err := s.observe(j)
+	for _, j := range s.spec.Journeys {
+		effects, err := observe(ctx, b, j)
 		if err != nil {
 			return fmt.Errorf("the journey %q does not work when it is sent step by step: %w", j.Name, err)
 		}
-		plan := j.Plan(effects, *s.Races)
+		plan := j.Plan(effects, s.spec.Settings)
 		groups = append(groups, plan.Groups...)
 		steps, writers, similar = steps+len(j.Steps), writers+plan.Writers, similar+plan.Similar
 	}
-	s.printf("%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
+	fmt.Fprintf(b.Config().Out, "%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
 		textfmt.Plural(len(groups), "group"))
 	for _, g := range groups[:min(len(groups), maxPrintedGroups)] {
-		s.printf("  %s\n", g.Name())
+		fmt.Fprintf(b.Config().Out, "  %s\n", g.Name())
 	}
 	if len(groups) > maxPrintedGroups {
-		s.printf("  and %d more; --json and --junit list all\n", len(groups)-maxPrintedGroups)
+		fmt.Fprintf(b.Config().Out, "  and %d more; --json and --junit list all\n", len(groups)-maxPrintedGroups)
 	}
 	if similar > 0 {
-		s.printf("left out: %s whose routes others have\n", textfmt.Plural(similar, "group"))
+		fmt.Fprintf(b.Config().Out, "left out: %s whose routes others have\n", textfmt.Plural(similar, "group"))
 	}
 	if len(groups) == 0 {
 		return errors.New("no request writes to the databases of --with, so there is nothing to check")
 	}
-	s.service.Groups = s.withKeptGroups(groups)
-	return s.searchBuilt(s.replayKept)
+	s.groups = s.withKeptGroups(b, groups)
+	return nil
 }
 
-// openRaces is Open for the failure of a group.
-func (s *Engine) openRaces(file explore.File) error {
+// Open implements search.Suite.
+func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) error {
 	recorded, err := journey.RecordedIn(file)
 	if err != nil {
 		return err
 	}
-	s.Races = &recorded.Settings
+	s.spec.Settings = recorded.Settings
 	if _, err := os.Stat(recorded.File); err != nil {
 		return fmt.Errorf("run this in the folder in which windtunnel races has run: %w", err)
 	}
-	if err := s.prepareRecordedServers(file, gotest.Package{Folder: workingFolder()}); err != nil {
+	if err := b.PrepareRecordedServers(file, gotest.Package{Folder: search.WorkingFolder()}); err != nil {
 		return err
 	}
-	if err := s.buildService(); err != nil {
+	if err := s.buildService(ctx, b); err != nil {
 		return err
 	}
-	if _, err := s.service.Journeys.Script(recorded.Group); err != nil {
-		return err
-	}
-	s.service.Groups = []journey.Group{recorded.Group}
-	return nil
+	s.groups = []journey.Group{recorded.Group}
+	_, err = s.spec.Journeys.Script(recorded.Group)
+	return err
 }
 
 // buildService reads the journeys, and builds the driver and the service. The driver is the only package of the search.
-func (s *Engine) buildService() (err error) {
-	service := &run.Service{Spec: journey.Spec{Settings: *s.Races}}
-	if service.Servers, err = s.With.ServiceServers(); err != nil {
+func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
+	if s.spec.Servers, err = b.Config().With.ServiceServers(); err != nil {
 		return err
 	}
-	if service.Journeys, err = workspace.ReadJourneys(*s.Races); err != nil {
+	if s.spec.Journeys, err = workspace.ReadJourneys(s.spec.Settings); err != nil {
 		return err
 	}
-	service.Env = s.With.Variables()
-	program, packages, err := goPackages(*s.Races)
+	s.spec.Env = b.Config().With.Variables()
+	program, packages, err := goPackages(s.spec.Settings)
 	if err != nil {
 		return err
 	}
 	if len(packages) > 0 { // Other programs read the working folder itself.
-		if service.Files, err = workspace.ReadFiles(".", s.Races.Files); err != nil {
+		if s.service.Files, err = workspace.ReadFiles(".", s.spec.Settings.Files); err != nil {
 			return err
 		}
 	}
-	modules, err := s.prepareOverlay(program)
+	modules, err := b.PrepareOverlay(program)
 	if err != nil {
 		return err
 	}
-	s.service, service.SpecFile = service, filepath.Join(s.folder, "journey.json")
-	s.packages = []gotest.Package{{
-		Path: s.Races.Package(), Folder: workingFolder(), Module: gotest.ModuleOf(program, modules),
-		Binary:  filepath.Join(s.folder, "driver"),
-		Library: filepath.Join(s.overlay.Toolchain.Root, "src"), ModuleCache: s.overlay.Toolchain.Modules,
+	library := b.Overlay // without counters
+	s.specFile = filepath.Join(b.Folder, "journey.json")
+	b.Packages = []gotest.Package{{
+		Path: search.GroupPrefix + s.spec.Settings.Name(), Folder: search.WorkingFolder(),
+		Module: gotest.ModuleOf(program, modules), Binary: filepath.Join(b.Folder, "driver"),
+		Library: filepath.Join(b.Overlay.Toolchain.Root, "src"), ModuleCache: b.Overlay.Toolchain.Modules,
 	}}
-	if err := s.instrument(); err != nil {
+	if err := b.Instrument(); err != nil {
 		return err
 	}
-	s.programs = &nodes.Programs{Overlay: s.overlay, Folder: s.folder, Flags: s.flags(), Building: s.sayProgram}
 	for _, program := range packages {
-		if _, err := s.programs.Build(s.ctx, workingFolder(), program); err != nil {
-			return fmt.Errorf("%s does not build", program) // programsErr adds the messages of the compiler.
+		if _, err := b.Programs.Build(ctx, search.WorkingFolder(), program); err != nil {
+			return fmt.Errorf("%s does not build", program) // The engine adds the messages of the compiler.
 		}
 	}
-	stop := s.sayBuilding()
+	text, err := json.Marshal(s.spec)
+	if err := cmp.Or(err, os.WriteFile(s.specFile, text, 0o600)); err != nil { // The spec has secrets.
+		return err
+	}
+	stop := b.SayBuilding()
 	defer stop()
-	return cmp.Or(workspace.BuildDriver(s.ctx, s.library, s.packages[0].Binary), s.writeSpec())
+	return workspace.BuildDriver(ctx, library, b.Packages[0].Binary)
 }
 
 // goPackages returns the programs that have to be built, and the folder of the first. Without any, that is the working
@@ -140,37 +152,28 @@ func goPackages(settings journey.Settings) (first string, packages []string, err
 			first, packages = cmp.Or(first, folder), append(packages, program)
 		}
 	}
-	return cmp.Or(first, workingFolder()), packages, nil
-}
-
-// writeSpec writes the file that the driver reads.
-func (s *Engine) writeSpec() error {
-	text, err := json.Marshal(s.service.Spec)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(s.service.SpecFile, text, 0o600) // It has the secrets of the job file.
+	return cmp.Or(first, search.WorkingFolder()), packages, nil
 }
 
 // withKeptGroups adds the groups of failure files. They are regression tests, also if a fix has changed the plan.
-func (s *Engine) withKeptGroups(groups []journey.Group) []journey.Group {
-	p := s.packages[0]
-	for _, folder := range []string{p.FailureFolder(workingFolder()), s.Folder} {
+func (s *suite) withKeptGroups(b *search.Build, groups []journey.Group) []journey.Group {
+	p := b.Packages[0]
+	for _, folder := range []string{p.FailureFolder(search.WorkingFolder()), b.Config().Folder} {
 		if folder == "" {
 			continue
 		}
 		all, _ := findings.Read(folder) // The replay reports the files that cannot be read.
 		for _, kept := range all {
-			path, name, _ := journey.GroupOf(kept.File.Scenario)
+			path, name, _ := search.TestOf(kept.File.Scenario)
 			if path != p.Path || slices.ContainsFunc(groups, func(g journey.Group) bool { return g.Name() == name }) {
 				continue
 			}
 			recorded, err := journey.RecordedIn(kept.File)
 			if err == nil {
-				_, err = s.service.Journeys.Script(recorded.Group)
+				_, err = s.spec.Journeys.Script(recorded.Group)
 			}
 			if err != nil {
-				s.printf("not replayed: %s: %v\n", shortPath(kept.Path), err)
+				fmt.Fprintf(b.Config().Out, "not replayed: %s: %v\n", search.ShortPath(kept.Path), err)
 				continue
 			}
 			groups = append(groups, recorded.Group)
@@ -183,10 +186,10 @@ func (s *Engine) withKeptGroups(groups []journey.Group) []journey.Group {
 const maxJourneyTime = 10 * time.Minute
 
 // observe sends a journey once, and returns what each step has done.
-func (s *Engine) observe(j journey.Journey) ([]journey.Effect, error) {
-	test := s.test(s.packages[0], j.Steps[0].ID)
+func observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey.Effect, error) {
+	test := b.Test(b.Packages[0], j.Steps[0].ID)
 	test.Timeout, test.Args = maxJourneyTime, nil
-	r, err := test.Run(s.ctx, run.Options{Describe: true})
+	r, err := test.Run(ctx, run.Options{Describe: true})
 	switch {
 	case err != nil:
 		return nil, err
@@ -216,7 +219,7 @@ func (s *Engine) observe(j journey.Journey) ([]journey.Effect, error) {
 // serviceStatements returns what the service has asked of the databases, and when the driver has last asked one.
 func serviceStatements(guests []overlay.Guest) (statements []dbwire.Statement, driverAt time.Duration) {
 	for _, g := range guests {
-		if g.Protocol == "" { // It is the service.
+		if g.Protocol == "" { // The service is a guest, too.
 			continue
 		}
 		log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node}

@@ -11,7 +11,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -35,12 +34,15 @@ func concluded(t *testing.T, baselines ...run.Baseline) (Result, error) {
 		test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + string(rune('A'+i))}
 		all = append(all, &candidate{test: test, baseline: &b})
 	}
-	for _, test := range s.admit(all) {
-		s.reports = append(s.reports, explore.Report{Scenario: test.Test.ScenarioName(), Runs: 1})
+	for _, test := range s.roster.admit(all) {
+		addReport(s, test, 1, 0)
 	}
-	err := s.conclude()
-	s.result.setStatuses()
-	return s.result, err
+	return s.finish(s.conclude())
+}
+
+func addReport(e *Engine, test Searched, runs, throttled int) {
+	report := explore.Report{Scenario: test.Test.ScenarioName(), Runs: runs}
+	e.roster.reports = append(e.roster.reports, Report{Report: report, Progress: Progress{Throttled: throttled}})
 }
 
 func TestEveryTestHasAStatus(t *testing.T) {
@@ -86,7 +88,7 @@ func TestOnlyComparedTestsCountAsRepeatingOrNot(t *testing.T) {
 func TestFaultsAreListedOnlyIfSomeWereAskedFor(t *testing.T) {
 	slow, cut := explore.Fault{Kind: "slow commit", Injected: 5}, explore.Fault{Kind: "cut", Injected: 2}
 	require.Equal(t, "b, 1 run\n  faults        slow commit 0 of 5 effective, cut 0 of 2 effective\n",
-		faultsOf([]explore.Report{
+		FaultsOf([]explore.Report{
 			{Scenario: "a", Runs: 1, Faults: []explore.Fault{slow}},
 			{Scenario: "b", Runs: 1, Faults: []explore.Fault{slow, cut}},
 		}))
@@ -94,16 +96,15 @@ func TestFaultsAreListedOnlyIfSomeWereAskedFor(t *testing.T) {
 
 func TestGroupsCountOnlyWithRunsInWhichTheirRequestsMet(t *testing.T) {
 	var out strings.Builder
-	s := New(t.Context(), Config{Races: &journey.Settings{}, Out: &out, Err: io.Discard})
-	s.service = &run.Service{}
+	s := New(t.Context(), Config{Out: &out, Err: io.Discard})
+	s.env.traits = Traits{Noun: "group", Name: Searchable.Name, Skipped: func(int, int) string { return "skipped" }}
 	for name, throttled := range map[string]int{"never": 50, "seldom": 45, "mostly": 5, "slow": 0} {
 		c := &candidate{test: run.Test{Name: name}, baseline: &run.Baseline{OwnCluster: true}}
 		if name == "slow" {
 			c.baseline.Obstacle = run.TooSlow
 		}
-		for _, test := range s.admit([]*candidate{c}) {
-			s.reports = append(s.reports, explore.Report{Scenario: test.Test.ScenarioName(), Runs: 50})
-			s.throttled[test.Test.ScenarioName()] = throttled
+		for _, test := range s.roster.admit([]*candidate{c}) {
+			addReport(s, test, 50, throttled)
 		}
 	}
 	require.NoError(t, s.conclude(), "some groups have run")

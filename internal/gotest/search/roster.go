@@ -1,0 +1,339 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// roster accounts for every test of a search: how much it was searched, or why it was not.
+type roster struct {
+	env   *env
+	build *Build
+
+	tests        map[string]run.Test     // those that can be searched, by scenario
+	examined     map[string]run.Baseline // their baselines
+	reports      []Report                // their searches
+	tally        assertions.Tally
+	accounted    []Searchable // the tests whose outcome is known
+	excluded     int          // see maxExcluded
+	unchecked    []string     // tests that could not run, and that go test skips
+	triedPlainly int          // see maxPlain
+	said         []string     // see sayOnce
+}
+
+// listTests returns the tests that the flags select. Packages without a usable test binary are reported.
+func (r *roster) listTests() (all []run.Test, _ error) {
+	usable := false
+	for _, p := range r.build.Packages {
+		names, err := []string(nil), errors.New(p.Problem)
+		if p.Problem == "" {
+			names, err = r.env.Suite.List(r.env.ctx, r.build.Test(p, ""), r.env.Pattern)
+		}
+		if errors.Is(err, run.ErrSkipsAll) {
+			r.skip(Searchable{Package: p.Path}, err.Error())
+		} else if err != nil {
+			r.exclude(Searchable{Package: p.Path, Reason: err.Error()})
+		}
+		usable = usable || err == nil
+		for _, name := range names {
+			if !gotest.Skips(r.env.Without, topOf(name)) {
+				all = append(all, r.build.Test(p, name))
+			}
+		}
+	}
+	r.env.printf("%s", r.build.localhost.Notices())
+	switch {
+	case !usable:
+		return nil, errors.New("none of these packages can be searched")
+	case len(all) == 0 && r.env.Without != "":
+		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
+	case len(all) == 0:
+		return nil, fmt.Errorf("no %s matches %q", r.env.traits.Noun, r.env.Pattern)
+	}
+	return all, nil
+}
+
+// admit returns those of the examined tests that can be searched, and accounts for the others.
+func (r *roster) admit(examined []*candidate) (searched []Searched) {
+	r.env.printf("%s", r.build.localhost.Notices())
+	for _, c := range examined {
+		test, b := c.test, *c.baseline
+		r.tally.Add(b.Assertions)
+		if len(b.Notes) > 0 {
+			r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(), strings.Join(b.Notes, ", "))
+		}
+		for _, warning := range b.Warnings {
+			r.sayOnce(warning, "warning: "+warning)
+		}
+		if b.Obstacle != run.NoObstacle {
+			r.obstructed(test, b)
+			continue
+		}
+		if b.Remedy != "" && len(b.Skipped) == 0 { // The test passes although it has not found its server.
+			r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
+				test.ScenarioName(), b.Remedy))
+		}
+		test = b.Configure(test)
+		test.EndsAll = b.EndsAll || r.env.Leaks && len(b.Left) > 0
+		name := test.ScenarioName()
+		r.tests[name], r.examined[name] = test, b
+		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
+			r.reports = append(r.reports, Report{Report: explore.Report{Scenario: name}})
+			continue
+		}
+		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before})
+	}
+	return searched
+}
+
+// sayOnce prints a line, unless an earlier one had its topic.
+func (r *roster) sayOnce(topic, line string) {
+	if !slices.Contains(r.said, topic) {
+		r.said = append(r.said, topic)
+		r.env.printf("%s\n", line)
+	}
+}
+
+// withRemedy adds what a baseline knows about missing servers to a reason.
+func withRemedy(reason string, b run.Baseline) string {
+	if b.Remedy == "" {
+		return reason
+	}
+	return reason + " (" + b.Remedy + ")"
+}
+
+// obstructed accounts for a test that cannot be searched, with the cause and the remedy.
+func (r *roster) obstructed(test run.Test, b run.Baseline) {
+	excluded := searchableOf(test, b)
+	excluded.Reason = b.Problem
+	switch b.Obstacle {
+	case run.Skips:
+		r.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))
+		return
+	case run.TooSlow:
+		excluded.Reason = withRemedy(b.Problem+", which is all that was left for it", b) +
+			"; use a longer --for, or select it with --run"
+	case run.Differs:
+		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
+	case run.AlwaysFails:
+		excluded.Reason = "it fails when it runs alone, under every schedule that was tried" + r.plainly(test, b) +
+			": " + b.Problem
+	default:
+	}
+	if b.OwnCluster && r.env.traits.NeedsClusters {
+		r.unchecked = append(r.unchecked, test.ScenarioName())
+	}
+	r.exclude(excluded)
+}
+
+// maxPlain is how many tests that always fail are tried with plain go test. Each needs a build.
+const maxPlain = 10
+
+// plainly says what plain go test does with a test that fails in every simulated run.
+func (r *roster) plainly(test run.Test, b run.Baseline) string {
+	switch {
+	case b.Remedy != "":
+		return withRemedy("", b)
+	case len(b.Notes) > 0:
+		return ", perhaps because a connection is refused (see --with and --outside)"
+	case test.With != nil || r.triedPlainly == maxPlain:
+		return ""
+	}
+	r.triedPlainly++
+	switch passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test); {
+	case err != nil:
+		return ""
+	case passes:
+		return ", but passes with plain go test, so it needs something that is not simulated"
+	}
+	return ", and also with plain go test"
+}
+
+// maxExcluded is how many tests that are not searched are printed.
+const maxExcluded = 30
+
+// exclude notes why a test, or a whole package, is not searched, and prints it.
+func (r *roster) exclude(excluded Searchable) {
+	r.accounted = append(r.accounted, excluded)
+	r.excluded++
+	switch {
+	case r.excluded <= maxExcluded:
+		r.env.printf("not searched: %s: %s\n", r.env.traits.Name(excluded), excluded.Reason)
+	case r.excluded == maxExcluded+1:
+		r.env.printf("and more that are not searched; --json and --summary list all\n")
+	}
+}
+
+func searchableOf(test run.Test, e run.Baseline) Searchable {
+	return Searchable{
+		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
+		Alone: e.Alone, SkippedSubtests: e.Skipped,
+	}
+}
+
+const noTime = "no time was left for it"
+
+// outOfTime says that tests were left out for lack of time.
+func (r *roster) outOfTime(resumes bool) {
+	tests := len(slices.DeleteFunc(slices.Clone(r.accounted), func(t Searchable) bool { return t.Reason != noTime }))
+	if tests == 0 {
+		return
+	}
+	advice := "use a longer --for, or " + r.env.traits.Narrow
+	if resumes {
+		advice = "the next call begins with what is left"
+	}
+	r.env.printf("not searched: %s for which no time was left; %s\n",
+		textfmt.Plural(tests, r.env.traits.Noun), advice)
+}
+
+// skip notes a test, or a whole package, that skips itself.
+func (r *roster) skip(skipped Searchable, reason string) {
+	skipped.Skipped, skipped.Reason = true, skipReason(reason)
+	r.accounted = append(r.accounted, skipped)
+}
+
+const noReason = "it gives no reason"
+
+func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, noReason) }
+
+// reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
+func (r *roster) reportSkipped() {
+	var lines []string
+	for _, one := range r.accounted {
+		if one.Skipped {
+			lines = append(lines, r.env.traits.Name(one)+": "+one.Reason)
+		}
+	}
+	tests := len(lines)
+	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
+		for _, skip := range r.examined[name].Skipped {
+			reason := withRemedy(skipReason(skip.Reason), r.examined[name])
+			lines = append(lines, r.tests[name].Package.Path+"."+skip.Test+": "+reason)
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	r.env.printf("%s:\n", r.env.traits.Skipped(tests, len(lines)-tests))
+	for _, line := range lines[:min(len(lines), maxExcluded)] {
+		r.env.printf("  %s\n", line)
+	}
+	if len(lines) > maxExcluded {
+		r.env.printf("  and %d more; --json and --junit list all\n", len(lines)-maxExcluded)
+	}
+}
+
+// unexamined accounts for a test whose first runs have not ended.
+func (r *roster) unexamined(c *candidate) {
+	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
+	if r.env.ctx.Err() != nil {
+		test.Reason = "the search was interrupted"
+	} else if c.slow() && c.limit >= r.env.traits.MinLimit {
+		r.obstructed(c.test, *c.baseline)
+		return
+	}
+	r.accounted = append(r.accounted, test)
+}
+
+// account adds how much a test was searched to the result. The report gets the failure of its baseline, if it has one.
+func (r *roster) account(report *Report) {
+	baseline := r.examined[report.Scenario]
+	if found := baseline.Found; found != nil {
+		report.Runs++
+		same := func(f explore.Found) bool { return f.Outcome.Failure.Same(found.Outcome.Failure) }
+		first := *found
+		if at := slices.IndexFunc(report.Found, same); at >= 0 {
+			first.Times += report.Found[at].Times
+		}
+		report.Found = slices.Insert(slices.DeleteFunc(report.Found, same), 0, first)
+	}
+	searched := searchableOf(r.tests[report.Scenario], baseline)
+	searched.Runs, searched.Earlier = report.Runs, report.earlier
+	searched.Throttled = report.Progress.Throttled
+	searched.Faults = shards.CountsOf(explore.Outcome{Faults: report.Faults}).Faults
+	switch {
+	case r.env.ctx.Err() != nil:
+	case report.Diverged != nil:
+		searched.Reason = "two runs with one seed were different"
+		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case report.Refused != nil:
+		searched.Reason = "under some schedules, " + report.Refused.Error()
+		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case report.Runs+searched.Earlier == 0 && !searched.Alone:
+		searched.Reason = noTime
+	default:
+		for _, unknown := range report.Unknown {
+			r.env.problem(fmt.Errorf("%s: there are runs without a result: %s", report.Scenario, unknown))
+		}
+	}
+	switch {
+	case len(report.Found) > 0:
+	case baseline.OnlySkips:
+		r.skip(searched, withRemedy("so are all of its subtests", baseline))
+		return
+	case searched.Throttled > 0 && searched.checkedRuns() <= 0:
+		r.skip(searched, searched.describeThrottled())
+		return
+	case searched.Throttled > searched.checkedRuns():
+		r.env.printf("%s: %s\n", r.env.traits.Name(searched), searched.describeThrottled())
+	}
+	r.accounted = append(r.accounted, searched)
+}
+
+// checkedRuns returns the number of runs that count for the coverage, with those of earlier calls.
+func (s Searchable) checkedRuns() int { return s.Runs + s.Earlier - s.Throttled }
+
+// describeThrottled says why runs of a test do not count, and what to do.
+func (s Searchable) describeThrottled() string {
+	return fmt.Sprintf("in %d of %d runs its requests did not meet, because all but one had the status 429 or 503; "+
+		"turn off the rate limiter of the service, or raise its burst", s.Throttled, s.Runs+s.Earlier)
+}
+
+// maxLeft is how many places are printed at which goroutines are left.
+const maxLeft = 10
+
+// leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
+// reports them.
+func (r *roster) leftBehind(searched []Searched) {
+	if r.env.Leaks {
+		return
+	}
+	tests := map[string][]string{} // by place
+	var places []string
+	for _, test := range searched {
+		for _, place := range r.examined[test.Test.ScenarioName()].Left {
+			place = test.Test.Package.Path + ": " + place
+			if tests[place] == nil {
+				places = append(places, place)
+			}
+			tests[place] = append(tests[place], test.Test.Name)
+		}
+	}
+	if len(places) == 0 {
+		return
+	}
+	r.env.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
+	for i, place := range places {
+		if i == maxLeft {
+			r.env.printf("  and at %s; --json lists all\n", textfmt.Plural(len(places)-i, "more place"))
+			return
+		}
+		by := tests[place][0]
+		if more := len(tests[place]) - 1; more > 0 {
+			by += " and " + textfmt.Plural(more, "more test")
+		}
+		r.env.printf("  %s, by %s\n", place, by)
+	}
+}

@@ -1,0 +1,113 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// A Suite is a kind of tests: GoTests, or the groups of package races.
+type Suite interface {
+	run.Harness
+	Traits() Traits
+	// Build compiles the tests of a search, whose servers are ready, and sets b.Packages.
+	Build(ctx context.Context, b *Build) error
+	// Open compiles the test of a failure file as the only package of b, and prepares its servers.
+	Open(ctx context.Context, b *Build, file explore.File) error
+	// Arguments returns those of the command that searches packages, with flags that each have a space in front.
+	Arguments(packages, flags string) string
+	// Describe adds what only the suite knows to a finding.
+	Describe(f *explain.Finding) error
+	// Merge orders findings for the report, and separates those that another one explains.
+	Merge(all []explain.Finding) (kept, merged []explain.Finding)
+	// Summarize says in lines what the runs have met, and returns the assertions that these lines do not cover.
+	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
+}
+
+// Traits are the words and the limits of a Suite.
+type Traits struct {
+	Command, Noun string                           // the subcommand, and its word for a test
+	Narrow        string                           // advice on how to search fewer tests
+	Name          func(Searchable) string          // the name of a test in messages
+	Skipped       func(tests, subtests int) string // the heading of those that are skipped
+
+	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
+	Ordered        bool          // tests are examined in the order of their list, not in a random one
+	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
+	NeedsClusters  bool          // a test whose cluster cannot run is an error of the search
+}
+
+// GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
+const GroupPrefix = "races:"
+
+// TestOf returns the package and the name of the test that a scenario is: "example.com/a.TestX/sub".
+func TestOf(scenario string) (path, name string, ok bool) {
+	if path, name, ok = strings.Cut(scenario, "."); ok && strings.HasPrefix(path, GroupPrefix) {
+		return path, name, true
+	}
+	path, name, ok = strings.Cut(scenario, ".Test")
+	return path, "Test" + name, ok
+}
+
+// GoTests is the Suite of ordinary Go tests.
+type GoTests struct {
+	run.GoTest
+	Packages []string // patterns, as for go test
+}
+
+// Traits implements Suite.
+func (GoTests) Traits() Traits {
+	return Traits{
+		Command: "test", Noun: "test", Narrow: "name packages", Name: Searchable.Name, NeedsClusters: true,
+		Skipped: func(tests, subtests int) string {
+			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"
+		},
+	}
+}
+
+// Build implements Suite.
+func (g GoTests) Build(_ context.Context, b *Build) error { return b.build(g.Packages) }
+
+// Open implements Suite.
+func (GoTests) Open(_ context.Context, b *Build, file explore.File) error {
+	path, _, _ := TestOf(file.Scenario)
+	if err := b.build([]string{path}); err != nil {
+		return err
+	}
+	if problem := b.Packages[0].Problem; problem != "" {
+		return fmt.Errorf("%s: %s", path, problem)
+	}
+	return b.PrepareRecordedServers(file, b.Packages[0])
+}
+
+// Arguments implements Suite.
+func (GoTests) Arguments(packages, flags string) string { return strings.TrimSpace(packages + flags) }
+
+// Describe implements Suite.
+func (GoTests) Describe(*explain.Finding) error { return nil }
+
+// Merge implements Suite.
+func (GoTests) Merge(all []explain.Finding) (kept, merged []explain.Finding) { return all, nil }
+
+// Summarize implements Suite.
+func (GoTests) Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count) {
+	return FaultsOf(reports), counts
+}
+
+// FaultsOf returns how often the machines of clusters had each kind of fault, and how often it took effect. It leaves
+// out the tests that had only the delays which nobody has to ask for.
+func FaultsOf(reports []explore.Report) string {
+	disturbed := slices.DeleteFunc(slices.Clone(reports), func(r explore.Report) bool {
+		return !slices.ContainsFunc(r.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
+	})
+	return explore.DescribeDemands(disturbed, make([]explore.Demands, len(disturbed)))
+}

@@ -1,0 +1,117 @@
+// Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
+// journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
+//
+//simvet:outside it builds and runs programs
+package races
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// suite has the groups of a job file.
+type suite struct {
+	spec     journey.Spec
+	specFile string // where the driver reads spec
+	service  nodes.Service
+	groups   []journey.Group
+
+	mu       sync.Mutex                 // guards verdicts, since runs are concurrent
+	verdicts map[string]journey.Verdict // what the driver has recorded, by the key of the failure
+}
+
+// New returns the suite for the arguments of windtunnel races.
+func New(settings journey.Settings) search.Suite {
+	return &suite{spec: journey.Spec{Settings: settings}, verdicts: map[string]journey.Verdict{}}
+}
+
+// SuiteOf returns the suite that can open a failure file.
+func SuiteOf(file explore.File) search.Suite {
+	if strings.HasPrefix(file.Scenario, search.GroupPrefix) {
+		return New(journey.Settings{})
+	}
+	return search.GoTests{}
+}
+
+// Traits implements search.Suite.
+func (*suite) Traits() search.Traits {
+	return search.Traits{
+		Command: "races", Noun: "group", Narrow: "select groups with --run", Ordered: true, ShowsFirstRuns: true,
+		MinLimit: 30 * time.Second, // Groups take about equally long, so a shorter round would be lost for all.
+		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
+		Skipped:  func(groups, _ int) string { return textfmt.Plural(groups, "group") + " could check nothing" },
+	}
+}
+
+// Arguments implements search.Suite.
+func (s *suite) Arguments(_, flags string) string {
+	settings := s.spec.Settings
+	for _, word := range slices.Concat(settings.Flags(), []string{"--", settings.Program}, settings.Args) {
+		flags += " " + textfmt.ShellQuote(word)
+	}
+	return textfmt.ShellQuote(settings.File) + flags
+}
+
+// List implements run.Harness.
+func (s *suite) List(_ context.Context, _ run.Test, pattern string) (names []string, _ error) {
+	for _, g := range s.groups {
+		names = append(names, g.Name())
+	}
+	return gotest.Select(pattern, names), nil
+}
+
+// Rules implements run.Harness. What a short read breaks is no race of a group.
+func (s *suite) Rules(test string) run.Rules {
+	g, _ := s.group(test)
+	recorded := journey.Recorded{Settings: s.spec.Settings, Group: g}
+	return run.Rules{Settings: []explore.Setting{recorded.Setting()}, UsualConditions: true, JudgedAtEnd: true}
+}
+
+// Start implements run.Harness. It runs the driver, and keeps its verdict.
+func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
+	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
+	if g, ok := s.group(t.Name); ok {
+		p.Env = append(p.Env, g.Variable())
+	}
+	r, err := t.StartService(ctx, p, o, &s.service)
+	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
+	if key, v, ok := journey.ReadVerdict(r.Records); ok {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.verdicts[key] = v
+	}
+	return r, err
+}
+
+// verdictOf returns the verdict of the runs that have failed with a key.
+func (s *suite) verdictOf(key string) journey.Verdict {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if v, ok := s.verdicts[key]; ok {
+		return v
+	}
+	return journey.Verdict{Rank: journey.Unranked}
+}
+
+// group returns the group that has the name of a test.
+func (s *suite) group(test string) (_ journey.Group, ok bool) {
+	at := slices.IndexFunc(s.groups, func(g journey.Group) bool { return g.Name() == test })
+	if at < 0 {
+		return journey.Group{}, false
+	}
+	return s.groups[at], true
+}
