@@ -65,7 +65,7 @@ type Log struct {
 	// Dump is what the runtime has printed when the process crashed: the cause, and the stacks of all goroutines.
 	Dump       string
 	Deadlocked bool    // it crashed because no goroutine could run
-	Race       []Frame // Race has the frames of the race detector's reports, in their order.
+	Race       []Frame // Race has the frames of the race detector's reports, each stack from the outside in.
 	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
 	OldLibrary bool    // its version of package sim/ops prints its reports
 

@@ -1,6 +1,7 @@
 // Package verdict decides how a run of a test has ended. It is a pure function of the records that the patched runtime
 // and the patched package testing have written (package records). What the test has printed may be quoted in a message,
-// but it decides neither whether the run has failed, nor how, nor the key of the failure.
+// but it decides neither whether the run has failed, nor how, nor the key of the failure. The one exception is the
+// line of a data race: the printed report says which of the recorded frames is the access.
 //
 // The first of these that applies is the failure of a run:
 //

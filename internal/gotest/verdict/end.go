@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -45,10 +46,33 @@ func (j judge) end() *explore.Failure {
 
 // race describes the first data race.
 func (j judge) race() *explore.Failure {
-	f := j.locate(DataRace, j.log.Race)
-	_, report, _ := strings.Cut(program.WithoutInternals(j.printed()), raceWarning)
-	f.Message = "data race" + gotest.Clip(report, 40)
+	report, frames := j.raceReport()
+	if j.released {
+		frames = j.log.Race
+	}
+	f := j.locate(DataRace, frames)
+	f.Message = "data race" + gotest.Clip(program.WithoutInternals(report), 40)
 	return f
+}
+
+// raceReport returns the output from the first report of the race detector on, and the frames of that report, beginning
+// with the access.
+//
+// The records prove that there was a race, but they have each stack from the outside in, and not where it ends. So the
+// order is taken from the printed report that has the recorded frame. Only if the test has redirected its standard
+// error do the recorded frames stand in for it.
+func (j judge) raceReport() (report string, frames []records.Frame) {
+	recorded, inProgram := j.programFrame(j.log.Race)
+	isRecorded := func(f records.Frame) bool { return f.File == recorded.File && f.Line == recorded.Line }
+	reports := strings.Split(j.printed(), raceWarning)[1:]
+	for i, text := range reports {
+		text, _, _ = strings.Cut(text, "\n==================")
+		frames = framesOf(text, raceFrame)
+		if inProgram && slices.ContainsFunc(frames, isRecorded) {
+			return strings.Join(reports[i:], raceWarning), frames
+		}
+	}
+	return strings.Join(reports, raceWarning), j.log.Race
 }
 
 // crash describes a panic, a fatal error or a fatal signal by what the runtime has said about it.

@@ -24,7 +24,7 @@ var (
 	raceAccess = regexp.MustCompile(`(?mi)^(previous )?(atomic )?(read|write) at 0x.*\n(  .*\n)+`)
 	failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)`)
 	loggedLine = regexp.MustCompile(`(?m)^\s+(\S+\.go:\d+): `)
-	raceFrame  = regexp.MustCompile(`(?m)^  (\S.*)\(\)\n      (\S+):(\d+)`)
+	raceFrame  = regexp.MustCompile(`(?m)^  (\S.*)\(\)\n      (\S.*?):(\d+)(?: |$)`)
 )
 
 // dumpIn returns the last report of a crash in a text.

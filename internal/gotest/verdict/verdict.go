@@ -57,7 +57,8 @@ type judge struct {
 	pkg gotest.Package
 	run overlay.Result
 	log records.Log
-	// released names a waiting test after the innermost line of a dependency, as released versions do.
+	// released names a waiting test after the innermost line of a dependency, and a data race after the outermost line
+	// of its goroutine, as some released versions do.
 	released bool
 }
 
@@ -100,6 +101,9 @@ func (j judge) describe(v *Verdict) {
 	if node := j.log.Node; node != nil {
 		v.Failure, v.EndedNode = j.nodeFailure(node), node.Name
 		v.formerKeys = []string{nodeEnds(node)}
+		if SymptomOf(v.Failure) == DataRace {
+			v.formerKeys = append(v.formerKeys, j.locate(DataRace, node.Log.Race).Key)
+		}
 		return
 	}
 	v.Failure, v.formerKeys = j.processFailure()

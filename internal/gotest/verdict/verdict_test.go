@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -157,4 +158,27 @@ func TestATestThatWaitsInADependencyIsNamedAfterItsOwnLine(t *testing.T) {
 	require.Contains(t, v.Failure.Message, "queue/queue.go:50 (sync.Mutex.Lock in sync.(*Mutex).Lock)")
 	require.True(t, v.HadKey("deadlock at /modules/lock.go:46"), "files of released versions have that key")
 	require.False(t, v.HadKey("deadlock at queue/queue.go:7"))
+}
+
+func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
+	printed := func(stack ...records.Frame) string {
+		text := raceWarning + "\nWrite at 0x00c0 by goroutine 8:\n"
+		for _, f := range stack {
+			text += fmt.Sprintf("  %s()\n      %s:%d +0x2a\n", f.Function, f.File, f.Line)
+		}
+		return text + "==================\n"
+	}
+	loop, access := inProgram("loop", 5), records.Frame{Function: "m/a.Add", File: "/m/a b/add.go", Line: 40}
+	log := records.Log{Race: []records.Frame{loop, access, inTesting("x"), inTest(9)}}
+	output := printed(inProgram("quoted", 1)) + printed(inTesting("x"), access, loop) + printed(inTest(3), loop)
+	for name, r := range map[string]overlay.Result{
+		"test": {Records: log, Output: []byte(output)},
+		"node": {Records: records.Log{Node: &records.Node{Name: "a", Log: log, Output: output}}},
+	} {
+		v := Of(queue, r, Rules{})
+		require.Equal(t, "data race at a b/add.go:40", v.Failure.Key, name)
+		require.Equal(t, "a.Add", v.Failure.Function, name)
+		require.NotContains(t, v.Failure.Message, "quoted", name)
+		require.True(t, v.HadKey("data race at queue/queue.go:5"), name)
+	}
 }
