@@ -90,10 +90,15 @@ func PatternOf(test string) string {
 }
 
 // Select returns the top-level tests that match a pattern of go test -run, each with what selects its subtests:
-// "TestX/a|b" for "TestX/a|TestX/b".
+// "TestX/a|b" for "TestX/a|TestX/b". A name that both a package and its external test package declare is returned
+// once, because no pattern runs only one of the two.
 func Select(pattern string, tests []string) (names []string) {
-	selected := parseSelection(pattern)
+	selected, seen := parseSelection(pattern), map[string]bool{}
 	for _, name := range tests {
+		if seen[name] {
+			continue
+		}
+		seen[name] = true
 		if below, ok := selected.below(name); ok && below != "" {
 			names = append(names, name+"/"+below)
 		} else if ok {

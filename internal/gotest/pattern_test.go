@@ -39,3 +39,9 @@ func TestPatternOfSubtestsIsThatOfTheUser(t *testing.T) {
 		"go test -run TestX/load runs TestX/load_twice, too")
 	require.Equal(t, "^TestX$/a|^TestX$/b/c", PatternOf("TestX/a|b/c"))
 }
+
+func TestANameOfTwoTestPackagesIsSelectedOnce(t *testing.T) {
+	listed := []string{"TestA", "TestB", "TestA"}
+	require.Equal(t, []string{"TestA", "TestB"}, Select("", listed))
+	require.Equal(t, []string{"TestA/x"}, Select("A/x", listed))
+}
