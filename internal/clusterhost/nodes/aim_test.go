@@ -69,10 +69,11 @@ func TestFormOfAnotherTestGivesValidAnswers(t *testing.T) {
 }
 
 func TestAReportHasNoRawByteOfARequestToADatabase(t *testing.T) {
-	db := &node{name: "db", program: control.Request{Guest: &control.Guest{Kind: control.Postgres}}}
+	db := newNode("db")
+	db.program.Guest = &control.Guest{Kind: control.Postgres}
 	e := triggerEvent{peer: db, kind: guessKind([]byte("B\x00\x00")), timing: AfterSending}
 	require.Equal(t, "after sending a request to db", e.describe())
 	require.Equal(t, "after sending 0x42 (under 4 bytes) to db", e.String())
-	e.peer = &node{name: "peer"}
+	e.peer = newNode("peer")
 	require.Equal(t, e.String(), e.describe())
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/dockerapi"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
@@ -19,10 +20,12 @@ type container struct {
 	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
 	stopping   bool            // stopping says that the test has asked it to end.
 	outputRead int64           // outputRead is the offset up to which the engine has the output.
+	onReady    func(at int64)  // onReady is called when the setup ends. It is nil in a run without faults.
+	onExit     func()
 }
 
 // dockerClient is the peer of a server for the commands that run in its container.
-var dockerClient = &node{name: "docker", address: hostAddress}
+var dockerClient = &node{Endpoint: &network.Endpoint{Name: "docker", Address: hostAddress}}
 
 // Refusal is something that a test has asked of the simulated Docker in vain.
 type Refusal struct {
@@ -36,7 +39,7 @@ func (l *LocalRun) refuse(what dockerapi.Refusal, at time.Duration) {
 	}
 }
 
-func (c *cluster) hasDocker() bool { return c.Local != nil && c.Local.images != nil }
+func (r *Run) hasDocker() bool { return r.Local != nil && r.Local.images != nil }
 
 // isSpared reports whether a node gets no faults because the test is setting it up, has paused it, or is stopping it.
 func (n *node) isSpared() bool {
@@ -45,12 +48,9 @@ func (n *node) isSpared() bool {
 
 // noteRequest ends the setup of a container with its first work. The faults of a test begin with the first container
 // that is ready: most tests are much shorter than their setup.
-func (c *cluster) noteRequest(server *node, setup *dbwire.Setup, f frame, inTransaction bool) {
-	if server.container == nil || !server.container.inSetup || len(c.Local.Faults) == 0 {
-		return
-	}
-	if setup.Ends(f.data, inTransaction) {
-		server.container.inSetup = false
-		c.at(f.at, c.disturbLocal)
+func (ct *container) noteRequest(setup *dbwire.Setup, f frame, inTransaction bool) {
+	if ct != nil && ct.inSetup && ct.onReady != nil && setup.Ends(f.Data, inTransaction) {
+		ct.inSetup = false
+		ct.onReady(f.At)
 	}
 }

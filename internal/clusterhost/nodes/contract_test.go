@@ -11,13 +11,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// This file has the contract of both fault planners, the nemesis of package sim and cluster.disturb: what searching,
+// This file has the contract of both fault planners, the nemesis of package sim and injector.disturb: what searching,
 // shrinking and replaying rely on. No process runs, so it leaves out crashes, which end one.
 
 const (
@@ -52,7 +53,7 @@ func forEachPlanner(t *testing.T, test func(t *testing.T, run planner)) {
 	t.Run("cluster", func(t *testing.T) {
 		machines := machinesWithDisks(t, "a", "b", "c")
 		test(t, func(t require.TestingT, kinds []sim.FaultKind, chooser choice.Chooser) plan {
-			return planInCluster(t, idleCluster(chooser, machines...), kinds)
+			return planInCluster(t, idleCluster(Run{Chooser: chooser}, machines...), kinds)
 		})
 	})
 }
@@ -64,40 +65,41 @@ func sharedKinds() []sim.FaultKind {
 	}
 }
 
-func machinesWithDisks(t *testing.T, names ...string) (machines []node) {
+func machinesWithDisks(t *testing.T, names ...string) (machines []*node) {
 	for _, name := range names {
 		disk, err := nodedisk.New(t.TempDir(), name, nodedisk.Options{})
 		require.NoError(t, err)
 		t.Cleanup(disk.Close)
-		machines = append(machines, node{name: name, disk: disk})
+		machines = append(machines, &node{Endpoint: &network.Endpoint{Name: name}, disk: disk})
 	}
 	return machines
 }
 
-func planInCluster(t require.TestingT, c *cluster, kinds []sim.FaultKind) (p plan) {
+func planInCluster(t require.TestingT, c *rig, kinds []sim.FaultKind) (p plan) {
 	var names []string
 	for _, kind := range kinds {
 		names = append(names, kind.String())
 	}
-	require.NoError(t, c.disturb(names))
+	require.NoError(t, c.injector.disturb(names))
 	for at := lookEvery; at < faultsLast; at += lookEvery {
-		c.after(at, func() { p.during = append(p.during, lookAtCluster(c)) })
+		c.clock.After(at, func() { p.during = append(p.during, lookAtCluster(c)) })
 	}
-	c.after(faultsLast, c.calm)
+	c.clock.After(faultsLast, c.injector.calm)
 	advance(c, faultsLast+time.Second)
 	p.after = lookAtCluster(c)
 	advance(c, time.Hour)
-	require.NoError(t, c.err)
-	for _, fault := range c.faults {
+	require.NoError(t, c.outcome.err)
+	for _, fault := range c.outcome.faults {
 		p.faults = append(p.faults, plannedFault{fault.Kind, fault.At})
 	}
 	return p
 }
 
-func lookAtCluster(c *cluster) (l look) {
-	for _, n := range c.servers() {
-		l.paused = l.paused || n.paused
-		l.cutOff = l.cutOff || slices.ContainsFunc(c.nodes, func(other *node) bool { return c.separated(n, other) })
+func lookAtCluster(c *rig) (l look) {
+	for _, n := range c.roster.servers() {
+		l.paused = l.paused || n.Paused
+		isCutOff := func(other *node) bool { return c.net.Separated(n.Endpoint, other.Endpoint) }
+		l.cutOff = l.cutOff || slices.ContainsFunc(c.roster.nodes, isCutOff)
 		if n.skew != 0 {
 			l.skews = append(l.skews, time.Duration(n.skew))
 		}

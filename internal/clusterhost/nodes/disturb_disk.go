@@ -26,44 +26,40 @@ func (active diskFaults) bounded() nodedisk.Faults {
 }
 
 // setDiskFaults replaces the faults that a disk has from one cause. Those of other causes stay.
-func (c *cluster) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
+func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
 	if err := n.disk.SetFaults(faults); err != nil { // they are not valid
 		return err
 	}
-	if n.diskFaults == nil || c.Test.FirstModel { // in that model, each change replaces all faults
+	if n.diskFaults == nil || in.run.Test.FirstModel { // in that model, each change replaces all faults
 		n.diskFaults = diskFaults{}
 	}
 	n.diskFaults[cause] = faults
 	if faults == (nodedisk.Faults{}) {
 		delete(n.diskFaults, cause)
 	}
-	if c.hasSecondModel() {
+	if in.run.hasSecondModel() {
 		return n.disk.SetFaults(n.diskFaults.combined())
 	}
 	return n.disk.SetFaults(n.diskFaults.bounded())
 }
 
-func (d *disturbance) slowDisk(e *episode) func() {
+func (in *injector) slowDisk(e *episode, n *node) func() {
 	by := slowDisks[e.strength]
-	return d.breakDisk(e, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
+	return in.breakDisk(e, n, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
 }
 
-func (d *disturbance) fullDisk(e *episode) func() {
-	return d.breakDisk(e, "its disk is full", nodedisk.Faults{Full: true})
+func (in *injector) fullDisk(e *episode, n *node) func() {
+	return in.breakDisk(e, n, "its disk is full", nodedisk.Faults{Full: true})
 }
 
-func (d *disturbance) failingDisk(e *episode) func() {
+func (in *injector) failingDisk(e *episode, n *node) func() {
 	rate := failingDisks[e.strength]
-	return d.breakDisk(e, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
+	return in.breakDisk(e, n, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
 }
 
 // breakDisk gives the disk of a node one kind of fault. A program may end for it, and is then started again.
-func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults) func() {
-	n := d.target(e)
-	if n == nil {
-		return nil
-	}
-	affected := func() uint64 {
+func (in *injector) breakDisk(e *episode, n *node, text string, faults nodedisk.Faults) func() {
+	in.countEffects(e, func() uint64 {
 		status := n.disk.Status()
 		switch {
 		case faults.Full:
@@ -72,14 +68,11 @@ func (d *disturbance) breakDisk(e *episode, text string, faults nodedisk.Faults)
 			return status.Failed
 		}
 		return status.Slowed
-	}
-	before := affected()
+	})
 	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
-	d.fail(d.setDiskFaults(n, e.fault, faults))
-	d.count[e.fault] = func() { e.fault.Effects = affected() - before }
+	in.outcome.fail(in.setDiskFaults(n, e.fault, faults))
 	return func() {
-		d.count[e.fault]()
-		d.fail(d.setDiskFaults(n, e.fault, nodedisk.Faults{}))
-		d.restart(n)
+		in.outcome.fail(in.setDiskFaults(n, e.fault, nodedisk.Faults{}))
+		in.machines.restart(n)
 	}
 }

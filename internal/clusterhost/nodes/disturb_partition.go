@@ -3,7 +3,13 @@ package nodes
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // The shapes of the partitions that a run draws. Their numbers are in failure files. Unless it says otherwise, the test
@@ -27,9 +33,9 @@ var (
 
 // shapeOf returns the partition of an episode among at least one server. A shape that needs more servers than there are
 // becomes a simpler one.
-func shapeOf(e *episode, servers []*node, busiest *node) *partition {
+func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 	bits := min(len(servers), 15)
-	subset := func(mask int) (side []*node) {
+	subset := func(mask int) (side []string) {
 		for i, n := range servers {
 			if mask>>(i%bits)&1 == 1 {
 				side = append(side, n)
@@ -37,55 +43,78 @@ func shapeOf(e *episode, servers []*node, busiest *node) *partition {
 		}
 		return side
 	}
-	p := &partition{side: subset(1 + e.where%(1<<bits-1))}
+	p := &network.Partition{Side: subset(1 + e.where%(1<<bits-1))}
 	if e.shape == shapeLossy {
-		p.loss, p.seed = lossyLinks[e.strength], uint64(e.where)
+		p.Loss, p.Seed = lossyLinks[e.strength], uint64(e.where)
 	}
 	if e.shape == shapeCutOff || e.shape == shapeLossy || len(servers) == 1 {
 		return p
 	}
-	p.side = subset(1 + e.where%(1<<bits-2)) // not all of them
+	p.Side = subset(1 + e.where%(1<<bits-2)) // not all of them
 	if e.shape == shapeBusiest || e.side >= sides/2 {
-		p.side = []*node{busiest}
+		p.Side = []string{busiest}
 	}
-	p.others, p.oneWay = without(servers, p.side), e.shape == shapeOneWay
-	if p.oneWay && e.side%2 == 1 || e.shape == shapeBridge && len(p.others) == 1 {
-		p.side, p.others = p.others, p.side
+	p.Others, p.OneWay = without(servers, p.Side), e.shape == shapeOneWay
+	if p.OneWay && e.side%2 == 1 || e.shape == shapeBridge && len(p.Others) == 1 {
+		p.Side, p.Others = p.Others, p.Side
 	}
-	if e.shape == shapeBridge && len(p.others) > 1 {
-		bridge := e.strength % len(p.others)
-		p.others = slices.Delete(p.others, bridge, bridge+1)
+	if e.shape == shapeBridge && len(p.Others) > 1 {
+		bridge := e.strength % len(p.Others)
+		p.Others = slices.Delete(p.Others, bridge, bridge+1)
 	}
 	return p
 }
 
 // partition disturbs the links between some nodes.
-func (d *disturbance) partition(e *episode) func() {
-	servers := d.targets()
-	if len(servers) == 0 {
-		return nil
-	}
-	p := shapeOf(e, servers, d.busiestOf(servers))
+func (in *injector) partition(e *episode, servers []*node) func() {
+	p := shapeOf(e, namesOf(servers), busiest(servers, in.clock.Now).Name)
+	in.countEffects(e, func() uint64 { return p.Affected })
 	e.fault.Text = fmt.Sprintf("%v for %v", p, e.lasts)
 	if e.shape == shapeFlapping {
 		e.fault.Text = fmt.Sprintf("%v %d times in %v", p, flaps[e.strength], e.lasts)
-		d.flap(p, flaps[e.strength], e.lasts)
+		in.flap(p, flaps[e.strength], e.lasts)
 	}
-	d.setPartitions(append(d.partitions, p))
-	d.count[e.fault] = func() { e.fault.Effects = p.affected }
+	in.net.SetPartitions(append(in.net.Partitions(), p))
 	return func() {
-		d.count[e.fault]()
-		d.setPartitions(slices.DeleteFunc(d.partitions, func(other *partition) bool { return other == p }))
+		in.net.SetPartitions(slices.DeleteFunc(in.net.Partitions(), func(o *network.Partition) bool { return o == p }))
 	}
 }
 
 // flap opens and closes a partition, so that it is closed several times, first and last in a period.
-func (d *disturbance) flap(p *partition, times int, period time.Duration) {
+func (in *injector) flap(p *network.Partition, times int, period time.Duration) {
 	phases := time.Duration(2*times - 1)
 	for phase := time.Duration(1); phase < phases; phase++ {
-		d.after(period*phase/phases, func() {
-			p.open = !p.open
-			d.setPartitions(d.partitions)
+		in.clock.After(period*phase/phases, func() {
+			p.Open = !p.Open
+			in.net.SetPartitions(in.net.Partitions())
 		})
 	}
+}
+
+// split adds the partition that a test asks for.
+func (in *injector) split(r control.Request) error {
+	p := &network.Partition{Side: namesOf(in.roster.allNamed(r.Nodes))}
+	if r.Action == control.Split {
+		p.Others = namesOf(in.roster.allNamed(r.Split.Others))
+		p.OneWay, p.Loss, p.Seed = r.Split.OneWay, r.Split.Loss, in.run.Test.Seed
+		if len(p.Others) == 0 {
+			p.Others = without(namesOf(in.roster.servers()), p.Side)
+		}
+		switch side, others := strings.Join(p.Side, ", "), strings.Join(p.Others, ", "); {
+		case p.Loss < 0 || p.Loss > 999:
+			return fmt.Errorf("the loss is %d, must be 1 to 999 of a thousand packets, or 0 to block all", p.Loss)
+		case len(p.Side) == 0 || len(p.Others) == 0:
+			return fmt.Errorf("it needs nodes on both sides, and has [%s] and [%s]; to cut off the test, use Partition",
+				side, others)
+		case len(without(p.Others, p.Side)) < len(p.Others):
+			return fmt.Errorf("a node is on both sides, [%s] and [%s]", side, others)
+		}
+	}
+	in.record.note(world, trace.Fault, eventtext.Fault(eventtext.Partition, p.String()))
+	in.net.SetPartitions(append(in.net.Partitions(), p))
+	return nil
+}
+
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -28,18 +29,17 @@ type shutdown struct {
 }
 
 // restartGracefully begins a restart as a deployment does it. The episode ends by itself, so there is nothing to undo.
-func (d *disturbance) restartGracefully(e *episode) func() {
-	n := d.target(e)
-	if n == nil || !n.canShutDown() {
+func (in *injector) restartGracefully(e *episode, n *node) func() {
+	if !n.canShutDown() {
 		return nil
 	}
-	s := shutdown{disturbance: d, downtime: e.lasts}
+	s := shutdown{disturbance: in.disturbed, downtime: e.lasts}
 	if e.shape == restartRolling {
-		targets := d.targets()
+		targets := in.targets()
 		first := slices.Index(targets, n)
 		s.remaining = slices.Concat(targets[first+1:], targets[:first])
 	}
-	d.beginShutdown(n, s, e.fault)
+	in.beginShutdown(n, s, e.fault)
 	if len(s.remaining) > 0 {
 		e.fault.Text = "a rolling restart begins: " + e.fault.Text
 	}
@@ -47,7 +47,7 @@ func (d *disturbance) restartGracefully(e *episode) func() {
 }
 
 // canShutDown reports whether the program of the node runs, and is not shutting down already.
-func (n *node) canShutDown() bool { return n.process != nil && !n.paused && n.shutdown == nil }
+func (n *node) canShutDown() bool { return n.process != nil && !n.Paused && n.shutdown == nil }
 
 // stopSignal returns the signal that stops the program of the node, and its name. PostgreSQL is deployed with SIGINT,
 // because after SIGTERM it waits for all of its clients to disconnect.
@@ -59,61 +59,61 @@ func (n *node) stopSignal() (syscall.Signal, string) {
 }
 
 // beginShutdown signals the program of a node, and kills it unless it exits within the grace period.
-func (c *cluster) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
+func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	signal, name := n.stopSignal()
 	fault.Text, fault.Effects = fmt.Sprintf("it gets %s, and starts again %v after its exit", name, s.downtime), 1
 	n.ending, n.shutdown = true, &s
-	c.arrive(n, frame{kind: frameSignal, at: c.now, port: uint64(signal)})
-	c.after(gracePeriod, func() {
-		if n.shutdown == &s && !c.finished {
+	in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: in.clock.Now, Port: uint64(signal)})
+	in.clock.After(gracePeriod, func() {
+		if n.shutdown == &s && !in.roster.finished {
 			fault.Text += fmt.Sprintf("; it has not exited after %v, and is killed", gracePeriod)
-			c.end(n)
+			in.machines.end(n)
 		}
 	})
 }
 
 // endShutdown plans the start of a program that has ended during a graceful restart, for whatever reason.
-func (c *cluster) endShutdown(n *node) {
-	s, life := *n.shutdown, c.lives[n.name]
+func (in *injector) endShutdown(n *node) {
+	s, life := *n.shutdown, n.life
 	n.shutdown = nil
 	// After a power cut, the signal may still be pending. It must not reach the next process.
-	n.pending = slices.DeleteFunc(n.pending, func(f frame) bool { return f.kind == frameSignal })
+	n.Pending = slices.DeleteFunc(n.Pending, func(f frame) bool { return f.Kind == shm.FrameSignal })
 	if s.disturbance.ended {
 		s.downtime = 0
 	}
-	c.after(s.downtime, func() {
+	in.clock.After(s.downtime, func() {
 		// Calm has started the programs that were down, and the test may have stopped them again since.
 		startedByCalm := s.disturbance.ended && s.downtime > 0
-		if c.lives[n.name] == life && !startedByCalm && !c.finished {
-			c.restart(n)
+		if n.life == life && !startedByCalm && !in.roster.finished {
+			in.machines.restart(n)
 		}
-		c.replyWhenRestarted()
-		c.after(s.downtime, s.continueRolling)
+		in.replyWhenRestarted()
+		in.clock.After(s.downtime, func() { in.continueRolling(s) })
 	})
 }
 
 // continueRolling stops the next node of a rolling restart. It skips those that another fault has stopped.
-func (s shutdown) continueRolling() {
-	d, next := s.disturbance, slices.IndexFunc(s.remaining, (*node).canShutDown)
-	if d.ended || next < 0 {
+func (in *injector) continueRolling(s shutdown) {
+	next := slices.IndexFunc(s.remaining, (*node).canShutDown)
+	if s.disturbance.ended || next < 0 {
 		return
 	}
 	n := s.remaining[next]
 	s.remaining = s.remaining[next+1:]
-	fault := &overlay.Fault{Kind: gracefulRestart, Node: n.name, At: d.passed()}
-	d.addFault(fault)
-	d.beginShutdown(n, s, fault)
+	fault := in.addFault(gracefulRestart, n.Name)
+	in.beginShutdown(n, s, fault)
 	fault.Text = "the rolling restart continues: " + fault.Text
 }
 
 // replyWhenRestarted replies to the calls of Calm, unless a program is still shutting down. Calm promises that all
 // programs run, and killing one before its grace period has ended would be a crash that the test has not asked for.
-func (c *cluster) replyWhenRestarted() {
-	if len(c.calming) == 0 || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.shutdown != nil }) {
+func (in *injector) replyWhenRestarted(calls ...func(control.Reply)) {
+	in.calming = append(in.calming, calls...)
+	if slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.shutdown != nil }) {
 		return
 	}
-	for _, talk := range c.calming {
-		talk.reply(control.Reply{})
+	for _, respond := range in.calming {
+		respond(control.Reply{})
 	}
-	c.calming = nil
+	in.calming = nil
 }

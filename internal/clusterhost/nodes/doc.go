@@ -13,7 +13,11 @@
 // between windows, at one moment for all nodes.
 //
 // Each machine has a disk (package nodedisk). What goes wrong with machines, disks and the network is a request of the
-// test, or a choice of the run: see cluster.disturb and cluster.schedulePowerCut.
+// test, or a choice of the run: see injector.disturb and injector.schedulePowerCut.
+//
+// Run.assemble connects the parts. The loop decides what runs next, and the controller serves the test. Both drive the
+// cluster, which runs the processes. Below it are the faults (injector, replyFaults, triggers, delays), and below those
+// the packages network and eventqueue. A part reaches one above it only through a callback, or the interface machines.
 //
 //simvet:outside it runs processes
 package nodes

@@ -2,8 +2,11 @@ package nodes
 
 import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/process/memfile"
 )
+
+type frame = network.Frame
 
 // memory is shared with the process of a node.
 type memory struct{ *memfile.Shared[shm.Node] }
@@ -13,17 +16,17 @@ func newMemory() (memory, error) {
 	return memory{shared}, err
 }
 
-const maxName = shm.MaxName
-
-func (m memory) setName(name string) { m.Value.NameLen = uint64(copy(m.Value.Name[:maxName], name)) }
+func (m memory) setName(name string) {
+	m.Value.NameLen = uint64(copy(m.Value.Name[:shm.MaxName], name))
+}
 
 // receive puts the frames that arrive before a moment where the node finds them, and returns the others. Those that do
 // not fit follow later.
 func (m memory) receive(pending []frame, until int64) []frame {
 	inbox := m.Value.Inbox[:]
 	left := inbox
-	for len(pending) > 0 && pending[0].at < until && pending[0].size() <= len(left) {
-		left = pending[0].encode(left)
+	for len(pending) > 0 && pending[0].At < until && pending[0].Size() <= len(left) {
+		left = pending[0].Encode(left)
 		pending = pending[1:]
 	}
 	m.Value.Received = uint64(len(inbox) - len(left))
@@ -35,7 +38,7 @@ func (m memory) sent() []frame {
 	var frames []frame
 	for left := m.Value.Outbox[:m.Value.Sent]; len(left) > 0; {
 		var f frame
-		f, left = decodeFrame(left)
+		f, left = network.DecodeFrame(left)
 		frames = append(frames, f)
 	}
 	m.Value.Sent = 0

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
@@ -29,26 +31,20 @@ type messageKinds struct {
 	latest   map[uint64][]byte      // the beginning of that, if it was for an installed server
 }
 
-// kindOf returns the kind of a frame with data. That of a reply names the request.
-func (c *cluster) kindOf(from, to *node, f frame) messageKind {
-	known := &c.triggers.kinds
-	if known.ofLink == nil {
-		known.ofLink, known.requests = map[[2]*node][]messageKind{}, map[uint64]messageKind{}
-		known.latest = map[uint64][]byte{}
-	}
-	kind, link := cmp.Or(databaseKind(from, to, f.data), guessKind(f.data)), [2]*node{from, to}
-	conn := c.conns[f.conn]
-	onConnection := f.kind == frameData && conn != nil
-	if request := known.requests[f.conn]; onConnection && conn.sockets[0].node != from && request != "" {
+// classify returns the kind of a frame with data. That of a reply names the request.
+func (known messageKinds) classify(from, to *node, conn *network.Conn, f frame) messageKind {
+	kind, link := cmp.Or(databaseKind(from, to, f.Data), guessKind(f.Data)), [2]*node{from, to}
+	onConnection := f.Kind == shm.FrameData && conn != nil
+	if request := known.requests[f.Conn]; onConnection && conn.Client() != from.Endpoint && request != "" {
 		kind += " for " + request
 	}
 	if guest := from.program.Guest; guest != nil && onConnection {
-		if _, name := dbwire.ClassifyReply(dbwire.Protocol(guest.Kind), known.latest[f.conn], f.data); name != "" {
+		if _, name := dbwire.ClassifyReply(dbwire.Protocol(guest.Kind), known.latest[f.Conn], f.Data); name != "" {
 			kind = messageKind("the reply to " + name)
 		}
 	}
 	if to.program.Guest != nil && onConnection {
-		known.latest[f.conn] = bytes.Clone(f.data[:min(len(f.data), maxKindBytes)])
+		known.latest[f.Conn] = bytes.Clone(f.Data[:min(len(f.Data), maxKindBytes)])
 	}
 	if !slices.Contains(known.ofLink[link], kind) {
 		if len(known.ofLink[link]) == maxKindsOfLink {
@@ -57,8 +53,8 @@ func (c *cluster) kindOf(from, to *node, f frame) messageKind {
 			known.ofLink[link] = append(known.ofLink[link], kind)
 		}
 	}
-	if onConnection && conn.sockets[0].node == from {
-		known.requests[f.conn] = kind
+	if onConnection && conn.Client() == from.Endpoint {
+		known.requests[f.Conn] = kind
 	}
 	return kind
 }

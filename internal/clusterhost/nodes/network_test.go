@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -9,63 +10,70 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // idleCluster returns a cluster whose servers have processes that never run: what they receive stays pending.
-func idleCluster(chooser choice.Chooser, servers ...node) *cluster {
-	c := &cluster{
-		Run: Run{Chooser: chooser}, network: newNetwork(), now: epoch, test: &node{name: "test"},
-		byAddress: map[uint64]*node{}, streams: map[string]*choice.Stream{},
+func idleCluster(run Run, servers ...*node) *rig {
+	c := &rig{}
+	c.cluster, c.loop, c.controller = run.assemble(context.Background(), "", nil)
+	c.roster.nodes = append(c.roster.nodes, c.roster.test)
+	for _, server := range servers {
+		n := newNode(server.Name)
+		n.program.Action, n.disk = control.Start, server.disk
+		c.roster.nodes = append(c.roster.nodes, n)
 	}
-	c.nodes = append(c.nodes, c.test)
-	for _, n := range servers {
-		n.program.Action = control.Start
-		c.nodes = append(c.nodes, &n)
-	}
-	for i, n := range c.nodes {
-		n.process, n.address, n.next = &process{}, uint64(i+1), never
-		c.byAddress[n.address] = n
+	for _, n := range c.roster.nodes {
+		n.process, n.Running, c.roster.byAddress[n.Address] = &process{}, true, n
+		c.net.Attach(n.Endpoint)
 	}
 	return c
 }
 
-func threeServers(chooser choice.Chooser) (c *cluster, a, b *node) {
-	c = idleCluster(chooser, node{name: "a"}, node{name: "b"}, node{name: "c"})
-	return c, c.named("a"), c.named("b")
+type rig struct {
+	*cluster
+	loop       *loop
+	controller *controller
+}
+
+func threeServers(chooser choice.Chooser) (c *rig, a, b *node) {
+	c = idleCluster(Run{Chooser: chooser}, newNode("a"), newNode("b"), newNode("c"))
+	return c, c.roster.named("a"), c.roster.named("b")
 }
 
 // advance does what the host has planned until a time since the run began.
-func advance(c *cluster, until time.Duration) {
-	for len(c.later) > 0 && c.later[0].at <= epoch+int64(until) {
-		c.doNextEvent()
+func advance(c *rig, until time.Duration) {
+	for c.clock.Next() <= epoch+int64(until) {
+		c.clock.RunNext()
 	}
-	c.now = epoch + int64(until)
+	c.clock.Now = epoch + int64(until)
 }
 
 // arrives sends a frame, and reports whether it is on its way.
-func arrives(c *cluster, from, to *node, kind, conn uint64) bool {
-	before := len(to.pending)
-	c.send(from, to, frame{kind: kind, at: c.now, conn: conn, peer: from.address})
-	return len(to.pending) > before
+func arrives(c *rig, from, to *node, kind, conn uint64) bool {
+	before := len(to.Pending)
+	c.net.Send(from.Endpoint, to.Endpoint, frame{Kind: kind, At: c.clock.Now, Conn: conn, Peer: from.Address})
+	return len(to.Pending) > before
 }
 
 // blocked returns the links over which no datagram arrives: "a>b b>a".
-func blocked(c *cluster) string {
+func blocked(c *rig) string {
 	var links []string
-	for _, from := range c.nodes {
-		for _, to := range c.nodes {
-			if from != to && !arrives(c, from, to, frameDatagram, 0) {
-				links = append(links, from.name+">"+to.name)
+	for _, from := range c.roster.nodes {
+		for _, to := range c.roster.nodes {
+			if from != to && !arrives(c, from, to, shm.FrameDatagram, 0) {
+				links = append(links, from.Name+">"+to.Name)
 			}
 		}
 	}
 	return strings.Join(links, " ")
 }
 
-func do(t *testing.T, c *cluster, r control.Request) control.Reply {
+func do(t *testing.T, c *rig, r control.Request) control.Reply {
 	t.Helper()
-	reply, err := c.act(r)
+	reply, err := c.controller.act(r)
 	require.NoError(t, err)
 	return reply
 }
@@ -97,7 +105,7 @@ func TestASplitThatCannotWorkIsRefused(t *testing.T) {
 		"loss is 1000":            splitOf("a", control.Links{Loss: 1000}),
 	} {
 		c, _, _ := threeServers(choice.NewSeeded(1))
-		_, err := c.act(r)
+		_, err := c.controller.act(r)
 		require.ErrorContains(t, err, want)
 		require.Empty(t, blocked(c))
 	}
@@ -105,60 +113,60 @@ func TestASplitThatCannotWorkIsRefused(t *testing.T) {
 
 func TestAOneWayPartitionLetsDataPassButNoHandshake(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
-	require.True(t, arrives(c, b, a, frameDial, 1))
+	require.True(t, arrives(c, b, a, shm.FrameDial, 1))
 	do(t, c, splitOf("a", control.Links{OneWay: true}))
-	require.False(t, arrives(c, b, a, frameDial, 2))
-	require.True(t, arrives(c, b, a, frameData, 1))
-	require.False(t, arrives(c, a, b, frameData, 1))
+	require.False(t, arrives(c, b, a, shm.FrameDial, 2))
+	require.True(t, arrives(c, b, a, shm.FrameData, 1))
+	require.False(t, arrives(c, a, b, shm.FrameData, 1))
 	do(t, c, splitOf("c", control.Links{}))
-	require.Len(t, a.pending, 2, "another partition has let the handshake pass")
+	require.Len(t, a.Pending, 2, "another partition has let the handshake pass")
 	do(t, c, control.Request{Action: control.Heal})
-	require.Len(t, a.pending, 3)
-	require.Len(t, b.pending, 1)
+	require.Len(t, a.Pending, 3)
+	require.Len(t, b.Pending, 1)
 }
 
 func TestPacketLossDropsDatagramsAndDelaysConnections(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
 	do(t, c, splitOf("a", control.Links{Loss: 300}))
 	for range 1000 {
-		arrives(c, a, b, frameDatagram, 0)
+		arrives(c, a, b, shm.FrameDatagram, 0)
 	}
-	require.InDelta(t, 700, len(b.pending), 50)
-	require.EqualValues(t, 1000-len(b.pending), c.partitions[0].affected)
+	require.InDelta(t, 700, len(b.Pending), 50)
+	require.EqualValues(t, 1000-len(b.Pending), c.net.Partitions()[0].Affected)
 	for i := range uint64(100) {
-		c.send(b, a, frame{kind: frameData, at: c.now, conn: 1, port: i})
+		c.net.Send(b.Endpoint, a.Endpoint, frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Port: i})
 	}
-	require.Len(t, a.pending, 100)
-	require.True(t, slices.IsSortedFunc(a.pending, func(f, g frame) int { return int(f.port) - int(g.port) }))
-	require.Greater(t, a.pending[99].at, c.now+int64(restartDelay))
+	require.Len(t, a.Pending, 100)
+	require.True(t, slices.IsSortedFunc(a.Pending, func(f, g frame) int { return int(f.Port) - int(g.Port) }))
+	require.Greater(t, a.Pending[99].At, c.clock.Now+int64(network.RetransmitDelay))
 }
 
 func TestTheBusiestServerIsTheLatestLeader(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
 	lead := func(leader *node, seconds int) {
 		for range 10 * seconds {
-			for _, follower := range without(c.servers(), []*node{leader}) {
-				arrives(c, leader, follower, frameDatagram, 0)
-				arrives(c, c.test, c.named("c"), frameDatagram, 0) // clients do not count
+			for _, follower := range c.roster.allNamed(without(namesOf(c.roster.servers()), []string{leader.Name})) {
+				arrives(c, leader, follower, shm.FrameDatagram, 0)
+				arrives(c, c.roster.test, c.roster.named("c"), shm.FrameDatagram, 0) // clients do not count
 			}
-			advance(c, c.passed()+100*time.Millisecond)
+			advance(c, c.clock.Passed()+100*time.Millisecond)
 		}
-		require.Equal(t, leader.name, do(t, c, control.Request{Action: control.Busiest}).Node)
+		require.Equal(t, leader.Name, do(t, c, control.Request{Action: control.Busiest}).Node)
 	}
 	lead(b, 60)
 	lead(a, 2)
 }
 
 // firstPartition returns a cluster in its first partition, which lasts 12.8 s and has these further choices.
-func firstPartition(t *testing.T, answers map[string]int) *cluster {
+func firstPartition(t *testing.T, answers map[string]int) *rig {
 	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": lengths - 1}
 	for what, answer := range answers {
 		all["fault disturb/partition/"+what+" 0"] = answer
 	}
 	c, a, b := threeServers(choice.NewReplayer(all, nil))
-	arrives(c, a, b, frameDatagram, 0)
-	arrives(c, b, c.named("c"), frameDatagram, 0)
-	require.NoError(t, c.disturb([]string{"partition"}))
+	arrives(c, a, b, shm.FrameDatagram, 0)
+	arrives(c, b, c.roster.named("c"), shm.FrameDatagram, 0)
+	require.NoError(t, c.injector.disturb([]string{"partition"}))
 	advance(c, time.Millisecond)
 	return c
 }
@@ -183,8 +191,8 @@ func TestARunDrawsEachShapeOfPartition(t *testing.T) {
 		require.Equal(t, row.blocked, blocked(c), row.text)
 		advance(c, 13*time.Second)
 		require.Empty(t, blocked(c), row.text)
-		require.Equal(t, row.text, c.faults[0].Text)
-		require.EqualValues(t, len(strings.Fields(row.blocked)), c.faults[0].Effects, "dropped datagrams count")
+		require.Equal(t, row.text, c.outcome.faults[0].Text)
+		require.EqualValues(t, len(strings.Fields(row.blocked)), c.outcome.faults[0].Effects, "dropped datagrams count")
 	}
 }
 
@@ -199,20 +207,21 @@ func TestAFlappingPartitionComesAndGoes(t *testing.T) {
 }
 
 func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
-	type step func(c *cluster, client, server *node)
+	type step func(c *rig, client, server *node)
 	send := func(kind uint64) step {
-		return func(c *cluster, client, server *node) {
-			c.transmit(client, server, frame{kind: kind, at: c.now, conn: 1, data: []byte("x")})
+		return func(c *rig, client, server *node) {
+			c.replies.transmit(client, server, frame{Kind: kind, At: c.clock.Now, Conn: 1, Data: []byte("x")})
 		}
 	}
 	reply := func(kind uint64) step {
-		return func(c *cluster, client, server *node) { send(kind)(c, server, client) }
+		return func(c *rig, client, server *node) { send(kind)(c, server, client) }
 	}
-	dial, accept, request, response := send(frameDial), reply(frameAccepted), send(frameData), reply(frameData)
-	powerCut := func(_ *cluster, _, server *node) { server.off = true }
-	forget := func(c *cluster, _, _ *node) { c.conns[1].sockets[1].gone = true }
-	partition := func(c *cluster, _, _ *node) {
-		require.NoError(t, c.split(control.Request{Action: control.Partition, Nodes: []string{"a"}}))
+	dial, accept := send(shm.FrameDial), reply(shm.FrameAccepted)
+	request, response := send(shm.FrameData), reply(shm.FrameData)
+	powerCut := func(_ *rig, _, server *node) { server.Off = true }
+	forget := func(c *rig, _, server *node) { c.net.PowerOff(server.Endpoint); server.Off = false }
+	partition := func(c *rig, _, _ *node) {
+		require.NoError(t, c.injector.split(control.Request{Action: control.Partition, Nodes: []string{"a"}}))
 	}
 	for name, row := range map[string]struct {
 		steps  []step
@@ -225,32 +234,100 @@ func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
 		"a power cut":            {[]step{dial, accept, request, response, powerCut}, true},
 		"a partition":            {[]step{dial, accept, request, response, partition}, true},
 		"a half-open connection": {[]step{dial, accept, request, response, forget}, true},
-		"a held reset":           {[]step{dial, accept, request, partition, reply(frameReset)}, true},
-		"a closed connection":    {[]step{dial, accept, send(frameEnd), powerCut}, false},
+		"a held reset":           {[]step{dial, accept, request, partition, reply(shm.FrameReset)}, true},
+		"a closed connection":    {[]step{dial, accept, send(shm.FrameEnd), powerCut}, false},
 	} {
 		for _, byTest := range []bool{true, false} {
 			c, server, client := threeServers(choice.NewSeeded(1))
 			if byTest {
-				client = c.test
+				client = c.roster.test
 			}
 			for _, step := range row.steps {
 				step(c, client, server)
 			}
-			require.False(t, name == "a request" && c.testAwaitsStoppedNode(), "a server that runs can respond")
+			test := c.roster.test.Endpoint
+			require.False(t, name == "a request" && c.net.AwaitsStoppedNode(test), "a server that runs can respond")
 			c.finish()
-			require.Equal(t, row.awaits && byTest, c.testAwaitsStoppedNode(), "%s, by the test: %t", name, byTest)
+			require.Equal(t, row.awaits && byTest, c.net.AwaitsStoppedNode(test), "%s, by the test: %t", name, byTest)
 		}
 	}
 }
 
 func TestNodesAndFaultsStopWithTheTest(t *testing.T) {
 	c, a, _ := threeServers(choice.NewSeeded(1))
-	require.NoError(t, c.disturb([]string{"pause"}))
+	require.NoError(t, c.injector.disturb([]string{"pause"}))
 	advance(c, time.Second)
-	c.converse(c.test, frame{kind: frameDatagram, data: []byte(control.Finished)})
-	faults := len(c.faults)
-	arrives(c, c.test, a, frameDial, 1)
+	c.controller.converse(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Finished)})
+	faults := len(c.outcome.faults)
+	arrives(c, c.roster.test, a, shm.FrameDial, 1)
 	advance(c, time.Minute)
-	require.EqualValues(t, int64(never), c.first())
-	require.Len(t, c.faults, faults)
+	first, _ := c.roster.firstDue()
+	require.EqualValues(t, int64(never), first)
+	require.Len(t, c.outcome.faults, faults)
+}
+
+// The connection is made at 0 s and falls silent at 40 s. With Go's keep-alive, its last probe was at 30 s.
+func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
+	probes := shm.Timeouts{KeepAlive: 1, Idle: 15, Interval: 15, Count: 9}
+	impatient := probes
+	impatient.User = 40_000
+	split := func(c *rig, _, _ *node) { do(t, c, splitOf("a", control.Links{OneWay: true})) }
+	write := func(c *rig, a, b *node) { split(c, a, b); arrives(c, a, b, shm.FrameData, 1) }
+	later := func(seconds time.Duration, then func(c *rig, a, b *node)) func(c *rig, a, b *node) {
+		return func(c *rig, a, b *node) {
+			split(c, a, b)
+			advance(c, seconds*time.Second)
+			then(c, a, b)
+		}
+	}
+	for name, row := range map[string]struct {
+		timeouts shm.Timeouts
+		fault    func(c *rig, a, b *node)
+		kind     uint64
+		seconds  time.Duration
+	}{
+		"keep-alive":              {probes, split, shm.FrameTimedOut, 180},
+		"no keep-alive":           {shm.Timeouts{Idle: 15}, split, 0, 0},
+		"user timeout and probes": {impatient, split, shm.FrameTimedOut, 75},
+		"user timeout and data":   {impatient, write, shm.FrameTimedOut, 80},
+		"unacknowledged data":     {probes, write, shm.FrameTimedOut, 964},
+		"healed in time":          {probes, later(170, func(c *rig, _, _ *node) { c.net.SetPartitions(nil) }), 0, 0},
+		"it still hears": {
+			probes, later(100, func(c *rig, a, b *node) { arrives(c, b, a, shm.FrameData, 1) }), shm.FrameTimedOut, 250,
+		},
+		"the peer has rebooted": {probes, later(50, func(c *rig, _, b *node) {
+			c.net.PowerOff(b.Endpoint)
+			b.Off = false
+			c.net.SetPartitions(nil)
+		}), shm.FrameReset, 60},
+	} {
+		c, a, b := threeServers(choice.NewSeeded(1))
+		arrives(c, a, b, shm.FrameDial, 1)
+		arrives(c, b, a, shm.FrameAccepted, 1)
+		c.net.NoteSocket(a.Endpoint, frame{Kind: shm.FrameTimeouts, Conn: 1, Data: network.BytesOf(&row.timeouts)})
+		advance(c, 40*time.Second)
+		row.fault(c, a, b)
+		a.Pending = nil
+		advance(c, 24*time.Hour)
+		if row.kind == 0 {
+			require.Empty(t, a.Pending, name)
+			continue
+		}
+		require.Len(t, a.Pending, 1, name)
+		require.Equal(t, row.kind, a.Pending[0].Kind, name)
+		require.Equal(t, row.seconds*time.Second, sinceEpoch(a.Pending[0].At).Truncate(time.Second), name)
+		c.net.SetPartitions(nil)
+		isData := func(f frame) bool { return f.Kind == shm.FrameData }
+		require.False(t, slices.ContainsFunc(b.Pending, isData), "%s: a socket that has ended sends again", name)
+	}
+}
+
+func TestNamesOfNodes(t *testing.T) {
+	for name, valid := range map[string]bool{
+		"a": true, "db-0.db.test": true, "DB.Example": true, "db-0.db.default.svc.cluster.local": true,
+		"": false, "12": false, "a b": false, "example.com": false, ".test": false,
+		"a..test": false, "../a.test": false,
+	} {
+		require.Equal(t, valid, shm.IsNodeName(name), name)
+	}
 }

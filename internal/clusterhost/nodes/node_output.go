@@ -23,8 +23,8 @@ func (c *cluster) beginOutput(n *node) {
 		return
 	}
 	size, err := n.output.Seek(0, io.SeekEnd)
-	c.fail(err)
-	n.outputBegins, n.outputRecorded, n.woke = size, size, c.now
+	c.outcome.fail(err)
+	n.outputBegins, n.outputRecorded, n.woke = size, size, c.clock.Now
 }
 
 // recordOutput adds the lines that a node has printed in its latest window to the trace. An unfinished line waits until
@@ -39,16 +39,15 @@ func (c *cluster) recordOutput(n *node, ended bool) {
 	}
 	n.outputRecorded += int64(len(text))
 	for line := range bytes.Lines(text) {
-		c.record.latest[n] = max(c.record.latest[n], n.woke)
-		c.record.add(n.woke, n.name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
+		c.record.latest[n.Endpoint] = max(c.record.latest[n.Endpoint], n.woke)
+		c.record.add(n.woke, n.Name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
 	}
 }
 
 // endRecord returns the record of a node whose process has ended.
 func (c *cluster) endRecord(n *node, code int) *records.Node {
-	return &records.Node{
-		Name: n.name, Code: code, At: c.passed(), Output: string(n.printedFrom(n.outputBegins)), Log: n.result.Records,
-	}
+	output := string(n.printedFrom(n.outputBegins))
+	return &records.Node{Name: n.Name, Code: code, At: c.clock.Passed(), Output: output, Log: n.result.Records}
 }
 
 // checkCrash fails the run if the process of a node, which has ended, has crashed or had a data race. An exit may be
@@ -68,8 +67,8 @@ func (c *cluster) checkCrash(n *node) {
 
 // reportCrash makes the crash of a node the failure of the run, unless that has another one.
 func (c *cluster) reportCrash(n *node) {
-	testFailed := c.test.result != nil && !c.test.result.Passed
-	if n.crash != nil && !c.failed && !testFailed {
-		c.failed, c.ended = true, n.crash
+	testFailed := c.roster.test.result != nil && !c.roster.test.result.Passed
+	if n.crash != nil && !c.outcome.failed && !testFailed {
+		c.outcome.failed, c.outcome.ended = true, n.crash
 	}
 }

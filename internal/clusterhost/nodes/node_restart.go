@@ -4,6 +4,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 )
 
 // restartPolicy says which exits of a node's program are expected. The program is started again after them.
@@ -40,23 +42,37 @@ func asksToStop(s syscall.Signal) bool {
 // exited handles the end of a program that nobody has asked for: it is started again, or fails the run.
 func (c *cluster) exited(n *node, lived time.Duration) {
 	switch {
-	case c.diskErrors(n) > n.diskErrors: // A program may exit because its disk fails.
-		c.restartAfter(n, restartDelay)
+	case n.failedOperations() > n.diskErrors: // A program may exit because its disk fails.
+		c.restartAfter(n, network.RetransmitDelay)
 	case n.policy.expects(n.code):
 		c.restartAfter(n, n.policy.nextDelay(lived))
-	case c.injected && c.supervisor.covers(n.woke-int64(lived)):
-		c.restartAfter(n, restartDelay+c.supervisor.nextDelay(lived)) // By then, peers have retransmitted their data.
-	case !c.failed:
-		c.failed, c.ended = true, c.endRecord(n, n.code)
+	case c.injector.injected && c.injector.supervisor.covers(n.woke-int64(lived)):
+		c.restartAfter(n, network.RetransmitDelay+c.injector.supervisor.nextDelay(lived)) // after peers retransmit
+	case !c.outcome.failed:
+		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
 	}
 }
 
 // restartAfter starts the program of a node again later, unless the test has stopped or started the node by then.
 func (c *cluster) restartAfter(n *node, delay time.Duration) {
-	life := c.lives[n.name]
-	c.after(delay, func() {
-		if c.lives[n.name] == life && !n.ending {
+	life := n.life
+	c.clock.After(delay, func() {
+		if n.life == life && !n.ending {
 			c.restart(n)
 		}
 	})
 }
+
+// A supervisor restarts the programs that exit in a run whose faults have disturbed their first start. Many programs
+// give up if they cannot reach a peer then. It covers the processes that began before the faults ended, so a program
+// that cannot start at all still fails the run.
+type supervisor struct {
+	restartPolicy
+	until int64 // until is when the faults ended: never while they last, and 0 in other runs.
+}
+
+// covers reports whether a process that began at a moment is restarted if it exits.
+func (s *supervisor) covers(began int64) bool { return began <= s.until }
+
+// faultsEnd notes the end of the faults, and resets the backoff.
+func (s *supervisor) faultsEnd(now int64) { *s = supervisor{until: min(s.until, now)} }

@@ -28,7 +28,7 @@ func mainFile(binary string) string {
 	if err != nil {
 		return ""
 	}
-	defer func() { _ = file.Close() }() // It was only read.
+	defer func() { _ = file.Close() }() // The file was only read.
 	lines, text := file.Section(".gopclntab"), file.Section(".text")
 	if lines == nil || text == nil {
 		return ""

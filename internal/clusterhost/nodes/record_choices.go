@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,15 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// startRecord makes a run that is described record its events and its choices.
-func (c *cluster) startRecord() {
-	if !c.Test.Describe {
-		return
-	}
-	c.record = &record{c: c, windows: map[string][]window{}, down: map[*node]bool{}, latest: map[*node]int64{}}
-	c.Chooser = recordedChooser{c.Chooser, c.record}
-}
-
 // recordedChooser describes the answers of another one that are not the default.
 type recordedChooser struct {
 	choice.Chooser
@@ -32,12 +22,12 @@ type recordedChooser struct {
 func (r recordedChooser) Choose(question choice.Choice) int {
 	answer := r.Chooser.Choose(question)
 	if answer != 0 {
-		if question.Kind != choice.Delay && (len(r.events) == 0 || r.events[len(r.events)-1].Step != r.c.step) {
-			r.add(r.c.now, world, trace.Step, 0, "draws faults") // a trace has the time of a step by its events
+		if question.Kind != choice.Delay && (len(r.events) == 0 || r.events[len(r.events)-1].Step != r.clock.Step) {
+			r.add(r.clock.Now, world, trace.Step, 0, "draws faults") // a trace has the time of a step by its events
 		}
 		lane, text := r.describe(question, answer)
 		r.choices = append(r.choices, trace.Choice{
-			Key: question.Key(), Answer: answer, Step: r.c.step, At: r.c.passed(), Lane: lane, Text: text,
+			Key: question.Key(), Answer: answer, Step: r.clock.Step, At: r.clock.Passed(), Lane: lane, Text: text,
 		})
 	}
 	return answer
@@ -49,9 +39,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	subject, rest, _ := strings.Cut(label, "/")
 	switch {
 	case question.Kind == choice.Delay:
-		by := (r.c.maximum - r.c.minimum) * time.Duration(answer) / (latencyLevels - 1)
 		from, to, _ := strings.Cut(label, ">")
-		return eventtext.Link(from, to), fmt.Sprintf("is delayed %v", by.Round(time.Microsecond))
+		return eventtext.Link(from, to), "is delayed " + r.net.ExtraLatency(answer).Round(time.Microsecond).String()
 	case rest == "strict disk":
 		return subject, "its disk promises only what POSIX does"
 	case strings.HasPrefix(label, firstStartLabel):
@@ -87,7 +76,7 @@ func (r *record) drawn(e *episode, label string) {
 		return
 	}
 	d := drawnEpisode{episode: e}
-	for i := len(r.choices) - 1; i >= 0 && r.choices[i].Step == r.c.step; i-- {
+	for i := len(r.choices) - 1; i >= 0 && r.choices[i].Step == r.clock.Step; i-- {
 		if strings.HasPrefix(r.choices[i].Key, "fault "+label) {
 			d.choices = append(d.choices, i)
 		}
@@ -99,8 +88,8 @@ func (r *record) drawn(e *episode, label string) {
 var momentaryKinds = []string{PowerCut, gracefulRestart, sim.FaultCrash.String(), sim.FaultCut.String()}
 
 // addFaults records the faults when the run has ended: only then it is known where the power has failed.
-func (r *record) addFaults() {
-	for _, fault := range r.c.faults {
+func (r *record) addFaults(faults []*overlay.Fault) {
+	for _, fault := range faults {
 		if fault.Text == "" { // it has found no program
 			continue
 		}
@@ -112,7 +101,7 @@ func (r *record) addFaults() {
 			}
 		}
 		add := func(at int64, kind trace.Kind, text string) {
-			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // It gets the step of the event before it.
+			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // 0: the step of the event before it
 		}
 		began := epoch + int64(fault.At)
 		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -28,21 +29,21 @@ func (f firstOf) Choose(c choice.Choice) int {
 
 // exchange returns a cluster with one kind of fault, in which the test has sent a POST to a server on connection 1, and
 // a GET on connection 2. The server has accepted both, replied in two parts, and closed them.
-func exchange(t *testing.T, kind string, chooser choice.Chooser) (c *cluster, server *node) {
+func exchange(t *testing.T, kind string, chooser choice.Chooser) (c *rig, server *node) {
 	c, server, _ = threeServers(chooser)
-	require.NoError(t, c.disturb([]string{kind}))
+	require.NoError(t, c.injector.disturb([]string{kind}))
 	for i, request := range []string{"POST /pay/7 HTTP/1.1\r\n", "GET / HTTP/1.1\r\n"} {
 		transmit := func(from, to *node, kind uint64, data string) {
-			f := frame{kind: kind, at: c.now, conn: uint64(i + 1), peer: from.address, data: []byte(data)}
-			c.transmit(from, to, f)
+			f := frame{Kind: kind, At: c.clock.Now, Conn: uint64(i + 1), Peer: from.Address, Data: []byte(data)}
+			c.replies.transmit(from, to, f)
 		}
-		transmit(c.test, server, frameDial, "")
-		transmit(server, c.test, frameAccepted, "")
-		transmit(c.test, server, frameData, request)
-		transmit(c.test, server, frameData, "body")
-		transmit(server, c.test, frameData, "first")
-		transmit(server, c.test, frameData, "second")
-		transmit(server, c.test, frameEnd, "")
+		transmit(c.roster.test, server, shm.FrameDial, "")
+		transmit(server, c.roster.test, shm.FrameAccepted, "")
+		transmit(c.roster.test, server, shm.FrameData, request)
+		transmit(c.roster.test, server, shm.FrameData, "body")
+		transmit(server, c.roster.test, shm.FrameData, "first")
+		transmit(server, c.roster.test, shm.FrameData, "second")
+		transmit(server, c.roster.test, shm.FrameEnd, "")
 	}
 	return c, server
 }
@@ -50,15 +51,15 @@ func exchange(t *testing.T, kind string, chooser choice.Chooser) (c *cluster, se
 // received returns what arrives at a node on a connection. What is late has its time.
 func received(n *node, conn uint64) string {
 	var texts []string
-	for _, f := range n.pending {
-		text := f.text()
-		if f.kind == framePause {
-			text = []string{"resume", "pause"}[f.port]
+	for _, f := range n.Pending {
+		text := f.Text()
+		if f.Kind == shm.FramePause {
+			text = []string{"resume", "pause"}[f.Port]
 		}
-		if at := sinceEpoch(f.at).Truncate(10 * time.Millisecond); at > 0 {
+		if at := sinceEpoch(f.At).Truncate(10 * time.Millisecond); at > 0 {
 			text += fmt.Sprint("@", at)
 		}
-		if f.conn == conn {
+		if f.Conn == conn {
 			texts = append(texts, text)
 		}
 	}
@@ -87,17 +88,17 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 	} {
 		c, server := exchange(t, row.kind, row.chooser)
 		advance(c, time.Minute)
-		require.Equal(t, row.want, received(c.test, 1), row)
-		require.Equal(t, whole, received(c.test, 2), row)
-		require.Len(t, c.faults, min(row.chooser.answer, 1), row)
-		lost := row.kind == lostReply && len(c.faults) > 0
+		require.Equal(t, row.want, received(c.roster.test, 1), row)
+		require.Equal(t, whole, received(c.roster.test, 2), row)
+		require.Len(t, c.outcome.faults, min(row.chooser.answer, 1), row)
+		lost := row.kind == lostReply && len(c.outcome.faults) > 0
 		require.Equal(t, lost, strings.HasSuffix(received(server, 1), "reset"), row)
 		if row.wantCalm != "" {
-			for _, end := range []func(*cluster){(*cluster).calm, (*cluster).finish} {
+			for _, end := range []func(*rig){func(c *rig) { c.injector.calm() }, (*rig).finish} {
 				c, _ = exchange(t, row.kind, row.chooser)
-				c.after(time.Second, func() { end(c) })
+				c.clock.After(time.Second, func() { end(c) })
 				advance(c, time.Minute)
-				require.Equal(t, row.wantCalm, received(c.test, 1), row)
+				require.Equal(t, row.wantCalm, received(c.roster.test, 1), row)
 			}
 		}
 	}
@@ -106,50 +107,49 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 func TestAStallMayEndWhenItsClientSendsAgain(t *testing.T) {
 	c, server := exchange(t, stalledReply, firstOf{"a>test POST", untilSentAgain})
 	advance(c, 3*time.Second)
-	require.Equal(t, "accept", received(c.test, 1))
-	c.transmit(c.test, server, frame{kind: frameData, at: c.now, conn: 1, data: []byte("next")})
+	require.Equal(t, "accept", received(c.roster.test, 1))
+	c.replies.transmit(c.roster.test, server, frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Data: []byte("n")})
 	advance(c, time.Minute)
-	require.Equal(t, "accept first@3s second@3s close@3s", received(c.test, 1))
+	require.Equal(t, "accept first@3s second@3s close@3s", received(c.roster.test, 1))
 }
 
 func TestOnlyInstalledServersRunAfterTheTest(t *testing.T) {
 	c, db, app := threeServers(choice.NewSeeded(1))
-	db.program.Guest, db.paused = &control.Guest{}, true
+	db.program.Guest, db.Paused = &control.Guest{}, true
 	c.finish()
-	require.Equal(t, []bool{false, true}, []bool{db.paused, app.paused})
+	require.Equal(t, []bool{false, true}, []bool{db.Paused, app.Paused})
 }
 
 func TestRepliesOfSparedNodesHaveNoFaults(t *testing.T) {
 	for _, kind := range []string{lostReply, stalledReply, pausedReader} {
 		c, a, b := threeServers(firstOf{">test ", 1})
-		require.NoError(t, c.disturb([]string{kind}))
-		c.disturbed.chosen = []*node{b}
-		c.transmit(c.test, a, frame{kind: frameDial, at: c.now, conn: 1})
-		c.transmit(a, c.test, frame{kind: frameData, at: c.now, conn: 1, data: []byte("hello")})
-		require.Empty(t, c.faults, kind)
+		require.NoError(t, c.injector.disturb([]string{kind}))
+		c.injector.disturbed.chosen = []*node{b}
+		c.replies.transmit(c.roster.test, a, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
+		c.replies.transmit(a, c.roster.test, frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Data: []byte("hi")})
+		require.Empty(t, c.outcome.faults, kind)
 	}
 }
 
 func TestKindsOfEpisodesHitRepliesOnlyWhereTheyAlwaysHave(t *testing.T) {
 	for name, row := range map[string]struct {
 		action  control.Action
-		prepare func(*cluster)
+		prepare func(*rig)
 		faults  int
 	}{
-		"Go programs":      {control.Disturb, func(*cluster) {}, 0},
-		"a workload":       {control.DisturbWorkload, func(*cluster) {}, 1},
-		"an older failure": {control.Disturb, func(c *cluster) { c.Test.SecondModel = true }, 1},
-		"an installed server": {control.Disturb, func(c *cluster) {
-			c.guests.byNode = map[*node]*guestNode{c.named("b"): {}}
-		}, 1},
+		"Go programs":         {control.Disturb, func(*rig) {}, 0},
+		"a workload":          {control.DisturbWorkload, func(*rig) {}, 1},
+		"an older failure":    {control.Disturb, func(c *rig) { c.run.Test.SecondModel = true }, 1},
+		"an installed server": {control.Disturb, func(c *rig) { c.roster.named("b").guest = &guestNode{} }, 1},
 	} {
 		for _, kind := range []string{"cut", "slow link", "pause"} {
 			c, a, _ := threeServers(firstOf{"disturb/" + kind + "/a>test ", 1}) // Failure files have this label.
 			row.prepare(c)
 			do(t, c, control.Request{Action: row.action, Faults: []string{kind}})
-			c.transmit(c.test, a, frame{kind: frameDial, at: c.now, conn: 1})
-			c.transmit(a, c.test, frame{kind: frameData, at: c.now, conn: 1, data: []byte("hello")})
-			require.Len(t, c.faults, row.faults, "%s: %s", name, kind)
+			c.replies.transmit(c.roster.test, a, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
+			f := frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Data: []byte("hi")}
+			c.replies.transmit(a, c.roster.test, f)
+			require.Len(t, c.outcome.faults, row.faults, "%s: %s", name, kind)
 		}
 	}
 }
@@ -168,7 +168,7 @@ func TestRequestsOfAnyProtocolAreClassified(t *testing.T) {
 
 func TestOnlyTheSetupOfRedisStallsAsOftenDuringAnotherDelay(t *testing.T) {
 	for server, rarer := range map[control.GuestKind]uint64{control.Redis: 1, control.Postgres: whileDelayed} {
-		r := reply{frame: frame{kind: frameData}, server: &node{}, class: dbwire.Handshake}
+		r := reply{frame: frame{Kind: shm.FrameData}, server: &node{}, class: dbwire.Handshake}
 		r.server.program.Guest = &control.Guest{Kind: server}
 		alone, _ := r.odds(stalledReply, false)
 		beside, _ := r.odds(stalledReply, true)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 )
 
 // A test is silent while it has no timer and nothing is on its way to it. If nothing else can happen in the cluster,
@@ -28,43 +30,41 @@ type silence struct {
 }
 
 // isTestStuck reports whether the test waits for ever. first is when a node runs next, and next is when the host acts.
-func (c *cluster) isTestStuck(first, next int64) bool {
-	at := min(first, next)
+func (l *loop) isTestStuck(first, next int64) bool {
+	at, test := min(first, next), l.roster.test
 	switch {
 	case at == never:
 		return true
-	case c.test.due() != never || at-c.test.ran <= int64(minSilence) || c.awaitsTimeout(c.test):
+	case test.due() != never || at-test.Ran <= int64(minSilence) || l.net.AwaitsTimeout(test.Endpoint):
 		return false
-	case c.hasSecondModel():
+	case l.run.hasSecondModel():
 		return first < next
 	}
-	work := c.step + stepsPerProcess*uint64(len(c.results))
-	if c.silence.began != c.test.ran {
-		c.silence = silence{began: c.test.ran, workBefore: work}
+	work := l.clock.Step + stepsPerProcess*uint64(len(l.outcome.results))
+	if l.silence.began != test.Ran {
+		l.silence = silence{began: test.Ran, workBefore: work}
 	}
-	return at-c.test.ran > int64(maxSilence) || work-c.silence.workBefore > maxSilentSteps
+	return at-test.Ran > int64(maxSilence) || work-l.silence.workBefore > maxSilentSteps
 }
 
 // endStuckTest makes the runtime of the test report a deadlock. at is when something would happen next in the cluster.
-func (c *cluster) endStuckTest(at int64) {
-	if c.silence.explanation == "" && !c.hasSecondModel() { // Older failures keep their message and their key.
-		c.silence.explanation = c.explainSilence(at)
+func (l *loop) endStuckTest(at int64) {
+	if l.silence.explanation == "" && !l.run.hasSecondModel() { // Older failures keep their message and their key.
+		l.silence.explanation = l.explainSilence(at)
 	}
-	c.test.process.memory.Value.Stuck = 1
-	c.grant(c.test, c.now)
-	c.await(c.test)
-	c.route(c.test)
+	l.roster.test.process.memory.Value.Stuck, l.roster.test.until = 1, l.clock.Now
+	l.runWindow(l.roster.test)
 }
 
 // explainSilence says what a stuck test waits for, and which limit has ended its wait.
-func (c *cluster) explainSilence(at int64) string {
+func (l *loop) explainSilence(at int64) string {
 	const remedy = "if the wait is correct, give it a timeout: a test with a pending timer has no such limit"
-	awaited := c.awaitedByTest()
-	waited := time.Duration(max(c.now-c.test.ran, 0)).Round(time.Second)
+	awaited := l.awaitedByTest()
+	waited := time.Duration(max(l.clock.Now-l.roster.test.Ran, 0)).Round(time.Second)
 	switch {
 	case at == never:
 		return fmt.Sprintf("the test waits for %s, and no node has a timer or a message left", awaited)
-	case at-c.test.ran > int64(maxSilence):
+	case at-l.roster.test.Ran > int64(maxSilence):
 		return fmt.Sprintf("the test waits for %s, and nothing reaches it within the limit of %d days\n%s",
 			awaited, maxSilence/(24*time.Hour), remedy)
 	}
@@ -73,18 +73,16 @@ func (c *cluster) explainSilence(at int64) string {
 }
 
 // awaitedByTest names what could wake the test: the programs that it waits for, and the peers of its connections.
-func (c *cluster) awaitedByTest() string {
+func (l *loop) awaitedByTest() string {
 	var awaited []string
-	conns := c.connsOf(c.test)
-	for _, n := range c.nodes {
+	test := l.roster.test.Endpoint
+	conns := l.net.ConnsOf(test)
+	for _, n := range l.roster.nodes {
 		if len(n.waiting) > 0 {
-			awaited = append(awaited, "the exit of the program on "+n.name)
+			awaited = append(awaited, "the exit of the program on "+n.Name)
 		}
-		if slices.ContainsFunc(conns, func(conn *connection) bool {
-			_, peer := conn.ends(c.test)
-			return peer.node == n
-		}) {
-			awaited = append(awaited, "data from "+n.name)
+		if slices.ContainsFunc(conns, func(conn *network.Conn) bool { return conn.Peer(test) == n.Endpoint }) {
+			awaited = append(awaited, "data from "+n.Name)
 		}
 	}
 	if len(awaited) == 0 {

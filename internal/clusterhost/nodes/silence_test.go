@@ -6,15 +6,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // silentFor lets a node tick while the test is silent, and returns how long it takes until the test counts as stuck.
-func silentFor(c *cluster, tick time.Duration) time.Duration {
-	for c.test.ran = c.now; !c.isTestStuck(c.now+int64(tick), never); c.step++ {
-		c.now += int64(tick)
+func silentFor(c *rig, tick time.Duration) time.Duration {
+	for c.roster.test.Ran = c.clock.Now; !c.loop.isTestStuck(c.clock.Now+int64(tick), never); c.clock.Step++ {
+		c.clock.Now += int64(tick)
 	}
-	return c.passed()
+	return c.clock.Passed()
 }
 
 func TestAWaitIsLimitedByItsCost(t *testing.T) {
@@ -25,29 +27,30 @@ func TestAWaitIsLimitedByItsCost(t *testing.T) {
 		require.Equal(t, want, silentFor(c, tick).Truncate(time.Minute), tick)
 	}
 	c, _, _ := threeServers(choice.NewSeeded(1))
-	c.Test.SecondModel = true
+	c.run.Test.SecondModel = true
 	require.Equal(t, 10*time.Minute, silentFor(c, time.Second), "older failures replay as recorded")
 }
 
 func TestATestWithATimerIsNeverStuck(t *testing.T) {
 	c, _, _ := threeServers(choice.NewSeeded(1))
-	c.test.next = c.now + 2*int64(maxSilence)
-	require.False(t, c.isTestStuck(c.test.next, never))
+	c.roster.test.next = c.clock.Now + 2*int64(maxSilence)
+	require.False(t, c.loop.isTestStuck(c.roster.test.next, never))
 }
 
 func TestFaultsDoNotKeepAStuckTestAlive(t *testing.T) {
 	c, _, _ := threeServers(choice.NewSeeded(1))
-	c.test.ran = c.now
-	require.True(t, c.isTestStuck(never, c.now+int64(maxSilence)+1))
+	c.roster.test.Ran = c.clock.Now
+	require.True(t, c.loop.isTestStuck(never, c.clock.Now+int64(maxSilence)+1))
 }
 
 func TestAnEndlessWaitIsExplained(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
-	a.waiting = []*conversation{{}}
-	c.transmit(c.test, b, frame{kind: frameDial, at: c.now, conn: 1})
+	a.waiting = []func(control.Reply){nil}
+	c.replies.transmit(c.roster.test, b, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
 	const awaited = "the exit of the program on a or data from b"
-	require.Contains(t, c.explainSilence(never), "the test waits for "+awaited+", and no node has a timer")
+	require.Contains(t, c.loop.explainSilence(never), "the test waits for "+awaited+", and no node has a timer")
 	silentFor(c, time.Second)
-	require.Contains(t, c.explainSilence(c.now), "the test has waited for "+awaited+" for 55h43m21s of virtual time")
-	require.Contains(t, c.explainSilence(c.now), "the limit is 10m0s, and then 200000 steps")
+	require.Contains(t, c.loop.explainSilence(c.clock.Now),
+		"the test has waited for "+awaited+" for 55h43m21s of virtual time")
+	require.Contains(t, c.loop.explainSilence(c.clock.Now), "the limit is 10m0s, and then 200000 steps")
 }

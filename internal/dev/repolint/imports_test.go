@@ -119,6 +119,10 @@ func toolRules() []importRule {
 			tests: []string{"testing", "pgregory.net/rapid"},
 			why:   "a scenario's body also runs in the command, where there is no test",
 		}, {
+			of:   []string{"internal/clusterhost/network", "internal/clusterhost/eventqueue"},
+			only: []string{"internal/clusterhost/eventqueue", "internal/abi/shm", "sim/choice"},
+			why:  "the network of a cluster knows no processes, disks or databases",
+		}, {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},

@@ -1,0 +1,295 @@
+package network
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
+)
+
+// Conn is a connection between two nodes. The host has the part of TCP that is about a peer that does not respond:
+// no probes or retransmissions are simulated, only the moment at which they would end the connection.
+type Conn struct {
+	id      uint64
+	sockets [2]socket // sockets are those of the client and the server.
+	ended   *Endpoint // ended is the first node that has stopped sending, or nil.
+	Request []byte    // Request is the first frame of the latest request of the client. The caller of Send sets it.
+	Replied bool      // Replied says that the server has sent something since.
+}
+
+// socket is one end of a connection. Its times are in ns since 1970, and 0 means none.
+type socket struct {
+	node *Endpoint
+	shm.Timeouts
+	unread bool // unread says that it has data that the program has not read.
+	gone   bool // gone says that it has ended, and the peer does not know.
+
+	heard   int64 // heard is when it last received something from the peer.
+	silent  int64 // silent is when the peer became unable to respond.
+	unacked int64 // unacked is when it first sent data after that.
+	due     int64 // due is the time of timer.
+	timer   *eventqueue.Event
+}
+
+// Client returns the node that has dialed.
+func (c *Conn) Client() *Endpoint { return c.sockets[0].node }
+
+// Peer returns the node at the other end.
+func (c *Conn) Peer(n *Endpoint) *Endpoint {
+	_, peer := c.ends(n)
+	return peer.node
+}
+
+// ends returns the socket of a node, and the other one.
+func (c *Conn) ends(n *Endpoint) (own, peer *socket) {
+	if c.sockets[0].node == n {
+		return &c.sockets[0], &c.sockets[1]
+	}
+	return &c.sockets[1], &c.sockets[0]
+}
+
+func (c *Conn) isHalfOpen() bool { return c.sockets[0].gone || c.sockets[1].gone }
+
+// maxRetransmission is how long Linux sends data again by default: tcp_retries2 in tcp(7).
+const maxRetransmission = 924600 * time.Millisecond
+
+// timeout returns when a socket gives up a peer that stays silent.
+func (s *socket) timeout() int64 {
+	user := s.User * int64(time.Millisecond)
+	switch {
+	case s.unacked != 0 && user != 0:
+		return s.unacked + user
+	case s.unacked != 0: // it sends no probes then
+		return s.unacked + int64(maxRetransmission)
+	case s.KeepAlive == 0:
+		return eventqueue.Never
+	case user != 0: // in place of the count, after at least one probe
+		return s.nextProbe(max(s.heard+user, s.nextProbe(0)+1))
+	}
+	return s.nextProbe(0) + s.Count*s.Interval*int64(time.Second)
+}
+
+// nextProbe returns when a socket that hears nothing more sends its first probe from a moment on.
+func (s *socket) nextProbe(from int64) int64 {
+	if s.KeepAlive == 0 {
+		return eventqueue.Never
+	}
+	first, interval := s.heard+s.Idle*int64(time.Second), max(s.Interval, 1)*int64(time.Second)
+	return first + (max(from-first, 0)+interval-1)/interval*interval
+}
+
+// fallSilent notes that the peer, which has responded to all probes so far, can no longer respond.
+func (s *socket) fallSilent(now int64) {
+	s.silent = now
+	if idle := s.Idle * int64(time.Second); s.KeepAlive != 0 && idle > 0 && now > s.heard {
+		s.heard += (now - s.heard) / idle * idle
+	}
+}
+
+// Conn returns the connection with a number, or nil if it has ended.
+func (nw *Network) Conn(id uint64) *Conn { return nw.conns[id] }
+
+// Forget removes a connection without notifying its ends.
+func (nw *Network) Forget(id uint64) { delete(nw.conns, id) }
+
+// follow keeps the list of connections when a frame is sent.
+func (nw *Network) follow(from, to *Endpoint, f Frame) {
+	conn := nw.conns[f.Conn]
+	switch {
+	case f.Kind == shm.FrameDial:
+		nw.conns[f.Conn] = &Conn{id: f.Conn, sockets: [2]socket{{node: from}, {node: to}}}
+	case conn == nil:
+	case f.Kind == shm.FrameReset, f.Kind == shm.FrameRefused, f.Kind == shm.FrameEnd && conn.ended == to:
+		delete(nw.conns, f.Conn)
+	case f.Kind == shm.FrameEnd:
+		conn.ended = from
+	case f.Kind == shm.FrameData:
+		if own, _ := conn.ends(from); own.silent != 0 && own.unacked == 0 {
+			own.unacked = f.At
+			nw.setTimers(conn)
+		}
+	}
+}
+
+// delivered notes that a frame of a connection arrives. Its sender hears the acknowledgement, if that can pass.
+func (nw *Network) delivered(to *Endpoint, f Frame) {
+	if conn := nw.conns[f.Conn]; conn != nil && !to.Off {
+		own, peer := conn.ends(to)
+		own.heard = f.At
+		if peer.silent == 0 {
+			peer.heard = f.At
+		}
+	}
+}
+
+// AwaitsStoppedNode reports whether the test has an open connection on which it might hear more if the nodes had
+// continued after its end, and the faults had ended.
+func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
+	for ends, w := range nw.wires {
+		if ends[1] == test && len(w.held) > 0 { // also a reset, whose connection is no longer listed
+			return true
+		}
+	}
+	for _, conn := range nw.conns {
+		client, server := conn.sockets[0].node, conn.sockets[1].node
+		cutOff := server.Off || conn.isHalfOpen() || nw.Separated(client, server)
+		unanswered := server.Paused && !conn.Replied // The end of a test pauses its nodes.
+		if client == test && conn.ended != client && (cutOff || unanswered) {
+			return true
+		}
+	}
+	return false
+}
+
+// NoteSocket takes a frame in which a node tells the host about its end of a connection.
+func (nw *Network) NoteSocket(n *Endpoint, f Frame) {
+	conn := nw.conns[f.Conn]
+	if conn == nil {
+		return
+	}
+	own, _ := conn.ends(n)
+	if f.Kind == shm.FrameUnread {
+		own.unread = f.Port != 0
+		return
+	}
+	copy(BytesOf(&own.Timeouts), f.Data)
+	nw.setTimers(conn)
+}
+
+// SetAllTimers is called when links fail or recover, and when the power of a machine does.
+func (nw *Network) SetAllTimers() {
+	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
+		nw.setTimers(nw.conns[id])
+	}
+}
+
+// setTimers plans when each end of a connection finds it broken, if nothing changes until then.
+func (nw *Network) setTimers(conn *Conn) {
+	for i := range conn.sockets {
+		s := &conn.sockets[i]
+		due, _ := nw.fate(conn, s)
+		if due == eventqueue.Never {
+			due = 0
+		}
+		if due == s.due {
+			continue
+		}
+		nw.stopTimer(s)
+		if due != 0 {
+			s.due, s.timer, nw.timers = due, nw.Clock.At(due, func() { nw.expire(conn, s) }), append(nw.timers, s)
+		}
+	}
+}
+
+func (nw *Network) stopTimer(s *socket) {
+	nw.Clock.Cancel(s.timer)
+	s.due, nw.timers = 0, slices.DeleteFunc(nw.timers, func(other *socket) bool { return other == s })
+}
+
+// fate returns when a socket finds its connection broken, and by which frame. It notes whether the peer is silent.
+func (nw *Network) fate(conn *Conn, s *socket) (at int64, kind uint64) {
+	_, peer := conn.ends(s.node)
+	switch {
+	case s.gone:
+		return eventqueue.Never, 0
+	case peer.node.Off || nw.Separated(s.node, peer.node) || nw.Separated(peer.node, s.node):
+		if s.silent == 0 {
+			s.fallSilent(nw.Clock.Now)
+		}
+		return s.timeout(), shm.FrameTimedOut
+	}
+	s.silent, s.unacked = 0, 0
+	if peer.gone { // its machine resets the next probe
+		return s.nextProbe(nw.Clock.Now), shm.FrameReset
+	}
+	return eventqueue.Never, 0
+}
+
+// expire ends a socket whose time has come, unless it has heard from its peer meanwhile.
+func (nw *Network) expire(conn *Conn, s *socket) {
+	nw.stopTimer(s)
+	if nw.conns[conn.id] != conn {
+		return
+	}
+	if at, kind := nw.fate(conn, s); at <= nw.Clock.Now {
+		_, peer := conn.ends(s.node)
+		nw.Arrive(s.node, Frame{Kind: kind, At: nw.Clock.Now, Conn: conn.id, Peer: peer.node.Address})
+		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // it sends nothing again
+			w.held = slices.DeleteFunc(w.held, func(f Frame) bool { return f.Conn == conn.id })
+		}
+		nw.abandon(conn, s)
+	}
+	nw.setTimers(conn)
+}
+
+// abandon ends a socket without notifying its peer.
+func (nw *Network) abandon(conn *Conn, s *socket) {
+	s.gone = true
+	if _, peer := conn.ends(s.node); peer.gone {
+		delete(nw.conns, conn.id)
+	}
+}
+
+// AwaitsTimeout reports whether a connection of a node will break if nothing changes.
+func (nw *Network) AwaitsTimeout(n *Endpoint) bool {
+	return slices.ContainsFunc(nw.timers, func(s *socket) bool { return s.node == n })
+}
+
+// ConnsOf returns the connections of which a node has a socket, in their order.
+func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
+	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
+		if own, _ := nw.conns[id].ends(n); own.node == n && !own.gone {
+			conns = append(conns, nw.conns[id])
+		}
+	}
+	return conns
+}
+
+// CloseAll ends the connections of a process that has ended. It calls send with the frame for each peer.
+func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
+	for _, conn := range nw.ConnsOf(n) {
+		own, peer := conn.ends(n)
+		delete(nw.conns, conn.id)
+		f := Frame{Kind: shm.FrameEnd, At: nw.Clock.Now, Conn: conn.id, Peer: n.Address}
+		if own.unread {
+			f.Kind = shm.FrameReset
+		}
+		if !peer.gone {
+			send(peer.node, f)
+		}
+	}
+	for pending := n.Pending; len(pending) > 0; pending = pending[1:] {
+		nw.reject(n, pending[0])
+	}
+	n.Pending = nil
+}
+
+// PowerOff turns a machine off, and ends its sockets. Their peers notice it by their timeouts, or never.
+func (nw *Network) PowerOff(n *Endpoint) {
+	n.Off = true
+	for _, conn := range nw.ConnsOf(n) {
+		own, _ := conn.ends(n)
+		nw.abandon(conn, own)
+	}
+	nw.SetAllTimers()
+}
+
+// Cut resets both ends of each connection of a node that is not half-open, and returns their number.
+func (nw *Network) Cut(n *Endpoint) int {
+	conns := slices.DeleteFunc(nw.ConnsOf(n), (*Conn).isHalfOpen)
+	for _, conn := range conns {
+		delete(nw.conns, conn.id)
+		nw.ResetEnd(conn, n)
+		nw.ResetEnd(conn, conn.Peer(n))
+	}
+	return len(conns)
+}
+
+// ResetEnd ends a node's side of a connection.
+func (nw *Network) ResetEnd(conn *Conn, n *Endpoint) {
+	if n.Running {
+		nw.Arrive(n, Frame{Kind: shm.FrameReset, At: nw.Clock.Now, Conn: conn.id, Peer: conn.Peer(n).Address})
+	}
+}
