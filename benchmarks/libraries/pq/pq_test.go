@@ -10,7 +10,29 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
+const insert = "INSERT INTO calls VALUES ($1)"
+
 func TestExecRunsAtMostOnce(t *testing.T) {
+	checkAtMostOnce(t, func(db *sql.DB, n int) error {
+		_, err := db.Exec(insert, n)
+		return err
+	})
+}
+
+// On a single connection, database/sql repeats nothing.
+func TestFixed(t *testing.T) {
+	checkAtMostOnce(t, func(db *sql.DB, n int) error {
+		conn, err := db.Conn(t.Context())
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		_, err = conn.ExecContext(t.Context(), insert, n)
+		return err
+	})
+}
+
+func checkAtMostOnce(t *testing.T, call func(db *sql.DB, n int) error) {
 	c := cluster.New(t)
 	server := c.Postgres("db", cluster.SQL("CREATE TABLE calls (n int)"))
 	db, err := sql.Open("postgres", server.URL())
@@ -20,7 +42,7 @@ func TestExecRunsAtMostOnce(t *testing.T) {
 	defer db.Close()
 	c.Disturb(cluster.Cuts, cluster.Crashes, cluster.Pauses, cluster.SlowLinks)
 	for n := range 50 {
-		if _, err := db.Exec("INSERT INTO calls VALUES ($1)", n); err != nil {
+		if err := call(db, n); err != nil {
 			time.Sleep(200 * time.Millisecond)
 		}
 	}

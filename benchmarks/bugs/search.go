@@ -23,6 +23,15 @@ type outcome struct {
 	failures []failure
 }
 
+// rate returns how many of the runs have failed: "3 of 20".
+func (o outcome) rate() string {
+	failed := 0
+	for _, f := range o.failures {
+		failed += f.Times
+	}
+	return fmt.Sprintf("%d of %d", failed, o.runs)
+}
+
 // failure is the first of the runs that fail in one way.
 type failure struct {
 	Kind      string                `json:"kind"`
@@ -37,16 +46,32 @@ type failure struct {
 	confirmed bool // by an ordinary build
 }
 
+// measureSubjects prints the table of the stores or of the servers.
+func (s settings) measureSubjects(ctx context.Context, pkg string, all []subject) error {
+	chosen, err := choose(all, s.only)
+	if err != nil {
+		return err
+	}
+	rows := make([]row, len(chosen))
+	for i, subject := range chosen {
+		if rows[i], err = s.measure(ctx, pkg, subject); err != nil {
+			return fmt.Errorf("%s: %w", subject, err)
+		}
+	}
+	fmt.Print("\n" + table(pkg, rows))
+	return judge(rows)
+}
+
 // measure searches both tests of a subject, which are in a package.
 func (s settings) measure(ctx context.Context, pkg string, of subject) (r row, err error) {
 	r.subject = of
-	if r.version, err = goCommand(ctx, ".", "list", "-m", "-f", "{{.Version}}", of.module); err != nil {
+	if r.version, err = goCommand(ctx, clusters, "list", "-m", "-f", "{{.Version}}", of.module); err != nil {
 		return r, err
 	}
 	seeds := cmp.Or(s.seeds, map[string]int{"stores": storeSeeds, "servers": serverSeeds}[pkg])
 	for i, test := range []string{of.with.test, of.without.test} {
 		fmt.Printf("%s, %d runs\n", test, seeds)
-		if r.outcomes[i], err = s.search(ctx, pkg, test, seeds); err != nil {
+		if r.outcomes[i], err = s.searchAgain(ctx, pkg, test, seeds); err != nil {
 			return r, err
 		}
 		for at := range r.outcomes[i].failures {
@@ -70,29 +95,36 @@ func firstLines(text string) string {
 	return regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`^.*\n?.*`).FindString(text), " ")
 }
 
-// search runs a test with some seeds. The failures of an earlier search are removed: they would be replayed.
-func (s settings) search(ctx context.Context, pkg, test string, seeds int) (outcome, error) {
-	earlier, err := filepath.Glob(filepath.Join(pkg, "testdata", "failures", pkg+"."+test+"-*"))
+// searchAgain searches a store or server. The failures of an earlier search are removed: they would be replayed.
+func (s settings) searchAgain(ctx context.Context, pkg, test string, seeds int) (outcome, error) {
+	earlier, err := filepath.Glob(filepath.Join(clusters, pkg, "testdata", "failures", pkg+"."+test+"-*"))
 	for _, name := range earlier {
 		err = errors.Join(err, os.RemoveAll(name))
 	}
 	if err != nil {
 		return outcome{}, err
 	}
-	command := exec.CommandContext(ctx, s.windtunnel(), "test", "--json", "--run", "^"+test+"$",
-		"--seed", "1", "--seeds", strconv.Itoa(seeds), "--for", "24h", "--shrink", "0")
-	command.Dir = pkg
+	return s.search(ctx, filepath.Join(clusters, pkg), 1, seeds, "--run=^"+test+"$")
+}
+
+// search searches the one test of a folder that the flags select.
+func (s settings) search(ctx context.Context, folder string, seed, runs int, flags ...string) (outcome, error) {
+	command := exec.CommandContext(ctx, s.windtunnel(), "test", "--json", "--for=24h", "--shrink=0",
+		fmt.Sprint("--seed=", seed), fmt.Sprint("--seeds=", runs))
+	command.Args = append(command.Args, flags...)
+	command.Dir = folder
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	out, err := command.Output()
 	if err != nil && command.ProcessState.ExitCode() != 1 { // 1: it has found a failure
-		return outcome{}, fmt.Errorf("windtunnel test: %w\n%s", err, &messages)
+		return outcome{}, fmt.Errorf("windtunnel test: %w\n%s%s", err, out, &messages)
 	}
 	return parseOutcome(out)
 }
 
 // parseOutcome reads the lines of `windtunnel test --json` for one test.
 func parseOutcome(lines []byte) (o outcome, err error) {
+	ended := false
 	for text := range bytes.Lines(lines) {
 		var line struct {
 			Type, Reason string
@@ -110,6 +142,10 @@ func parseOutcome(lines []byte) (o outcome, err error) {
 		case line.Type == "failure":
 			o.failures = append(o.failures, line.failure)
 		}
+		ended = line.Type == "end"
+	}
+	if !ended {
+		return o, errors.New("windtunnel test has printed no totals")
 	}
 	return o, nil
 }
@@ -117,7 +153,7 @@ func parseOutcome(lines []byte) (o outcome, err error) {
 // repeat runs one seed of a test of servers several times. It returns the number of runs, or an error if they are not
 // all the same. Only windtunnel's own tests see the hash of a run.
 func (s settings) repeat(ctx context.Context, test string) (same int, err error) {
-	folder, err := filepath.Abs("servers")
+	folder, err := filepath.Abs(clusters + "/servers")
 	if err != nil {
 		return 0, err
 	}

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -13,6 +11,8 @@ type subject struct {
 	// The test with the setting that promises the most, and the one without it.
 	with, without setting
 }
+
+func (s subject) String() string { return s.name }
 
 type setting struct{ test, text string }
 
@@ -50,20 +50,4 @@ var servers = []subject{
 		"serf", "github.com/hashicorp/serf",
 		setting{"TestSerf", "`-retry-join`"}, setting{"TestSerfWithoutRetries", "`-snapshot`"},
 	},
-}
-
-// choose returns the subjects whose name contains one of several texts, which commas separate.
-func choose(all []subject, only string) (chosen []subject, err error) {
-	var names []string
-	for _, s := range all {
-		names = append(names, s.name)
-		inName := func(part string) bool { return strings.Contains(s.name, part) }
-		if slices.ContainsFunc(strings.Split(only, ","), inName) {
-			chosen = append(chosen, s)
-		}
-	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("-only %s selects none of %s", only, strings.Join(names, ", "))
-	}
-	return chosen, nil
 }

@@ -21,7 +21,7 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 		return false, nil
 	}
 	program := filepath.Join(s.folder, of.name)
-	if _, err := goCommand(ctx, ".", "build", "-o", program, "./stores/"+of.name); err != nil {
+	if _, err := goCommand(ctx, clusters, "build", "-o", program, "./stores/"+of.name); err != nil {
 		return false, err
 	}
 	if f.EndedNode != "" {
@@ -29,7 +29,7 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 	}
 	disk, err := os.MkdirTemp(s.folder, "disk")
 	if err == nil && f.Disks != "" { // otherwise it fails without a power cut
-		err = os.CopyFS(disk, os.DirFS(filepath.Join("stores", f.Disks, "store")))
+		err = os.CopyFS(disk, os.DirFS(filepath.Join(clusters, "stores", f.Disks, "store")))
 	}
 	if err != nil {
 		return false, err

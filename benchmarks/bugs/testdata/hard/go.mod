@@ -3,3 +3,5 @@ module example.com/hard
 go 1.26.0
 
 require github.com/windtunnel/windtunnel v0.0.0
+
+require github.com/anishathalye/porcupine v1.3.1 // indirect

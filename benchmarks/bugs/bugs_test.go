@@ -13,6 +13,7 @@ import (
 )
 
 func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
+	t.Chdir(filepath.Join("..", clusters))
 	pinned, err := os.ReadFile("go.mod")
 	require.NoError(t, err)
 	for pkg, subjects := range map[string][]subject{"stores": stores, "servers": servers} {
@@ -38,7 +39,7 @@ func TestOnlyMustSelectSomething(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, chosen, 2)
 	_, err = choose(servers, "bolt")
-	require.EqualError(t, err, "-only bolt selects none of etcd, nats, nsqd, serf")
+	require.EqualError(t, err, "-only bolt selects none of [etcd nats nsqd serf]")
 }
 
 func TestFailuresAreCountedByTheirRecords(t *testing.T) {
@@ -54,6 +55,19 @@ func TestFailuresAreCountedByTheirRecords(t *testing.T) {
 	require.Equal(t, "empty is broken: 2, lose writes: 1, node ended: 7", o.String())
 	_, err = parseOutcome([]byte(`{"type":"test","reason":"two runs with one seed were different"}`))
 	require.ErrorContains(t, err, "two runs")
+}
+
+func TestResultWithoutTotalsIsAnError(t *testing.T) {
+	_, err := parseOutcome([]byte(`{"type":"test","runs":50}`))
+	require.ErrorContains(t, err, "no totals")
+}
+
+func TestABugIsKnownByItsSymptom(t *testing.T) {
+	b := bug{symptom: "is missing"}
+	require.NoError(t, b.judge(outcome{failures: []failure{{Message: "message 3 is missing"}}}, libraryPlan))
+	require.ErrorContains(t, b.judge(outcome{failures: []failure{{Message: "EOF"}}}, libraryPlan), "another failure")
+	require.ErrorContains(t, b.judge(outcome{}, libraryPlan), "does not find it")
+	require.NoError(t, b.judge(outcome{}, hardPlan))
 }
 
 func TestFaultsOfWindtunnelAreErrors(t *testing.T) {
