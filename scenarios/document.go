@@ -15,7 +15,7 @@ Generated from package scenarios by "make generate"; do not edit.
 
 Every scenario runs in simulation under many schedules, and every run checks all invariants and the reference model.
 Each family names the three that it tests most, and each scenario the faults that are injected besides those of its
-script. Scenarios marked TCP also run on real nodes ("make scenarios-tcp"). A complete suite fails if a scenario never
+script. Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
 the cluster.
 `

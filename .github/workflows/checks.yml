@@ -25,12 +25,9 @@ jobs:
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
-      # .ci/run installs programs only as root, and leaves out the tests whose programs are missing.
       - name: install the servers that tests run
         run: |
-          sudo apt-get update
-          sudo apt-get install -y --no-install-recommends postgresql mariadb-server-core mariadb-client-core redis-server \
-            etcd-server etcd-client pgbouncer nginx-light python3-flask python3-psycopg2
+          sudo env "PATH=$PATH" .ci/run install
           sudo systemctl stop postgresql redis-server etcd pgbouncer nginx
       - name: allow the namespaces in which tests are isolated
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0

@@ -1,4 +1,5 @@
-# Every night: the steps of `.ci/run` that take too long for every change, or whose inputs differ from run to run.
+# Every night: the steps of `.ci/run` at full effort, and fuzzing. Step programs then runs the overlay's tests with each
+# supported release of Go, step mutants all mutants, and step clusters the nodes of all released versions.
 name: slow-checks
 on:
   schedule:
@@ -11,19 +12,32 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 360
+    env:
+      WINDTUNNEL_EFFORT: full
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, cross, benchmarks, scenarios, unitmutants, releases]
+        step: [build, tests, realtime, mutants, manual, command, clusters, programs, modules, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-          fetch-depth: 0 # step releases builds earlier commits
+          fetch-depth: 0 # the tests of upgrades build the released versions from the history
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
+      - name: install the servers that tests run
+        run: |
+          sudo env "PATH=$PATH" WINDTUNNEL_EFFORT=full .ci/run install
+          sudo systemctl stop postgresql redis-server etcd pgbouncer nginx
+      - name: install kube-apiserver
+        if: matrix.step == 'command'
+        run: |
+          conda create -qy -p "$RUNNER_TEMP/kubernetes" --override-channels -c conda-forge kubernetes-server etcd
+          echo "$RUNNER_TEMP/kubernetes/bin" >> "$GITHUB_PATH"
+      - name: allow the namespaces in which tests are isolated
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.step }}
       - uses: actions/upload-artifact@v4
         if: failure() && matrix.step == 'fuzz'

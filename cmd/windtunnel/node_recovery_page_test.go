@@ -38,10 +38,13 @@ func TestEachRowOfTheRecoveryPageHelps(t *testing.T) {
 	rows := readRecoveryPage(t)
 	require.ElementsMatch(t, slices.Collect(maps.Keys(recoveries)), slices.Collect(maps.Keys(rows)),
 		"each row has a test")
+	running := make(chan struct{}, 5) // With more clusters at a time, healthy nodes would seem dead.
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
 			need.RealTime(t)
 			t.Parallel()
+			running <- struct{}{}
+			t.Cleanup(func() { <-running })
 			r := newTrial(t, row)
 			recoveries[name](r)
 			require.Empty(t, r.messages, "the page has messages that the test has not seen")

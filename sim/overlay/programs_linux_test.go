@@ -310,7 +310,7 @@ func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 	require.NoError(t, err, "%s", out)
 }
 
-// The figures of benchmarks/README.md: processor time from start to end. Each test runs alternately as usual and under
+// The figures of performance.md: processor time from start to end. Each test runs alternately as usual and under
 // a schedule.
 func TestCost(t *testing.T) {
 	need.Full(t)

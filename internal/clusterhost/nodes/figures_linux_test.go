@@ -118,12 +118,12 @@ func TestFiguresOfAStart(t *testing.T) {
 // TestFiguresOfDatabases logs the median CPU time of a run with PostgreSQL, a schema, two services and two requests,
 // and with 200 more tables. They take turns in blocks, so that both meet the same load.
 func TestFiguresOfDatabases(t *testing.T) {
-	const block = 5
+	const block, runs = 5, 150
 	need.Full(t)
 	need.Postgres(t)
 	run := measured(t, shop, "TestFixedLostUpdate")
 	var all, host [2][]time.Duration
-	for range (measuredRuns + block - 1) / block {
+	for range runs / block {
 		for i, test := range []string{"^TestFixedLostUpdate$", "^TestLargeSchema$"} {
 			run.Test.Test = test
 			for range block {

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// "make mutants" checks that each mutant is caught. This test only checks that each still applies, so that
+// CI checks that each mutant is caught. This test only checks that each still applies, so that
 // whoever changes the code that it patches notices at once.
 func TestMutantsStillApply(t *testing.T) {
 	mutants, err := mutate.Load("testdata/mutants")
@@ -26,7 +26,7 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 	for _, m := range mutants {
 		if _, err := m.Apply(".", t.TempDir()); err != nil {
-			t.Errorf("%v: fit it (make mutants-refresh proposes how), or remove it with its bug", err)
+			t.Errorf("%v: fit it (see go run ./sim/mutate/mutants -refresh), or remove it with its bug", err)
 		}
 		if m.Test.Name == "" {
 			continue

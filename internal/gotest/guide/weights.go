@@ -10,7 +10,7 @@ import (
 
 // This file has the power schedule of the search, as fuzzers call it: which part of the runs an arm gets, and which of
 // its mutations go first. The reasons say why a weight is above or below 1. Its exact value is a heuristic, which
-// `make hard` checks.
+// `make bugs SET=hard` checks.
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{

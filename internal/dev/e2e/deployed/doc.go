@@ -5,5 +5,5 @@
 // scenarios of package scenarios search the same roles much faster, but without TCP, TLS, files, flags, signals and
 // exit codes.
 //
-// Plain go test skips these tests. `.ci/run deployed` plays them, and CONTRIBUTING.md says how to run one.
+// Plain go test skips these tests. `.ci/run clusters` runs them, and CONTRIBUTING.md says how to run one.
 package deployed

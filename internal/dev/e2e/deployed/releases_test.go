@@ -15,7 +15,7 @@ import (
 )
 
 // released returns the program of a released version. The variable RELEASES names a folder with the source of some, as
-// `.ci/run deployed releases` takes them from the history.
+// `.ci/run clusters` takes them from the history.
 func released(t *testing.T, commit string) string {
 	folder := os.Getenv("RELEASES")
 	program := filepath.Join(folder, commit, "cmd", "windtunnel")
@@ -29,7 +29,9 @@ func TestNodesOfTheFirstReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, rel
 
 func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "4fca5a1c")) }
 
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
+func TestNodesOfTheFourthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "78240dc7")) }
 
 // The gate is what stores jobs: it is upgraded under a job with steps.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
