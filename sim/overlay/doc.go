@@ -16,7 +16,7 @@
 // The folder _std has the Go files that are added to the standard library. The folder patches has the edits by which
 // existing files call them, grouped by purpose, each with its reason. Prepare finds the places by their text, and
 // refuses a toolchain in which one is not there exactly as often as expected. An edit may be for some releases of Go
-// only.
+// only, and a release that the edits are not made for is refused.
 //
 // The package needs Linux, and depends on no other module.
 //

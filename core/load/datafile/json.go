@@ -19,7 +19,8 @@ func parseJSON(text string) (*File, error) {
 	}
 	var objects []map[string]json.RawMessage
 	known := map[string]bool{}
-	for !inArray || decoder.More() {
+	end := int64(len(strings.TrimRight(text, " \t\r\n"))) // Since Go 1.27, More is true where an array is cut off.
+	for !inArray || decoder.InputOffset() < end && decoder.More() {
 		var object map[string]json.RawMessage
 		err := decoder.Decode(&object)
 		if errors.Is(err, io.EOF) && !inArray {

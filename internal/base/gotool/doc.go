@@ -1,5 +1,10 @@
-// Package gotool has what windtunnel knows about the user's Go: the supported releases and their syntax, how to run the
-// go command, its flags, and its overlay files. It uses only the standard library.
+// Package gotool has what windtunnel knows about the user's Go.
+//
+//	Releases  the supported releases, whose syntax ParseFile reads
+//	Build     the flags that windtunnel passes to the go command
+//	Defaults  those that the user has in GOFLAGS
+//
+// It also runs the go command, and reads and writes its overlay files. It does not validate flags: the go command does.
 //
 //simvet:outside it runs the go command
 package gotool

@@ -70,6 +70,7 @@ func TestTheImageHasWhatTheCommandNames(t *testing.T) {
 	for _, text := range []string{"ARG VERSION=latest", "WORKDIR " + sourceFolder, "XDG_CACHE_HOME=" + cacheFolder} {
 		require.Contains(t, string(image), text)
 	}
+	require.Contains(t, string(image), "\nENV GOTOOLCHAIN=auto\n", "a module may require another Go")
 	text, err := os.ReadFile(filepath.Join("../../..", folder, "devcontainer.json"))
 	require.NoError(t, err)
 	var settings struct{ RemoteUser string }
