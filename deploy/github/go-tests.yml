@@ -10,6 +10,9 @@ on:
 permissions:
   contents: read
 
+env:
+  RELEASE_OF_WINDTUNNEL: 78240dc7 # read its CHANGELOG.md before you upgrade
+
 jobs:
   search:
     runs-on: ubuntu-latest
@@ -32,7 +35,7 @@ jobs:
           restore-keys: |
             schedules-${{ runner.os }}-${{ hashFiles('**/go.sum') }}-
             schedules-${{ runner.os }}-
-      - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
+      - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - name: search what the pull request changes
         if: github.event_name == 'pull_request'
         env:

@@ -8,6 +8,9 @@ permissions:
   contents: read
   pull-requests: write # for the comment
 
+env:
+  RELEASE_OF_WINDTUNNEL: 78240dc7 # read its CHANGELOG.md before you upgrade
+
 jobs:
   load-test:
     runs-on: ubuntu-latest
@@ -17,7 +20,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: stable
-      - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
+      - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - name: start the service
         run: windtunnel target --listen 127.0.0.1:8080 &
       - name: load test

@@ -12,6 +12,9 @@ permissions:
 concurrency:
   group: shards
 
+env:
+  RELEASE_OF_WINDTUNNEL: 78240dc7 # read its CHANGELOG.md before you upgrade
+
 jobs:
   shard:
     runs-on: ubuntu-latest
@@ -24,7 +27,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
-      - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
+      - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - uses: actions/cache/restore@v4
         with:
           path: merged
@@ -54,7 +57,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
-      - run: go install github.com/windtunnel/windtunnel/cmd/windtunnel@latest
+      - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - uses: actions/cache/restore@v4
         with:
           path: merged

@@ -1,10 +1,10 @@
 # A gate, and one datacenter with four workers, in the namespace windtunnel.
 #
-#     kubectl apply -f deploy/kubernetes/windtunnel.yaml
+#     kubectl apply -k deploy/kubernetes
 #     kubectl --namespace windtunnel port-forward service/windtunnel-gate 7400 8090
 #     windtunnel run JOB.yaml --gate 127.0.0.1:7400
 #
-# Replace the image by one that your cluster can pull. For a second datacenter, apply the manager and the workers there,
+# Set the image and its version in kustomization.yml. For a second datacenter, apply the manager and the workers there,
 # with another name, and an address of the gate that they can reach.
 apiVersion: v1
 kind: Namespace
@@ -54,7 +54,7 @@ spec:
       terminationGracePeriodSeconds: 40
       containers:
         - name: gate
-          image: windtunnel:latest
+          image: windtunnel
           args: [gate, --listen, "0.0.0.0:7400", --web, "0.0.0.0:8090"]
           ports: [{containerPort: 7400}, {containerPort: 8090}]
           readinessProbe:
@@ -100,7 +100,7 @@ spec:
       terminationGracePeriodSeconds: 40
       containers:
         - name: manager
-          image: windtunnel:latest
+          image: windtunnel
           args:
             - manager
             - --datacenter=dc-a
@@ -140,7 +140,7 @@ spec:
       terminationGracePeriodSeconds: 40
       containers:
         - name: worker
-          image: windtunnel:latest
+          image: windtunnel
           args:
             - worker
             - --name=$(POD_NAME) # a new pod has a new name: the old one's load is taken over, not repeated

@@ -1,0 +1,32 @@
+package repolint
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A template that follows the latest version would bring its users changes that they have not read.
+func TestTemplatesPinTheLatestReleaseOnce(t *testing.T) {
+	changelog, err := os.ReadFile("CHANGELOG.md")
+	require.NoError(t, err)
+	release := string(regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindSubmatch(changelog)[1])
+	installs := regexp.MustCompile(`cmd/windtunnel@|newTag:`)
+	pinned := 0
+	for _, name := range files() {
+		if !strings.HasPrefix(name, "deploy/") {
+			continue
+		}
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		require.NotRegexp(t, `windtunnel[@:]latest`, string(text), name)
+		if installs.Match(text) {
+			require.Equal(t, 1, strings.Count(string(text), release), "%s must name %s once", name, release)
+			pinned++
+		}
+	}
+	require.NotZero(t, pinned)
+}
