@@ -20,7 +20,7 @@ import (
 // edit is a change of a test with a bug, and what verify says about it.
 type edit struct {
 	name     string
-	replaced []string // It has pairs of an old and a new text.
+	replaced []string // pairs of an old and a new text
 	code     int
 	says     string
 }

@@ -265,7 +265,7 @@ func TestWhatAJobHasNoRoomForIsRefusedAndTakesNoMemory(t *testing.T) {
 		g, in := s.program.leading(), submission("k")
 		spec, err := g.config.complete(in.Spec)
 		require.NoError(r, err)
-		d, _, err := g.accept(in, spec, "") // Its task does not run.
+		d, _, err := g.accept(in, spec, "") // the driver's task does not run
 		require.NoError(r, err)
 		for range minQueue + 1 {
 			d.sendEntries(job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 1)}}}, nil)

@@ -111,7 +111,7 @@ var incidents = []struct {
 	{"an engine counts too much", withEngine(countTooMuch), func(s *stage) { s.start(time.Second) },
 		counts{}, []string{"ERROR counts do not fit " + testStreamText}},
 	{"the manager has other times", nil, func(s *stage) {
-		s.times.Heartbeat, s.times.Silence = time.Second, 15*time.Second // These are the worker's own.
+		s.times.Heartbeat, s.times.Silence = time.Second, 15*time.Second // the worker's defaults
 		s.sleep(3 * time.Second)
 		s.times.Silence = 20 * time.Second
 		s.sleep(3 * time.Second)

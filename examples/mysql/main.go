@@ -84,7 +84,7 @@ func main() {
 	dsn := flag.String("db", "root@tcp(localhost:3306)/test", "the DSN of the database")
 	flag.Parse()
 
-	_ = mysql.SetLogger(&mysql.NopLogger{}) // It fails only for nil.
+	_ = mysql.SetLogger(&mysql.NopLogger{}) // fails only for a nil logger
 	db, err := sql.Open("mysql", *dsn)
 	if err != nil {
 		log.Fatal(err)

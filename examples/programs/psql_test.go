@@ -20,7 +20,7 @@ func runScript(t *testing.T, flags ...string) {
 		t.Fatalf("without faults, psql exits with %d:\n%s", code, output)
 	}
 	c.Disturb(cluster.Cuts)
-	c.Run("second", "psql", args...) // It may fail, but must lose no money.
+	c.Run("second", "psql", args...) // the transfer may fail, but must lose no money
 	c.Calm()
 	if sum := db.Query("SELECT sum(balance) FROM accounts")[0][0]; sum != "200" {
 		t.Fatalf("the accounts have %s of 200", sum)

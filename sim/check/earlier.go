@@ -11,7 +11,7 @@ import (
 // instead of the end of the run. It may be wrapped.
 type Earlier struct {
 	Stamp trace.Stamp // The step is one of the run's newest World.
-	Node  string      // It may be empty.
+	Node  string      // optional
 	Err   error
 	// Causes are what led to the violation, in the invariant's words. Each needs Step, At, Lane and Text. They become
 	// log lines of the trace, on which reports open.

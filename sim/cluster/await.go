@@ -30,7 +30,7 @@ func withConn(address string, use func(net.Conn) error) error {
 		return err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(attemptTime)) // It is open.
+	_ = conn.SetDeadline(time.Now().Add(attemptTime)) // fails only on a closed connection
 	return use(conn)
 }
 

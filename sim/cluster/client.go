@@ -17,7 +17,7 @@ import (
 // for use, also by concurrent requests. In the function that starts a service, call Reset, and then Send on the
 // requests that prepare the test, such as a login.
 type Client struct {
-	mu     sync.Mutex // It guards the other fields.
+	mu     sync.Mutex // guards the other fields
 	jar    http.CookieJar
 	values map[string]string
 }
@@ -50,7 +50,7 @@ func (c *Client) HTTP(method, url, body string, options ...RequestOption) Reques
 	return Request{Name: requestName(method, url, body), Send: func() (string, error) {
 		c.mu.Lock()
 		if c.jar == nil {
-			c.jar, _ = cookiejar.New(nil) // It never fails.
+			c.jar, _ = cookiejar.New(nil) // New never fails
 			c.values = map[string]string{}
 		}
 		e, client := expander{values: c.values}, &http.Client{Timeout: time.Minute, Jar: c.jar}

@@ -30,7 +30,7 @@ func (c *Cluster) CheckRegister(r Register) {
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, client{write, maxThinkTime}, client{read, maxThinkTime})
 	w.readLast(read, false)
 	c.Linearizable("the register is linearizable", model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
-	w.requireWrite(write) // It follows the check, because it would hide a lost write.
+	w.requireWrite(write) // after the check: a new write would hide a lost one
 }
 
 // registerHistory converts a history for the linearizability check. Client 2i writes to server i, and client 2i+1 reads

@@ -54,7 +54,7 @@ func (w *drawWatcher) unfit(settings []Setting) (unfit []draw) {
 	for _, d := range w.draws[:w.due] {
 		recorded, isRecorded := w.file.Config[d.setting]
 		isShown := slices.ContainsFunc(settings, func(s Setting) bool { return s.Name == d.setting })
-		isAddress := strings.Contains(recorded, "0x") // It differs from build to build.
+		isAddress := strings.Contains(recorded, "0x") // addresses differ from build to build
 		if isShown && (!isRecorded || !isAddress && !slices.Contains(settings, Setting{d.setting, recorded})) {
 			unfit = append(unfit, d)
 		}

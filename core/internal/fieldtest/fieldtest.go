@@ -36,7 +36,7 @@ func (f *filler) fill(v reflect.Value) {
 		return
 	}
 	f.count++
-	number := f.count%100 + 1 // It fits every integer type.
+	number := f.count%100 + 1 // small enough for every integer type
 	switch kind := v.Kind(); {
 	case v.CanInt():
 		v.SetInt(int64(number))

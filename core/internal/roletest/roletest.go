@@ -27,8 +27,8 @@ type Recorder struct {
 
 	lines    []string
 	facts    []core.Event
-	timeouts []*timeout // These are not cancelled yet.
-	polls    int        // It is the longest series of short waits of one signal.
+	timeouts []*timeout // not cancelled yet
+	polls    int        // the longest series of short waits of one signal
 }
 
 type timeout struct {

@@ -19,7 +19,7 @@ var levels = []string{"READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "
 // whose values are 0.
 type anomaly struct {
 	name         string
-	levels       int      // This many of the weakest levels allow it.
+	levels       int      // how many isolation levels allow the anomaly, from the weakest
 	transactions []string // Each has statements that end in semicolons.
 	// shows gets the values that each transaction has read, which end in "!" if it has failed, and last those of t.
 	shows func(seen []string) bool

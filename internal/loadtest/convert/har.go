@@ -48,7 +48,7 @@ type entry struct {
 	}
 
 	followed bool   // The response is that of the request to which this one was redirected.
-	missing  string // This part of the request is not recorded.
+	missing  string // the part of the request that is not recorded
 }
 
 type recordedHeader struct{ Name, Value string }

@@ -13,8 +13,8 @@ import (
 // field is a named value in a request: a segment of a path, a parameter, a member of JSON, a header or a cookie.
 type field struct {
 	name       string // A segment of a path has the name of the one before it.
-	parent     string // This is the name of the enclosing object in JSON, or else the resource of the URL.
-	value      string // It is decoded.
+	parent     string // the name of the enclosing object in JSON, or else the resource of the URL
+	value      string // decoded
 	start, end int    // The encoded value is between these offsets of its text.
 	inPath     bool
 	inList     bool
@@ -95,7 +95,7 @@ var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?|-?[0-9][0-9.eE+-]*|
 // jsonFields returns the strings and numbers of valid JSON. Items have the name of their list. The fields within a
 // string follow it.
 func jsonFields(text, resource string) (all []field) {
-	current := field{parent: resource} // It has the names of the next value.
+	current := field{parent: resource} // the names of the next value
 	var enclosing []field
 	for _, m := range jsonToken.FindAllStringSubmatchIndex(text, -1) {
 		f := current

@@ -17,11 +17,11 @@ type stepWriter struct {
 	names     names
 	responses *responses
 	secrets   secrets
-	jar       map[string]string // It has the cookies that responses have set.
+	jar       map[string]string // the cookies that responses have set
 	steps     []request
 
 	current       *request
-	substitutions []substitution // These apply to the current step, the longest first.
+	substitutions []substitution // for the current step, the longest first
 }
 
 // substitution is a value that is replaced wherever it is a whole word.
@@ -190,7 +190,7 @@ func (w *stepWriter) fill(text string, fields []field) string {
 	var out strings.Builder
 	done := 0
 	for _, f := range fields {
-		if f.start < done || f.value == "" { // It may be within one that is replaced.
+		if f.start < done || f.value == "" { // a field may be within one that is replaced
 			continue
 		}
 		if placeholder, ok := w.placeholderOf(f); ok {

@@ -54,9 +54,9 @@ func isNoLowerCase(r rune) bool { return (r < 'a' || r > 'z') && r != '-' && r !
 type secrets struct {
 	remove    bool // Otherwise they stay in the file, and are only named.
 	variables envNames
-	values    []string // They are in the order of their first use.
+	values    []string // in the order of their first use
 	uses      []string // Each names the variable and the first use of a value.
-	step      string   // This is the name of the step that is being converted.
+	step      string   // the name of the step that is being converted
 }
 
 // placeholder returns what stands for a secret, or false if it stays in the file.

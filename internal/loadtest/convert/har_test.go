@@ -25,7 +25,7 @@ func entryOf(line string) (e entry) {
 	e.Request.Method, e.Request.URL, e.Request.Headers = head[0], "http://127.0.0.1"+head[1], headers
 	e.Request.PostData.Text = head[2]
 	head, e.Response.Headers = parse(got, 2)
-	_, _ = fmt.Sscan(head[0], &e.Response.Status) // It stays 0 without a response.
+	_, _ = fmt.Sscan(head[0], &e.Response.Status) // the status stays 0 without a response
 	e.Response.Content.Text = head[1]
 	return e
 }

@@ -17,8 +17,8 @@ import (
 type responseValue struct {
 	field
 	step  int
-	place string // This is where it is, as a job file has it under provide.
-	used  string // This is the name under which it is provided, once a request uses it.
+	place string // where the response has the value, in the syntax of the key provide
+	used  string // the name of the placeholder; empty until a request uses the value
 }
 
 // reference is a value as the ID of a kind of thing. The number 1 is that of a user, an order and a product.
@@ -35,7 +35,7 @@ type responses struct {
 	ids      map[reference]*responseValue
 	sent     strings.Builder // A value that a request had before does not come from a response.
 	names    map[string]bool
-	provided map[int]int // It counts the used values of each step.
+	provided map[int]int // the number of used values, by step
 }
 
 func newResponses() *responses {
@@ -207,7 +207,7 @@ func walkHTML(page, resource string, add addValue) {
 			match(name[1], resource, regexp.QuoteMeta(tag[:value[2]])+`([^"']+)`)
 		}
 	}
-	if !strings.HasPrefix(strings.TrimSpace(page), "<") { // It is a script, for example.
+	if !strings.HasPrefix(strings.TrimSpace(page), "<") { // not HTML, but a script, for example
 		return
 	}
 	for _, link := range linkedID.FindAllStringSubmatch(page, -1) {

@@ -33,12 +33,12 @@ type Recorder struct {
 	listener net.Listener
 	options  HAROptions
 
-	mu       sync.Mutex // It guards the rest, and the writes to progress.
+	mu       sync.Mutex // guards the fields below, and the writes to progress
 	progress io.Writer
 	entries  []entry
-	contents []*responseBody // They belong to the entries.
-	bodies   int             // This is the size of the bodies of all requests.
-	leftOut  map[string]int  // It counts requests by the reason.
+	contents []*responseBody // one for each entry
+	bodies   int             // bytes in the bodies of all requests
+	leftOut  map[string]int  // the number of requests, by reason
 	ended    bool
 }
 
@@ -158,7 +158,7 @@ func (r *Recorder) add(e entry) (content *responseBody) {
 
 // responseBody keeps the body of a response, unless that is longer than maxRecordedResponse.
 type responseBody struct {
-	mu   sync.Mutex // It guards the rest: the recording may end while a response arrives.
+	mu   sync.Mutex // guards the fields below: the recording may end while a response arrives
 	size int
 	data []byte
 }

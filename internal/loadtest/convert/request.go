@@ -19,7 +19,7 @@ type request struct {
 	settings     []setting // further keys under http, in their order
 	notes        []string
 	pause        time.Duration
-	status       int // It is expected although it is an error.
+	status       int // an error status that is expected
 	weight       int
 	data         string // file
 	provides     []setting

@@ -13,9 +13,9 @@ import (
 // An address is a decoded struct sockaddr.
 type address struct {
 	family uint16
-	ip     netip.AddrPort // It is set for AF_INET and AF_INET6.
-	path   string         // It is set for a Unix socket that has a file.
-	name   string         // It is set for an abstract Unix socket, and has "@" for each zero byte, as in /proc.
+	ip     netip.AddrPort // for AF_INET and AF_INET6
+	path   string         // for a Unix socket that has a file
+	name   string         // for an abstract Unix socket, with "@" for each zero byte, as in /proc
 }
 
 // parseAddress decodes a struct sockaddr. One that is too short, which the kernel rejects, has the family AF_UNSPEC.

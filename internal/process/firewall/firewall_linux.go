@@ -20,7 +20,7 @@ type Firewall struct {
 	mu       sync.Mutex // guards the fields below
 	inodes   set        // The command has used the sockets with these inodes.
 	standIns set        // Those with these inodes are bound to standInAddress.
-	paths    set        // It has created the Unix sockets with these paths.
+	paths    set        // of the Unix sockets that the command has created
 	refused  []string
 }
 
@@ -62,7 +62,7 @@ func (f *Firewall) Close() (refused []string) {
 type thread struct {
 	commands chan *exec.Cmd
 	results  chan error
-	firewall atomic.Pointer[Firewall] // It decides on the calls of the thread's descendants.
+	firewall atomic.Pointer[Firewall] // decides on the calls of the thread's descendants
 }
 
 // idle has the threads that no Firewall uses.
@@ -97,7 +97,7 @@ func (t *thread) release() {
 }
 
 func (t *thread) run() {
-	runtime.LockOSThread() // It is never unlocked: no other goroutine may run under the filter.
+	runtime.LockOSThread() // never unlocked: no other goroutine may run under the filter
 	listener, err := installFilter()
 	if err != nil {
 		t.results <- err

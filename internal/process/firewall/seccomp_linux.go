@@ -39,8 +39,8 @@ const (
 
 // filterProgram returns the BPF program that suspends the calls which bind a socket or may name a destination.
 func filterProgram() []syscall.SockFilter {
-	const number, arch, sendtoAddressLength = 0, 4, 16 + 5*8 // These are offsets in struct seccomp_data.
-	const allow, notify = 11, 12                             // These are the indexes of the last two instructions.
+	const number, arch, sendtoAddressLength = 0, 4, 16 + 5*8 // offsets in struct seccomp_data
+	const allow, notify = 11, 12                             // indexes of the last two instructions
 	var program []syscall.SockFilter
 	load := func(offset uint32) {
 		program = append(program, syscall.SockFilter{Code: syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, K: offset})
@@ -154,7 +154,7 @@ func (c call) proceed() { c.respond(0, seccompUserNotifFlagContinue) }
 func (c call) finish(errno syscall.Errno) { c.respond(errno, 0) }
 
 func (c call) respond(errno syscall.Errno, flags uint32) {
-	response := struct { // This is struct seccomp_notif_resp.
+	response := struct { // struct seccomp_notif_resp
 		id, value uint64
 		error     int32
 		flags     uint32
@@ -164,7 +164,7 @@ func (c call) respond(errno syscall.Errno, flags uint32) {
 
 // replaceDescriptor makes the descriptor of the call a duplicate of fd, which is closed on exec.
 func (c call) replaceDescriptor(fd int) error {
-	request := struct { // This is struct seccomp_notif_addfd.
+	request := struct { // struct seccomp_notif_addfd
 		id                                 uint64
 		flags, source, target, targetFlags uint32
 	}{c.id, seccompAddFDFlagSetFD, uint32(fd), uint32(c.args[0]), syscall.O_CLOEXEC}

@@ -42,9 +42,9 @@ type checkpoint struct {
 type storedJob struct {
 	id         string
 	written    []checkpoint
-	saved      checkpoint // It is the last one that the ledger has confirmed.
+	saved      checkpoint // the last checkpoint that the ledger has confirmed
 	pending    orderedMap[life, checkpoint]
-	managers   []life // They have had a part of it since its first checkpoint.
+	managers   []life // all that have had a part of the job since its first checkpoint
 	isRestored bool
 }
 

@@ -30,14 +30,14 @@ type stateKind string
 type transient struct {
 	of      life
 	kind    stateKind
-	subject string // It is a job, an attempt, a worker or the like.
+	subject string // a job, an attempt, a worker or the like
 	within  time.Duration
 	// justified reports whether the state still has a reason. It is nil if there can be none.
 	justified func() bool
 	// outlives reports that another process has to end the state if this one has gone.
 	outlives bool
 
-	since stopwatch // It is zero until a scan has seen the state without a reason.
+	since stopwatch // zero until a scan has seen the state without a reason
 }
 
 func newStatesEnd(a *Audit) check.Invariant { return &statesEnd{timing: a.timing(), audit: a} }

@@ -84,7 +84,7 @@ func unchangedLoad(p *load.Plan, until time.Duration) float64 {
 // plainSum is what an attempt has sent, counted without package stats.
 type plainSum struct {
 	steps, measured, failed uint64
-	longest                 time.Duration // It is the highest latency.
+	longest                 time.Duration // the highest latency
 }
 
 // add counts a sample, of which some steps were sent.

@@ -21,8 +21,8 @@ func isCounted(name string) bool { return name == "sent" || name == "ok" || name
 type filler struct {
 	secrets  []load.Value
 	provided func(workflow, name string) (load.Value, bool)
-	used     []load.Value // They are in the order of their first use.
-	missing  string       // It is the first placeholder without a value.
+	used     []load.Value // in the order of their first use
+	missing  string       // the first placeholder without a value
 }
 
 // fill returns the target that workers must get, and the first placeholder that has no value. Iterations keep their
