@@ -3,6 +3,7 @@ package windtunnel_test
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -34,4 +35,16 @@ func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	listed, err := exec.Command("go", "list", "-e", "./...").CombinedOutput()
 	require.NoError(t, err, "%s", listed)
 	require.NotContains(t, string(listed), "/out/", "the demo has left Go files on which go test ./... fails")
+}
+
+// go test passes if a pattern selects nothing.
+func TestTheReadmeSelectsScenariosThatExist(t *testing.T) {
+	need.Compiler(t)
+	commands := regexp.MustCompile(`(?m)^go (test ./scenarios -v -run (\S+))`).FindAllStringSubmatch(readme(t), -1)
+	require.Len(t, commands, 3)
+	for _, command := range commands {
+		printed, err := exec.Command("go", strings.Fields(command[1])...).CombinedOutput()
+		require.NoError(t, err, "%s", printed)
+		require.Contains(t, string(printed), "--- PASS: Test"+command[2]+" ")
+	}
 }

@@ -13,6 +13,32 @@ const preface = `# Scenarios
 
 Generated from package scenarios by "make generate"; do not edit.
 
+## Run
+
+    go test ./scenarios                                                    # all, on a few schedules each
+    go test ./scenarios -run 'TestScenarios$/stale-level' -sim.seeds=200   # one, on more schedules
+    go run ./cmd/windtunnel sim stale-level --seeds 200                    # such a search, by the command
+    go run ./cmd/windtunnel sim --for 10m --out out                        # all; failures are written to out
+
+[The nine faults](docs/simulation/nine-faults.md) are a good start: the demo reintroduces each, and shows its failure.
+
+## Replay
+
+A failure is shrunk and written to a file, which its report names.
+
+    go run ./cmd/windtunnel replay FILE             # the same run again
+    go run ./cmd/windtunnel replay FILE --explain   # beside the closest run that passes
+
+[Search and replay](docs/simulation/search.md) describes the reports, and how to keep a file as a regression test.
+
+## Add
+
+A scenario is a value in its family's file in [scenarios](scenarios): the shape of a cluster, a workload, the faults
+to inject and the states to reach. Copy a similar one, add it to the family's list, and run "make generate" for this
+page. [Contributing](CONTRIBUTING.md#adding-a-scenario) has an example.
+
+## What is checked
+
 Every scenario runs in simulation under many schedules, and every run checks all invariants and the reference model.
 Each family names the three that it tests most, and each scenario the faults that are injected besides those of its
 script. Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
