@@ -95,4 +95,37 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%v has replied %q, %v", conn.RemoteAddr(), reply, err)
 		}
 	})
+	t.Run("lease", leaseExpires)
+	t.Run("queue", lockedRowIsSkipped)
+}
+
+// Libraries for locks take a lease by a script, and rely on the server's clock to end it.
+func leaseExpires(t *testing.T) {
+	conn, err := net.Dial("tcp", "127.0.0.1:6379")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	replies := bufio.NewReader(conn)
+	for range 2 {
+		fmt.Fprint(conn, `EVAL "return redis.call('SET', KEYS[1], 'ann', 'NX', 'PX', 20)" 1 lease`+"\r\n")
+		if reply, err := replies.ReadString('\n'); reply != "+OK\r\n" {
+			t.Fatalf("the lease is not free: %q, %v", reply, err)
+		}
+		time.Sleep(30 * time.Millisecond)
+	}
+}
+
+// Libraries for queues give each job to one of several open transactions.
+func lockedRowIsSkipped(t *testing.T) {
+	for _, want := range []error{nil, sql.ErrNoRows} {
+		tx, err := db.Begin()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback()
+		if err := tx.QueryRow("SELECT name FROM accounts FOR UPDATE SKIP LOCKED").Scan(new(string)); err != want {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
 }
