@@ -336,3 +336,13 @@ func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
 		require.Equal(t, test.throttled, verdict.Throttled, name)
 	}
 }
+
+func TestRequestsMayTakeEffectInAnotherOrderThanTheyEnd(t *testing.T) {
+	names := []string{"ann", "ben"}
+	check := Check{Requests: names, Serial: func(order []int, _ Repetition) (Run, error) {
+		return runOf(0, "owner|nobody", "owner|"+names[order[1]], ok, ok), nil
+	}}
+	verdict, err := check.Concurrent(runOf(0, "owner|nobody", "owner|ann", ok, ok), []int{0, 1})
+	require.NoError(t, err)
+	require.Equal(t, Equivalent, verdict.Finding)
+}

@@ -192,3 +192,9 @@ func TestCurlComputesABasicLoginFromItsSecret(t *testing.T) {
 	require.Contains(t, text, `Basic '"${encoded_2}"`)
 	require.NotRegexp(t, "hunt|er2|YW5u|encoded_3", text)
 }
+
+func TestAGroupNeedsAStepThatOnlyProvidesAValue(t *testing.T) {
+	j := journeysOf(t, step("a", "/a"), step("find", "/find", "id"), step("b", "/b/${id}"))[0]
+	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}).Groups
+	require.Contains(t, groups, Group{Steps: []string{"a", "b"}, Needs: []string{"find"}})
+}
