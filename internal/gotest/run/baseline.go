@@ -2,12 +2,14 @@ package run
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
@@ -22,12 +24,13 @@ type Obstacle int
 
 // The obstacles.
 const (
-	NoObstacle  Obstacle = iota
-	NoRun                // its process or its cluster cannot be started, or it has no such subtest
-	TooSlow              // a run has not ended within the limit
-	Skips                // it skips itself
-	Differs              // two runs with the same choices are different
-	AlwaysFails          // it fails under every schedule that was tried
+	NoObstacle   Obstacle = iota
+	NoRun                 // its process or its cluster cannot be started, or it has no such subtest
+	TooSlow               // a run has not ended within the limit
+	Skips                 // it skips itself
+	Differs               // two runs with the same choices are different
+	AlwaysFails           // it fails under every schedule that was tried
+	NewerLibrary          // its library needs a later version of the command
 )
 
 // Baseline is what the runs of a test without delays show.
@@ -50,7 +53,7 @@ type Baseline struct {
 	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
 	// Servers reports that some of its nodes run installed servers.
 	Servers  bool     `json:"servers,omitempty"`
-	Warnings []string `json:"warnings,omitempty"` // Warnings are about those.
+	Warnings []string `json:"warnings,omitempty"` // about those, and about its library
 	// Sensitive reports that the time of day or a short read may change its result.
 	Sensitive bool `json:"sensitive,omitempty"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
@@ -111,13 +114,15 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
-		Servers: len(r.Guests) > 0, Warnings: gotest.WarningsOf(r.Guests),
+		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
 		Sensitive: r.ReadsClock || r.LongWrites > 0,
 		Cluster:   r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
+	case errors.Is(err, handshake.ErrOldCommand):
+		return b.obstructed(NewerLibrary, err.Error())
 	case r.Refused != nil:
 		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:

@@ -34,14 +34,31 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	if symptom == verdict.OutOfSteps {
 		t.MaxSteps = file.Steps
 	}
-	if !HasGuessedKey(file) {
-		return t, file
-	}
-	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(file.Choices, nil)})
-	if err == nil && r.Failure != nil && (r.HadKey(file.Failure.Key) || verdict.Logged(r.Output, file.Failure.Key)) {
-		file.Failure.Key, file.Failure.Function = r.Failure.Key, r.Failure.Function
+	stored := StoredIn(file)
+	if f, formerKeys := t.FormerKeys(ctx, stored, file.Choices); stored.Is(f, formerKeys) {
+		file.Failure.Key, file.Failure.Function = f.Key, f.Function
 	}
 	return t, file
+}
+
+// StoredIn returns the failure of a file.
+func StoredIn(file explore.File) verdict.Stored {
+	return verdict.Stored{Failure: verdict.CauseOf(file), Guessed: HasGuessedKey(file)}
+}
+
+// FormerKeys returns the failure of a run with some choices, and the keys that the version of a stored failure may have
+// given to it. It returns nothing, without a run, if no version has named such failures differently.
+func (t Test) FormerKeys(
+	ctx context.Context, stored verdict.Stored, choices explore.Choices,
+) (*explore.Failure, []string) {
+	if !stored.MayHaveFormerKey() {
+		return nil, nil
+	}
+	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)})
+	if err != nil {
+		return nil, nil
+	}
+	return r.Failure, stored.FormerKeys(r.Verdict, r.Output)
 }
 
 // HasGuessedKey reports whether a failure file is of a version that derived keys from the output of tests. The same

@@ -11,15 +11,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // replayer replays the failure files of earlier searches, and knows which failures these have.
 type replayer struct {
-	env      *env
-	recorder *recorder
-	known    findings.ByCause[knownFailure]
+	env        *env
+	recorder   *recorder
+	known      findings.ByCause[knownFailure]
+	lost       []lostFailure
+	unaccepted findings.ByCause[explore.Found] // other failures that the replays of accepted files have met
 }
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
@@ -35,27 +36,6 @@ func replayFile(ctx context.Context, test run.Test, kept findings.Kept, similar 
 type knownFailure struct {
 	finding explain.Finding
 	passes  bool // The replay passes, so the failure counts only if the search finds it again.
-	// guessedKey is the key in its file if a released version has derived that from the output of the test.
-	guessedKey string
-}
-
-// knownAs returns the known failure that the search has found again, or nil. If a file of a released version passes
-// now, its key is still the old one, so it takes a run to find out whether the new failure would have had that key.
-func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
-	scenario := test.ScenarioName()
-	if k := p.known.Find(scenario, found.Outcome.Failure); k != nil {
-		return k
-	}
-	guessed := slices.DeleteFunc(p.known.Of(scenario), func(k *knownFailure) bool { return k.guessedKey == "" })
-	if len(guessed) == 0 || found.Outcome.Failure.Blocked {
-		return nil
-	}
-	r, err := test.Run(p.env.ctx, run.Options{Chooser: choice.NewReplayer(found.File.Choices, nil)})
-	at := slices.IndexFunc(guessed, func(k *knownFailure) bool { return r.HadKey(k.guessedKey) })
-	if err != nil || at < 0 {
-		return nil
-	}
-	return guessed[at]
 }
 
 // replayKept replays the failure files in testdata/failures of some packages, and then those in the folder of the
@@ -83,6 +63,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	if !ok {
 		return
 	}
+	stored := run.StoredIn(kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
 	replayed, err := replayFile(p.env.ctx, test, kept, maxSimilarTests/5)
 	if err != nil {
@@ -92,22 +73,21 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		return
 	}
 	p.env.printf("%s", run.ChangedServers(kept.File, replayed.Outcome))
-	cause, failure := replayed.Outcome.Failure, knownFailure{passes: replayed.Outcome.Failure == nil}
+	recurs := p.recognize(test, scenario, stored, replayed)
+	cause := replayed.Outcome.Failure
+	failure := knownFailure{passes: cause == nil || accepted != "" && !recurs}
 	inFolder := filepath.Dir(kept.Path) == p.env.Folder
 	if inFolder {
 		p.env.Recorder.Replayed(replayed)
 	}
 	if failure.passes {
-		p.env.printf("replayed %s: %s\n", ShortPath(kept.Path), p.env.describePass(replayed))
+		p.noteLost(scenario, stored, replayed)
 		if accepted == "" {
 			return
 		}
 		cause = verdict.CauseOf(kept.File) // a change may only have moved the moment at which it fails
 		failure.finding = findingOf(test, cause, kept.File.Choices)
 		failure.finding.Known, failure.finding.File = true, kept.Path
-		if run.HasGuessedKey(kept.File) {
-			failure.guessedKey = cause.Key
-		}
 	} else {
 		p.env.printf("replayed %s: it still fails\n", ShortPath(kept.Path))
 		failure.finding = p.replayed(test, replayed)

@@ -32,6 +32,8 @@ type roster struct {
 	said         []string     // see sayOnce
 }
 
+var errNoPackage = errors.New("none of these packages can be searched")
+
 // listTests returns the tests that the flags select. Packages without a usable test binary are reported.
 func (r *roster) listTests() (all []run.Test, _ error) {
 	usable := false
@@ -55,7 +57,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 	r.env.printf("%s", r.build.localhost.Notices())
 	switch {
 	case !usable:
-		return nil, errors.New("none of these packages can be searched")
+		return nil, errNoPackage
 	case len(all) == 0 && r.env.Without != "":
 		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
 	case len(all) == 0:
@@ -126,6 +128,8 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 			"; use a longer --for, or select it with --run"
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
+	case run.NewerLibrary:
+		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
 	case run.AlwaysFails:
 		excluded.Reason = "it fails when it runs alone, under every schedule that was tried" + r.plainly(test, b) +
 			": " + b.Problem
@@ -233,6 +237,18 @@ func (r *roster) reportSkipped() {
 	if len(lines) > maxExcluded {
 		r.env.printf("  and %d more; --json and --junit list all\n", len(lines)-maxExcluded)
 	}
+}
+
+// excuseSkips reports whether the search is of a change whose tests all skip themselves, and says so. Such a change
+// passes, as one does that affects no test.
+func (r *roster) excuseSkips() bool {
+	if r.env.Changed == "" || slices.ContainsFunc(r.accounted, func(t Searchable) bool { return !t.Skipped }) {
+		return false
+	}
+	r.env.printf("nothing was searched: all selected tests that can differ since %s skip themselves; "+
+		"--min-searched makes that an error\n", r.env.Changed)
+	r.env.Recorder.SetOnlySkips()
+	return true
 }
 
 // unexamined accounts for a test whose first runs have not ended.

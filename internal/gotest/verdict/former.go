@@ -1,0 +1,71 @@
+package verdict
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Stored is the failure of a file, which an earlier version may have written. A change to the key of some failures adds
+// their old key to Verdict.formerKeys, and says here which files can have that. Replays, accepted.yaml and merges then
+// follow the change.
+type Stored struct {
+	*explore.Failure
+	Guessed bool // the version has derived keys from the output of tests
+}
+
+// MayHaveFormerKey reports whether the failure may have another key now. 78240dc7 has named a data race after the
+// outermost line of its goroutine.
+func (s Stored) MayHaveFormerKey() bool { return s.Guessed || SymptomOf(s.Failure) == DataRace }
+
+// FormerKeys returns the keys that the version of the file may have given to the failure of a run with an output.
+func (s Stored) FormerKeys(v Verdict, output []byte) []string {
+	switch {
+	case v.Failure == nil:
+	case s.Guessed && Logged(output, s.Key):
+		return append([]string{s.Key, v.Failure.Key}, v.formerKeys...)
+	case s.Guessed:
+		return append([]string{v.Failure.Key}, v.formerKeys...)
+	case SymptomOf(v.Failure) == DataRace && strings.Contains(s.Message, v.Failure.Function+"()"):
+		return v.formerKeys
+	}
+	return nil
+}
+
+// Is reports whether a failure with former keys is the stored one, in unchanged code. All races of a goroutine had one
+// key, so the stored report must also have the line of the access.
+func (s Stored) Is(f *explore.Failure, formerKeys []string) bool {
+	if !slices.Contains(formerKeys, s.Key) {
+		return false
+	}
+	file, line, _ := findings.Position(f)
+	return s.Guessed || strings.Contains(s.Message, "/"+path.Base(file)+":"+line+" ")
+}
+
+var (
+	lineNumber    = regexp.MustCompile(`:\d+\b`)
+	closureNumber = regexp.MustCompile(`\.func[\d.]+$`)
+)
+
+// MayBe reports whether the failure of the file's replay may be the stored one after an edit, which can move it to
+// another line or file, or rename its function.
+func (s Stored) MayBe(f *explore.Failure, formerKeys []string) bool {
+	moved := func(key string) bool {
+		return lineNumber.ReplaceAllString(key, "") == lineNumber.ReplaceAllString(s.Key, "")
+	}
+	switch {
+	case s.Same(f), slices.ContainsFunc(formerKeys, moved):
+		return true
+	case s.Invariant || f.Invariant || SymptomOf(s.Failure) != SymptomOf(f):
+		return false
+	case SymptomOf(f) == "":
+		return s.Guessed || findings.Wording(s.Message) == findings.Wording(f.Message)
+	case SymptomOf(f) == DataRace: // All races have one wording.
+		return closureNumber.ReplaceAllString(s.Function, "") == closureNumber.ReplaceAllString(f.Function, "")
+	}
+	return moved(f.Key) && findings.Wording(s.Message) == findings.Wording(f.Message)
+}

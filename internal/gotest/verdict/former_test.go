@@ -1,0 +1,37 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestAStoredFailureIsToldFromOthers(t *testing.T) {
+	failure := func(key, function, message string) *explore.Failure {
+		return CauseOf(explore.File{Failure: explore.FileFailure{Key: key, Function: function, Message: message}})
+	}
+	race := Stored{Failure: failure("data race at a.go:5", "a.loop",
+		"data race\n  m/a.add()\n      /m/a.go:40 +0x2a\n  m/a.loop()\n      /m/a.go:5 +0x2a\n")}
+	check := Stored{Failure: failure("a_test.go:9", "", "got 1, want 2")}
+	guessed := Stored{check.Failure, true}
+	for name, c := range map[string]struct {
+		stored    Stored
+		now       *explore.Failure
+		former    string
+		is, mayBe bool
+	}{
+		"the race":       {race, failure("data race at a.go:40", "a.add", ""), race.Key, true, true},
+		"the race moved": {race, failure("data race at a.go:42", "a.add", ""), "data race at a.go:7", false, true},
+		"another race":   {race, failure("data race at a.go:60", "a.sub", "data race"), race.Key, false, false},
+		"a helper":       {guessed, failure("a_test.go:9 called from a_test.go:20", "", ""), check.Key, true, true},
+		"a moved check":  {check, failure("b_test.go:11", "", "got 0, want 2"), check.Key, false, true},
+		"another check":  {check, failure("a_test.go:11", "", "it is closed"), check.Key, false, false},
+		"a panic":        {guessed, failure("panic at a.go:3", "a.add", ""), "", false, false},
+	} {
+		former := c.stored.FormerKeys(Verdict{Failure: c.now, formerKeys: []string{c.former}}, nil)
+		require.Equal(t, c.is, c.stored.Is(c.now, former), name)
+		require.Equal(t, c.mayBe, c.stored.MayBe(c.now, former), name)
+	}
+}
