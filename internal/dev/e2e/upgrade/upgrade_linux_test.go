@@ -1,0 +1,182 @@
+package upgrade
+
+import (
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func (n night) statuses() string { return strings.Join(slices.Sorted(maps.Values(n.Findings)), " ") }
+
+func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
+	need.Compiler(t)
+	old := newProject(t, sample("module"), previous, previous)
+	require.Equal(t, "new new new new", old.runNight("test . --seeds 30").statuses())
+	old.accept("a-call-panics-*.json", "merged")
+	old.accept("no-parcel-*.json", "testdata/failures")
+	want := old.runNight("test . --seeds 1") // So few runs leave the findings to the replays.
+	require.Equal(t, "accepted accepted known known", want.statuses())
+	require.Len(t, want.Tests, 6)
+
+	for name, versions := range map[string]struct{ command, library string }{
+		"command": {present, previous}, "library": {previous, present}, "both": {present, present},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t, old.folder, versions.command, versions.library)
+			require.Equal(t, want, p.runNight("test . --seeds 1"))
+			p.expect(exitcode.OK, "test . --seeds 1 --run Assertion|Passes"+bounds)
+		})
+	}
+}
+
+func TestStoredFindingsOfThePreviousReleaseStayKnown(t *testing.T) {
+	need.Compiler(t)
+	p := newProject(t, sample("module"), present, present)
+	p.copy(sample("merged"), "merged")
+	n := p.runNight("test . --seeds 1")
+	require.Equal(t, "known known known known", n.statuses())
+	require.Equal(t, map[string]string{
+		"TestPasses": "searched", "TestSkips": "skipped",
+		"TestCheck": "failed", "TestAssertion": "failed", "TestType": "failed", "TestCluster": "failed",
+	}, n.Tests)
+}
+
+// Until 0a92090c, the key of a failure in a helper did not name its caller. A new version may also move the schedule,
+// so that the replay passes and only the search finds the failure.
+func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
+	need.Compiler(t)
+	const stored, oldKey = "*-34-*.json", "depot_test.go:26"
+	for _, folder := range []string{"merged", "testdata/failures"} {
+		for _, replays := range []bool{true, false} {
+			p := newProject(t, sample("module"), present, present)
+			p.copy(sample("merged"), "merged")
+			name, record := p.only("merged/"+stored), "merged/record/merged.json"
+			file, err := explore.ReadFile(p.path(name))
+			require.NoError(t, err)
+			p.write(record, strings.ReplaceAll(p.read(record), file.Failure.Key, oldKey))
+			file.Failure.Key, file.Config["machine model"] = oldKey, "2"
+			if !replays {
+				clear(file.Choices)
+			}
+			text, err := file.Encode()
+			require.NoError(t, err)
+			p.write(name, string(text))
+			p.accept(stored, folder)
+			require.Equal(t, "accepted known known known", p.runNight("test . --run Check --seeds 30").statuses(),
+				"accepted in %s; it replays: %t", folder, replays)
+		}
+	}
+}
+
+// The previous release has named the race after the line that starts its goroutine, which the second race shares.
+func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
+	need.CC(t)
+	const search = "test . --race --seeds 1"
+	p := newProject(t, sample("datarace"), present, present)
+	p.remove("go.work")
+	p.accept("data-race-*.json", "merged")
+	n := p.runNight(search)
+	require.Equal(t, "accepted", n.statuses())
+	require.Equal(t, exitcode.OK, n.MergeCode)
+
+	p.accept("data-race-*.json", "testdata/failures")
+	require.Contains(t, p.expect(exitcode.OK, search+bounds), "data race at scale_test.go:11")
+
+	p.write("scale_test.go", strings.Replace(p.read("scale_test.go"), "step = weigh", "step = count", 1))
+	n = p.runNight(search)
+	require.Equal(t, "gone new", n.statuses())
+	require.Equal(t, exitcode.Failed, n.SearchCode)
+}
+
+func TestAFindingOfRacesStaysKnownOrAccepted(t *testing.T) {
+	need.Postgres(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("a service in Python needs amd64")
+	}
+	const python, search = "/usr/bin/python3", "races journey.yaml --with postgres --env LOCK= --seeds 1"
+	need.Installed(t, "Flask or psycopg2", exec.Command(python, "-c", "import flask, psycopg2").Run() == nil)
+	p := newProject(t, sample("races"), present, present)
+	p.remove("go.work")
+	service := []string{"--setup", "psql -q -f schema.sql", "--", python, "app.py"}
+	p.accept("redeem-*.json", "testdata/failures")
+	before := p.findings()
+	n := p.runNight(search, service...)
+	require.Equal(t, slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(n.Findings)))
+	require.Equal(t, "accepted", n.statuses())
+	require.Equal(t, exitcode.OK, n.SearchCode)
+}
+
+func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
+	need.Compiler(t)
+	p := project{t, t.TempDir(), commandOf(t, present)}
+	p.write("go.mod", "module example.com/a\n\ngo 1.26.0\n")
+	mustRun(t, p.folder, "sh", "-c",
+		"git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm first")
+	const search = "test . --changed-since HEAD" + bounds
+	for _, main := range []string{"", "func TestMain(*testing.M) {}"} {
+		p.write("a_test.go", `package a; import "testing"; func TestA(t *testing.T) { t.Skip() }; `+main)
+		require.Contains(t, p.expect(exitcode.OK, search+" --shard 1/1 --out shard"), "nothing was searched")
+		p.expect(exitcode.OK, "merge shard")
+		p.expect(exitcode.Incomplete, search+" --min-searched 1")
+	}
+	p.expect(exitcode.NotStarted, "test ."+bounds)
+}
+
+const olderThanLibrary = "the command windtunnel is older than the library"
+
+// A later library is one that announces a later protocol.
+func TestALaterLibraryFailsTheSearchWithTheRemedy(t *testing.T) {
+	need.Compiler(t)
+	p := newProject(t, filepath.Join("testdata", "later"), present, present)
+	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+bounds), olderThanLibrary)
+}
+
+// withoutClusters returns a project that 4fca5a1c can build. The release before that one has no windtunnel test.
+func withoutClusters(t *testing.T, command, library string) project {
+	p := newProject(t, sample("module"), command, library)
+	p.write("depot_test.go", `package depot
+		import ("testing"; "github.com/windtunnel/windtunnel/sim/ops")
+		func TestType(t *testing.T) {
+			ops.Check(t, func() *Door { return &Door{closed: make(chan struct{})} }, (*Door).Close)
+		}`)
+	return p
+}
+
+func TestEarlierLibrariesWork(t *testing.T) {
+	need.Compiler(t)
+	for _, version := range need.AtFull([]string{"0a92090c"}, []string{"0a92090c", "dec3f642"}) {
+		out := newProject(t, sample("module"), present, version).expect(exitcode.Failed, "test . --seeds 30"+bounds)
+		require.Contains(t, out, "\n4 failures:")
+		require.Contains(t, out, "StalledReplies")
+	}
+	out := withoutClusters(t, present, "4fca5a1c").expect(exitcode.Failed, "test . --seeds 30"+bounds)
+	require.Contains(t, out, "a call panics in TestType")
+}
+
+// Each of these commands compiles a standard library of its own.
+func TestEarlierCommandsFailWithTheRemedy(t *testing.T) {
+	need.Full(t)
+	for _, version := range []string{"0a92090c", "dec3f642"} {
+		t.Run(version, func(t *testing.T) {
+			p := newProject(t, sample("module"), version, present)
+			for _, test := range []string{"Type", "Cluster"} {
+				out := p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds)
+				require.Contains(t, out, olderThanLibrary)
+			}
+		})
+	}
+	t.Run("4fca5a1c", func(t *testing.T) {
+		out := withoutClusters(t, "4fca5a1c", present).expect(exitcode.NotStarted, "test . --seeds 1"+bounds)
+		require.Contains(t, out, olderThanLibrary)
+	})
+}
