@@ -113,7 +113,7 @@ func buildSuites(ctx context.Context, o options, dir, overlay string) ([]*suite,
 
 // judgeAll prints the outcome of each mutant as soon as it is known, and then the totals.
 func judgeAll(ctx context.Context, suites []*suite, mutants []mutant, parallel int, out io.Writer) error {
-	var lock sync.Mutex // It guards totals and out.
+	var lock sync.Mutex // guards totals and out
 	totals := map[outcome]int{}
 	err := forEach(len(mutants), parallel, func(i int) error {
 		result, by, err := judge(ctx, suites, i)

@@ -79,7 +79,7 @@ func (m containerModule) findsMySQLBugs(t *testing.T) {
 	for seed := 1; seed <= seeds; seed++ {
 		for test, report := range mysqlBugs {
 			file, runs := "", 0
-			for _, more := range []int{3, 7, 15, 25, 50} { // They add up to 100. A search does not end at a failure.
+			for _, more := range []int{3, 7, 15, 25, 50} { // 100 runs in all: a search does not end at a failure
 				runs += more
 				command := exec.Command(m.windtunnel, "test", ".", "--run=^"+test+"$", "--for=1h", shrink,
 					fmt.Sprint("--seed=", 1000*seed+runs), fmt.Sprint("--seeds=", more))

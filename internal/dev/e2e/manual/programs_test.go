@@ -131,7 +131,7 @@ func checkReport(t *testing.T, s exampleCopy, f searchLine) {
 	if need.AtFull(false, true) {
 		replay := exec.Command(s.windtunnel, "test", "--replay", f.File)
 		replay.Dir = s.folder
-		printed, _ := replay.CombinedOutput() // It fails as the test does.
+		printed, _ := replay.CombinedOutput() // The replay fails as the test does.
 		require.Contains(t, string(printed), "replayed: identical", f.Test)
 		t.Logf("%s: shrunk to %d faults, and replayed", f.Test, len(f.Machines))
 	}

@@ -89,7 +89,7 @@ func TestASynchronousStandbyIsPromoted(t *testing.T) {
 
 	primary.Kill()
 	standby.Promote()
-	standby.Query("INSERT INTO notes VALUES (3)") // It waits for no standby.
+	standby.Query("INSERT INTO notes VALUES (3)") // The commit waits for no standby.
 	standby.Kill()
 	standby.Restart()
 	standby.Query("INSERT INTO notes VALUES (4)")
@@ -165,7 +165,7 @@ func TestMisuseOfStandbys(t *testing.T) {
 	c := cluster.New(r)
 	primary := c.Postgres("db1", cluster.Setting("max_connections", "20"))
 	of := cluster.StandbyOf(primary)
-	c.Postgres("good", of).Kill() // It has a lower limit than the server that has made the files.
+	c.Postgres("good", of).Kill() // The standby has a lower limit than the server that has made the files.
 	r.require("needs a server", func() { c.Postgres("a", cluster.StandbyOf(nil)) })
 	r.require("one primary", func() { c.Postgres("b", of, of) })
 	r.require("give Migrations, SQL and MigrateFunc to db1", func() { c.Postgres("c", of, notes) })

@@ -113,7 +113,7 @@ func serve() {
 
 type options struct {
 	worker, quiet time.Duration
-	tables, keys  []string // They are ignored.
+	tables, keys  []string // ignored in the comparison
 	redis         bool
 	more          []cluster.PostgresOption
 }
