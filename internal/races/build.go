@@ -45,7 +45,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		return err
 	}
 	var groups []journey.Group
-	var steps, writers, similar int
+	var steps, writers, similar, unlikely int
 	for _, j := range s.spec.Journeys {
 		effects, err := observe(ctx, b, j)
 		if err != nil {
@@ -53,6 +53,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		}
 		plan := j.Plan(effects, s.spec.Settings)
 		groups = append(groups, plan.Groups...)
+		unlikely += plan.Unlikely
 		steps, writers, similar = steps+len(j.Steps), writers+plan.Writers, similar+plan.Similar
 	}
 	fmt.Fprintf(b.Config().Out, "%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
@@ -65,6 +66,10 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	}
 	if similar > 0 {
 		fmt.Fprintf(b.Config().Out, "left out: %s whose routes others have\n", textfmt.Plural(similar, "group"))
+	}
+	if unlikely > 0 {
+		fmt.Fprintf(b.Config().Out, "left out: %s whose requests seem to share no data\n",
+			textfmt.Plural(unlikely, "group"))
 	}
 	if len(groups) == 0 {
 		return errors.New("no request writes to the databases of --with, so there is nothing to check")

@@ -19,13 +19,18 @@ type Effect struct {
 
 // Plan is the groups of a journey.
 type Plan struct {
-	Groups  []Group // Groups has the likeliest ones first.
-	Writers int     // Writers is the number of steps that write.
-	Similar int     // Similar is the number of groups that are left out, because enough others have their routes.
+	Groups   []Group // Groups has the likeliest ones first.
+	Writers  int     // Writers is the number of steps that write.
+	Similar  int     // Similar is the number of groups that are left out, because enough others have their routes.
+	Unlikely int     // Unlikely is the number of groups that are left out, because they seem to share no data.
 }
 
 // maxSimilar is the number of groups with the same routes. A recorded test suite sends most routes many times.
 const maxSimilar = 3
+
+// maxUnrelated is the number of pairs of a journey whose statements show no common data. Their number is quadratic, and
+// they take their time from likelier groups.
+const maxUnrelated = 100
 
 // maxRepeatedSteps is the number of steps before a group from which on it leaves out episodes. They may have left
 // something behind, so a short journey is repeated as it is.
@@ -38,7 +43,7 @@ const (
 	writesTwice
 	oneWay // Only one request reads what the other one writes, or they share only their route.
 	otherEpisode
-	unrelated
+	unrelated // The statements show no common data, but a view, a trigger or a cascade may hide some.
 )
 
 // candidate is a group by the positions of its steps.
@@ -49,8 +54,8 @@ type candidate struct {
 	aimed         bool // See Group.
 }
 
-// Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair of
-// which one writes what the other reads or writes.
+// Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair that
+// may write. What the statements seem to touch is an estimate, so it orders the pairs, and rules out none.
 func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 	all := j.footprints(effects)
 	episodes := j.episodes(all)
@@ -63,27 +68,29 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 		}
 		for second := first + 1; second < len(all); second++ {
 			b := all[second]
+			if b.uses[first] || j.createsUser(episodes, first, second) {
+				continue
+			}
 			// A request that only reads can leave no wrong data.
-			matters := (a.writes || b.writes) && (a.mayWrite && b.mayWrite || settings.Responses)
-			if !matters || b.uses[first] {
+			if !a.writes && !b.writes || !(a.mayWrite && b.mayWrite || settings.Responses) {
+				if effects[first].Wrote && effects[second].Wrote { // The server has seen more than the statements show.
+					p.Unlikely++
+				}
 				continue
 			}
 			c := candidate{first: first, second: second}
 			switch {
-			case j.createsUser(episodes, first, second):
-				c.likelihood = unrelated
 			case !endsBetween(episodes, first, second):
 				c.likelihood = a.likelihood(b)
 			case j.mayAim(first, second):
 				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
 			case len(all) > maxRepeatedSteps && a.route != b.route && belongsTo(episodes, second):
-				c.likelihood = unrelated // The steps belong to different tests of a suite.
+				p.Unlikely++ // The steps belong to different tests of a suite.
+				continue
 			default:
 				c.likelihood = max(a.likelihood(b), otherEpisode)
 			}
-			if c.likelihood != unrelated {
-				candidates = append(candidates, c)
-			}
+			candidates = append(candidates, c)
 		}
 	}
 	for _, id := range settings.Idempotent {
@@ -91,17 +98,23 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			p.Groups = append(p.Groups, Group{Steps: []string{id}})
 		}
 	}
+	planned := map[int]int{} // by likelihood
 	for _, c := range ordered(candidates, all) {
-		if c.earlier >= maxSimilar {
+		switch {
+		case c.earlier >= maxSimilar:
 			p.Similar++
-		} else {
+		case c.likelihood == unrelated && planned[unrelated] == maxUnrelated:
+			p.Unlikely++
+		default:
+			planned[c.likelihood]++
 			p.Groups = append(p.Groups, j.group(c, all, episodes, settings.Copies))
 		}
 	}
 	return p
 }
 
-// ordered sorts candidates by their likelihood, and moves those back whose routes an earlier one has.
+// ordered sorts candidates by their likelihood, and moves those back whose routes an earlier one has. Unrelated
+// ones stay at the end.
 func ordered(candidates []candidate, all []footprint) []candidate {
 	slices.SortStableFunc(candidates, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.likelihood, b.likelihood), cmp.Compare(a.second-a.first, b.second-b.first))
@@ -117,7 +130,10 @@ func ordered(candidates []candidate, all []footprint) []candidate {
 		candidates[i].earlier = seen[key]
 		seen[key]++
 	}
-	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(a.earlier, b.earlier) })
+	slices.SortStableFunc(candidates, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(max(a.likelihood, otherEpisode), max(b.likelihood, otherEpisode)),
+			cmp.Compare(a.earlier, b.earlier))
+	})
 	return candidates
 }
 

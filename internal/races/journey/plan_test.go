@@ -57,8 +57,8 @@ func TestPlan(t *testing.T) {
 		settings Settings
 		want     string
 	}{
-		"other rows do not conflict": {
-			steps: abcd[:2], effects: []Effect{effect("UPDATE x 1"), effect("UPDATE x 2")}, want: "a,a b,b",
+		"other rows come last": {
+			steps: abcd[:2], effects: []Effect{effect("UPDATE x 1"), effect("UPDATE x 2")}, want: "a,a b,b a,b",
 		},
 		"write skew comes first": {
 			steps:   abcd[:2],
@@ -82,7 +82,7 @@ func TestPlan(t *testing.T) {
 			effects: []Effect{
 				effect("UPDATE u", "UPDATE x"), effect("UPDATE u"), effect("UPDATE u"), effect("UPDATE u"),
 			},
-			want: "a,a",
+			want: "a,a a,b a,c a,d",
 		},
 		"a step follows the one whose cookie it may need": {
 			steps: abcd[:2], effects: []Effect{login, effect("UPDATE x")}, want: "a,a b,b",
@@ -94,7 +94,7 @@ func TestPlan(t *testing.T) {
 		"a step follows the one whose value it uses": {
 			steps:   []load.Step{step("a", "/a"), step("new", "/new", "id"), step("b", "/b/${id}")},
 			effects: []Effect{effect("UPDATE x"), effect("INSERT y"), effect("UPDATE x", "UPDATE y")},
-			want:    "a,a new,new b,b a,b+new",
+			want:    "a,a new,new b,b a,b+new a,new",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -106,6 +106,17 @@ func TestPlan(t *testing.T) {
 			require.Equal(t, c.want, strings.Join(got, " "))
 		})
 	}
+}
+
+func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
+	var steps []load.Step
+	var effects []Effect
+	for name := range strings.SplitSeq("abcdefghijklmnop", "") {
+		steps, effects = append(steps, step(name, "/"+name)), append(effects, effect("UPDATE "+name))
+	}
+	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2})
+	require.Len(t, p.Groups, 16+maxUnrelated)
+	require.Equal(t, 16*15/2-maxUnrelated, p.Unlikely)
 }
 
 // Each test of a suite creates a feed, sends one request for it as its own user, and deletes it.
