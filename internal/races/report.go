@@ -57,12 +57,13 @@ type signature struct {
 	rank       journey.Rank
 	group      string
 	places     []string // tables and columns with wrong data
+	allPlaces  []string // see journey.Verdict
 	anomaly    dbwire.AnomalyKind
 	statements []string // lines and shapes of the statements in the report
 }
 
 func signatureOf(f explain.Finding, v journey.Verdict) signature {
-	c := signature{group: f.Test, rank: v.Rank, places: v.Places}
+	c := signature{group: f.Test, rank: v.Rank, places: v.Places, allPlaces: v.AllPlaces}
 	// Wrong data without an anomaly has its group in place of statements, because any of them may be the cause.
 	if f.Statements == nil || f.Statements.Anomaly == "" && c.rank == journey.WrongData {
 		return c
@@ -83,6 +84,9 @@ func (c signature) explains(other signature) bool {
 	switch {
 	case c.rank != other.rank || c.anomaly != other.anomaly:
 		return false
+	case c.group == other.group && len(c.allPlaces) > len(c.places) && slices.Equal(c.allPlaces, other.allPlaces) &&
+		isSubset(c.statements, other.statements):
+		return true // A write skew differs from each order in another place, and its key has only one of them.
 	case c.anomaly == "" && c.rank == journey.WrongData:
 		return c.group == other.group && isSubset(c.places, other.places)
 	case c.anomaly == "":

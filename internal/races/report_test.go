@@ -89,3 +89,20 @@ func TestServerErrorsWithoutAnAnomalyAreMergedIfAllTheirStatementsAreEqual(t *te
 	_, merged := mergeCauses(all, signatureInGroup)
 	require.Equal(t, all[3:4], merged)
 }
+
+func TestAWriteSkewIsOneFindingWhicheverOrderIsClosest(t *testing.T) {
+	for _, statements := range [][]string{nil, {"get t", "get u", "set t", "set u"}} {
+		all := []explain.Finding{
+			wrongData("a,b", "t.v", statements...), wrongData("a,b", "u.v", statements...),
+			wrongData("a,b", "w.v", statements...),
+		}
+		_, merged := mergeCauses(all, func(f explain.Finding) signature {
+			v := verdicts[f.Key]
+			if f.Key != all[2].Key {
+				v.AllPlaces = []string{"t.v", "u.v"}
+			}
+			return signatureOf(f, v)
+		})
+		require.Equal(t, all[1:2], merged)
+	}
+}

@@ -84,7 +84,7 @@ func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	default:
 		found := journey.Verdict{Rank: rank}
 		if rank == journey.WrongData {
-			found.Places = dataPlaces(v)
+			found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
 		}
 		found.Send(t.group, strings.TrimSpace(description))
 		t.FailNow()
@@ -122,15 +122,14 @@ func rankOf(v equivalence.Verdict) (_ journey.Rank, isFinding bool) {
 	return journey.Unranked, false
 }
 
-// dataPlaces returns the tables and columns of a verdict's first mismatch. A path in a document counts as its column,
+// dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,
 // since it may have keys that differ from run to run.
-func dataPlaces(v equivalence.Verdict) (places []string) {
-	if len(v.Mismatches) == 0 {
-		return nil
-	}
-	for _, d := range v.Mismatches[0].Differences {
-		if column, _, _ := strings.Cut(d.Column, "."); d.Table != "" {
-			places = append(places, strings.TrimSuffix(d.Table+"."+column, "."))
+func dataPlaces(mismatches []equivalence.Mismatch) (places []string) {
+	for _, m := range mismatches {
+		for _, d := range m.Differences {
+			if column, _, _ := strings.Cut(d.Column, "."); d.Table != "" {
+				places = append(places, strings.TrimSuffix(d.Table+"."+column, "."))
+			}
 		}
 	}
 	return places

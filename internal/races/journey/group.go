@@ -128,24 +128,33 @@ func (g Group) ThrottledKey() string { return g.Name() + ": throttled" }
 
 // Verdict is what the driver has found in a run of a group.
 type Verdict struct {
-	Rank   Rank
-	Places []string // tables and columns with wrong data
+	Rank Rank
+	// Places has the tables and columns that differ from the closest serial order, and AllPlaces those that differ
+	// from any order.
+	Places, AllPlaces []string
 }
 
-// Send records the verdict and the invariant that it breaks. The record has a byte for the rank, and a NUL before each
-// place: package json takes locks, which would add points to the schedule.
+// Send records the verdict and the invariant that it breaks. The record has a byte for the rank, and two lists with
+// control characters as separators: package json takes locks, which would add points to the schedule.
 func (v Verdict) Send(g Group, description string) {
 	key := g.Key(v.Rank, v.Places...)
-	records.Verdict.Send(key, strings.Join(append([]string{string(rune(v.Rank))}, v.Places...), "\x00"))
+	records.Verdict.Send(key, v.encode())
 	records.Broken.Send(key, description)
+}
+
+func (v Verdict) encode() string {
+	return string(rune(v.Rank)) + strings.Join(v.Places, "\x00") + "\x01" + strings.Join(v.AllPlaces, "\x00")
 }
 
 // ReadVerdict returns the verdict that a run has sent, with the key of its failure.
 func ReadVerdict(log records.Log) (key string, v Verdict, ok bool) {
+	set := func(list string) []string {
+		return slices.Compact(slices.Sorted(strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 })))
+	}
 	e, ok := log.First(records.Verdict)
 	if ok {
-		places := strings.Split(e.Text[1:], "\x00")[1:]
-		v = Verdict{Rank(e.Text[0]), slices.Compact(slices.Sorted(slices.Values(places)))}
+		closest, all, _ := strings.Cut(e.Text[1:], "\x01")
+		v = Verdict{Rank(e.Text[0]), set(closest), set(all)}
 	}
 	return e.Name, v, ok
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -156,6 +157,13 @@ func TestStepsMustGoToOneService(t *testing.T) {
 		steps := []load.Step{step("a", "/"), {Name: "b", Target: load.Target{URL: url}}}
 		_, err := New([]Workflow{{Target: load.Target{Iteration: &load.Iteration{Steps: steps}}}})
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestAVerdictSurvivesItsRecord(t *testing.T) {
+	for _, want := range []Verdict{{Rank: ServerError}, {WrongData, []string{"a, b"}, []string{"a, b", "t.c"}}} {
+		_, got, _ := ReadVerdict(records.Log{Entries: []records.Entry{{Kind: records.Verdict, Text: want.encode()}}})
+		require.Equal(t, want, got)
 	}
 }
 
