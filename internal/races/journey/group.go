@@ -78,7 +78,9 @@ func (all Journeys) Script(g Group) (Script, error) {
 		if j.index(id) < 0 {
 			return Script{}, fmt.Errorf("the journey has no step %q any more", id)
 		}
-		steps = append(steps, j.Steps[j.index(id)])
+		step := j.Steps[j.index(id)]
+		step.ID = id
+		steps = append(steps, step)
 	}
 	j.Steps = slices.Concat(j.Steps[:j.index(g.Steps[0])], steps[:len(g.Needs)])
 	for _, e := range g.Omits {

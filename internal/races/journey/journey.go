@@ -136,9 +136,26 @@ func (all Journeys) Named(name string) Journey {
 	return all[slices.IndexFunc(all, func(j Journey) bool { return j.Name == name })]
 }
 
-// index returns the position of the step with an ID, or -1.
+// index returns the position of the step with an ID, or -1. The ID may have freshSuffix.
 func (j Journey) index(id string) int {
-	return slices.IndexFunc(j.Steps, func(s Step) bool { return s.ID == id })
+	return slices.IndexFunc(j.Steps, func(s Step) bool { return s.ID == strings.TrimSuffix(id, freshSuffix) })
+}
+
+// freshSuffix follows the ID of a copy of a step that generates values of its own.
+const freshSuffix = ":fresh"
+
+// generatesValues reports whether the step has a placeholder, such as ${uuid()}, whose value differs at each use.
+func (s Step) generatesValues() bool {
+	const draws = 20
+	generator := generate.NewSource(s.ID).Iteration(0)
+	return slices.ContainsFunc(s.Request.IterationPlaceholders(), func(name string) bool {
+		e, known, err := generate.Parse(name)
+		values := map[string]bool{}
+		for i := 0; known && err == nil && i < draws; i++ {
+			values[generator.Value(e, time.Time{})] = true
+		}
+		return len(values) > 1
+	})
 }
 
 // Path returns the URL of the step without its scheme and host.
@@ -204,7 +221,8 @@ func (s *Scope) Fill(step Step) (load.Target, error) {
 	return filled, nil
 }
 
-// FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has.
+// FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has,
+// unless their IDs have freshSuffix.
 func (s *Scope) FillAll(steps []Step) (requests []load.Target, err error) {
 	requests = make([]load.Target, len(steps))
 	for i, step := range steps {

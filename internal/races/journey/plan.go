@@ -107,7 +107,12 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			p.Unlikely++
 		default:
 			planned[c.likelihood]++
-			p.Groups = append(p.Groups, j.group(c, all, episodes, settings.Copies))
+			g := j.group(c, all, episodes, settings.Copies)
+			p.Groups = append(p.Groups, g)
+			if c.first == c.second && j.Steps[c.first].generatesValues() {
+				g.Steps = slices.Concat(g.Steps[:1], slices.Repeat([]string{g.Steps[0] + freshSuffix}, len(g.Steps)-1))
+				p.Groups = append(p.Groups, g)
+			}
 		}
 	}
 	return p

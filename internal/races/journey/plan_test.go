@@ -120,6 +120,18 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 	require.Equal(t, 16*15/2-maxUnrelated, p.Unlikely)
 }
 
+func TestCopiesAreSentWithEqualAndWithFreshValues(t *testing.T) {
+	all, urls := journeysOf(t, step("buy", "/buy/${uuid()}")), map[string]int{}
+	for _, g := range all[0].Plan([]Effect{effect("UPDATE x")}, Settings{Copies: 3}).Groups {
+		script, err := all.Script(g)
+		require.NoError(t, err)
+		requests, err := NewScope(all[0], nil).FillAll(script.Steps)
+		require.NoError(t, err)
+		urls[g.Name()] = len(slices.CompactFunc(requests, func(a, b load.Target) bool { return a.URL == b.URL }))
+	}
+	require.Equal(t, map[string]int{"buy,buy,buy": 1, "buy,buy:fresh,buy:fresh": 3}, urls)
+}
+
 // Each test of a suite creates a feed, sends one request for it as its own user, and deletes it.
 func TestPlanOfATestSuite(t *testing.T) {
 	var steps []load.Step
