@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
-// This file rules out two causes of a failure that are no fault of the service: a timeout that the search has provoked,
-// and a background worker that has not run yet.
+// This file rules out three causes of a failure that are no fault of the service: a timeout that the search has
+// provoked, a limit on concurrent requests, and a background worker that has not run yet.
 
 // timing is what the concurrent requests have met.
 type timing struct {
@@ -26,15 +26,21 @@ var (
 			`Deadlock found|Duplicate entry|foreign key constraint fails|Record has changed`)
 )
 
-// mayBeTimeout reports whether the server error of a request may come from a fault or a delay, and not from a race.
-func (s *serviceCheck) mayBeTimeout(runner serialRunner, request int, order []int) (bool, error) {
+// isLimited reports whether the service has let in one request, and has turned away this one and all others.
+func (t timing) isLimited(request int) bool {
+	admitted, own := slices.DeleteFunc(slices.Clone(t.responses), equivalence.Response.Throttled), t.responses[request]
+	return own.Throttled() && len(admitted) == 1 && !conflictWords.MatchString(own.Text)
+}
+
+// isExcused reports whether the server error of a request may come from a fault, a delay or a limiter.
+func (s *serviceCheck) isExcused(runner serialRunner, request int, order []int) (bool, error) {
 	const (
 		maxShortDelays = 900 * time.Millisecond // Those of goroutines never add up to this. A deadlock takes a second.
 		minLongDelay   = 50 * time.Millisecond  // It may also make the other request wait too long for a lock.
 	)
 	took, delayed, text := s.timing.took[request], s.timing.delayed, s.timing.responses[request].Text
 	switch {
-	case s.faulted:
+	case s.faulted, s.timing.isLimited(request) && took <= maxShortDelays+2*delayed:
 		return true, nil
 	case s.baseline && delayed == 0, took > maxShortDelays+2*delayed, conflictWords.MatchString(text):
 		return false, nil

@@ -100,7 +100,7 @@ func (c *Check) Concurrent(run Run, ended []int) (Verdict, error) {
 			v = Verdict{Finding: NeverWorks, Request: i, Responses: c.serial(ended).run.Responses}
 		}
 	}
-	admitted := slices.DeleteFunc(slices.Clone(run.Responses), Response.throttled)
+	admitted := slices.DeleteFunc(slices.Clone(run.Responses), Response.Throttled)
 	v.Throttled = v.Finding == Equivalent && len(admitted) < 2
 	return v, c.err
 }

@@ -102,9 +102,9 @@ func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome
 
 func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
-// throttled reports whether the response is that of a rate limiter, or of a limit on concurrent requests. A conflict,
+// Throttled reports whether the response is that of a rate limiter, or of a limit on concurrent requests. A conflict,
 // which has the status 409, is not: the service has seen both requests.
-func (r Response) throttled() bool {
+func (r Response) Throttled() bool {
 	return r.Outcome == Declined && strings.HasPrefix(r.Text, "status 429") ||
 		r.Outcome == Errored && strings.HasPrefix(r.Text, "status 503")
 }
