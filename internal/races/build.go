@@ -198,10 +198,13 @@ func observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey
 	switch {
 	case err != nil:
 		return nil, err
+	case len(r.Records.All(records.Mark)) == journey.FirstStepMark+len(j.Steps): // Only the probe may have failed.
 	case r.TimedOut:
 		return nil, fmt.Errorf("it takes longer than %v", maxJourneyTime)
 	case r.Failure != nil:
 		return nil, errors.New(strings.TrimSpace(r.Failure.Message + "\n" + test.Remedy(r)))
+	default:
+		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
 	var marks []journey.Mark
 	for _, entry := range r.Records.All(records.Mark) {
@@ -211,14 +214,32 @@ func observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey
 		}
 		marks = append(marks, mark)
 	}
-	if len(marks) != journey.FirstStepMark+len(j.Steps) {
-		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
-	}
 	statements, until := serviceStatements(r.Guests)
 	if until <= marks[len(marks)-2].At { // The driver sends a query for each mark.
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
+	if probe, ok := r.Records.First(records.Resumed); ok && waitingConnections(r.Guests, probe.At) == 1 {
+		fmt.Fprintf(b.Config().Out, "warning: the service handles the requests of %q one at a time, so they cannot "+
+			"race here; it may have one worker, one connection or a lock: start it with more workers, "+
+			"or use --instances 2\n", probe.Name)
+	}
 	return journey.Effects(marks, statements), nil
+}
+
+// waitingConnections returns the number of connections that a database serves right after a pause.
+func waitingConnections(guests []overlay.Guest, resumed time.Duration) (most int) {
+	// A connection that was being opened needs one round trip of 2 ms. One that is opened after a reply needs two.
+	const window = 3 * time.Millisecond
+	for _, g := range guests {
+		served, first := map[uint64]bool{}, time.Duration(0)
+		for _, s := range g.Traffic {
+			if g.Protocol != "" && s.At >= resumed && (first == 0 || s.At <= first+window) {
+				served[s.Conn], first = true, cmp.Or(first, s.At)
+			}
+		}
+		most = max(most, len(served))
+	}
+	return most
 }
 
 // serviceStatements returns what the service has asked of the databases, and when the driver has last asked one.

@@ -39,6 +39,8 @@ const (
 	Throttled Kind = Held + 16
 	// Verdict has a journey.Verdict as its text, and the name of the invariant that it breaks.
 	Verdict Kind = Held + 17
+	// Resumed says that the database of a journey continues after a pause, during which two requests have waited.
+	Resumed Kind = Held + 18
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,20 +19,48 @@ const idleTime = 15 * time.Second
 // the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	s := startService(t, cluster.New(t), spec)
-	latest := ""
+	latest, marks := "", 0
+	var writer *journey.Step // the latest step that has written
 	mark := func(newCookie bool) {
 		next := s.writeMark()
 		text, _ := json.Marshal(journey.Mark{Wrote: next != latest, NewCookie: newCookie}) // Booleans cannot fail.
 		records.Mark.Send(j.Name, string(text))
-		latest = next
+		if next != latest && marks >= journey.FirstStepMark {
+			writer = &j.Steps[marks-journey.FirstStepMark]
+		}
+		latest, marks = next, marks+1
 	}
 	time.Sleep(settleTime)
 	mark(false)
 	time.Sleep(idleTime)
 	mark(false)
-	if _, err := s.play(spec.Journeys.Whole(j).Journeys, func() { mark(false) }, mark); err != nil {
+	u, err := s.play(spec.Journeys.Whole(j).Journeys, func() { mark(false) }, mark)
+	if err != nil {
 		t.Fatal(err)
 	}
+	if writer != nil && spec.Settings.Instances == 1 {
+		s.probeOverlap(u, *writer)
+	}
+}
+
+// probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
+// connections waiting, which the command sees in the traffic. If a request ends meanwhile, the probe shows nothing.
+func (s *service) probeOverlap(u *user, step journey.Step) {
+	s.database.Pause()
+	var ended atomic.Bool
+	for range 2 {
+		request, _ := u.Fill(step) // The step has been sent before.
+		go func() {
+			_, _ = u.sendInGroup(request, s.routes[0])
+			ended.Store(true)
+		}()
+	}
+	time.Sleep(settleTime)
+	if !ended.Load() {
+		records.Resumed.Send(step.ID, "")
+	}
+	s.database.Resume()
+	time.Sleep(settleTime)
 }
 
 // writeMark returns a text that changes when the SQL database is written.

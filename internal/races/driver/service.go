@@ -19,6 +19,7 @@ type service struct {
 	// One of these is nil.
 	postgres *cluster.Postgres
 	mysql    *cluster.MySQL
+	database *cluster.Node // the node of the other one
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
 	routes []string
@@ -39,9 +40,11 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		switch server.Kind {
 		case control.Postgres:
 			s.postgres = c.Postgres(server.Node)
+			s.database = s.postgres.Node
 			s.postgres.Ignore(tables...)
 		case control.MySQL:
 			s.mysql = c.MySQL(server.Node)
+			s.database = s.mysql.Node
 			s.mysql.Ignore(tables...)
 		default:
 			c.Redis(server.Node, server.Args...).Ignore(keys...)

@@ -61,6 +61,7 @@ func TestMySQL(t *testing.T) {
 		_, printed := m.run(t, 1, "races", "journey.yaml", "--with=mysql", "--seed=1", "--seeds=20", "--shrink=0",
 			"--for=1h",
 			"--setup=mariadb -uroot test < migrations/001_bank.sql", "--", ".", "-bug=lost-update")
+		require.NotContains(t, printed, "one at a time")
 		require.Contains(t, printed, "anomaly: lost update")
 	})
 }

@@ -107,7 +107,9 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 		return string(printed)
 	}
 	require.Contains(t, races(3, "--env=LOCK=", "--env=LIMIT=1"), "turn off the rate limiter")
+	require.Contains(t, races(3, "--env=LOCK=", "--env=ONE_WORKER=1", "--run=none"), `"redeem" one at a time`)
 	printed := races(1, "--env=LOCK=")
+	require.NotContains(t, printed, "one at a time")
 	require.Contains(t, printed, `"redeem" twice: wrong data`)
 	require.Contains(t, printed, "SELECT used FROM vouchers")
 	require.Contains(t, printed, " of 2 runs", "the first run finds it, and does not end the search")
