@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"html"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -42,8 +44,13 @@ func (u *user) take(step journey.Step, route string) error {
 		return err
 	}
 	if answer.Outcome != stats.OK {
-		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", textOf(answer), answer.Cause), ", "))
+		text := u.mask(textOf(answer)) // A secret that is cut off would not be recognized.
+		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
+			text = visibleText(text)
+		}
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", text, answer.Cause), ", "))
 	}
+	u.NoteStatus(step, answer.Status)
 	extractor, err := loadhttp.NewExtractor(request.Provide)
 	if err != nil {
 		return err
@@ -89,6 +96,12 @@ func textOf(a loadhttp.Answer) string {
 		body = a.Body
 	}
 	return strings.TrimSpace(fmt.Sprintf("%d %s", a.Status, body))
+}
+
+// visibleText returns the words of an HTML page.
+func visibleText(page string) string {
+	markup := regexp.MustCompile(`(?is)<style\b.*?</style>|<script\b.*?</script>|<!--.*?-->|</?[a-z!][^>]*>`)
+	return strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(page, " "))), " ")
 }
 
 var errNoResponse = errors.New("no response")

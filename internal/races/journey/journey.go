@@ -171,13 +171,17 @@ func (s Step) String() string {
 // provider returns the position of the step before the given one that provides a placeholder, or -1.
 func (j Journey) provider(step int, placeholder string) int {
 	for i, s := range slices.Backward(j.Steps[:step]) {
-		if slices.ContainsFunc(s.Request.Provide, func(p load.Provide) bool {
-			return placeholder == p.Name || placeholder == s.Name+"."+p.Name
-		}) {
+		if s.provides(placeholder) {
 			return i
 		}
 	}
 	return -1
+}
+
+func (s Step) provides(placeholder string) bool {
+	return slices.ContainsFunc(s.Request.Provide, func(p load.Provide) bool {
+		return placeholder == p.Name || placeholder == s.Name+"."+p.Name
+	})
 }
 
 // Scope has the values of a journey's placeholders while it runs. Generated values are the same in each run, except
@@ -186,7 +190,19 @@ type Scope struct {
 	values    map[string]load.Value
 	journey   string
 	shared    map[string]load.Value // shared has what journeys have provided, by "journey.name".
+	responses []response
 	generator generate.Iteration
+}
+
+// response is the status that a step has had.
+type response struct {
+	step   Step
+	status int
+}
+
+// NoteStatus keeps the status of a step, for the error about a value that its response lacks.
+func (s *Scope) NoteStatus(step Step, status int) {
+	s.responses = append(s.responses, response{step, status})
 }
 
 // NewScope returns the values with which a journey begins. All journeys of a run get the same map shared.
@@ -215,10 +231,16 @@ func (s *Scope) Provide(step Step, v load.Value) {
 // Fill returns the request of a step with the current values.
 func (s *Scope) Fill(step Step) (load.Target, error) {
 	filled, missing := step.Request.FillStep(s.lookup)
-	if missing != "" {
-		return filled, fmt.Errorf("no earlier response has a value for ${%s}", missing)
+	if missing == "" {
+		return filled, nil
 	}
-	return filled, nil
+	for _, r := range slices.Backward(s.responses) {
+		if r.step.provides(missing) {
+			return filled, fmt.Errorf("the response to step %q, with the status %d, has no value for ${%s}",
+				r.step.Name, r.status, missing)
+		}
+	}
+	return filled, fmt.Errorf("no earlier response has a value for ${%s}", missing)
 }
 
 // FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has,

@@ -179,6 +179,15 @@ func TestAVerdictSurvivesItsRecord(t *testing.T) {
 	}
 }
 
+func TestAMissingValueNamesTheResponseThatLacksIt(t *testing.T) {
+	j := journeysOf(t, step("new", "/new", "id"), step("list", "/list"), step("pay", "/pay/${id}"))[0]
+	scope := NewScope(j, nil)
+	scope.NoteStatus(j.Steps[0], 302)
+	scope.NoteStatus(j.Steps[1], 200)
+	_, err := scope.Fill(j.Steps[2])
+	require.EqualError(t, err, `the response to step "new", with the status 302, has no value for ${id}`)
+}
+
 func TestAFailureFileKeepsItsGroup(t *testing.T) {
 	want := Recorded{Settings{File: "j.yaml", Program: ".", Instances: 2, Copies: 2}, Group{Steps: []string{"a", "b"}}}
 	setting := want.Setting()
