@@ -40,7 +40,7 @@ func (s *suite) Describe(f *explain.Finding) error {
 		return nil
 	}
 	path := findings.Beside(f.File, ".sh")
-	if err := outfile.Write(path, []byte(script.Curl(g.Title()))); err != nil {
+	if err := outfile.Write(path, []byte(script.Curl(g.Title(), s.verdictOf(f.Key).AllPlaces...))); err != nil {
 		return err
 	}
 	f.Curl = search.ShortPath(path)

@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"maps"
@@ -10,15 +11,16 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // Curl returns a script for sh that tries the group on a real server: it prepares the state, and sends the requests of
-// the group at once. Secrets come from the environment.
-func (s Script) Curl(title string) string {
+// the group at once. Secrets come from the environment. places has the tables and columns to look at afterwards.
+func (s Script) Curl(title string, places ...string) string {
 	w := &curlWriter{logins: map[string]string{}}
 	head := fmt.Sprintf("#!/bin/sh\n# This tries %s on a real server, with new data. A race may take many attempts.\n"+
-		"set -e\nTARGET=${TARGET:-%s}\n"+`cd "$(mktemp -d)"`+"\n", title,
-		quote(origin.FindString(s.Steps[0].Request.URL)))
+		"set -e\nTARGET=${TARGET:-%s}\n"+`cd "$(mktemp -d)"`+"\n%s", title,
+		textfmt.ShellQuote(origin.FindString(s.Steps[0].Request.URL)), curlFunctions)
 	shared := map[string]load.Value{}
 	var scope *Scope
 	for i, j := range s.Journeys {
@@ -28,7 +30,9 @@ func (s Script) Curl(title string) string {
 		}
 		for _, step := range j.Steps {
 			request, _ := scope.Fill(step) // The journey has run, so it has all values.
-			fmt.Fprintf(w, "\n# %s\n%s -c cookies -D headers -o body\n", step.ID, w.command(request))
+			fmt.Fprintf(w, "\n# %s\nstatus=$(%s -c cookies -D headers -o body -w '%%{http_code}')\n",
+				step.ID, w.command(request))
+			fmt.Fprintf(w, "[ $((%s)) = 1 ] || fail %s\n", statusCondition(request.Checks), step.ID)
 			for _, p := range step.Request.Provide {
 				scope.Provide(step, w.extract(p))
 			}
@@ -44,11 +48,42 @@ func (s Script) Curl(title string) string {
 			head += fmt.Sprintf("%s=$(printf %%s %s | base64 | tr -d '\\n')\n", name, w.logins[name])
 		}
 	}
-	return head + w.String() + "wait\n"
+	for _, v := range w.variables { // Within a request, a missing secret would end only a subshell.
+		if use := `"${` + v.name + `}"`; strings.HasSuffix(v.name, ":?") && strings.Contains(head+w.String(), use) {
+			head += ": " + use + "\n"
+		}
+	}
+	fmt.Fprintln(w, "wait")
+	if len(places) > 0 {
+		fmt.Fprintln(w, "echo", textfmt.ShellQuote("now look at "+strings.Join(places, ", ")))
+	}
+	return head + w.String()
 }
 
-// curlWriter writes a script. In requests, a token stands for each variable of the shell. It has only letters and
-// digits, so no encoding changes it.
+const curlFunctions = `fail() { echo "step $1 has the status $status:" >&2; cat body >&2; exit 1; }
+in_url() { printf %s "$1" | perl -0777 -pe 's/[^\w.~-]/sprintf "%%%02X", ord $&/ge'; }
+in_json() { printf %s "$1" | perl -0777 -pe 's/["\\\x00-\x1f]/sprintf "\\u%04x", ord $&/ge'; }
+`
+
+// statusCondition returns an arithmetic expression of the shell that holds for the statuses that a step accepts.
+func statusCondition(checks []load.Check) string {
+	var all []string
+	for _, check := range checks {
+		if check.Kind != load.CheckStatus {
+			continue
+		}
+		var either []string
+		ranges, _ := check.Statuses() // The job file is valid.
+		for _, r := range ranges {
+			either = append(either, fmt.Sprintf("status >= %d && status <= %d", r.First, r.Last))
+		}
+		all = append(all, "("+strings.Join(either, " || ")+")")
+	}
+	return cmp.Or(strings.Join(all, " && "), "status < 400")
+}
+
+// curlWriter writes a script. In requests, a token stands for each variable of the shell. A token ends with a tab,
+// whose form in the filled request shows how a value is encoded at that place.
 type curlWriter struct {
 	strings.Builder
 	variables []variable
@@ -60,11 +95,11 @@ type variable struct {
 	isJSON bool // isJSON says that the script also has the value as JSON, in name_json.
 }
 
-var token = regexp.MustCompile(`("?)WINDTUNNELVARIABLE(\d+)X("?)`)
+var token = regexp.MustCompile(`("?)~WINDTUNNELVARIABLE(\d+)(\t|%09|\\t)("?)`)
 
 func (w *curlWriter) token(v variable) string {
 	w.variables = append(w.variables, v)
-	return fmt.Sprintf("WINDTUNNELVARIABLE%dX", len(w.variables)-1)
+	return fmt.Sprintf("~WINDTUNNELVARIABLE%d\t", len(w.variables)-1)
 }
 
 // withoutSecrets replaces each secret by a token. The job file keeps a basic login that has a secret as a further
@@ -99,7 +134,7 @@ func (w *curlWriter) command(t load.Target) string {
 	case t.Method == "HEAD":
 		command += " -I"
 	case t.Method != "GET" && t.Method != "POST", (t.Method == "POST") != (len(t.Body) > 0):
-		command += " -X " + quote(t.Method)
+		command += " -X " + textfmt.ShellQuote(t.Method)
 	}
 	if t.Redirects > 0 {
 		command += " -L"
@@ -125,26 +160,28 @@ func (w *curlWriter) command(t load.Target) string {
 }
 
 // word quotes a text, and puts variables in the places of their tokens. In typed JSON, one that is all of a string
-// replaces that string.
+// replaces that string. A text with a token is always within quotes, since a token begins with a tilde.
 func (w *curlWriter) word(text string, typed bool) string {
-	word := token.ReplaceAllStringFunc(quote(text), func(match string) string {
+	word := token.ReplaceAllStringFunc(textfmt.ShellQuote(text), func(match string) string {
 		parts, number := token.FindStringSubmatch(match), 0
 		if _, err := fmt.Sscan(parts[2], &number); err != nil || number >= len(w.variables) {
 			return match
 		}
 		v := w.variables[number]
-		if typed && v.isJSON && parts[1] != "" && parts[3] != "" {
+		if typed && v.isJSON && parts[1] != "" && parts[4] != "" {
 			return `'"${` + v.name + `_json}"'`
 		}
-		return parts[1] + `'"${` + v.name + `}"'` + parts[3]
+		value := `"${` + v.name + `}"`
+		if encode, ok := map[string]string{"%09": "in_url", `\t`: "in_json"}[parts[3]]; ok {
+			value = `"$(` + encode + " " + value + `)"`
+		}
+		return parts[1] + "'" + value + "'" + parts[4]
 	})
-	if strings.HasSuffix(word, `}"''`) {
+	if strings.HasSuffix(word, `"''`) {
 		return strings.TrimSuffix(word, "''")
 	}
 	return word
 }
-
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 var (
 	notInVariable = regexp.MustCompile(`\W`)
@@ -156,7 +193,8 @@ var (
 func (w *curlWriter) extract(p load.Provide) load.Value {
 	v := variable{name: fmt.Sprintf("v%d_%s", len(w.variables)+1, notInVariable.ReplaceAllString(p.Name, "_"))}
 	search := func(pattern, file string) {
-		fmt.Fprintf(w, "%s=$(P=%s perl -0777 -ne 'print $1 // $& if /$ENV{P}/' %s)\n", v.name, quote(pattern), file)
+		fmt.Fprintf(w, "%s=$(P=%s perl -0777 -ne 'print $1 // $& if /$ENV{P}/' %s)\n", v.name,
+			textfmt.ShellQuote(pattern), file)
 	}
 	switch {
 	case p.Header != "":
@@ -167,9 +205,10 @@ func (w *curlWriter) extract(p load.Provide) load.Value {
 		search(p.Pattern, "body")
 	case p.Pointer != "" || plainPath.MatchString(p.Path):
 		v.isJSON = true
-		fmt.Fprintf(w, "%[1]s=$(jq -r %[2]s body); %[1]s_json=$(jq -c %[2]s body)\n", v.name, quote(jqFilter(p)))
+		fmt.Fprintf(w, "%[1]s=$(jq -r %[2]s body); %[1]s_json=$(jq -c %[2]s body)\n", v.name,
+			textfmt.ShellQuote(jqFilter(p)))
 	default:
-		question := quote("the value at " + p.Path + "? ")
+		question := textfmt.ShellQuote("the value at " + p.Path + "? ")
 		fmt.Fprintf(w, "cat body; printf '\\n%%s' %s; read -r %s\n", question, v.name)
 	}
 	return load.Value{Name: p.Name, Value: w.token(v)}

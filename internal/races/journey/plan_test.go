@@ -210,8 +210,8 @@ func TestCurlPassesValuesOnAndHasNoSecrets(t *testing.T) {
 	require.NoError(t, err)
 	text := script.Curl("it")
 	require.Contains(t, text, `v2_id=$(jq -r '.["id"]' body)`)
-	require.Equal(t, 2, strings.Count(text, `"$TARGET"'/pay/'"${v2_id}" -H 'Key: '"${KEY:?}" -H Content-Type: `+
-		`--data-raw '{"id":'"${v2_id_json}"',"note":"it'\''s"}'`), text)
+	require.Equal(t, 2, strings.Count(text, `"$TARGET"'/pay/'"$(in_url "${v2_id}")" -H 'Key: '"${KEY:?}" `+
+		`-H Content-Type: --data-raw '{"id":'"${v2_id_json}"',"note":"it'\''s"}'`), text)
 	require.NotContains(t, text, "hunter2")
 }
 
@@ -237,4 +237,20 @@ func TestAGroupNeedsAStepThatOnlyProvidesAValue(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("find", "/find", "id"), step("b", "/b/${id}"))[0]
 	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}).Groups
 	require.Contains(t, groups, Group{Steps: []string{"a", "b"}, Needs: []string{"find"}})
+}
+
+func TestCurlEncodesValuesAndStopsAtAFailedStep(t *testing.T) {
+	login, pay := step("login", "/login"), step("pay", "/pay")
+	login.Target.Body = []byte(`{"key":"${secrets.KEY}"}`)
+	login.Target.Checks = []load.Check{{Kind: load.CheckStatus, Want: "404"}}
+	all := journeysOf(t, login, step("new", "/new/${secrets.KEY|raw}"), pay)
+	all[0].Secrets = []load.Value{{Name: "secrets.KEY", Value: "hunter2"}}
+	script, err := all.Script(Group{Steps: []string{"pay", "pay"}})
+	require.NoError(t, err)
+	for _, want := range []string{
+		`'{"key":"'"$(in_json "${KEY:?}")"'"}'`, `'/new/'"${KEY:?}"`, "\n: \"${KEY:?}\"\n", "now look at t.c",
+		"[ $(((status >= 404 && status <= 404))) = 1 ] || fail login", "[ $((status < 400)) = 1 ] || fail new",
+	} {
+		require.Contains(t, script.Curl("it", "t.c"), want)
+	}
 }
