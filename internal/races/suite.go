@@ -1,6 +1,9 @@
 // Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
 // journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
 //
+// A group is a few steps of a journey that are sent at once. It passes if its data is that of some serial order. The
+// search samples the schedules of a group, so a pass does not prove that it has no race.
+//
 //simvet:outside it builds and runs programs
 package races
 
