@@ -46,10 +46,13 @@ func importRules() []importRule {
 		}, {
 			of: []string{"transport/...", "sim/..."},
 			only: []string{
-				"core", "core/rpc", "core/wire", "internal/abi/control", "internal/process/group", "internal/base/peers",
+				"core", "core/rpc", "core/wire", "internal/abi/control",
+				"internal/process/group", "internal/base/peers",
 				"internal/abi/handshake",
-				"internal/db/dbwire", "internal/base/eventtext", "internal/findings", "internal/abi/program", "internal/abi/shm",
-				"internal/findings/evidence", "internal/process/firewall", "internal/process/memfile", "internal/abi/records", "sim/...",
+				"internal/db/dbwire", "internal/base/eventtext", "internal/findings",
+				"internal/abi/program", "internal/abi/shm",
+				"internal/findings/evidence", "internal/process/firewall",
+				"internal/process/memfile", "internal/abi/records", "sim/...",
 				"internal/db/equivalence", "internal/base/textfmt", "internal/base/gotool",
 			},
 			tests: []string{"core/envtest"},
@@ -58,7 +61,8 @@ func importRules() []importRule {
 			of: []string{"transport/..."}, never: []string{"sim/..."},
 			why: "the two worlds never meet; they pass one contract",
 		}, {
-			of:   []string{"internal/abi/control", "internal/process/group", "internal/process/memfile", "internal/abi/program"},
+			of: []string{"internal/abi/control", "internal/process/group",
+				"internal/process/memfile", "internal/abi/program"},
 			only: []string{"internal/abi/shm"},
 			why:  "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
 		}, {

@@ -27,7 +27,8 @@ func TestMySQL(t *testing.T) {
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
 	m := containerModule{windtunnel: filepath.Join(t.TempDir(), "windtunnel")}.copyOf(t, "examples/mysql")
-	require.NoError(t, os.CopyFS(filepath.Join(m.folder, "mistakes"), os.DirFS("internal/dev/e2e/manual/testdata/mysql")))
+	mistakes := os.DirFS("internal/dev/e2e/manual/testdata/mysql")
+	require.NoError(t, os.CopyFS(filepath.Join(m.folder, "mistakes"), mistakes))
 	for _, args := range [][]string{
 		{"build", "-o", m.windtunnel, "./cmd/windtunnel"},
 		{"mod", "edit", "-replace", module + "=" + root, filepath.Join(m.folder, "go.mod")},
