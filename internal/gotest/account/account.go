@@ -24,6 +24,8 @@ type Account struct {
 	Suspects []overlay.Taken
 	Passing  *Passing // nil until Compare is called
 	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
+	// NoTimeout reports that Compare has found a race for which timers must fire, none of which is a timeout.
+	NoTimeout bool
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
 	// Log is the output of its nodes, and LastLines the part that precedes the failure.
@@ -32,10 +34,10 @@ type Account struct {
 	Conditions
 	verdict.Details
 
-	Run overlay.Result // All this follows from it.
+	Run     overlay.Result   // the run that is described
+	Failure *explore.Failure // nil if the run has passed
 
 	narrator narrator
-	failure  *explore.Failure
 }
 
 // Rival is an operation that overtakes a delayed goroutine.
@@ -78,7 +80,7 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Acco
 }
 
 func (t narrator) account(r overlay.Result, f *explore.Failure) Account {
-	a := Account{Notes: r.Notes, Run: r, narrator: t, failure: f}
+	a := Account{Notes: r.Notes, Run: r, narrator: t, Failure: f}
 	story := t.storyteller(r)
 	a.Machines, a.Conditions = t.machineFaults(r, story.source), t.conditions(r, story.source)
 	a.Delays = story.delays(r)
@@ -104,8 +106,11 @@ func (a *Account) Compare(r overlay.Result) {
 	story := a.narrator.storyteller(a.Run, r)
 	failing, passing := story.timeline(a.Run), story.timeline(r)
 	races := slices.Concat(racesOf(a.Run.Delays, failing, passing), racesOf(r.Delays, passing, failing))
-	a.Steps = story.failingSteps(failing, passing, races, a.failure)
+	a.Steps = story.failingSteps(failing, passing, races, a.Failure)
 	a.Passing = &Passing{Delays: story.delays(r), Steps: story.passingSteps(passing, races), Took: verdict.Duration(r)}
+	failed, _ := failing.failure(a.Failure)
+	overtaken := slices.ContainsFunc(races, func(r race) bool { return len(r.rivals) > 0 })
+	a.NoTimeout = overtaken && failed != 0 && story.onlyUsualTimers(a.Run, r, failed)
 	a.Rivals = nil
 	for _, race := range races {
 		with := a.Run

@@ -73,6 +73,9 @@ func (f *Finding) Describe(a account.Account) {
 	if a.Passing != nil {
 		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
 	}
+	if f.Kind == Timing && a.NoTimeout {
+		f.Kind = KindOf(a.Failure, nil)
+	}
 	// The product's race has only surfaced in the test's code.
 	if f.Kind == TestCrash && len(f.Delays) <= account.MaxDelays &&
 		slices.ContainsFunc(slices.Concat(f.Delays, f.PassesWith), account.Delay.InProduct) {

@@ -23,7 +23,7 @@ const (
 	TestRace
 	TestCrash
 	WrongResult
-	Timing // A goroutine has to be delayed while timers fire.
+	Timing // A goroutine has to be delayed while a timer fires that may be a timeout.
 )
 
 func (k Kind) String() string {

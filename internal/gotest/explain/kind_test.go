@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -36,4 +37,12 @@ func TestFaultsOfTheProgramComeFirst(t *testing.T) {
 	require.Equal(t, NoEnd, KindOf(&explore.Failure{Key: "the test does not end", Blocked: true}, nil))
 	require.True(t, Crash < Race && Race < Deadlock && Deadlock < NoEnd && NoEnd < TestRace && TestRace < TestCrash &&
 		TestCrash < WrongResult && WrongResult < Timing)
+}
+
+func TestARaceWithoutATimeoutDoesNotDependOnTiming(t *testing.T) {
+	for noTimeout, want := range map[bool]Kind{true: WrongResult, false: Timing} {
+		f := Finding{Kind: Timing}
+		f.Describe(account.Account{NoTimeout: noTimeout, Failure: &explore.Failure{Key: "x_test.go:14"}})
+		require.Equal(t, want, f.Kind)
+	}
 }
