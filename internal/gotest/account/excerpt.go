@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
@@ -44,25 +45,26 @@ func excerpt(at overlay.Frame) (numbered []string) {
 
 // selectCase is a case of a select statement.
 type selectCase struct {
-	line   int
-	number int32 // See shm.Operation.Case.
+	line, last int   // the first and last lines of the clause
+	number     int32 // See shm.Operation.Case.
 }
 
-// selectCases returns the cases of the select statement that begins at a line.
+// selectCases returns the cases of the select statement that begins at a line, or has a case there.
 func selectCases(path string, line int) (cases []selectCase) {
 	files := token.NewFileSet()
 	file, err := gotool.ParseFile(files, path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil
 	}
+	isAtLine := func(s ast.Stmt) bool { return files.Position(s.Pos()).Line == line }
 	ast.Inspect(file, func(n ast.Node) bool {
 		statement, ok := n.(*ast.SelectStmt)
-		if !ok || files.Position(n.Pos()).Line != line {
+		if !ok || !isAtLine(statement) && !slices.ContainsFunc(statement.Body.List, isAtLine) {
 			return cases == nil
 		}
 		var sends, receives int32
 		for _, clause := range statement.Body.List {
-			c := selectCase{line: files.Position(clause.Pos()).Line}
+			c := selectCase{line: files.Position(clause.Pos()).Line, last: files.Position(clause.End()).Line}
 			if comm, ok := clause.(*ast.CommClause); ok && comm.Comm != nil {
 				if _, send := comm.Comm.(*ast.SendStmt); send {
 					sends++
@@ -77,4 +79,25 @@ func selectCases(path string, line int) (cases []selectCase) {
 		return false
 	})
 	return cases
+}
+
+// isPoll reports whether a select statement has one case and a default. The compiler turns it into a plain send or
+// receive at the line of the case, whose result is not logged.
+func isPoll(cases []selectCase) bool {
+	return len(cases) == 2 && (cases[0].number == 0 || cases[1].number == 0)
+}
+
+// chosenBy reports whether an event is known to have chosen the case.
+func (c selectCase) chosenBy(e event) bool {
+	switch {
+	case e.selected:
+		return c.number == e.chosen
+	case e.phase == delayed || e.blocks:
+		return false
+	case e.closed:
+		return c.line == e.Line
+	}
+	return slices.ContainsFunc(e.following, func(f overlay.Frame) bool {
+		return f.Function == e.Function && c.line < f.Line && f.Line <= c.last
+	})
 }

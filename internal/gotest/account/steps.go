@@ -226,14 +226,18 @@ func (t storyteller) wokenBy(e event) string {
 // placeOfEvent returns the line of an event. For a select statement it is the chosen case, or lists all cases.
 func (t storyteller) placeOfEvent(e event) gotest.Place {
 	place := t.Package.Place(t.source, e.called, e.Frame)
-	if e.called != "" || !strings.HasPrefix(place.Text, "select") {
+	atCase := strings.HasPrefix(place.Text, "case ")
+	if e.called != "" || !atCase && !strings.HasPrefix(place.Text, "select") {
 		return place
 	}
 	cases := selectCases(e.File, e.Line)
+	if atCase && !isPoll(cases) {
+		return place
+	}
 	var texts []string
 	for _, c := range cases {
 		of := t.Package.Place(t.source, "", overlay.Frame{File: e.File, Line: c.line})
-		if e.selected && c.number == e.chosen {
+		if c.chosenBy(e) {
 			return of
 		}
 		texts = append(texts, strings.TrimSuffix(strings.TrimPrefix(of.Text, "case "), ":"))

@@ -2,6 +2,8 @@ package account
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -81,5 +83,24 @@ func TestOriginOfFiles(t *testing.T) {
 		"/go/src/sync/mutex.go": "", "": "",
 	} {
 		require.Equal(t, want, OriginOf(sample().Package, file), file)
+	}
+}
+
+// channel adds an operation of the language on a channel.
+func (s *script) channel(goroutine uint32, object uint64, lines ...overlay.Frame) {
+	s.lock(shm.Performs, goroutine, object, lines...)
+	s.Stacks[uint32(lines[len(lines)-1].Line)] = overlay.Taken{Stack: lines}
+}
+
+func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "poll.go")
+	const source = "package p\nfunc poll() {\nselect {\ncase <-c:\na.Lock()\ndefault:\nb.Lock()\n}\nd.Lock()\n}\n"
+	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
+	for next, want := range map[int]string{5: "case <-c:", 7: "default:", 9: "select { <-c | default }"} {
+		var s script
+		s.channel(1, 1, overlay.Frame{Function: "p.poll", File: file, Line: 4})
+		s.lock(shm.Performs, 1, 2, overlay.Frame{Function: "p.poll", File: file, Line: next})
+		story := sample().storyteller(s.Result)
+		require.Equal(t, want, story.placeOfEvent(story.timeline(s.Result).events[0]).Text)
 	}
 }

@@ -20,6 +20,8 @@ type event struct {
 	panicking    bool  // The event is in a deferred call during a panic.
 	selected     bool  // A select statement has ended, with the case chosen.
 	chosen       int32 // See shm.Operation.Case.
+	// following is the stack of the next operation of the goroutine, even if that has no event.
+	following []overlay.Frame
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
 	// its event, or -1.
 	waker uint32
@@ -144,10 +146,13 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	if s.fails && l.failed == 0 {
 		l.failedAt, l.failed = len(l.events), o.Goroutine
 	}
+	e := l.latest(o.Goroutine)
+	if e != nil && e.following == nil {
+		e.following = l.stacks[o.Stack].Stack
+	}
 	if o.Action != shm.IsDelayed && (s.File == "" || s.incidental) {
 		return
 	}
-	e := l.latest(o.Goroutine)
 	continues := e != nil && l.last[o.Goroutine] == len(l.events)-1 && e.line() == s.line() && e.phase != delayed &&
 		!e.blocks && o.Action != shm.IsDelayed && (e.phase == performed || e.called != "")
 	if !continues || l.failed != 0 && l.failedAt == len(l.events) {
@@ -158,6 +163,7 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 		e.phase = delayed
 	}
 	e.point, e.blocks, e.closed = o.Point, o.Action == shm.Blocks, o.Closed && s.called == ""
+	e.following = nil
 	e.addUses(o, l.sent)
 }
 
