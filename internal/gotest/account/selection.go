@@ -11,6 +11,7 @@ const (
 	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
 	maxNew    = 4  // lines that the passing run never reaches
 	maxWaits  = 6  // waits that never end
+	maxCauses = 2  // lines of the test that lead to a rival
 	maxEnding = 3  // last lines of the goroutine that fails
 )
 
@@ -20,10 +21,11 @@ type selection struct {
 	end    int // Later events follow the failure.
 	chosen map[int]bool
 	rivals map[int]bool // the events that overtake a delayed goroutine
+	causes map[int]bool // the events by which code of the test leads to a rival
 }
 
 func newSelection(l *timeline, end int) *selection {
-	return &selection{timeline: l, end: end, chosen: map[int]bool{}, rivals: map[int]bool{}}
+	return &selection{timeline: l, end: end, chosen: map[int]bool{}, rivals: map[int]bool{}, causes: map[int]bool{}}
 }
 
 // add chooses events until there are limit in all.
@@ -57,6 +59,37 @@ func (s *selection) addContext(r race, v view) {
 	s.add(maxSteps, s.around(r.goroutine, v.at, 1, maxAfter)...)
 	for _, i := range r.rivalsIn(v) {
 		s.add(maxSteps, s.around(s.events[i].goroutine, i, 1, 2)...)
+	}
+}
+
+// addCauses chooses the events of the test's code that lead to the closest rival during the delay. It follows wake-ups
+// and sends backwards from the rival, and takes the latest such event of a goroutine.
+func (s *selection) addCauses(r race) {
+	if r.with.timeline != s.timeline || len(r.rivals) == 0 {
+		return
+	}
+	rival := s.events[r.rivals[0]].goroutine
+	until := map[uint32]int{rival: r.rivals[0]} // the last event of each goroutine that leads to the rival
+	channels, shown := map[uint64]bool{}, map[uint32]bool{}
+	for i := r.rivals[0]; i > r.with.at && len(shown) < maxCauses; i-- {
+		e := s.events[i]
+		feeds := slices.ContainsFunc(e.uses, func(u use) bool { return !u.reads && channels[u.object] })
+		if feeds && e.phase == performed {
+			until[e.goroutine] = max(until[e.goroutine], i)
+		}
+		if i > until[e.goroutine] {
+			continue
+		}
+		if e.phase == resumed {
+			until[e.waker] = max(until[e.waker], e.cause)
+		}
+		for _, u := range e.uses {
+			channels[u.object] = e.primitive == ""
+		}
+		if e.inTest.File != "" && !e.unlocks() && !shown[e.goroutine] && (e.callback || e.goroutine != rival) {
+			shown[e.goroutine], s.causes[i] = true, true
+			s.add(maxSteps, i)
+		}
 	}
 }
 

@@ -46,6 +46,10 @@ type site struct {
 	origin Origin
 	// caller is the line of the product that calls the function of the site, if there is one.
 	caller overlay.Frame
+	// inTest is the innermost line of a test file on the stack, if there is one. callback reports that the product or a
+	// dependency has called its function.
+	inTest   overlay.Frame
+	callback bool
 	// called is the function that the line calls, or empty for an operation of the language.
 	called string
 	// primitive is the function of the standard library that synchronises, or empty for an operation of the language.
@@ -70,6 +74,13 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 	at := slices.Index(stack, s.Frame) + 1
 	if at > 0 && at < len(stack) && OriginOf(t.Package, stack[at].File) == Product {
 		s.caller = stack[at]
+	}
+	for _, f := range stack {
+		origin := OriginOf(t.Package, f.File)
+		if origin == Test && s.inTest.File == "" {
+			s.inTest = f
+		}
+		s.callback = s.callback || s.inTest.File != "" && (origin == Product || origin == Dependency)
 	}
 	s.fails = failsCheck(stack)
 	s.incidental = strings.HasPrefix(s.primitive, "testing.") ||

@@ -62,6 +62,7 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 		s.addNew(first, passing)
 	}
 	for _, r := range races {
+		s.addCauses(r)
 		s.addContext(r, viewOf(r))
 	}
 	if len(races) > 0 && len(races[0].rivals) == 0 {
@@ -155,6 +156,10 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 		// A line with several operations, or with a wait, is shown once.
 		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place {
 			steps = steps[:n]
+		}
+		if s.causes[i] && e.origin != Test {
+			caller := t.Package.Place(t.source, "", e.inTest)
+			steps = append(steps, Step{step.Goroutine, caller, []string{"in the test", "leads to the next line"}})
 		}
 		steps, replaceable = append(steps, step), e.phase == performed && !s.rivals[i]
 	}

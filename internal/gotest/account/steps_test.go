@@ -104,3 +104,22 @@ func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
 		require.Equal(t, want, story.placeOfEvent(story.timeline(s.Result).events[0]).Text)
 	}
 }
+
+func TestTheTestsCodeThatLeadsToARivalIsShown(t *testing.T) {
+	const reader, handler, bystander, relay, closer = 1, 2, 3, 4, 5
+	inTest := func(line int) overlay.Frame {
+		return overlay.Frame{Function: "example.com/m/queue.handle", File: "/m/queue/q_test.go", Line: line}
+	}
+	var s script
+	s.lock(shm.Blocks, closer, 9, own("stop", 29))
+	s.lock(shm.IsDelayed, reader, 1, own("read", 10))
+	s.channel(handler, 2, own("send", 40), inTest(7), own("serve", 50))
+	s.channel(bystander, 3, own("send", 40), inTest(8), own("serve", 51))
+	s.channel(relay, 2, own("relay", 60))
+	s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: closer, Waker: relay},
+		shm.Operation{Action: shm.Runs, Goroutine: closer})
+	s.lock(shm.Performs, closer, 1, own("stop", 30))
+	steps := strings.Join(listed(sample().account(s.Result, nil).Steps), "\n")
+	require.Regexp(t, ` 7 in the test; leads to the next line\n\S+ 40 (?s:.*)30 OVERTAKES`, steps)
+	require.NotContains(t, steps, " 8 ")
+}
