@@ -67,7 +67,10 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 		{"skipped", []string{"\tvar n", "\tt.Skip()\n\tvar n"}, exitcode.Incomplete, `cannot tell\n.*skips itself`},
 		{"renamed", []string{"TestCount", "TestSum"}, exitcode.Incomplete, `cannot tell\n.*has no test TestCount`},
 		{"returns early", []string{"wg.Wait()", "wg.Wait()\nreturn"}, exitcode.Incomplete, "no run reaches `t.Errorf"},
-		{"no check", []string{"t.Errorf", "t.Logf"}, exitcode.Incomplete, "lacks the check `t.Errorf"},
+		{
+			"no check", []string{"t.Errorf", "t.Logf"},
+			exitcode.Incomplete, "replay passes, but it lacks the check `t.Errorf",
+		},
 		{"does not build", []string{race, "}"}, exitcode.NotStarted, `a_test.go:\d+`},
 		{"fixed", []string{race, fix}, exitcode.OK, `fixed, with 99% confidence\n`},
 	})
@@ -152,7 +155,7 @@ func TestVerifyRefusesWrongFlags(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--confidence=0.99": "must be in percent", "--confidence=100": "must be in percent",
 		"--rarer=NaN": "at least 1", "--for=0": "must be positive", "--seed=1": "no such file",
-		"--parallel=-1": "must not be negative", "--parallel=1": "no such file",
+		"--parallel=-1": "must not be negative", "--parallel=1": "no such file", "--check=a.go": "must be FILE:LINE",
 	} {
 		code, out := r.run("verify", "missing.json", flag)
 		require.Equal(t, exitcode.Usage, code, out)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -15,6 +16,9 @@ import (
 type tracker struct {
 	lines     []evidence.Line
 	invariant bool // The failing line states an invariant or an assertion.
+	// replacement is the line that the user has named in place of the checks that no longer exist. locate adds its
+	// function and text.
+	replacement evidence.Line
 
 	module  string
 	found   []move
@@ -44,8 +48,15 @@ func (t *tracker) isCheck(l evidence.Line) bool {
 // locate finds the lines in the module in a folder, and returns those to watch.
 func (t *tracker) locate(module string) (watched []probe.Line) {
 	t.module = module
+	if t.replacement.File != "" {
+		t.replacement = t.replacement.Read(module)
+	}
 	for _, l := range t.lines {
-		switch now, ok := l.Find(module); {
+		now, ok := l.Find(module)
+		if !ok && t.isCheck(l) && t.hasReplacement() {
+			now, ok = t.replacement, true
+		}
+		switch {
 		case ok:
 			t.found = append(t.found, move{l, now})
 			path := filepath.Join(module, filepath.FromSlash(now.File))
@@ -55,6 +66,12 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 		}
 	}
 	return watched
+}
+
+// hasReplacement reports whether the replacement is code in a function, which a run can reach.
+func (t *tracker) hasReplacement() bool {
+	l := t.replacement
+	return l.Function != "" && l.Text != "" && !strings.HasPrefix(l.Text, "//")
 }
 
 // moved returns the key of a failure with the present positions of its lines.
@@ -67,12 +84,18 @@ func (t *tracker) moved(key string) string {
 }
 
 // doubts returns the lines that the runs have missed. reached has an element for each watched line.
-func (t *tracker) doubts(reached []bool) (d Doubts) {
+func (t *tracker) doubts(reached []bool) Doubts {
+	d := t.removedChecks()
 	for i, m := range t.found {
 		if !reached[i] {
 			d.Unreached = append(d.Unreached, describeLine(m.to))
 		}
 	}
+	return d
+}
+
+// removedChecks returns the doubts that no run can remove.
+func (t *tracker) removedChecks() (d Doubts) {
 	for _, l := range t.removed {
 		d.Removed = append(d.Removed, describeLine(l))
 	}

@@ -61,6 +61,9 @@ func (o observed) result() Result {
 		r.Needed = o.needed(o.before)
 	}
 	passed := "the replay and " + textfmt.Plural(r.Runs, "new run") + " pass"
+	if r.Runs == 0 {
+		passed = "the replay passes"
+	}
 	switch {
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
@@ -68,6 +71,9 @@ func (o observed) result() Result {
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
 		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
 			all.Times, textfmt.Plural(r.Runs, "new run"))
+	case all.Failed > 0 && r.Runs == 0:
+		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
+		r.Reason = "the replay does not have the recorded failure, but the test fails"
 	case all.Failed > 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
 		r.Reason = fmt.Sprintf("neither the replay nor any of %s has the recorded failure, but the test fails",
@@ -76,6 +82,9 @@ func (o observed) result() Result {
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
 	case !all.Doubts.None():
 		r.Reason = fmt.Sprintf("%s, but %v", passed, all.Doubts)
+		if len(all.Doubts.Removed) > 0 {
+			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
+		}
 	case !o.before.IsKnown():
 		r.Reason = passed + ", but the file does not say how often the failure has happened"
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"

@@ -56,7 +56,10 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 		{rate, none, Answer{Clean: needed, Problem: errors.New("it skips itself")}, `^cannot tell\n  it skips itself`},
 		{rate, none, doubted(Doubts{Skipped: []string{"TestA/b"}}), `^cannot tell\n.* it skips TestA/b`},
 		{rate, none, doubted(Doubts{Unreached: []string{"a.go:1"}}), `^cannot tell\n.* no run reaches a.go:1`},
-		{rate, none, doubted(Doubts{Removed: []string{"t.Fatal"}}), `^cannot tell\n.* lacks the check t.Fatal`},
+		{
+			rate, Answer{Doubts: Doubts{Removed: []string{"t.Fatal"}}}, none,
+			`^cannot tell\n  the replay passes, but it lacks the check t.Fatal\n.* --check FILE:LINE`,
+		},
 	} {
 		o := observed{Standard: usual, before: c.before, replay: c.replay, search: c.search}
 		require.Regexp(t, c.want, o.result().String())

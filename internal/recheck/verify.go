@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
@@ -34,6 +35,7 @@ type Verification struct {
 	Before   evidence.Rate // Before is the rate of the failure without the fix.
 	Corpus   string        // folder that may have the corpus of the search that found the failure
 	Out      string        // folder for the file of a new run that fails
+	Check    evidence.Line // the position of the check that replaces a removed one, or the zero value
 	Progress io.Writer
 
 	round int // Each search has this many runs.
@@ -72,15 +74,22 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 }
 
 // Run replays the failure, and then searches. It writes its files to the folder scratch. An error means that the test
-// does not build, or that ctx has ended.
+// does not build, that Check is no line of it, or that ctx has ended.
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
-	s, err := v.open(ctx, scratch, linesOf(v.File), false)
+	lines := linesOf(v.File)
+	lines.replacement = v.Check
+	s, err := v.open(ctx, scratch, lines, false)
 	if err != nil {
 		return Result{}, cmp.Or(ctx.Err(), err)
 	}
 	defer s.close()
+	if v.Check.File != "" && !s.hasReplacement() {
+		return Result{}, exitcode.With(exitcode.Usage,
+			fmt.Errorf("--check is %v, must be a line of code in a function, relative to the module", v.Check))
+	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
-	if e.replay.Found == nil && e.replay.Problem == nil {
+	e.replay.Doubts = e.replay.Doubts.Plus(s.removedChecks())
+	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
 		needed := unratedRuns
 		if v.Before.IsKnown() {
 			needed = v.needed(v.Before)
@@ -91,7 +100,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 		began := time.Now()
 		// After the first search, a longer one would not remove a doubt.
 		e.search = v.searchUntil(ctx, s, v.Seed, needed, true, func(a Answer) bool {
-			return a.Found != nil || len(s.removed) > 0 || !e.replay.plus(a).Doubts.None()
+			return a.Found != nil || !e.replay.plus(a).Doubts.None()
 		})
 		e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
 	}

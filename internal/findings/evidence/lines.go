@@ -110,6 +110,14 @@ func Naming(module, folder, invariant string) []Line {
 	return lines
 }
 
+// Read returns the line with the function and text that its position has in the module in a folder, if it exists.
+func (l Line) Read(module string) Line {
+	if all := readLines(module, l.File); l.Number >= 1 && l.Number <= len(all) {
+		l.Function, l.Text = all[l.Number-1].Function, all[l.Number-1].Text
+	}
+	return l
+}
+
 // Find returns where the line is now in the module in a folder. It may have moved within its function, or to another
 // file of its package, and its function may have been renamed.
 func (l Line) Find(module string) (now Line, ok bool) {

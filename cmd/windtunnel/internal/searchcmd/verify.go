@@ -8,6 +8,8 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
@@ -26,6 +28,7 @@ type VerifyCommand struct {
 	Confidence float64       `help:"Confidence that \"fixed\" needs, in percent." default:"99"`
 	Rarer      float64       `help:"Also rule out a bug that is only this many times rarer." default:"10"`
 	Before     string        `help:"Measure the rate at this commit, which lacks the fix." placeholder:"COMMIT"`
+	Check      string        `help:"New line of a check that the fix has rewritten." placeholder:"FILE:LINE"`
 	Seed       uint64        `help:"Base seed of the new runs; random by default."`
 	Out        string        `help:"Folder for the file of a new failure; empty: a temporary one." placeholder:"FOLDER"`
 	JSON       bool          `help:"Print the result as JSON." name:"json"`
@@ -86,9 +89,20 @@ func (v *VerifyCommand) checkFlags() error {
 	return nil
 }
 
+// checkLine returns the position that --check names, or the zero value.
+func (v *VerifyCommand) checkLine() (evidence.Line, error) {
+	file, line, _ := strings.Cut(v.Check, ":")
+	number, err := strconv.Atoi(line)
+	if v.Check != "" && (err != nil || file == "") {
+		return evidence.Line{}, fmt.Errorf("--check is %q, must be FILE:LINE, such as cart/cart_test.go:42", v.Check)
+	}
+	return evidence.Line{File: strings.TrimPrefix(filepath.ToSlash(file), "./"), Number: number}, nil
+}
+
 // verification reads the failure with its rate.
 func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, error) {
-	if err := v.checkFlags(); err != nil {
+	check, err := v.checkLine()
+	if err := cmp.Or(err, v.checkFlags()); err != nil {
 		return recheck.Verification{}, err
 	}
 	question, err := v.question(v.Failure)
@@ -107,7 +121,7 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	return recheck.Verification{
 		Question: question, Standard: recheck.Standard{Confidence: v.Confidence, Rarer: v.Rarer}, Before: rate,
 		Corpus: folder, Out: cmp.Or(v.Out, filepath.Join(os.TempDir(), "windtunnel-failures")),
-		Progress: (&console.Console{Out: c.Err}).Writer(),
+		Check: check, Progress: (&console.Console{Out: c.Err}).Writer(),
 	}, errors.Join(err, noFolder)
 }
 

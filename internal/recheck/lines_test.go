@@ -1,0 +1,30 @@
+package recheck
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+)
+
+func TestANamedLineReplacesARemovedCheck(t *testing.T) {
+	module := t.TempDir()
+	const source = "package a\n\nfunc TestA() {\n\t// wait\n\teventually(closed)\n}\n"
+	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
+	located := func(number int) *tracker {
+		old := evidence.Line{Role: evidence.Failing, File: "a_test.go", Number: 9, Function: "TestA", Text: "must()"}
+		lines := &tracker{lines: []evidence.Line{old}, replacement: evidence.Line{File: "a_test.go", Number: number}}
+		lines.locate(module)
+		return lines
+	}
+	for _, noCode := range []int{0, 1, 2, 4, 99} {
+		require.Equal(t, []string{"`must()` in a_test.go"}, located(noCode).removedChecks().Removed, noCode)
+	}
+	lines := located(5)
+	require.True(t, lines.doubts([]bool{true}).None())
+	require.Equal(t, []string{"`eventually(closed)` in a_test.go"}, lines.doubts([]bool{false}).Unreached)
+	require.Equal(t, "a_test.go:5", lines.moved("a_test.go:9"))
+}
