@@ -37,16 +37,13 @@ type Verification struct {
 	Out      string        // folder for the file of a new run that fails
 	Check    evidence.Line // the position of the check that replaces a removed one, or the zero value
 	Progress io.Writer
-
-	round int // Each search has this many runs.
+	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
+	SearchRuns int
 }
 
 // roundLength returns the number of runs of one search. A planned search finds less the longer it lasts, so the runs
 // are divided into independent searches as long as the one that has measured the rate.
-func (v *Verification) roundLength() int {
-	v.round = cmp.Or(v.round, max(v.Before.Runs, minRound))
-	return v.round
-}
+func (v *Verification) roundLength() int { return max(v.SearchRuns, minRound) }
 
 // Measure replaces Before by the rate in the working directory, which has a disposable copy of the code without the
 // fix, beside the folder scratch.

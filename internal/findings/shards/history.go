@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -15,8 +16,27 @@ const maxNights = 366
 type History struct {
 	First triage.Encounter `json:"first_seen,omitzero"`
 	Last  triage.Encounter `json:"last_seen,omitzero"`
+	// Prior sums up the rates of the nights before Last, as far back as they agree with each other.
+	Prior triage.Fraction `json:"prior_rate,omitzero"`
 	// Before is the commit of the last complete night before First that had another one, and no uncommitted edits.
 	Before string `json:"commit_before,omitempty"`
+}
+
+// pooledRate returns the rate of the last night together with the prior ones. If the two differ by more than chance,
+// the code or the search has changed, and only the last night counts.
+func (h History) pooledRate() triage.Fraction {
+	const maxDeviation = 2.58 // standard errors, which chance exceeds in one of 100 nights
+	last := h.Last.Rate
+	if h.Prior.Total == 0 || last.Total == 0 {
+		return last
+	}
+	share := func(f triage.Fraction) float64 { return float64(f.Count) / float64(f.Total) }
+	both := triage.Fraction{Count: h.Prior.Count + last.Count, Total: h.Prior.Total + last.Total}
+	variance := share(both) * (1 - share(both)) * (1/float64(h.Prior.Total) + 1/float64(last.Total))
+	if math.Abs(share(h.Prior)-share(last)) > maxDeviation*math.Sqrt(variance) {
+		return last
+	}
+	return both
 }
 
 // addHistory adds this merge to the nights of the previous one, and dates the findings that it has seen. A repeated
@@ -30,6 +50,10 @@ func (m *Merged) addHistory(previous Merged) {
 	night, kept := m.night(), earlier[max(0, len(earlier)+1-maxNights):]
 	m.FormatRevision, m.Nights = revision, slices.Concat(kept, []triage.Night{night})
 
+	// A search with the same base seed repeats its runs, and so adds no evidence.
+	repeats := slices.ContainsFunc(m.Calls, func(c Call) bool {
+		return slices.ContainsFunc(previous.Calls, func(old Call) bool { return old.Search == c.Search })
+	})
 	histories := map[string]History{}
 	for _, old := range previous.Findings {
 		histories[old.ID] = old.History
@@ -40,6 +64,9 @@ func (m *Merged) addHistory(previous Merged) {
 			continue
 		}
 		f.History = histories[f.ID]
+		if !repeats {
+			f.Prior = f.pooledRate()
+		}
 		f.Last = m.encounter(*f, night)
 		if m.has(f.Since) {
 			f.First, f.Before = f.Last, commitBefore(earlier, f.Last.Commit)
@@ -113,20 +140,22 @@ func commitBefore(nights []triage.Night, commit string) string {
 	return ""
 }
 
-// RateOf returns how often the latest merge that has seen a finding has had it. path is its file in the merged folder.
-// The file itself has the rate in one shard, which is too high if most shards have not met the failure.
-func RateOf(path string) (evidence.Rate, error) {
+// RateOf returns how often the merges that have seen a finding have had it, and the runs of the latest of them. path is
+// its file in the merged folder. The file itself has the rate in one shard, which is too high if most shards have not
+// met the failure.
+func RateOf(path string) (_ evidence.Rate, latestRuns int, _ error) {
 	var m Merged
 	if _, err := readRecord(filepath.Dir(path), mergedFile, &m); err != nil {
-		return evidence.Rate{}, err
+		return evidence.Rate{}, 0, err
 	}
 	at := slices.IndexFunc(m.Findings, func(f Finding) bool { return f.File == filepath.Base(path) })
 	if at < 0 {
-		return evidence.Rate{}, nil
+		return evidence.Rate{}, 0, nil
 	}
-	rate := m.Findings[at].Last.Rate
-	if rate.Total == 0 { // A released version has merged the folder.
-		rate = m.encounter(m.Findings[at], triage.Night{}).Rate
+	f := m.Findings[at]
+	if f.Last.Rate.Total == 0 { // A released version has merged the folder.
+		f.Last = m.encounter(f, triage.Night{})
 	}
-	return evidence.Rate{Failed: rate.Count, Runs: rate.Total}, nil
+	rate := f.pooledRate()
+	return evidence.Rate{Failed: rate.Count, Runs: rate.Total}, f.Last.Rate.Total, nil
 }

@@ -19,8 +19,8 @@ import (
 const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
-// the history of a folder. A record without a revision is of the first.
-const revision = 2
+// the history of a folder, and revision 3 the rates of earlier nights. A record without a revision is of the first.
+const revision = 3
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (

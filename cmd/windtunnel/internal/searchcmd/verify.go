@@ -113,15 +113,16 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	if question.Seed, err = baseSeed(v.Seed, ""); err != nil {
 		return recheck.Verification{}, err
 	}
-	rate, err := shards.RateOf(v.Failure)
+	rate, searchRuns, err := shards.RateOf(v.Failure)
 	if !rate.IsKnown() {
 		rate = evidence.RateOf(question.File)
+		searchRuns = rate.Runs
 	}
 	folder, noFolder := filepath.Abs(filepath.Dir(v.Failure))
 	return recheck.Verification{
 		Question: question, Standard: recheck.Standard{Confidence: v.Confidence, Rarer: v.Rarer}, Before: rate,
 		Corpus: folder, Out: cmp.Or(v.Out, filepath.Join(os.TempDir(), "windtunnel-failures")),
-		Check: check, Progress: (&console.Console{Out: c.Err}).Writer(),
+		SearchRuns: searchRuns, Check: check, Progress: (&console.Console{Out: c.Err}).Writer(),
 	}, errors.Join(err, noFolder)
 }
 
