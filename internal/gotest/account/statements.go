@@ -37,6 +37,8 @@ type Statement struct {
 	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
 	gotest.Place        // the sender's innermost line in the module of the test or program
+
+	message string // of the failure, if the report shows the statement
 }
 
 // statements selects those of a described run that has failed. It is nil if there are none.
@@ -60,6 +62,9 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	}
 	slices.SortStableFunc(result.Shown, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
 	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // A single transaction may be long.
+	for i := range result.Shown {
+		result.Shown[i].message = f.Message
+	}
 	return result
 }
 
@@ -100,7 +105,8 @@ func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]gote
 
 // outcome returns the result with what else has happened. It is empty if it would repeat the text, as for COMMIT.
 func (s Statement) outcome() string {
-	result := cmp.Or(shorten(s.Result, maxResultWidth), "no reply")
+	_, result := s.shortened()
+	result = cmp.Or(result, "no reply")
 	if strings.EqualFold(strings.Fields(s.Text + " ;")[0], result) {
 		result = ""
 	}
@@ -267,7 +273,8 @@ func (s Statement) event(relevant bool) trace.Event {
 	if s.File != "" {
 		s.Client += " at " + s.Place.String()
 	}
-	text := fmt.Sprintf("%s: %s → %s", s.Client, shorten(s.Text, maxStatementWidth), cmp.Or(s.outcome(), s.Result))
+	text, _ := s.shortened()
+	text = fmt.Sprintf("%s: %s → %s", s.Client, text, cmp.Or(s.outcome(), s.Result))
 	return trace.Event{At: s.At + s.Waited, Lane: s.Server, Kind: trace.Note, Text: text, Relevant: relevant}
 }
 
@@ -306,8 +313,8 @@ func (all *Statements) Print(b *strings.Builder) {
 		if s.File != "" {
 			place = s.Place.String()
 		}
-		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place,
-			shorten(s.Text, maxStatementWidth), s.outcome())
+		text, _ := s.shortened()
+		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place, text, s.outcome())
 	}
 	table.Flush()
 	for row := range strings.Lines(rows.String()) {

@@ -108,11 +108,14 @@ const maxStatements = 24
 func selectTransactions(all []*dbwire.Transaction, message string, hits []disruption) dbwire.Anomaly {
 	scores := scoreTransactions(all, message, hits)
 	var best dbwire.Anomaly
-	highest := 0
+	highest, words := 0, wordsOf(message)
 	for _, a := range dbwire.FindAnomalies(all) {
 		score := 0
 		for _, t := range a.Transactions {
 			score = max(score, scores[t])
+		}
+		if a.Kind == dbwire.LostUpdate && writesNamedColumn(a.Transactions[0], words) {
+			score += scoreTable // The first transaction overwrites, so it has left the wrong cells.
 		}
 		saysMore := best.Kind == dbwire.CheckThenAct && a.Kind != best.Kind
 		if best.Kind == "" || score > highest || score == highest && saysMore {
@@ -141,10 +144,18 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 	return best
 }
 
+// writesNamedColumn reports whether a transaction writes a table and one of its columns that are both among some words.
+func writesNamedColumn(t *dbwire.Transaction, words []string) bool {
+	return slices.ContainsFunc(t.Statements, func(s *dbwire.Statement) bool {
+		_, named := namedColumns(s.Text, words)
+		return sharesValue(s.Written, words) && len(named) > 0
+	})
+}
+
 func scoreTransactions(all []*dbwire.Transaction, message string, hits []disruption) map[*dbwire.Transaction]int {
 	scores, values := map[*dbwire.Transaction]int{}, map[*dbwire.Transaction][]string{}
 	named, hit := keyPattern.FindAllString(message, -1), hitTransactions(all, hits)
-	words := namePattern.FindAllString(strings.ToLower(message), -1)
+	words := wordsOf(message)
 	writesNamedTable := func(s *dbwire.Statement) bool { return sharesValue(s.Written, words) }
 	for _, t := range all {
 		values[t] = valuesOf(t)
