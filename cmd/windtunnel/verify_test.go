@@ -65,6 +65,10 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 			exitcode.Failed, `fails in another way\n`,
 		},
 		{"skipped", []string{"\tvar n", "\tt.Skip()\n\tvar n"}, exitcode.Incomplete, `cannot tell\n.*skips itself`},
+		{
+			"skips in place of failing", []string{"wg.Wait()", "wg.Wait()\nif n.Load() == 1 {\nt.Skip()\n}"},
+			exitcode.Incomplete, `cannot tell\n.*skips TestCount in some runs`,
+		},
 		{"renamed", []string{"TestCount", "TestSum"}, exitcode.Incomplete, `cannot tell\n.*has no test TestCount`},
 		{"returns early", []string{"wg.Wait()", "wg.Wait()\nreturn"}, exitcode.Incomplete, "no run reaches `t.Errorf"},
 		{

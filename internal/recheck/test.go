@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -14,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -61,15 +64,63 @@ func (t goTest) replay(_ context.Context, path string) Answer {
 
 func (t goTest) search(_ context.Context, r round) Answer {
 	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder}
-	if r.untilFound {
-		again.Until = func(f *explore.Failure) bool {
-			return t.session.isWanted(explore.FileFailure{
-				Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
-			})
-		}
+	skips := skipLog{ofGroup: strings.HasPrefix(t.session.File.Scenario, search.GroupPrefix)}
+	again.Until = func(v verdict.Verdict) bool {
+		skips.note(v)
+		f := v.Failure
+		return r.untilFound && f != nil && t.session.isWanted(explore.FileFailure{
+			Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
+		})
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
-	return answerOf(result, err, t.isWanted)
+	return skips.addTo(answerOf(result, err, t.isWanted))
+}
+
+// skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only those of the
+// run without delays, but a test may skip itself in just the runs that would fail.
+type skipLog struct {
+	// ofGroup reports that the test is a group of windtunnel races. Its driver skips a run that could check nothing.
+	// That is no edit of the user, so other runs can make up for it.
+	ofGroup bool
+
+	mu    sync.Mutex // guards tests and runs, because runs end concurrently
+	tests []string
+	runs  int
+}
+
+// maxSkips bounds a skipLog, because the names of subtests may be random.
+const maxSkips = 1000
+
+func (l *skipLog) note(v verdict.Verdict) {
+	if v.Failure != nil || len(v.Skipped) == 0 {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.runs++
+	for _, skip := range v.Skipped {
+		if len(l.tests) < maxSkips && !slices.Contains(l.tests, skip.Test) {
+			l.tests = append(l.tests, skip.Test)
+		}
+	}
+}
+
+// addTo adds the skips to the doubts of an answer, or takes those of a group from its clean runs.
+func (l *skipLog) addTo(a Answer) Answer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ofGroup {
+		a.Clean = max(0, a.Clean-l.runs)
+		return a
+	}
+	var more Doubts
+	for _, test := range l.tests {
+		if !slices.Contains(a.Doubts.Skipped, test) {
+			more.Skipped = append(more.Skipped, test+" in some runs")
+		}
+	}
+	a.Doubts = a.Doubts.Plus(more)
+	return a
 }
 
 func (t goTest) isWanted(f explain.Finding) bool {

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
 // scheduler divides the time of a search between the first runs of tests and their campaigns.
@@ -26,11 +26,11 @@ type scheduler struct {
 	known     *findings.ByCause[knownFailure]
 	knowledge *Knowledge
 
-	memory map[string]Memory           // what earlier calls know of each package
-	until  func(*explore.Failure) bool // see Round
-	began  time.Time                   // when Config.For began
-	built  time.Duration               // the time spent on building programs by then
-	took   time.Duration               // the time of the campaigns
+	memory map[string]Memory          // what earlier calls know of each package
+	until  func(verdict.Verdict) bool // see Round
+	began  time.Time                  // when Config.For began
+	built  time.Duration              // the time spent on building programs by then
+	took   time.Duration              // the time of the campaigns
 }
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
