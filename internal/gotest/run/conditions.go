@@ -1,15 +1,24 @@
 package run
 
 import (
+	"maps"
 	"math/bits"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // The conditions of a run are the time of day at which it begins, and the TCP writes that arrive in two parts. They are
 // recorded choices with the default 0, so the baseline has neither, and shrinking removes what a failure does not need.
+
+// The names of the streams of these choices.
+const (
+	timeOfDayStream  = "time-of-day"
+	shortReadsStream = "short-reads"
+)
 
 // A beginning is a kind of time of day at which a run begins. Failure files store these values.
 type beginning int
@@ -79,7 +88,7 @@ func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, spl
 
 // chooseClockShift returns the value of overlay.Run.ClockShift.
 func chooseClockShift(chooser choice.Chooser) time.Duration {
-	stream := choice.NewStream(choice.Config, "time-of-day")
+	stream := choice.NewStream(choice.Config, timeOfDayStream)
 	b := beginning(stream.Ask(chooser, len(beginningWeights), beginningWeights))
 	if b == usualTime {
 		return 0
@@ -92,7 +101,7 @@ var splitWeights = []uint32{2, 1}
 
 // chooseSplits returns the value of overlay.Run.Splits.
 func chooseSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
-	stream := choice.NewStream(choice.Config, "short-reads")
+	stream := choice.NewStream(choice.Config, shortReadsStream)
 	if stream.Ask(chooser, len(splitWeights), splitWeights) == 0 {
 		return splits
 	}
@@ -100,4 +109,23 @@ func chooseSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
 		splits[i] = uint8(stream.Ask(chooser, shm.SplitLast+1, nil))
 	}
 	return splits
+}
+
+// neededConditions returns the conditions of a failing run without those that its failure does not need, which a run
+// that is not shrunk usually has. fails reports whether a run with some choices has the same failure.
+func neededConditions(
+	c account.Conditions, choices explore.Choices, fails func(explore.Choices) bool,
+) account.Conditions {
+	without := func(stream string) explore.Choices {
+		fewer := maps.Clone(choices) // The first choice of a stream decides whether the run has the condition.
+		delete(fewer, choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, stream)}.Key())
+		return fewer
+	}
+	if !c.Began.IsZero() && fails(without(timeOfDayStream)) {
+		c.Began, choices = time.Time{}, without(timeOfDayStream)
+	}
+	if len(c.ShortReads) > 0 && fails(without(shortReadsStream)) {
+		c.ShortReads = nil
+	}
+	return c
 }

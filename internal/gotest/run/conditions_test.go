@@ -6,7 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestDefaultChoicesHaveUsualConditions(t *testing.T) {
@@ -46,4 +48,23 @@ func TestRunsBeginOnOneDateAndNearItsEnds(t *testing.T) {
 	require.Greater(t, lastHour, 150)
 	require.Greater(t, firstHour, 80)
 	require.InDelta(t, 250, split, 60)
+}
+
+func TestAReportHasOnlyTheConditionsThatItsFailureNeeds(t *testing.T) {
+	choices := explore.Choices{"config time-of-day 0": 1, "config short-reads 0": 1, "config short-reads 1": 1}
+	both := account.Conditions{Began: time.Unix(1, 0), ShortReads: []account.ShortRead{{Got: 1, Whole: 2}}}
+	for name, c := range map[string]struct {
+		fails func(shifted, split bool) bool
+		want  account.Conditions
+	}{
+		"neither": {func(_, _ bool) bool { return true }, account.Conditions{}},
+		"time":    {func(shifted, _ bool) bool { return shifted }, account.Conditions{Began: both.Began}},
+		"either":  {func(a, b bool) bool { return a || b }, account.Conditions{ShortReads: both.ShortReads}},
+		"both":    {func(a, b bool) bool { return a && b }, both},
+	} {
+		require.Equal(t, c.want, neededConditions(both, choices, func(fewer explore.Choices) bool {
+			chooser := choice.NewReplayer(fewer, nil)
+			return c.fails(chooseClockShift(chooser) != 0, chooseSplits(chooser)[0] != 0)
+		}), name)
+	}
 }
