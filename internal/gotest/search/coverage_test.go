@@ -27,3 +27,10 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 	require.Empty(t, Coverage{Searched: 3}.caveat("test"))
 	require.Equal(t, 100, Coverage{}.Percent(), "nothing was to be searched")
 }
+
+func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
+	require.Empty(t, Config{Pattern: "."}.untried())
+	require.Regexp(t, `try --race, .* or --long-delays`, Config{Pattern: "A"}.untried())
+	require.Regexp(t, `try --long-delays`, Config{Pattern: "A", Race: true}.untried())
+	require.Empty(t, Config{Pattern: "A", Race: true, Guidance: Guidance{LongDelays: true}}.untried())
+}

@@ -44,6 +44,7 @@ type Traits struct {
 	Ordered        bool          // tests are examined in the order of their list, not in a random one
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
 	NeedsClusters  bool          // a test whose cluster cannot run is an error of the search
+	SuggestsFlags  bool          // a search of selected tests that finds nothing names the flags that it lacks
 }
 
 // GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
@@ -68,6 +69,7 @@ type GoTests struct {
 func (GoTests) Traits() Traits {
 	return Traits{
 		Command: "test", Noun: "test", Narrow: "name packages", Name: Searchable.Name, NeedsClusters: true,
+		SuggestsFlags: true,
 		Skipped: func(tests, subtests int) string {
 			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"
 		},
