@@ -79,6 +79,14 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 		{"fixed", []string{race, fix}, exitcode.OK, `fixed, with 99% confidence\n`},
 	})
 
+	reworded := strings.Replace(countingTest, "t.Errorf", "t.Fatalf", 1)
+	require.NoError(t, os.WriteFile("a_test.go", []byte(reworded), 0o600))
+	for line, want := range map[string]int{"a_test.go:18": exitcode.OK, "a_test.go:1": exitcode.Usage} {
+		code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "1", "--check", line)
+		require.Equal(t, want, code, out)
+	}
+	require.NoError(t, os.WriteFile("a_test.go", []byte(countingTest), 0o600))
+
 	released, err := explore.ReadFile(file)
 	require.NoError(t, err)
 	released.Config = map[string]string{"machine model": "2"}
