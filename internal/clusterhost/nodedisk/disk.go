@@ -65,6 +65,7 @@ type Disk struct {
 	latest  *powerCut // nil before the first
 	failed  error     // to read records
 	pipes   []*os.File
+	written time.Time // of the latest WriteFile; zero if a process has got or lost the disk since
 
 	hasGuest bool      // the latest program was given the disk by PrepareGuest
 	owner    int       // of the files that the host writes; see Guest.Owner
@@ -135,7 +136,7 @@ func (d *Disk) disconnect() {
 	for _, pipe := range d.pipes {
 		pipe.Close()
 	}
-	d.pipes = nil
+	d.pipes, d.written = nil, time.Time{}
 }
 
 // Prepare gives the disk to a process that has not been started yet: a program that was built with an overlay, and that

@@ -1,6 +1,7 @@
 package nodedisk_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -54,6 +55,24 @@ func TestADiskOfWhichNothingCanBeLostHasOneState(t *testing.T) {
 		require.False(t, isNew)
 	}
 	require.Equal(t, "1", read(t, d, "file"))
+}
+
+func TestTheCostOfWriteFileDoesNotGrowWithTheDisk(t *testing.T) {
+	d, files := newNode(t, "", 1, nodedisk.Options{}).Disk, 0
+	write := func() {
+		files++
+		require.NoError(t, d.WriteFile(fmt.Sprintf("/src/%d/file", files), []byte(fmt.Sprint(files)), time.Unix(1, 0)))
+	}
+	first := testing.AllocsPerRun(5, write)
+	require.Less(t, testing.AllocsPerRun(40, write), 2*first)
+	require.NoError(t, d.Prepare(exec.CommandContext(t.Context(), "true")))
+	require.Less(t, testing.AllocsPerRun(5, write), 2*first, "after a program has had the disk")
+	lost, err := d.Crash(everythingLost{})
+	require.NoError(t, err)
+	require.Empty(t, lost)
+	for ; files > 0; files-- {
+		require.Equal(t, fmt.Sprint(files), read(t, d, fmt.Sprintf("src/%d/file", files)))
+	}
 }
 
 func TestADiskReturnsWrongData(t *testing.T) {

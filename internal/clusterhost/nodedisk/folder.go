@@ -79,6 +79,7 @@ type comparer struct {
 	// outside is called with each file that something else has changed.
 	outside func(name string)
 	skipped string // a path that is left out
+	only    string // if set, the path of a file: all but it and the folders above it is left out
 	owner   int    // who gets each file; see Guest.Owner
 	// setsTimes gives the files the times of their records, after a program that has left them real ones.
 	setsTimes bool
@@ -86,6 +87,10 @@ type comparer struct {
 
 // compare compares a folder with what is known of it, and takes over the differences.
 func (c comparer) compare(folder *inode, path string) error {
+	if rest, isAbove := strings.CutPrefix(c.only, path+"/"); isAbove {
+		name, _, _ := strings.Cut(rest, "/")
+		return c.compareEntry(folder, name, filepath.Join(path, name))
+	}
 	list, err := os.ReadDir(path)
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ func TestADiskAfterRecycleIsLikeANewOne(t *testing.T) {
 		}, false},
 	} {
 		if err := c.change(root); errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
-			continue // This user or file system cannot make the change.
+			continue // The user or the file system cannot make the change.
 		} else {
 			require.NoError(t, err, name)
 		}

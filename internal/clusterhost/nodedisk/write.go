@@ -17,7 +17,10 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	if err := d.read(); err != nil {
 		return err
 	}
-	return d.writeFile(name, data, now)
+	// If no process can have run since the previous call, only this file is new. So many files take linear time.
+	onlyChange := !d.written.IsZero() && (d.pipes == nil || now.Equal(d.written))
+	d.written = now
+	return d.writeFile(name, data, now, onlyChange)
 }
 
 // RemoveIfEmpty removes a file that exists and has no content. No crash takes that back. No process may use the disk.
@@ -48,10 +51,10 @@ func (d *Disk) copyBorrowed(r record) error {
 	if err != nil {
 		return nil //nolint:nilerr // the program's own call fails
 	}
-	return d.writeFile(r.name, data, time.Unix(0, int64(r.Time)))
+	return d.writeFile(r.name, data, time.Unix(0, int64(r.Time)), false)
 }
 
-func (d *Disk) writeFile(name string, data []byte, now time.Time) error {
+func (d *Disk) writeFile(name string, data []byte, now time.Time, onlyChange bool) error {
 	name, err := d.resolve(name)
 	if err != nil {
 		return err
@@ -66,5 +69,9 @@ func (d *Disk) writeFile(name string, data []byte, now time.Time) error {
 	if err := d.touch(name, now); err != nil {
 		return err
 	}
-	return d.compare(func(string) {})
+	c := comparer{state: d.state, outside: func(string) {}}
+	if onlyChange {
+		c.only = path
+	}
+	return c.compare(d.state.root, d.Folder)
 }
