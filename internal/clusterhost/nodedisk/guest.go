@@ -33,7 +33,7 @@ type guestMemory struct {
 // shownFile is what a guest sees of a file in place of its real number and time.
 type shownFile struct {
 	device, inode            uint64
-	_                        int64
+	_, changed               int64
 	_, _                     uint32
 	hasTime, removed, mapped bool
 	_                        [5]byte
@@ -44,7 +44,7 @@ type shownFile struct {
 func (g *guestMemory) keepFiles(device uint64, old *state, w writer) {
 	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
 		file := &g.files[i]
-		file.hasTime, file.mapped = false, false
+		file.hasTime, file.changed, file.mapped = false, 0, false
 		if now := w.inodes[file.inode]; file.device == device && old.inodes[file.inode] != nil {
 			file.removed = now == nil || w.written[now] != ""
 		}
@@ -68,7 +68,7 @@ func (g *guestMemory) forgetTime(path string) {
 	device, number, _ := identify(info)
 	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
 		if file := &g.files[i]; file.device == device && file.inode == number {
-			file.hasTime = false
+			file.hasTime, file.changed = false, 0
 		}
 	}
 }

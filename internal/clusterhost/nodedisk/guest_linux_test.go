@@ -19,7 +19,19 @@ import (
 )
 
 // The same holds for a program that is not written in Go.
-func TestFilesOfGuestsAsInTheKernel(t *testing.T) {
+func TestFilesOfGuestsAsInTheKernel(t *testing.T) { guestComparison(t, "sequences").run() }
+
+// The files that a guest finds in the folder of its test can be locked, changed and then removed like its own.
+func TestFilesOfTheTestAsInTheKernel(t *testing.T) {
+	c := guestComparison(t, "given")
+	makeFiles := exec.CommandContext(t.Context(), c.binary)
+	makeFiles.Dir = filepath.Dir(c.binary)
+	require.NoError(t, makeFiles.Run())
+	c.run()
+}
+
+// guestComparison compiles a C program of testdata.
+func guestComparison(t *testing.T, name string) comparison {
 	need.CC(t)
 	// The native run is root in a namespace of its own, so that it may call chroot.
 	native := syscall.SysProcAttr{
@@ -34,12 +46,12 @@ func TestFilesOfGuestsAsInTheKernel(t *testing.T) {
 	}
 	folder, err := os.MkdirTemp("", "sequences") // The user of guests must reach it.
 	require.NoError(t, err)
-	defer os.RemoveAll(folder)
+	t.Cleanup(func() { os.RemoveAll(folder) })
 	require.NoError(t, os.Chmod(folder, 0o755))
-	binary := filepath.Join(folder, "sequences")
-	printed, err := exec.CommandContext(t.Context(), "cc", "-O1", "-o", binary, "testdata/sequences.c").CombinedOutput()
+	binary := filepath.Join(folder, name)
+	printed, err := exec.CommandContext(t.Context(), "cc", "-O1", "-o", binary, "testdata/"+name+".c").CombinedOutput()
 	require.NoError(t, err, "%s", printed)
-	comparison{t, binary, "files", simulateGuest, encodeLines, native}.run()
+	return comparison{t, binary, "files", simulateGuest, encodeLines, native}
 }
 
 func encodeLines(all []sequence) ([]byte, error) {

@@ -37,12 +37,14 @@ enum { SYNC_ALL, SYNC_DATA, SYNC_FAILED };
 struct shown_file {
 	uint64_t device, inode;
 	int64_t modified; // valid if has_time is set
-	uint32_t number;
+	int64_t changed;  // of the status; 0 if that is the time of modification
+	uint32_t number;  // 0 until the guest meets the file
 	uint32_t next; // 1 + the index of the next file of its bucket, or 0
 	bool has_time;
 	bool is_removed; // so the machine may give its inode to another file
 	bool is_mapped;  // the guest may change it through its memory
 	bool is_shm;     // it is the folder /dev/shm
+	bool is_copy;    // of a file below the disk
 };
 
 enum { FILE_BUCKETS = 2560, MAX_SHOWN_FILES = 1 << 20 };
@@ -52,7 +54,7 @@ struct guest_disk {
 	bool started;       // the first process of this life has run
 	bool unrecorded;    // the host wants no records
 	bool instant_syncs; // a sync takes no time unless the disk is slow
-	bool has_fifos, has_maps, is_watched;
+	bool has_fifos, has_maps, is_watched, has_whiteouts;
 	uint32_t used_files, last_number;
 	char folders[2032]; // strings: the folder of the test, which may be empty, installed folders, and an empty one
 	char operation[256]; // at which the power fails, for the report
@@ -136,12 +138,18 @@ int number_in(const char *name);
 long open_in_library(const char *name, int flags);
 long prepare_folder(struct path *p);
 long copy_to_disk(struct path *p);
+mode_t covered_type(struct path *p);
+void add_whiteout(const char *name);
+bool has_whiteout(const char *folder, const char *name);
 
 // file_status.c
+struct shown_file *find_entry(uint64_t device, uint64_t inode);
+struct shown_file *make_entry(uint64_t device, uint64_t inode, bool has_name);
 struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name);
 struct shown_file *shown_file_of(const struct stat *status);
 struct shown_file *show_new_file(const struct stat *status);
 void touch(struct shown_file *file);
+void touch_status(const struct stat *status);
 int64_t modified_time(const struct stat *status, enum layer layer);
 long get_status(int base, const char *text, struct stat *into, int flags);
 long get_extended_status(int base, const char *text, int flags, void *into);

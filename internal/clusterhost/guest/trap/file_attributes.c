@@ -32,6 +32,7 @@ static void record_mode_and_time(struct path *p) {
 	KERNEL(newfstatat, AT_FDCWD, on_machine(p), &p->status, follows(p) ? 0 : AT_SYMLINK_NOFOLLOW);
 	struct record r = {.kind = SET, .file = p->status.st_ino, .mode = p->status.st_mode};
 	r.offset = modified_time(&p->status, IN_DISK);
+	touch_status(&p->status);
 	record(r, "", "", NULL);
 }
 
@@ -48,19 +49,26 @@ static long change_mode(struct target t, int mode) {
 
 static long change_owner(struct target t, int user, int group) {
 	bool stays = (user == -1 || user == GUEST_USER) && (group == -1 || group == GUEST_USER);
-	return find(t) ?: stays ? 0 : -EPERM;
+	long error = find(t) ?: stays ? 0 : -EPERM;
+	if (!error && is_kept(&first_path)) touch_status(&first_path.status);
+	return error;
 }
 
 static bool is_valid(struct timespec t) {
 	return t.tv_nsec == UTIME_NOW || t.tv_nsec == UTIME_OMIT || (t.tv_nsec >= 0 && t.tv_nsec < SECOND);
 }
 
-// change_time sets the time of modification, which is the only one that a file has.
+// change_time sets the time of modification, which is also shown as that of the latest access.
 static long change_time(struct target t, const struct timespec given[2]) {
 	struct path *p = &first_path;
 	long error = find(t);
 	if (!error && given && !(is_valid(given[0]) && is_valid(given[1]))) error = -EINVAL;
-	if (error || !is_kept(p) || (given && given[1].tv_nsec == UTIME_OMIT) || (error = copy_to_disk(p))) return error;
+	if (error || !is_kept(p)) return error;
+	if (given && given[1].tv_nsec == UTIME_OMIT) {
+		if (given[0].tv_nsec != UTIME_OMIT) touch_status(&p->status);
+		return 0;
+	}
+	if ((error = copy_to_disk(p))) return error;
 	struct timespec time = timespec_of(wall_time());
 	if (given && given[1].tv_nsec != UTIME_NOW) time = given[1];
 	struct timespec times[2] = {time, time};
@@ -96,6 +104,7 @@ static long change_extended(struct target t, const long *a, bool sets) {
 	error = kernel(number, (long)on_machine(p), a[1], a[2], a[3], a[4], 0);
 	struct record r = {.kind = sets ? ATTRIBUTE_SET : ATTRIBUTE_REMOVED, .file = p->status.st_ino};
 	if (sets) r.data = a[3];
+	if (!error) touch_status(&p->status);
 	if (!error) record(r, (char *)a[1], "", (void *)a[2]);
 	return end_change(error);
 }

@@ -32,28 +32,85 @@ static long set_flags(int fd, int flags) {
 	return 0;
 }
 
+// Other nodes and runs share the folder of the test, so a flock there must not reach the kernel. Its holder takes a
+// read lock on bytes far beyond the end of the file, which only this disk uses: one byte if the flock is shared, two if
+// it is exclusive. Such a marker belongs to the open file, and so has the lifetime of a flock.
+static struct flock marker(short type, off_t offset, off_t length) {
+	struct stat root = {0};
+	KERNEL(newfstatat, AT_FDCWD, disk->root, &root, 0);
+	off_t first = (1LL << 62) + ((root.st_dev << 40) ^ root.st_ino) % (1ULL << 60) * 2;
+	return (struct flock){.l_type = type, .l_start = first + offset, .l_len = length};
+}
+
+// check_markers returns -EAGAIN if another open file has a marker that conflicts with a flock.
+static long check_markers(int fd, int kind) {
+	struct flock lock = marker(F_WRLCK, kind == LOCK_SH, 1);
+	long error = KERNEL(fcntl, fd, F_OFD_GETLK, &lock);
+	if (error || lock.l_type == F_UNLCK) return error;
+	return lock.l_len ? -EAGAIN : refuse_call(ENOLCK, "flock of a file that a real process has locked", -1, -1);
+}
+
+static bool is_copy(int fd) {
+	struct stat s;
+	return !KERNEL(fstat, fd, &s) && (S_ISDIR(s.st_mode) || make_entry(s.st_dev, s.st_ino, s.st_nlink > 0)->is_copy);
+}
+
+// check_twin returns -EAGAIN if a flock conflicts with one on the copy of a file of the test, or on its original.
+static long check_twin(int fd, int kind) {
+	char *real = first_path.lower, *path = second_path.lower;
+	enum layer layer;
+	if (!*guest_disk->folders || real_path_of(fd, real)) return 0;
+	const char *name = guest_name(real, &layer), *root = layer == IN_DISK ? TEST_FOLDER : disk->root;
+	if ((layer == IN_DISK && !is_copy(fd)) || strlen(root) + strlen(name) >= PATH_MAX) return 0;
+	strcpy(stpcpy(path, root), name);
+	long twin = KERNEL(openat, AT_FDCWD, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), error = 0;
+	if (twin < 0) return 0;
+	if (layer == IN_DISK) error = check_markers(twin, kind);
+	else if (is_copy(twin)) error = KERNEL(flock, twin, kind | LOCK_NB);
+	KERNEL(close, twin);
+	return error;
+}
+
+// try_flock does not wait. As on Linux, a conversion that fails has released the earlier lock.
+static long try_flock(int fd, int kind) {
+	enum layer layer = file_of(fd)->layer;
+	bool takes = kind == LOCK_SH || kind == LOCK_EX;
+	if (layer != IN_TEST) {
+		long error = layer == IN_DISK && takes ? check_twin(fd, kind) : 0;
+		return KERNEL(flock, fd, error ? LOCK_UN : kind | LOCK_NB) ?: error;
+	}
+	if (!takes && kind != LOCK_UN) return -EINVAL;
+	struct flock none = marker(F_UNLCK, 0, 2), held = marker(F_RDLCK, 0, kind == LOCK_EX ? 2 : 1);
+	long error = KERNEL(fcntl, fd, F_OFD_SETLK, &none);
+	if (error || !takes) return error;
+	return check_markers(fd, kind) ?: check_twin(fd, kind) ?: KERNEL(fcntl, fd, F_OFD_SETLK, &held);
+}
+
 // take_lock makes a call that does not wait. If the guest wants to wait, it is repeated in virtual time: a lock is also
 // released by a close or an exit.
 static long take_lock(struct call *c, long command, bool waits) {
 	for (int64_t pause = FIRST_RETRY;; pause = pause < LONGEST_RETRY / 2 ? 2 * pause : LONGEST_RETRY) {
-		long error = kernel(c->number, c->a[0], command, c->a[2], 0, 0, 0);
+		long error = c->number == SYS_flock ? try_flock(c->a[0], command) : KERNEL(fcntl, c->a[0], command, c->a[2]);
 		if (!waits || error != -EAGAIN) return error;
 		park(after(pause), NOTHING);
 		if ((error = interruption(c, true))) return error;
 	}
 }
 
-// Real processes and other runs may lock a file that is not on the disk. So the guest gets each such lock, untaken.
+// Real processes and other runs may lock a file that is not on the disk. So the guest gets each such lock, untaken,
+// except for a flock in the folder of the test. Such a file is open only for reading.
 static bool is_shared_with_machine(int fd) { return file_of(fd)->layer == IN_TEST || file_of(fd)->layer == IN_MACHINE; }
 
 // lock_file is flock.
 long lock_file(struct call *c) {
-	if (is_shared_with_machine(c->a[0])) return 0;
-	return take_lock(c, c->a[1] | LOCK_NB, !(c->a[1] & LOCK_NB));
+	if (file_of(c->a[0])->layer == IN_MACHINE) return 0;
+	return take_lock(c, c->a[1] & ~LOCK_NB, !(c->a[1] & LOCK_NB));
 }
 
 static long lock_range(struct call *c, int command, bool waits) {
-	return is_shared_with_machine(c->a[0]) ? 0 : take_lock(c, command, waits);
+	const struct flock *lock = (struct flock *)c->a[2];
+	if (!lock || !is_shared_with_machine(c->a[0])) return take_lock(c, command, waits);
+	return lock->l_type == F_WRLCK && file_of(c->a[0])->is_regular ? -EBADF : 0;
 }
 
 // find_lock names the owner of a lock by the ID that the guest has for it.

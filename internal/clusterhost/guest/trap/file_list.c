@@ -23,7 +23,11 @@ static uint32_t hash_of(const char *name) {
 	return 3 + hash % (END_OF_LIST - 3);
 }
 
-static long add_entries(int fd, enum layer layer, uint32_t position) {
+static bool is_hidden(enum layer layer, const char *folder, const char *name) {
+	return (layer == IN_TEST && is_hidden_in_test(name)) || (layer != IN_DISK && has_whiteout(folder, name));
+}
+
+static long add_entries(int fd, enum layer layer, const char *folder, uint32_t position) {
 	struct stat status;
 	long size = KERNEL(fstat, fd, &status);
 	while (size >= 0) {
@@ -35,7 +39,7 @@ static long add_entries(int fd, enum layer layer, uint32_t position) {
 			struct key k = {hash_of(entry->d_name), used_bytes};
 			entry->d_off = status.st_dev;
 			used_bytes += entry->d_reclen;
-			if (k.hash > position && !(layer == IN_TEST && is_hidden_in_test(entry->d_name))) keys[count++] = k;
+			if (k.hash > position && !is_hidden(layer, folder, entry->d_name)) keys[count++] = k;
 		}
 	}
 	return size;
@@ -48,7 +52,7 @@ static long add_layer(enum layer layer, const char *root, const char *name, uint
 	strcpy(stpcpy(path, root), name);
 	long fd = KERNEL(openat, AT_FDCWD, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0) return layer == IN_DISK || fd == -EMFILE ? fd : 0;
-	long error = add_entries(fd, layer, position);
+	long error = add_entries(fd, layer, name, position);
 	KERNEL(close, fd);
 	return error;
 }

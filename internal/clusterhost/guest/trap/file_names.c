@@ -27,6 +27,7 @@ void record_creation(struct path *p, const char *target) {
 
 // note_name_lost is called with the status that a file had before it lost a name.
 static void note_name_lost(const struct stat *status) {
+	touch_status(status);
 	shown_file_of(status)->is_removed = S_ISDIR(status->st_mode) || status->st_nlink == 1;
 }
 
@@ -71,8 +72,11 @@ long remove_name(int base, const char *text, int flags) {
 	if (world->keeps_relation_cache && !strcmp(last_name(p), "pg_internal.init")) return 0;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_ROOT) return -EBUSY;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_DOTS) return -ENOTEMPTY;
+	mode_t covered = covered_type(p);
+	if (flags == AT_REMOVEDIR && S_ISDIR(covered)) return -EROFS;
 	begin_operation("the removal of ", FIRST_PATH);
 	if ((error = KERNEL(unlinkat, AT_FDCWD, on_disk(p), flags))) return end_change(error);
+	if (covered) add_whiteout(name_of(p));
 	note_name_lost(&p->status);
 	struct record r = {.kind = REMOVED, .folder = touch_folder(p)};
 	record(r, last_name(p), "", NULL);
@@ -91,6 +95,7 @@ long link_name(int base, const char *text, int to_base, const char *to_text, int
 	error = KERNEL(linkat, AT_FDCWD, on_machine(from), AT_FDCWD, on_disk(to), from->fd >= 0 ? AT_SYMLINK_FOLLOW : 0);
 	if (error) return end_change(error);
 	shown_file_of(&from->status)->is_removed = false;
+	touch_status(&from->status);
 	struct record r = {.kind = LINKED, .file = from->status.st_ino, .folder = touch_folder(to)};
 	record(r, last_name(to), "", NULL);
 	return end_change(0);
@@ -110,10 +115,14 @@ long rename_file(int base, const char *text, int to_base, const char *to_text, i
 	if (flags & ~(RENAME_NOREPLACE | RENAME_EXCHANGE)) return -EINVAL;
 	long error = find_old(from, base, text) ?: find_replaced(to, to_base, to_text, flags);
 	if (error) return error;
+	mode_t covered = covered_type(from);
+	if (S_ISDIR(covered) && S_ISDIR(from->status.st_mode)) return -EROFS;
 	begin_operation("the renaming of ", FIRST_PATH);
 	if ((error = KERNEL(renameat2, AT_FDCWD, on_disk(from), AT_FDCWD, on_disk(to), flags))) return end_change(error);
-	if (to->layer == IN_DISK && !(flags & RENAME_EXCHANGE) && to->status.st_ino != from->status.st_ino)
-		note_name_lost(&to->status);
+	if (to->layer == IN_DISK && to->status.st_ino == from->status.st_ino) return end_change(0); // nothing has changed
+	if (covered) add_whiteout(name_of(from));
+	touch_status(&from->status);
+	if (to->layer == IN_DISK) (flags & RENAME_EXCHANGE ? touch_status : note_name_lost)(&to->status);
 	struct record r = {.kind = RENAMED, .mode = flags, .folder = touch_folder(from)};
 	r.target = touch_folder(to);
 	record(r, last_name(from), last_name(to), NULL);

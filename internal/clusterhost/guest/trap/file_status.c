@@ -9,27 +9,44 @@
 enum { BLOCK = 4096, FIRST_NUMBER = 100 };
 #define OLD_TIME (1000000000 * SECOND) // of what has no time of its own; the folders of a snapshot have it, too
 
-static struct shown_file *renumber(struct shown_file *file) {
+static struct shown_file *clear_entry(struct shown_file *file) {
 	*file = (struct shown_file){.device = file->device, .inode = file->inode, .next = file->next};
-	file->number = FIRST_NUMBER + ++guest_disk->last_number;
+	return file;
+}
+
+static uint32_t *bucket_of(uint64_t device, uint64_t inode) {
+	return &guest_disk->buckets[(inode + device * 1009) % FILE_BUCKETS];
+}
+
+// find_entry returns NULL for a file that has none.
+struct shown_file *find_entry(uint64_t device, uint64_t inode) {
+	for (uint32_t at = *bucket_of(device, inode); at; at = guest_disk->files[at - 1].next) {
+		struct shown_file *file = &guest_disk->files[at - 1];
+		if (file->inode == inode && file->device == device) return file;
+	}
+	return NULL;
+}
+
+// make_entry returns the entry of a file, which may have no number yet.
+struct shown_file *make_entry(uint64_t device, uint64_t inode, bool has_name) {
+	struct shown_file *file = find_entry(device, inode);
+	if (file) return file->is_removed && has_name ? clear_entry(file) : file;
+	if (guest_disk->used_files == MAX_SHOWN_FILES) {
+		refuse_call(ENFILE, "more than a million files", -1, -1);
+		KERNEL(exit_group, 125);
+	}
+	uint32_t *bucket = bucket_of(device, inode);
+	file = &guest_disk->files[guest_disk->used_files++];
+	*file = (struct shown_file){.device = device, .inode = inode, .next = *bucket};
+	*bucket = guest_disk->used_files;
 	return file;
 }
 
 // shown_file returns the entry of a file. Files are numbered in the order in which the guest meets them.
 struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name) {
-	uint32_t *bucket = &guest_disk->buckets[(inode + device * 1009) % FILE_BUCKETS];
-	for (uint32_t at = *bucket; at; at = guest_disk->files[at - 1].next) {
-		struct shown_file *file = &guest_disk->files[at - 1];
-		if (file->inode == inode && file->device == device) return file->is_removed && has_name ? renumber(file) : file;
-	}
-	if (guest_disk->used_files == MAX_SHOWN_FILES) {
-		refuse_call(ENFILE, "more than a million files", -1, -1);
-		KERNEL(exit_group, 125);
-	}
-	struct shown_file *file = &guest_disk->files[guest_disk->used_files++];
-	*file = (struct shown_file){.device = device, .inode = inode, .next = *bucket};
-	*bucket = guest_disk->used_files;
-	return renumber(file);
+	struct shown_file *file = make_entry(device, inode, has_name);
+	if (!file->number) file->number = FIRST_NUMBER + ++guest_disk->last_number;
+	return file;
 }
 
 struct shown_file *shown_file_of(const struct stat *status) {
@@ -38,9 +55,8 @@ struct shown_file *shown_file_of(const struct stat *status) {
 
 // show_new_file is shown_file_of for a file that was just created, whose inode an earlier one may have had.
 struct shown_file *show_new_file(const struct stat *status) {
-	uint32_t last_number = guest_disk->last_number;
+	clear_entry(make_entry(status->st_dev, status->st_ino, false));
 	struct shown_file *file = shown_file_of(status);
-	if (guest_disk->last_number == last_number) renumber(file);
 	file->is_removed = status->st_nlink == 0;
 	touch(file);
 	return file;
@@ -48,8 +64,13 @@ struct shown_file *show_new_file(const struct stat *status) {
 
 // touch notes that a file has changed now. That costs no system call, and causes no event of inotify.
 void touch(struct shown_file *file) {
-	file->modified = wall_time();
+	file->modified = file->changed = wall_time();
 	file->has_time = true;
+}
+
+// touch_status notes that the attributes or the names of a file have changed now.
+void touch_status(const struct stat *status) {
+	make_entry(status->st_dev, status->st_ino, status->st_nlink > 0)->changed = wall_time();
 }
 
 // Installed files keep their times, by which Python and Java check their caches. Those of the test's folder would
@@ -76,7 +97,7 @@ static dev_t device_of(struct path *p) {
 static struct stat shown_status(struct path *p) {
 	const struct stat *real = &p->status;
 	bool is_folder = S_ISDIR(real->st_mode), is_root = p->layer == IN_MACHINE || p->layer == IN_LIBRARY;
-	int64_t modified = modified_time(real, p->layer);
+	int64_t modified = modified_time(real, p->layer), changed = shown_file_of(real)->changed;
 	struct timespec time = timespec_of(modified);
 	if (time.tv_nsec < 0) time = (struct timespec){time.tv_sec - 1, time.tv_nsec + SECOND};
 	off_t size = is_folder ? BLOCK : real->st_size;
@@ -93,7 +114,7 @@ static struct stat shown_status(struct path *p) {
 		.st_blocks = (size + BLOCK - 1) / BLOCK * (BLOCK / 512),
 		.st_atim = time,
 		.st_mtim = time,
-		.st_ctim = time,
+		.st_ctim = changed ? timespec_of(changed) : time,
 	};
 }
 
@@ -121,7 +142,7 @@ long get_extended_status(int base, const char *text, int flags, void *into) {
 		.stx_blocks = s.st_blocks,
 		.stx_atime = time,
 		.stx_btime = time,
-		.stx_ctime = time,
+		.stx_ctime = {.tv_sec = s.st_ctim.tv_sec, .tv_nsec = s.st_ctim.tv_nsec},
 		.stx_mtime = time,
 		.stx_rdev_major = major(s.st_rdev),
 		.stx_rdev_minor = minor(s.st_rdev),

@@ -63,7 +63,8 @@ static long map_file(struct call *c) {
 	const struct open_file *f = file_of(fd);
 	struct stat status;
 	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return NOT_MINE;
-	f->shown->modified = protection & PROT_WRITE ? wall_time() : modified_time(&status, IN_DISK);
+	if (protection & PROT_WRITE) touch(f->shown);
+	else f->shown->modified = modified_time(&status, IN_DISK);
 	f->shown->has_time = true; // the kernel gives it the real time at each first write to a page
 	if (!f->shown->is_mapped) record((struct record){.kind = CHANGED, .file = f->shown->inode}, "", "", NULL);
 	f->shown->is_mapped = true;

@@ -75,10 +75,31 @@ static bool look_in(struct path *p, enum layer layer, bool follows) {
 	return true;
 }
 
+// A whiteout hides a name below the disk, after the guest has removed the file that covered it. It stays for ever: if a
+// power cut undoes the removal, the disk has the file again. Its entry has this device, and the hash of its name.
+#define WHITEOUT_DEVICE UINT64_MAX
+
+static uint64_t hash_text(uint64_t hash, const char *text) {
+	while (*text) hash = (hash ^ (uint8_t)*text++) * 1099511628211;
+	return hash;
+}
+
+void add_whiteout(const char *name) {
+	guest_disk->has_whiteouts = true;
+	make_entry(WHITEOUT_DEVICE, hash_text(0, name), true);
+}
+
+// has_whiteout takes an absolute folder, and a path that is relative to it.
+bool has_whiteout(const char *folder, const char *name) {
+	if (!guest_disk->has_whiteouts) return false;
+	return find_entry(WHITEOUT_DEVICE, hash_text(hash_text(hash_text(0, folder), folder[1] ? "/" : ""), name));
+}
+
 // look_below looks for a path that the disk lacks. The kernel follows the links of these layers.
 long look_below(struct path *p, bool follows) {
 	const char *name = name_of(p);
 	p->layer = NO_LAYER;
+	if (has_whiteout("/", name + 1)) return 0;
 	long fd = descriptor_named(name);
 	if (fd >= 0 && follows) return is_own(fd) || find_open(p, fd) ? -ENOENT : 0;
 	fd = fd >= 0 ? NOT_MINE : open_in_library(name, O_RDONLY | O_CLOEXEC);
@@ -92,6 +113,16 @@ long look_below(struct path *p, bool follows) {
 	if (may_be_in_test && look_in(p, IN_TEST, follows)) return 0;
 	if (!is_state(name) || is_installed(name, true)) look_in(p, IN_MACHINE, follows);
 	return 0;
+}
+
+// covered_type returns the type of what a file on the disk hides below it, or 0.
+mode_t covered_type(struct path *p) {
+	static struct path below;
+	if (p->layer != IN_DISK || p->ending >= ENDS_IN_DOT) return 0;
+	below.length = p->length;
+	memcpy(below.text, p->text, p->length);
+	long error = look_below(&below, S_ISDIR(p->status.st_mode));
+	return error || below.layer == NO_LAYER ? 0 : below.status.st_mode & S_IFMT;
 }
 
 static void set_time(const char *path, int64_t time) {
@@ -175,5 +206,7 @@ long copy_to_disk(struct path *p) {
 	finish_copy(p);
 	p->layer = IN_DISK;
 	p->has_folder = true;
-	return KERNEL(newfstatat, AT_FDCWD, p->text, &p->status, AT_SYMLINK_NOFOLLOW);
+	error = KERNEL(newfstatat, AT_FDCWD, p->text, &p->status, AT_SYMLINK_NOFOLLOW);
+	if (!error) make_entry(p->status.st_dev, p->status.st_ino, true)->is_copy = true;
+	return error;
 }

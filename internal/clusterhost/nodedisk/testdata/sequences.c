@@ -21,6 +21,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/xattr.h>
+#include <time.h>
 #include <unistd.h>
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -389,6 +390,39 @@ static long step_mmap(void) {
 	return route == SYNC_AFTER ? sync_file(fd) : 0;
 }
 
+static long step_fchown(void) { return fchown(file(), -1, -1); }
+static long step_set_atime(void) { return futimens(file(), (struct timespec[]){{1, 0}, {0, UTIME_OMIT}}); }
+
+static int64_t nanoseconds(struct timespec t) { return t.tv_sec * 1000000000LL + t.tv_nsec; }
+
+// await_tick returns when the clock that the kernel has for files has passed the present.
+static void await_tick(void) {
+	struct timespec began, now;
+	check(!clock_gettime(CLOCK_REALTIME, &began));
+	do check(!usleep(1000) && !clock_gettime(CLOCK_REALTIME_COARSE, &now));
+	while (nanoseconds(now) <= nanoseconds(began));
+}
+
+// step_times takes another step, and shows which times of the open files it has moved.
+static long step_times(void) {
+	static long (*const changes[])(void) = {
+		step_fchmod, step_chmod,  step_fchown,    step_utimensat, step_set_atime, step_fsetxattr, step_removexattr,
+		step_linkat, step_rename, step_renameat2, step_remove,    step_mkdirat,   step_write,     step_ftruncate,
+	};
+	struct stat before[MAX_FILES];
+	for (int i = 0; i < file_count; i++) before[i] = status_of(files[i]);
+	await_tick();
+	int change = numbers[used_numbers++] % COUNT(changes);
+	SHOW(shown, " change %d:", change);
+	long result = changes[change]();
+	for (int i = 0; i < file_count && result >= 0; i++) {
+		struct stat s = status_of(files[i]);
+		if (nanoseconds(s.st_mtim) != nanoseconds(before[i].st_mtim)) SHOW(results, "mtime#%d ", i);
+		if (nanoseconds(s.st_ctim) > nanoseconds(before[i].st_ctim)) SHOW(results, "ctime#%d ", i);
+	}
+	return result;
+}
+
 #define STEP(name, weight) {#name, weight, step_##name}
 static const struct step {
 	const char *name;
@@ -402,7 +436,7 @@ static const struct step {
 	STEP(realpath, 1),  STEP(getdents, 1),  STEP(openat, 7),    STEP(open, 2),            STEP(open_nameless, 1),
 	STEP(dup, 1),       STEP(close, 1),     STEP(fcntl, 1),     STEP(flock, 1),           STEP(lseek, 1),
 	STEP(read, 2),      STEP(write, 5),     STEP(pwritev2, 3),  STEP(copy, 3),            STEP(ftruncate, 1),
-	STEP(fallocate, 1), STEP(fchmod, 1),    STEP(mmap, 2),      STEP(sync, 5),
+	STEP(fallocate, 1), STEP(fchmod, 1),    STEP(mmap, 2),      STEP(sync, 5),            STEP(times, 5),
 };
 
 static void run_call(int kind) {
