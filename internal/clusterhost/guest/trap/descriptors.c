@@ -135,7 +135,7 @@ long duplicate_descriptor(struct call *c) { return copy_entry(c->a[0], pass(c));
 long replace_descriptor(struct call *c) {
 	int from = c->a[0], to = c->a[1];
 	if (is_own(to)) return refuse_call(EBADF, "dup2 to a descriptor of the simulation", to, -1);
-	descriptor(to); // It cannot be identified afterwards.
+	descriptor(to); // identifies it while it is still open
 	long result = pass(c);
 	if (result < 0 || from == to) return result;
 	bool flushes = forget(to);

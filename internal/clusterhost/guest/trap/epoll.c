@@ -171,7 +171,7 @@ long await_epoll(struct call *c, int64_t deadline, const uint64_t *mask) {
 	if (!events) return -EFAULT;
 	if (world->now >= deadline) yield_if_spinning();
 	for (;;) {
-		if (world->network.has_closed && epoll_has_events(descriptor(fd))) flush_closes(); // It must not report those.
+		if (world->network.has_closed && epoll_has_events(descriptor(fd))) flush_closes(); // no events of closed ones
 		long result = check_instance(fd);
 		if (!result) result = report_events(fd, descriptor(fd), events, room);
 		if (result || world->now >= deadline) return result;

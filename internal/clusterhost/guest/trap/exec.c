@@ -102,7 +102,7 @@ static long resolve(struct execution *e, const char *path) {
 
 static long replace_program(struct call *c, const struct execution *e) {
 	uint64_t all;
-	wake_descriptors(true); // It closes some.
+	wake_descriptors(true); // execve closes some.
 	keep_only_alarm(true);
 	catch_instructions(false); // The dynamic loader uses them.
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &MASK_OF(c), &all, sizeof all);

@@ -56,7 +56,7 @@ static void find_task(int pid) {
 
 // hide_preload keeps the path of the library, which differs from run to run, from the program.
 static void hide_preload(char **environment) {
-	static char empty[] = "LD_PRELOAD="; // It must be writable: Redis changes the strings when it copies them.
+	static char empty[] = "LD_PRELOAD="; // writable: Redis changes the strings when it copies them.
 	for (char **variable = environment; *variable; variable++) {
 		if (strncmp(*variable, "LD_PRELOAD=", strlen("LD_PRELOAD="))) continue;
 		memcpy(preload_variable, *variable, strnlen(*variable, sizeof preload_variable - 1));

@@ -41,7 +41,7 @@ static _Noreturn void end_thread(int code) {
 		wake_futex((uint64_t)cleared_at_exit, false, INT_MAX, FUTEX_BITSET_MATCH_ANY);
 		wake_futex((uint64_t)cleared_at_exit, true, INT_MAX, FUTEX_BITSET_MATCH_ANY);
 	}
-	if (self == process) { // Its task has the timers and the children of the process, so it stays until the end.
+	if (self == process) { // The first task has the timers and children of the process, so it stays until the end.
 		while (has_other_threads()) park(NEVER, CHILDREN);
 		KERNEL(exit_group, code);
 	}

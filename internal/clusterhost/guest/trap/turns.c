@@ -58,7 +58,7 @@ static void note_exit(void) {
 	self->ended_child = 0;
 	mark_signaled(self, true);
 	wake_waiters(CHILDREN, false);
-	wake_descriptors(true); // Its pipes are closed.
+	wake_descriptors(true); // The pipes of the process are closed.
 }
 
 unsigned locks_in_a_row;
