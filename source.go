@@ -2,8 +2,7 @@ package windtunnel
 
 import (
 	"embed"
-
-	"github.com/windtunnel/windtunnel/internal/base/version"
+	"io/fs"
 )
 
 // driverSource has the packages that the driver of `windtunnel races` imports. Only a package in this folder can embed
@@ -17,4 +16,6 @@ import (
 //go:embed sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
 var driverSource embed.FS
 
-func init() { version.DriverSource = driverSource }
+// DriverSource returns the source of the driver of `windtunnel races`, as it was when this program was built. It is for
+// windtunnel's own use, and which files it has may change.
+func DriverSource() fs.FS { return driverSource }

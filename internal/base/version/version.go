@@ -7,14 +7,9 @@ package version
 
 import (
 	"fmt"
-	"io/fs"
 	"runtime"
 	"runtime/debug"
 )
-
-// DriverSource has the source of the driver of `windtunnel races`, as it was when this program was built. Importing the
-// root package of the module sets it, which so need not export anything.
-var DriverSource fs.FS
 
 // String returns the version and platform of this program.
 func String() string {

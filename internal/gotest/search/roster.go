@@ -242,7 +242,7 @@ func (r *roster) reportSkipped() {
 // excuseSkips reports whether the search is of a change whose tests all skip themselves, and says so. Such a change
 // passes, as one does that affects no test.
 func (r *roster) excuseSkips() bool {
-	if r.env.Changed == "" || slices.ContainsFunc(r.accounted, func(t Searchable) bool { return !t.Skipped }) {
+	if r.env.Changed == "" || slices.ContainsFunc(r.accounted, func(s Searchable) bool { return !s.Skipped }) {
 		return false
 	}
 	r.env.printf("nothing was searched: all selected tests that can differ since %s skip themselves; "+

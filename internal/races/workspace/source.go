@@ -10,13 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	_ "github.com/windtunnel/windtunnel" // sets version.DriverSource
-	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel"
 )
 
 // checkSource returns an error unless a folder has the source of the driver that belongs to this command.
 func checkSource(folder string) error {
-	changed, err := changedFile(version.DriverSource, os.DirFS(folder))
+	changed, err := changedFile(windtunnel.DriverSource(), os.DirFS(folder))
 	if err != nil || changed == "" {
 		return err
 	}

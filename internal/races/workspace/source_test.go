@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel"
 )
 
 func TestOnlyAChangeToTheDriverIsRefused(t *testing.T) {
@@ -35,7 +35,7 @@ func TestTheCommandHasEveryPackageOfTheDriver(t *testing.T) {
 	require.Contains(t, string(listed), module+"/sim/cluster")
 	for path := range strings.FieldsSeq(string(listed)) {
 		if folder, own := strings.CutPrefix(path, module+"/"); own {
-			if files, _ := fs.Glob(version.DriverSource, folder+"/*.go"); len(files) == 0 {
+			if files, _ := fs.Glob(windtunnel.DriverSource(), folder+"/*.go"); len(files) == 0 {
 				t.Errorf("add %s/*.go to source.go in the root of the module", folder)
 			}
 		}

@@ -124,7 +124,14 @@ func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
 		"git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm first")
 	const search = "test . --changed-since HEAD" + bounds
 	for _, main := range []string{"", "func TestMain(*testing.M) {}"} {
-		p.write("a_test.go", `package a; import "testing"; func TestA(t *testing.T) { t.Skip() }; `+main)
+		p.write("a_test.go", `package a
+			import ("os"; "testing")
+			func TestA(t *testing.T) {
+				if _, err := os.Stat("orders.db"); err != nil {
+					t.Skip(err)
+				}
+			}
+			`+main)
 		require.Contains(t, p.expect(exitcode.OK, search+" --shard 1/1 --out shard"), "nothing was searched")
 		p.expect(exitcode.OK, "merge shard")
 		p.expect(exitcode.Incomplete, search+" --min-searched 1")
