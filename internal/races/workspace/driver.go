@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -30,17 +32,17 @@ func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
 	if err != nil {
 		return fmt.Errorf("windtunnel races needs its own source: %w", err)
 	}
-	build := goCommand(ctx, o, source, "build", "-trimpath=false", "-buildvcs=false", "-mod=readonly",
-		"-overlay", o.File, "-o", binary, "./"+driverFolder)
+	args := slices.Concat([]string{"build", "-buildvcs=false", "-mod=readonly"},
+		gotool.Build{Overlay: o.File}.Flags(), []string{"-o", binary, "./" + driverFolder})
+	build := withoutWorkspace(o.Command(ctx, source, args...))
 	if messages, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s in %s: %w\n%s", driverFolder, source, err, strings.TrimSpace(string(messages)))
 	}
 	return nil
 }
 
-// goCommand returns a command to which the user's workspace does not apply.
-func goCommand(ctx context.Context, o overlay.Overlay, folder string, args ...string) *exec.Cmd {
-	command := o.Command(ctx, folder, args...)
+// withoutWorkspace keeps the user's go.work from applying to a command.
+func withoutWorkspace(command *exec.Cmd) *exec.Cmd {
 	command.Env = append(command.Env, "GOWORK=off")
 	return command
 }
@@ -60,7 +62,7 @@ func findSource(ctx context.Context, o overlay.Overlay) (string, error) {
 		return "", errors.New("the folder in which it was built is gone: install it again with go install")
 	}
 	version := module + "@" + info.Main.Version
-	text, err := goCommand(ctx, o, os.TempDir(), "mod", "download", "-json", version).Output()
+	text, err := withoutWorkspace(o.Command(ctx, os.TempDir(), "mod", "download", "-json", version)).Output()
 	var downloaded struct{ Dir, Error string }
 	if json.Unmarshal(text, &downloaded) == nil && downloaded.Error != "" {
 		err = errors.New(downloaded.Error)
