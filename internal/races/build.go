@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -248,7 +249,7 @@ func serviceStatements(guests []overlay.Guest) (statements []dbwire.Statement, d
 		if g.Protocol == "" { // The service is a guest, too.
 			continue
 		}
-		log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node}
+		log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node}
 		for _, segment := range g.Traffic {
 			switch {
 			case segment.Client == nodes.TestName:

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
-	"runtime"
 	"strconv"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
 
 // MySQL is a node that runs the installed MySQL or MariaDB.
@@ -29,19 +27,9 @@ type DatabaseOption = PostgresOption
 // snapshot, which is cached until they change. An error in them or in a setting stops the search of the test.
 func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 	c.t.Helper()
-	guest := &control.Guest{Kind: control.MySQL}
-	var functions []func(string) error
-	for _, o := range options {
-		if len(o.primaries) > 0 {
-			c.t.Fatalf("cluster: start %s: StandbyOf is an option of PostgreSQL only", name)
-		}
-		guest.Settings = append(guest.Settings, o.settings...)
-		guest.Migrations = append(guest.Migrations, o.migrations...)
-		if o.function != nil {
-			_, file, line, _ := runtime.Caller(1)
-			guest.Function = fmt.Sprintf("%s %s %s:%d", c.t.Name(), name, file, line)
-			functions = append(functions, o.function)
-		}
+	guest, functions, primaries := c.applyOptions(control.MySQL, name, options)
+	if len(primaries) > 0 {
+		c.t.Fatalf("cluster: start %s: StandbyOf is an option of PostgreSQL only", name)
 	}
 	m := &MySQL{Node: c.Add(name)}
 	reply := m.do(control.Request{Action: control.Start, Guest: guest})
@@ -75,37 +63,14 @@ func (m *MySQL) Query(sql string) [][]string {
 	m.c.t.Helper()
 	session, _ := m.connect()
 	defer session.Close()
-	results := m.query(session, sql)
-	if len(results) == 0 {
-		return nil
-	}
-	return results[len(results)-1].Values
+	return lastRows(m.query(session, sql))
 }
 
-func (m *MySQL) query(session *dbwire.MySQLSession, sql string) []dbwire.Rows {
+func (m *MySQL) connect() (*mysql.Session, net.Conn) {
 	m.c.t.Helper()
-	results, err := session.Query(sql)
+	session, conn, err := connect(m.name, m.Address(), m.database, mysql.Connect)
 	if err != nil {
-		m.c.t.Fatalf("cluster: query %s: %v", m.name, err)
+		m.c.t.Fatalf("cluster: %v", err)
 	}
-	return results
-}
-
-// connect also waits for a server that is starting.
-func (m *MySQL) connect() (*dbwire.MySQLSession, net.Conn) {
-	m.c.t.Helper()
-	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(100 * time.Millisecond) {
-		conn, err := net.DialTimeout("tcp", m.Address(), recoveryTime)
-		if err == nil {
-			_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
-			var session *dbwire.MySQLSession
-			if session, err = dbwire.ConnectMySQL(conn, m.database); err == nil {
-				return session, conn
-			}
-			conn.Close()
-		}
-		if time.Now().After(deadline) {
-			m.c.t.Fatalf("cluster: connect to %s: %v", m.name, err)
-		}
-	}
+	return session, conn
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/redis"
 )
 
 // Redis is a node that runs the installed Redis or Valkey.
@@ -97,11 +97,11 @@ func (r *Redis) requireInfo(text string) error {
 func askRedis(address string, serverArgs []string, command ...string) (reply []string, err error) {
 	err = withConn(address, func(conn net.Conn) error {
 		if password, ok := passwordOf(serverArgs); ok {
-			if _, err := dbwire.RedisCommand(conn, "AUTH", password); err != nil {
+			if _, err := redis.Command(conn, "AUTH", password); err != nil {
 				return err
 			}
 		}
-		reply, err = dbwire.RedisCommand(conn, command...)
+		reply, err = redis.Command(conn, command...)
 		return err
 	})
 	return reply, err

@@ -36,7 +36,7 @@ func (t timing) isLimited(request int) bool {
 func (s *serviceCheck) isExcused(runner serialRunner, request int, order []int) (bool, error) {
 	const (
 		maxShortDelays = 900 * time.Millisecond // Those of goroutines never add up to this. A deadlock takes a second.
-		minLongDelay   = 50 * time.Millisecond  // It may also make the other request wait too long for a lock.
+		minLongDelay   = 50 * time.Millisecond  // The other request may then wait too long for a lock.
 	)
 	took, delayed, text := s.timing.took[request], s.timing.delayed, s.timing.responses[request].Text
 	switch {

@@ -11,8 +11,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
 
 const userDatabases = " table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')"
@@ -29,14 +29,14 @@ const selectMySQLCatalog = `/*!80003 SET SESSION information_schema_stats_expiry
 
 // mysqlCatalog is the schema of all databases of a server.
 type mysqlCatalog struct {
-	tables   []relation        // Their names and those of their columns are not quoted.
-	sources  map[string]string // It has the quoted name of each table.
+	tables   []relation        // with unquoted names of tables and columns
+	sources  map[string]string // the quoted name of each table
 	counters []mysqlCounter
 }
 
 // mysqlCounter is the AUTO_INCREMENT of a table, or a sequence of MariaDB.
 type mysqlCounter struct {
-	name        string // It is that of the table or the sequence.
+	name        string // of the table or the sequence
 	isSequence  bool
 	latest, max int64
 }
@@ -100,7 +100,7 @@ func (m *MySQL) hasSpareConnection(*stateReader) bool { return false }
 // mysqlConn logs out when it is closed. The server would log a warning otherwise.
 type mysqlConn struct {
 	net.Conn
-	session *dbwire.MySQLSession
+	session *mysql.Session
 }
 
 func (c mysqlConn) Close() error { return c.session.Close() }

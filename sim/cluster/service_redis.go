@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/redis"
 )
 
 // dumpKeys is a script that returns five values for each element of each key: the database, the key, its TTL in ms, the
@@ -54,13 +54,13 @@ func dumpRedis(server control.Request) ([]string, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+	_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
 	if i := slices.Index(server.Args, "--requirepass"); i >= 0 && i+1 < len(server.Args) {
-		if _, err := dbwire.RedisCommand(conn, "AUTH", server.Args[i+1]); err != nil {
+		if _, err := redis.Command(conn, "AUTH", server.Args[i+1]); err != nil {
 			return nil, err
 		}
 	}
-	return dbwire.RedisCommand(conn, "EVAL", dumpKeys, "0")
+	return redis.Command(conn, "EVAL", dumpKeys, "0")
 }
 
 // redisTable turns the result of dumpKeys into a table.

@@ -47,7 +47,7 @@ func (s *service) note(r control.Request) {
 	case control.Disturb, control.Kill, control.PowerOff, control.Pause, control.Signal, control.Partition,
 		control.Split, control.BreakDisk, control.CutPower:
 		s.faulted = true
-		s.closeIdle() // It would draw faults away from the service, and hold up a graceful shutdown.
+		s.closeIdle() // An idle session would draw faults from the service, and hold up a graceful shutdown.
 	default:
 	}
 }

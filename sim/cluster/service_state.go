@@ -32,7 +32,7 @@ type session struct {
 
 // works reports whether the server has kept a session that was idle.
 func (s *session) works() bool {
-	_ = s.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+	_ = s.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
 	_, err := s.query("SELECT 1")
 	return err == nil
 }
@@ -160,7 +160,7 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 
 func (r *stateReader) query(sql string) []dbwire.Rows {
 	r.c.t.Helper()
-	_ = r.session.SetDeadline(time.Now().Add(maxQueryTime)) // It is open.
+	_ = r.session.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
 	results, err := r.session.query(sql)
 	if err != nil {
 		r.c.t.Fatalf("cluster: query %s: %v", r.db.Name(), err)

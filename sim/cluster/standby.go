@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/postgres"
 )
 
 // StandbyOf makes the server a hot standby that streams from another one, which may be a standby itself. It has caught
@@ -76,7 +77,7 @@ const selectStreaming = `SELECT state AS ` + dbwire.ProbeColumn + ` FROM pg_stat
 func (p *Postgres) endOfWAL() (string, error) {
 	var results []dbwire.Rows
 	err := retry(func() error {
-		return p.withSession(func(session *dbwire.Session) (err error) {
+		return p.withSession(func(session *postgres.Session) (err error) {
 			results, err = session.Query(selectSource)
 			return err
 		})
@@ -96,7 +97,7 @@ func (p *Postgres) endOfWAL() (string, error) {
 func (p *Postgres) awaitStreaming(primary *Postgres, position string) {
 	p.c.t.Helper()
 	err := retry(func() error {
-		return primary.withSession(func(session *dbwire.Session) error {
+		return primary.withSession(func(session *postgres.Session) error {
 			return awaitRow(session, fmt.Sprintf(selectStreaming, p.name, position))
 		})
 	})
@@ -107,7 +108,7 @@ func (p *Postgres) awaitStreaming(primary *Postgres, position string) {
 }
 
 // awaitRow repeats a query for five seconds, until it has a row. That is cheaper than a session for each attempt.
-func awaitRow(session *dbwire.Session, sql string) error {
+func awaitRow(session *postgres.Session, sql string) error {
 	for pause := 20 * time.Millisecond; pause < 5*time.Second; pause *= 2 {
 		time.Sleep(pause)
 		results, err := session.Query(sql)
@@ -128,7 +129,7 @@ func (p *Postgres) Promote() {
 	}
 	const promote = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote() ELSE true END"
 	err := retry(func() error {
-		return p.withSession(func(session *dbwire.Session) error {
+		return p.withSession(func(session *postgres.Session) error {
 			results, err := session.Query(promote)
 			if err == nil && results[0].Values[0][0] != "t" {
 				return errors.New("it is still in recovery")
@@ -142,9 +143,9 @@ func (p *Postgres) Promote() {
 }
 
 // withSession calls use with a new session, which lasts for at most attemptTime.
-func (p *Postgres) withSession(use func(*dbwire.Session) error) error {
+func (p *Postgres) withSession(use func(*postgres.Session) error) error {
 	return withConn(p.address(), func(conn net.Conn) error {
-		session, err := dbwire.Connect(conn, p.database)
+		session, err := postgres.Connect(conn, p.database)
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
@@ -22,20 +23,20 @@ import (
 type tap struct {
 	net.Conn
 	log          dbwire.Log
-	tracker      dbwire.MySQLTracker
+	tracker      dbwire.Tracker
 	acknowledged []string
 }
 
 func (c *tap) Write(data []byte) (int, error) {
 	c.log.Request(1, "test", data, 1)
-	c.tracker.Follow(slices.Clone(data), true)
+	c.tracker(slices.Clone(data), true)
 	return c.Conn.Write(data)
 }
 
 func (c *tap) Read(data []byte) (int, error) {
 	n, err := c.Conn.Read(data)
 	c.log.Reply(1, data[:n], 2)
-	class, name := dbwire.ClassifyReply(dbwire.MySQL, c.tracker.Follow(data[:n], false), data[:n])
+	class, name := c.log.Database.Classify(c.tracker(data[:n], false), data[:n])
 	if class == dbwire.Acknowledge {
 		c.acknowledged = append(c.acknowledged, name)
 	}
@@ -64,7 +65,8 @@ func connectTapped(t *testing.T, dsn string) (*sql.Conn, *tap) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &tap{log: dbwire.Log{Protocol: dbwire.MySQL, Isolation: dbwire.RepeatableRead}}
+	c := &tap{log: dbwire.Log{Database: db.Of("mysql"), Isolation: dbwire.RepeatableRead}}
+	c.tracker = c.log.Database.NewTracker()
 	config.DialFunc = func(_ context.Context, network, address string) (_ net.Conn, err error) {
 		c.Conn, err = net.Dial(network, address)
 		return c, err

@@ -18,9 +18,6 @@ const (
 	Redis    GuestKind = "redis"
 )
 
-// IsSQL reports whether the kind is PostgreSQL or MySQL.
-func (k GuestKind) IsSQL() bool { return k == Postgres || k == MySQL }
-
 // Where the known servers listen, and the database in which migrations run.
 const (
 	PostgresPort = 5432

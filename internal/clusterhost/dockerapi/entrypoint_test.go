@@ -11,13 +11,13 @@ import (
 
 func TestImagesAreKnownByRepositoryAndTag(t *testing.T) {
 	for name, want := range map[string]Image{
-		"postgres":                                  {Product: Postgres},
-		"postgres:16.2-alpine":                      {Product: Postgres, Version: "16", alpine: true},
-		"localhost:5000/postgres@sha256:12":         {Product: Postgres},
-		"pgvector/pgvector:0.8.0-pg17":              {Product: Postgres, Version: "17", Extension: "vector"},
-		"public.ecr.aws/docker/library/redis:7.2.4": {Product: Redis, Version: "7.2"},
-		"mariadb:11.0.3":                            {Product: MariaDB, Version: "11.0"},
-		"docker.io/valkey/valkey:8":                 {Product: Valkey, Version: "8"},
+		"postgres":                                  {Product: postgresProduct},
+		"postgres:16.2-alpine":                      {Product: postgresProduct, Version: "16", alpine: true},
+		"localhost:5000/postgres@sha256:12":         {Product: postgresProduct},
+		"pgvector/pgvector:0.8.0-pg17":              {Product: postgresProduct, Version: "17", Extension: "vector"},
+		"public.ecr.aws/docker/library/redis:7.2.4": {Product: repositories["redis"].Product, Version: "7.2"},
+		"mariadb:11.0.3":                            {Product: repositories["mariadb"].Product, Version: "11.0"},
+		"docker.io/valkey/valkey:8":                 {Product: repositories["valkey/valkey"].Product, Version: "8"},
 	} {
 		image, err := parseImage(name)
 		require.NoError(t, err)

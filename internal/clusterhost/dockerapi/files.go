@@ -86,7 +86,7 @@ func (c *container) mounts() []mount {
 		source, rest, hasTarget := strings.Cut(bind, ":")
 		target, _, _ := strings.Cut(rest, ":")
 		switch {
-		case !hasTarget: // It is an anonymous volume, which lives as long as the container.
+		case !hasTarget: // an anonymous volume, which lives as long as the container
 		case path.IsAbs(source):
 			all = append(all, mount{"bind", source, target})
 		default:
@@ -101,12 +101,7 @@ func (c *container) mounts() []mount {
 
 // holdsData reports whether a path is above or below the folder in which the server of the image keeps its data.
 func (c *container) holdsData(name string) bool {
-	folders := []string{"/data"}
-	if c.image.Product == Postgres {
-		folders = []string{"/var/lib/postgresql", c.env("PGDATA")}
-	} else if c.image.Product.IsMySQL() {
-		folders = []string{"/var/lib/mysql"}
-	}
+	folders := []string{c.image.Product.dataFolder, c.env(c.image.Product.dataVariable)}
 	name = path.Clean(name) + "/"
 	return slices.ContainsFunc(folders, func(folder string) bool {
 		return folder != "" && (strings.HasPrefix(name, folder+"/") || strings.HasPrefix(folder+"/", name))

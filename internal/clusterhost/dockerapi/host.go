@@ -42,7 +42,7 @@ type Server struct {
 	Locale   Locale   // Locale and Access are those of PostgreSQL.
 	Access   string   // Access is the content of pg_hba.conf.
 	// Initialize prepares the data of a server that runs alone. A PostgreSQL has the user postgres and the database
-	// control.Database, and a MySQL has root and dbwire.MySQLUser. Equal keys give equal results.
+	// control.Database, and a MySQL has root and mysql.User. Equal keys give equal results.
 	Initialize func(dial Dial) (log string, err error)
 	Key        string
 }

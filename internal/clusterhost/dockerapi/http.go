@@ -110,14 +110,14 @@ const closes = "Connection: close\r\n"
 func (r *request) reply(status int, contentType string, body []byte) {
 	r.head(status, fmt.Sprintf("%sContent-Type: %s\r\nContent-Length: %d\r\n", closes, contentType, len(body)))
 	if r.Request == nil || r.Method != http.MethodHead {
-		_, _ = r.conn.Write(body) // It never fails.
+		_, _ = r.conn.Write(body) // never fails
 	}
 }
 
 func (r *request) empty(status int) { r.head(status, closes) }
 
 func (r *request) json(status int, value any) {
-	body, _ := json.Marshal(value) // It has only plain values.
+	body, _ := json.Marshal(value) // only plain values
 	r.reply(status, "application/json", append(body, '\n'))
 }
 

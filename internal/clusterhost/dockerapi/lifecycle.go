@@ -138,7 +138,7 @@ func (e *Engine) kill(c *container) {
 // stop asks the server to end, and kills it after the timeout.
 func (e *Engine) stop(r *request, c *container) error {
 	usual := "TERM"
-	if c.image.Product == Postgres {
+	if c.image.Product.StopsBySIGINT {
 		usual = "INT"
 	}
 	signal, err := parseSignal(cmp.Or(r.query("signal"), c.config.StopSignal, usual))

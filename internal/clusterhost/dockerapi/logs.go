@@ -30,17 +30,7 @@ const postgresReady = "LOG:  database system is ready to accept connections\n"
 
 // printStart adds the lines for which clients wait. What a server really prints as it starts describes the machine.
 func (e *Engine) printStart(c *container) {
-	switch c.image.Product {
-	case Postgres:
-		e.print(c, stderr, fmt.Sprintf("LOG:  listening on IPv4 address \"0.0.0.0\", port %d\n"+
-			"LOG:  listening on IPv6 address \"::\", port %[1]d\n%s", c.server.Port, postgresReady))
-	case MySQL, MariaDB:
-		e.print(c, stderr, c.mysqlReady(c.server.Port))
-	case reaper:
-		e.print(c, stdout, "Started!\nlevel=INFO msg=Started address=[::]:8080\n")
-	default:
-		e.print(c, stdout, "* Server initialized\n* Ready to accept connections tcp\n")
-	}
+	e.print(c, c.image.Product.logsTo, c.image.Product.ready(c, c.server.Port))
 }
 
 // readOutput adds what the running server has printed since.
@@ -48,11 +38,7 @@ func (e *Engine) readOutput(c *container) {
 	if c.node == "" || !c.isUp() {
 		return
 	}
-	descriptor := stdout
-	if c.image.Product == Postgres || c.image.Product.IsMySQL() {
-		descriptor = stderr
-	}
-	e.print(c, descriptor, e.host.Output(c.node))
+	e.print(c, c.image.Product.logsTo, e.host.Output(c.node))
 }
 
 // lastWords returns the end of the log, in one line.

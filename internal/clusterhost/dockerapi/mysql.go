@@ -8,13 +8,24 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
 
 // This file does what the entry points of the images mysql and mariadb do, as their documentation describes it.
 
-// IsMySQL reports whether the product is MySQL or MariaDB.
-func (p Product) IsMySQL() bool { return p == MySQL || p == MariaDB }
+const nameMariaDB = "MariaDB"
+
+var mariaDBClients = clients{
+	"mariadb": process.mysql, "mariadb-admin": process.mysqlAdmin, "healthcheck.sh": process.mariaDBHealthcheck,
+}
+
+func mysqlProduct(name string, own clients) *Product {
+	own["mysql"], own["mysqladmin"] = process.mysql, process.mysqlAdmin
+	return &Product{
+		Name: name, Database: mysql.Database, node: strings.ToLower(name), tag: seriesTag, dataFolder: "/var/lib/mysql",
+		logsTo: stderr, entryPoint: (*container).mysqlServer, ready: (*container).mysqlReady, clients: own,
+	}
+}
 
 // mysqlAccounts is what the variables of a container ask for. Without a user, there is only root.
 type mysqlAccounts struct {
@@ -45,7 +56,7 @@ func (c *container) mysqlServer() (s Server, err error) {
 
 // mysqlVariable returns MYSQL_NAME. The image mariadb prefers MARIADB_NAME.
 func (c *container) mysqlVariable(name string) (string, error) {
-	if c.image.Product == MariaDB {
+	if c.image.Product.Name == nameMariaDB {
 		if value, err := c.secret("MARIADB_" + name); value != "" || err != nil {
 			return value, err
 		}
@@ -64,7 +75,7 @@ func (c *container) mysqlAccounts() (a mysqlAccounts, err error) {
 		variable("USER"), variable("PASSWORD"), variable("DATABASE"),
 	}
 	mayBeEmpty := variable("ALLOW_EMPTY_PASSWORD") != ""
-	if c.image.Product == MariaDB {
+	if c.image.Product.Name == nameMariaDB {
 		mayBeEmpty = mayBeEmpty || c.env("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD") != ""
 	}
 	for name := range strings.FieldsSeq("ROOT_PASSWORD_HASH PASSWORD_HASH ONETIME_PASSWORD MASTER_HOST") {
@@ -80,10 +91,10 @@ func (c *container) mysqlAccounts() (a mysqlAccounts, err error) {
 	case a.rootPassword == "" && !a.hasRandomRoot && !mayBeEmpty:
 		return a, entrypointError("[ERROR] [Entrypoint]: Database is uninitialized and password option is not " +
 			"specified. Set MYSQL_ROOT_PASSWORD, MYSQL_ALLOW_EMPTY_PASSWORD or MYSQL_RANDOM_ROOT_PASSWORD.")
-	case a.user == "root" && c.image.Product == MySQL:
+	case a.user == "root" && c.image.Product.Name != nameMariaDB:
 		return a, entrypointError(`[ERROR] [Entrypoint]: MYSQL_USER="root": it is for a regular user. ` +
 			"Remove it, and set MYSQL_ROOT_PASSWORD.")
-	case a.hasRandomRoot: // It is the same in each run, but no test knows it.
+	case a.hasRandomRoot: // The password is the same in each run, but no test knows it.
 		a.rootPassword = fmt.Sprintf("%.12x", sha256.Sum256(fmt.Append(nil, c.config.Env)))
 	}
 	return a, nil
@@ -93,18 +104,18 @@ func backquote(name string) string { return "`" + strings.ReplaceAll(name, "`", 
 
 // statements turn the server of Server.Initialize into the one that the entry point would have made.
 func (a mysqlAccounts) statements() []string {
-	password := dbwire.QuoteMySQL(a.rootPassword)
+	password := mysql.Quote(a.rootPassword)
 	all := []string{"ALTER USER root@localhost IDENTIFIED BY " + password + ", root@'%' IDENTIFIED BY " + password}
 	if a.database != "" {
 		all = append(all, "CREATE DATABASE IF NOT EXISTS "+backquote(a.database))
 	}
-	if account := dbwire.QuoteMySQL(a.user) + "@'%'"; a.user != "" && a.password != "" {
-		all = append(all, "CREATE USER "+account+" IDENTIFIED BY "+dbwire.QuoteMySQL(a.password))
+	if account := mysql.Quote(a.user) + "@'%'"; a.user != "" && a.password != "" {
+		all = append(all, "CREATE USER "+account+" IDENTIFIED BY "+mysql.Quote(a.password))
 		if a.database != "" { // In a grant, an underscore would match any character.
 			all = append(all, "GRANT ALL ON "+backquote(strings.ReplaceAll(a.database, "_", `\_`))+".* TO "+account)
 		}
 	}
-	return append(all, "DROP USER "+dbwire.MySQLUser+"@'%'")
+	return append(all, "DROP USER "+mysql.User+"@'%'")
 }
 
 func (a mysqlAccounts) create(dial Dial) error {
@@ -112,7 +123,7 @@ func (a mysqlAccounts) create(dial Dial) error {
 	if err != nil {
 		return err
 	}
-	session, err := dbwire.ConnectMySQL(conn, "")
+	session, err := mysql.Connect(conn, "")
 	if err != nil {
 		conn.Close()
 		return err
@@ -150,7 +161,7 @@ func (c *container) initializeMySQL(a mysqlAccounts, dial Dial) (string, error) 
 
 // mysqlReady returns the lines that the server of the image prints when it listens on a port.
 func (c *container) mysqlReady(port int) string {
-	if c.image.Product == MariaDB {
+	if c.image.Product.Name == nameMariaDB {
 		return fmt.Sprintf("[Note] mariadbd: ready for connections.\nVersion: '%s-MariaDB'  "+
 			"socket: '/run/mysqld/mysqld.sock'  port: %d  mariadb.org binary distribution\n", c.image.Version, port)
 	}

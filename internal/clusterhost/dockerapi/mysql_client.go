@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
 
 // This file has the client programs of the images mysql and mariadb.
@@ -34,12 +35,12 @@ func parseMySQL(known options, args []string) (givenOptions, []string, error) {
 }
 
 // connectMySQL logs in as the options and the variables say.
-func (p process) connectMySQL(o givenOptions, database string) (*dbwire.MySQLSession, error) {
+func (p process) connectMySQL(o givenOptions, database string) (*mysql.Session, error) {
 	conn, err := p.connect(o.last("-h"), cmp.Or(o.last("-P"), strconv.Itoa(p.container.server.Port)))
 	if err != nil {
 		return nil, err
 	}
-	session, err := dbwire.MySQLLogin{
+	session, err := mysql.Login{
 		User: cmp.Or(o.last("-u"), p.user), Password: cmp.Or(o.last("-p"), p.env.get("MYSQL_PWD")), Database: database,
 	}.Connect(conn)
 	if err != nil {
@@ -72,7 +73,7 @@ func (p process) mysql(args []string) (code int, err error) {
 		return p.failOrRefuse(1, args[0], err)
 	}
 	defer session.Close()
-	for _, q := range dbwire.SplitMySQLScript(script, 1) {
+	for _, q := range mysql.SplitScript(script, 1) {
 		if outsideStatement.MatchString(q.SQL) {
 			return 0, refuse("the statement %.30q in line %d of a script, which uses a file", q.SQL, q.Line)
 		}

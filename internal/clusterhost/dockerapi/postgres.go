@@ -10,10 +10,23 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/postgres"
 )
 
 // This file does what the entry point of the image postgres does, as its documentation describes it.
+
+var postgresProduct = &Product{
+	Name: postgres.Database.Name, Database: postgres.Database, node: "postgres", tag: regexp.MustCompile(`^(\d+)`),
+	dataFolder: "/var/lib/postgresql", dataVariable: "PGDATA", logsTo: stderr, entryPoint: (*container).postgresServer,
+	ready: func(_ *container, port int) string {
+		return fmt.Sprintf("LOG:  listening on IPv4 address \"0.0.0.0\", port %d\n"+
+			"LOG:  listening on IPv6 address \"::\", port %[1]d\n%s", port, postgresReady)
+	},
+	clients: clients{
+		"psql": process.psql, "pg_isready": process.pgIsReady,
+		"createdb": process.changeDatabase, "dropdb": process.changeDatabase,
+	},
+}
 
 // login is the superuser of a new server, and its database.
 type login struct{ user, password, database string }
@@ -141,7 +154,7 @@ func (l login) create(dial Dial) error {
 		return err
 	}
 	defer conn.Close()
-	session, err := dbwire.Connect(conn, "postgres")
+	session, err := postgres.Connect(conn, "postgres")
 	for _, statement := range l.statements() {
 		if err == nil {
 			_, err = session.Query(statement)

@@ -42,20 +42,8 @@ func (p process) run(args []string) (code int, err error) {
 		return 0, nil
 	case name == "grep":
 		return p.grep(args)
-	case product == Postgres && name == "psql":
-		return p.psql(args)
-	case product == Postgres && name == "pg_isready":
-		return p.pgIsReady(args)
-	case product == Postgres && (name == "createdb" || name == "dropdb"):
-		return p.changeDatabase(name, args)
-	case product.IsMySQL() && name == "mysql", product == MariaDB && name == "mariadb":
-		return p.mysql(args)
-	case product.IsMySQL() && name == "mysqladmin", product == MariaDB && name == "mariadb-admin":
-		return p.mysqlAdmin(args)
-	case product == MariaDB && name == "healthcheck.sh":
-		return p.mariaDBHealthcheck(args)
-	case (product == Redis || product == Valkey) && name == "redis-cli", product == Valkey && name == "valkey-cli":
-		return p.redisCLI(args)
+	case product.clients[name] != nil:
+		return product.clients[name](p, args)
 	}
 	return 0, refuse("the program %s in a container", args[0])
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/postgres"
 )
 
 // This file has the client programs of the image postgres.
@@ -37,7 +38,7 @@ type psqlClient struct {
 	options     givenOptions
 	role        string
 	conn        io.Closer
-	session     *dbwire.Session
+	session     *postgres.Session
 	stopOnError bool
 }
 
@@ -57,7 +58,7 @@ func (c *psqlClient) open(database string) error {
 		return err
 	}
 	c.conn = conn
-	c.session, err = dbwire.ConnectAs(conn, c.role, cmp.Or(database, c.env.get("PGDATABASE"), c.role))
+	c.session, err = postgres.ConnectAs(conn, c.role, cmp.Or(database, c.env.get("PGDATABASE"), c.role))
 	return err
 }
 
@@ -95,7 +96,8 @@ func (p process) pgIsReady(args []string) (code int, err error) {
 }
 
 // changeDatabase is createdb or dropdb.
-func (p process) changeDatabase(program string, args []string) (code int, err error) {
+func (p process) changeDatabase(args []string) (code int, err error) {
+	program := path.Base(args[0])
 	o, operands, err := databaseOptions.parse(args)
 	if err != nil {
 		return 0, err
@@ -217,7 +219,7 @@ func (c *psqlClient) runFile(name string) (code int, err error) {
 
 // runStatements sends the statements of a script one by one.
 func (c *psqlClient) runStatements(file, script string) (code int, err error) {
-	for all := dbwire.SplitScript(script, 1); len(all) > 0; all = all[1:] {
+	for all := postgres.SplitScript(script, 1); len(all) > 0; all = all[1:] {
 		switch q := all[0]; {
 		case strings.HasPrefix(q.SQL, `\`):
 			code, err = c.runCommand(file, q.SQL)

@@ -12,8 +12,19 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/redis"
 )
+
+const nameValkey = "Valkey"
+
+func redisProduct(name string) *Product {
+	const ready = "* Server initialized\n* Ready to accept connections tcp\n"
+	return &Product{
+		Name: name, Database: redis.Database, node: strings.ToLower(name), tag: seriesTag, dataFolder: "/data",
+		logsTo: stdout, entryPoint: (*container).redisServer, ready: func(*container, int) string { return ready },
+		clients: clients{"redis-cli": process.redisCLI, strings.ToLower(name) + "-cli": process.redisCLI},
+	}
+}
 
 // This file has the entry point and the client of the images of Redis and Valkey.
 
@@ -63,7 +74,7 @@ func (c *container) redisDirectives() (all []directive, err error) {
 		}
 		all, args = parseRedisConf(content), args[1:]
 	}
-	if c.image.Product == Valkey {
+	if c.image.Product.Name == nameValkey {
 		args = slices.Concat(args, strings.Fields(c.env("VALKEY_EXTRA_FLAGS")))
 	}
 	for _, arg := range args {
@@ -149,11 +160,11 @@ func (p process) redisCLI(args []string) (code int, err error) {
 		before = append(before, []string{"SELECT", o.last("-n")})
 	}
 	for _, command := range before {
-		if _, err := dbwire.RedisCommand(conn, command...); err != nil {
+		if _, err := redis.Command(conn, command...); err != nil {
 			fmt.Fprintf(p.stderr, "%s failed: %v\n", command[0], err)
 		}
 	}
-	reply, err := dbwire.RedisCommand(conn, command...)
+	reply, err := redis.Command(conn, command...)
 	switch {
 	case errors.Is(err, io.EOF) && strings.EqualFold(command[0], "shutdown"):
 		return 0, nil

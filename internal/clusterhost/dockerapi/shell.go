@@ -104,7 +104,7 @@ func (sh *shell) check(script *syntax.File) (err error) {
 
 func (sh *shell) refuse(node syntax.Node) error {
 	var text strings.Builder
-	_ = syntax.NewPrinter().Print(&text, node) // It prints nothing for a node that cannot stand alone.
+	_ = syntax.NewPrinter().Print(&text, node) // A node that cannot stand alone gives no text.
 	first, _, _ := strings.Cut(text.String(), "\n")
 	return refuse("the shell syntax %.40q in line %d of %s", first, node.Pos().Line(), sh.name)
 }
@@ -232,7 +232,7 @@ func (sh *shell) redirect(r *syntax.Redirect) error {
 func (sh *shell) document(r *syntax.Redirect) (text string, err error) {
 	switch delimiter := r.Word.Lit(); {
 	case r.Hdoc == nil:
-	case delimiter == "" || strings.Contains(delimiter, `\`): // It is quoted.
+	case delimiter == "" || strings.Contains(delimiter, `\`): // a quoted delimiter
 		text = r.Hdoc.Lit()
 	default:
 		text, err = expand.Document(sh.expansion(), r.Hdoc)

@@ -7,31 +7,34 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
-	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // ErrNoStart is the error for a server that exits at once, as for a wrong setting.
 var ErrNoStart = errors.New("does not start")
 
-// alone is a PostgreSQL or a MySQL that runs outside of a cluster. Its time passes while the host waits for it.
-type alone struct {
+// SetupSkew is the error of a server's clock while it is migrated, so that its rows are older than those of all runs.
+const SetupSkew = -time.Hour
+
+// Alone is a server that runs outside of a cluster. Its time passes while the host waits for it.
+type Alone struct {
 	machine *Machine
 	conns   []*localConn // The ID of each is its index plus 1.
 
-	hasResponded bool
+	hasResponded, awaited bool
 }
 
-// runAlone starts the server, lets a function use it, and shuts it down.
-func (p *Program) runAlone(ctx context.Context, f *Folder, args []string, seed uint64, use func(*alone) error) error {
+// RunAlone starts the server, lets a function use it, and shuts it down.
+func (p *Program) RunAlone(ctx context.Context, f *Folder, args []string, seed uint64, use func(*Alone) error) error {
 	log, err := os.CreateTemp(f.path, "log")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(log.Name())
 	defer log.Close()
-	server := &alone{}
+	server := &Alone{}
 	server.machine, err = Start(ctx, Config{
 		Program: p, Args: args, Folder: f, Output: log, Seed: seed, Now: shm.Epoch, Skew: int64(SetupSkew),
 		Send: server.receive,
@@ -39,30 +42,27 @@ func (p *Program) runAlone(ctx context.Context, f *Folder, args []string, seed u
 	if err != nil {
 		return err
 	}
-	defer server.machine.Stop()
 	err = use(server)
-	switch {
+	silent := server.machine.Ended() && !server.hasResponded
+	if err == nil {
+		err = server.machine.shutDown()
+	}
+	switch exit := server.machine.Stop().ProcessState; {
 	case server.machine.err != nil: // That is the cause of whatever else has failed.
 		return server.machine.err
-	case server.machine.Ended() && !server.hasResponded:
+	case silent && !(server.awaited && exit.Success()):
 		printed, _ := os.ReadFile(log.Name()) // The error says enough without it.
 		return fmt.Errorf("%s %w:\n%s", p.Name, ErrNoStart, bytes.TrimSpace(printed))
-	case err != nil:
-		return err
 	}
-	return server.machine.shutDown()
+	return err
 }
 
-// dial connects to the server from 127.0.0.1, as soon as it listens.
-func (a *alone) dial() (io.ReadWriteCloser, error) {
+// Dial connects to the server from 127.0.0.1, as soon as it listens.
+func (a *Alone) Dial() (io.ReadWriteCloser, error) {
 	const loopback, port = 127<<24 | 1, 50000
 	conn := &localConn{machine: a.machine, id: uint64(len(a.conns) + 1)}
 	a.conns = append(a.conns, conn)
-	serverPort := uint32(control.PostgresPort)
-	if a.machine.config.Program.IsMySQL() {
-		serverPort = control.MySQLPort
-	}
-	connects := func() bool { return a.machine.Dial(conn.id, serverPort, loopback, port) }
+	connects := func() bool { return a.machine.Dial(conn.id, uint32(a.machine.config.Program.Port), loopback, port) }
 	if err := a.machine.runUntil(connects); err != nil {
 		return nil, err
 	}
@@ -70,7 +70,13 @@ func (a *alone) dial() (io.ReadWriteCloser, error) {
 	return conn, nil
 }
 
-func (a *alone) receive(e Event) {
+// Wait lets the server run until it exits. If its exit code is 0, RunAlone succeeds.
+func (a *Alone) Wait() error {
+	a.awaited = true
+	return a.machine.runUntil(a.machine.Ended)
+}
+
+func (a *Alone) receive(e Event) {
 	c := a.conns[e.Conn-1]
 	c.received.Write(e.Data)
 	a.hasResponded = a.hasResponded || len(e.Data) > 0
@@ -102,4 +108,41 @@ func (c *localConn) Read(data []byte) (int, error) {
 func (c *localConn) Close() error {
 	c.machine.Receive(Event{Kind: shm.FrameEnd, Conn: c.id})
 	return nil
+}
+
+// maxSetupWait is for how long, in virtual time, the host waits for a server that runs alone.
+const maxSetupWait = 10 * time.Minute
+
+// runUntil lets time pass for a server that runs alone, until a condition holds.
+func (m *Machine) runUntil(done func() bool) error {
+	for limit := m.now + int64(maxSetupWait); !done(); m.RunTimers(m.Next() + 1) {
+		switch {
+		case m.err != nil:
+			return m.err
+		case m.Ended():
+			return errors.New("the server has exited")
+		case m.Next() > limit:
+			return fmt.Errorf("the server has not responded for %v of virtual time", maxSetupWait)
+		}
+	}
+	return m.err
+}
+
+// AwaitListener lets time pass for a server that has just started, until it accepts connections. Valkey sleeps first.
+func (m *Machine) AwaitListener() error {
+	return m.runUntil(m.network.listens)
+}
+
+// shutDown ends a known server cleanly, so that its next start needs no recovery.
+func (m *Machine) shutDown() error {
+	m.Signal(m.config.Program.StopSignal)
+	return m.runUntil(m.Ended)
+}
+
+// Save shuts a known server down, and copies its files to a new folder.
+func (m *Machine) Save(path string) error {
+	if err := m.shutDown(); err != nil {
+		return err
+	}
+	return m.config.Folder.CopyTo(path)
 }

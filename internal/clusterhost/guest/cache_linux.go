@@ -1,11 +1,15 @@
 package guest
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/memo"
 )
 
 // An entry of the cache that nobody has used for maxUnused is removed when another one is added.
@@ -64,4 +68,44 @@ func trimCache(cache string, now time.Time) {
 			}
 		}
 	}
+}
+
+var snapshots memo.Map[Snapshot]
+
+// Cached returns the files that a function makes of a copy of another cached snapshot, which may be nil. They are kept
+// in the user's cache. With equal keys, the function must do the same.
+func Cached(from *Snapshot, key []string, change func(*Folder) error) (*Snapshot, error) {
+	name := "files-" + digest(filepath.Base(cmp.Or(from, &Snapshot{}).path), digest(key...), libraryDigest())
+	return snapshots.Get(name, func() (*Snapshot, error) {
+		path, err := cached(name, func(path string) error {
+			folder, err := NewFolder(from)
+			if err != nil {
+				return err
+			}
+			if err = change(folder); err == nil {
+				err = folder.CopyTo(path)
+			}
+			return errors.Join(err, folder.Release())
+		})
+		if err != nil {
+			return nil, err
+		}
+		return readSnapshot(path)
+	})
+}
+
+// Derived returns the snapshot of a key, which lasts as long as this process. The first time, create is called to make
+// it by Machine.Save.
+func Derived(key string, create func(path string) error) (*Snapshot, error) {
+	return snapshots.Get("derived "+key, func() (*Snapshot, error) {
+		root, err := workspace()
+		if err != nil {
+			return nil, err
+		}
+		path := filepath.Join(root, "snapshot-"+digest(key))
+		if err := create(path); err != nil {
+			return nil, errors.Join(err, os.RemoveAll(path))
+		}
+		return readSnapshot(path)
+	})
 }

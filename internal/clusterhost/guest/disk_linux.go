@@ -45,7 +45,7 @@ func (m *Machine) useDisk() (err error) {
 	isServer := files.TestFolder == ""
 	g := nodedisk.Guest{
 		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
-		OrderedData: isServer, Unrecorded: files.Disk == nil || !trapsCalls,
+		OrderedData: isServer, Unrecorded: files.Disk == nil || !TrapsCalls,
 	}
 	if isRoot() {
 		g.Owner = nobody
@@ -67,7 +67,7 @@ func (m *Machine) useDisk() (err error) {
 		}
 		g.Installed = slices.Concat(g.Installed, []string{g.TestFolder}, installedInPath())
 	}
-	if !trapsCalls { // That library knows nothing of the descriptors.
+	if !TrapsCalls { // That library knows nothing of the descriptors.
 		return files.Disk.PrepareGuest(&exec.Cmd{}, g)
 	}
 	if err := files.Disk.PrepareGuest(m.command, g); err != nil || isServer {
@@ -110,11 +110,11 @@ func canonical(path string) (string, error) {
 
 // installation returns the folders in which the program is installed: more than one if it is a link.
 func (p *Program) installation() []string {
-	target, err := canonical(p.binary)
+	target, err := canonical(p.Binary)
 	if err != nil {
-		target = p.binary // It does not start.
+		target = p.Binary // The start will fail.
 	}
-	return slices.Compact([]string{prefixOf(p.binary), prefixOf(target)})
+	return slices.Compact([]string{prefixOf(p.Binary), prefixOf(target)})
 }
 
 // installedInPath returns the installations in PATH that a guest would not see otherwise.

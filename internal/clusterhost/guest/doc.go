@@ -6,7 +6,7 @@
 // docs/internals/guests.md explains the library, and the smaller one in the folder preload.
 //
 // A Program is a server that was found on this machine. A Snapshot has the files with which it starts, a Folder is a
-// working copy of these, and a Machine is one life of the server in a Folder.
+// working copy of these, and a Machine is one life of the server in a Folder. Package servers knows the databases.
 //
 // Nothing outlives the host, however that ends: the kernel kills the guests when a pipe from the host closes, and a
 // shell that waits on another pipe removes the folders. Only the cache remains, with the compiled library and the

@@ -97,12 +97,12 @@ func (s *forkServer) fork(files []*os.File) (*os.Process, error) {
 	if pid < 0 {
 		return nil, unix.Errno(-pid)
 	}
-	_ = unix.Setpgid(int(pid), int(pid)) // It does that itself, but may be killed first.
+	_ = unix.Setpgid(int(pid), int(pid)) // The child does that itself, but may be killed first.
 	return os.FindProcess(int(pid))
 }
 
 func (s *forkServer) stop() {
 	s.socket.Close()
-	_ = s.command.Process.Kill() // It may have ended.
+	_ = s.command.Process.Kill() // The process may have ended.
 	_ = s.command.Wait()
 }

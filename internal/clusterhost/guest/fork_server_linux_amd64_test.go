@@ -14,9 +14,8 @@ import (
 
 // askPostgres starts the server with a name, and returns what shows its settings, its randomness and its turns.
 func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string, *Machine) {
-	snapshot, err := program.Migrated(t.Context(), nil, nil)
-	require.NoError(t, err)
-	server := &alone{}
+	_, snapshot := Postgres(t, "")
+	server := &Alone{}
 	server.machine = start(t, Config{
 		Program: program, Args: []string{"-c", "cluster_name=" + name}, Now: shm.Epoch, Seed: 7, Send: server.receive,
 		CPU: cpu,
@@ -28,10 +27,9 @@ func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string,
 
 func TestAForkedServerRunsAsOneThatIsExecuted(t *testing.T) {
 	needServers(t)
-	program, err := FindPostgres()
-	require.NoError(t, err)
+	program, _ := Postgres(t, "")
 	executed := *program
-	executed.ignoresProcessor = false
+	executed.IgnoresProcessor = false
 	want, _ := askPostgres(t, &executed, "a", nil)
 	for range 2 {
 		got, _ := askPostgres(t, program, "a", nil)
@@ -46,8 +44,7 @@ func TestAForkedServerRunsAsOneThatIsExecuted(t *testing.T) {
 
 func TestEachCommandHasAForkServerUpToALimit(t *testing.T) {
 	needServers(t)
-	program, err := FindPostgres()
-	require.NoError(t, err)
+	program, _ := Postgres(t, "")
 	var first *forkServer
 	for i := range maxForkServers + 1 {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
@@ -64,8 +61,7 @@ func TestEachCommandHasAForkServerUpToALimit(t *testing.T) {
 
 func TestAllProcessesOfAGuestRunOnItsCPU(t *testing.T) {
 	needServers(t)
-	program, err := FindPostgres()
-	require.NoError(t, err)
+	program, _ := Postgres(t, "")
 	var allowed, want unix.CPUSet
 	require.NoError(t, unix.SchedGetaffinity(0, &allowed))
 	cpu := 0

@@ -55,7 +55,7 @@ func startAtFixedAddresses(command *exec.Cmd) (fixed bool, err error) {
 		return false, command.Start()
 	}
 	err = command.Start()
-	_, _, _ = unix.RawSyscall(unix.SYS_PERSONALITY, before, 0, 0) // It has just worked.
+	_, _, _ = unix.RawSyscall(unix.SYS_PERSONALITY, before, 0, 0) // The same call has just worked.
 	return true, err
 }
 

@@ -67,7 +67,7 @@ func (m *Machine) Refusals() []string { return m.network.refusals() }
 
 // startNetwork is called when the world exists, and the guest does not run yet.
 func (m *Machine) startNetwork() error {
-	if !trapsCalls {
+	if !TrapsCalls {
 		m.network = &preloadNetwork{m: m}
 		return nil
 	}

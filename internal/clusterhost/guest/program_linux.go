@@ -9,10 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+	"syscall"
+
+	"github.com/windtunnel/windtunnel/internal/base/memo"
 )
 
 // Program is an installed server that can be a guest.
@@ -20,65 +21,30 @@ type Program struct {
 	Name    string // "PostgreSQL"
 	Version string // "15.18"; for a program that is not known, a hash of its binary
 
-	binary  string
+	Binary string
+	Args   []string // that precede those of the user
+
+	// The following fields are set for known servers.
+	Port             int
+	StopSignal       syscall.Signal // for a clean shutdown
+	IgnoresProcessor bool           // Nothing that the server does depends on addresses, its cycle counter or cpuid.
+	Spins            bool           // The server waits in loops without a system call; see trap/spins.c.
+	CommitLog        string         // the prefix, at most 15 bytes, of the paths to which commits write
+	// KeptFile is the name, at most 23 bytes, of a cache that the server removes when it starts. A snapshot is of a
+	// server that was shut down, so its cache is valid, and the first start keeps it.
+	KeptFile string
+
 	library string
-	major   int
-	args    []string // that precede those of the user
-	// ignoresProcessor says that nothing of what the server does depends on addresses, its cycle counter or cpuid.
-	ignoresProcessor bool
 }
 
-const namePostgres = "PostgreSQL"
-
-var programs memo[Program]
-
-// FindPostgres returns the PostgreSQL in PATH, or else the newest one that a Linux distribution has installed.
-func FindPostgres() (*Program, error) {
-	return programs.get("postgres", func() (*Program, error) {
-		binary, err := exec.LookPath("postgres")
-		if err != nil {
-			binary = newestOf(distributedPostgres...)
-		}
-		if binary == "" {
-			return nil, errors.New("PostgreSQL is not installed: install the package postgresql, " +
-				"or add the folder of the program postgres to PATH")
-		}
-		return inspectPostgres(binary)
-	})
-}
-
-func inspectPostgres(binary string) (*Program, error) {
-	binary, err := filepath.EvalSymlinks(binary) // initdb is beside it
-	if err != nil {
-		return nil, err
-	}
-	return inspect(&Program{Name: namePostgres, binary: binary, args: []string{"-D", "."}, ignoresProcessor: true}, 14)
-}
-
-func inspectRedis(binary string) (*Program, error) {
-	args := []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--save", "", "--jemalloc-bg-thread", "no"}
-	return inspect(&Program{Name: "Redis", binary: binary, args: args, ignoresProcessor: true}, 7)
-}
-
-// FindRedis returns the Redis in PATH, or else Valkey.
-func FindRedis() (*Program, error) {
-	return programs.get("redis", func() (*Program, error) {
-		for _, name := range []string{"redis-server", "valkey-server"} {
-			if binary, err := exec.LookPath(name); err == nil {
-				return inspectRedis(binary)
-			}
-		}
-		return nil, errors.New("neither Redis nor Valkey is installed: install the package redis-server, " +
-			"or add the folder of redis-server or valkey-server to PATH")
-	})
-}
+var programs memo.Map[Program]
 
 // Find returns any other program, by its name in PATH or by a path, which starts at folder if it is relative.
 func Find(name, folder string) (*Program, error) {
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		name = filepath.Join(folder, name)
 	}
-	return programs.get("program "+name+" "+folder, func() (*Program, error) {
+	return programs.Get("program "+name+" "+folder, func() (*Program, error) {
 		binary, err := lookUp(name)
 		if err != nil {
 			return nil, err
@@ -87,11 +53,11 @@ func Find(name, folder string) (*Program, error) {
 		if err != nil {
 			return nil, err
 		}
-		p := &Program{Name: filepath.Base(name), Version: digest(string(content)), binary: binary}
+		p := &Program{Name: filepath.Base(name), Version: digest(string(content)), Binary: binary}
 		if err := p.findInterpreter(content, folder); err != nil {
 			return nil, err
 		}
-		return p, p.checkPreload()
+		return p, p.CheckPreload()
 	})
 }
 
@@ -116,57 +82,18 @@ func IsInstalled(name, folder string) bool {
 		return false
 	}
 	_, err = buildinfo.ReadFile(binary)
-	return err != nil // It is not written in Go.
+	return err != nil // not written in Go
 }
 
-var versionPattern = regexp.MustCompile(`(\d+)(\.\d+)*(beta\d+|rc\d+|devel)?`)
-
-// newestOf returns the file with the highest number in its path, or nothing.
-func newestOf(patterns ...string) (newest string) {
-	number := func(path string) int {
-		n, _ := strconv.Atoi(regexp.MustCompile(`\d+`).FindString(path))
-		return n
-	}
-	for _, pattern := range patterns {
-		found, _ := filepath.Glob(pattern) // the pattern is valid
-		newest = slices.MaxFunc(append(found, newest), func(a, b string) int { return number(a) - number(b) })
-	}
-	return newest
-}
-
-// inspect asks a known server for its version.
-func inspect(p *Program, minMajor int) (*Program, error) {
-	if err := p.checkPreload(); err != nil {
-		return nil, err
-	}
-	printed, err := output(asGuest(exec.Command(p.binary, "--version"), "/"))
-	if err != nil {
-		return nil, err
-	}
-	if strings.HasPrefix(printed, "Valkey") {
-		p.Name = "Valkey"
-	}
-	match := versionPattern.FindStringSubmatch(printed)
-	if match == nil {
-		return nil, fmt.Errorf("%s --version prints no version: %.100q", p.binary, printed)
-	}
-	p.Version = match[0]
-	p.major, _ = strconv.Atoi(match[1]) // it has only digits
-	if p.major < minMajor {
-		return nil, fmt.Errorf("%s is %s %s: install version %d or later", p.binary, p.Name, p.Version, minMajor)
-	}
-	return p, nil
-}
-
-// checkPreload makes sure that the library is loaded into the program. The dynamic loader only warns if it is not, and
+// CheckPreload makes sure that the library is loaded into the program. The dynamic loader only warns if it is not, and
 // the server would then open a real port.
-func (p *Program) checkPreload() (err error) {
-	p.binary, err = filepath.Abs(p.binary)
+func (p *Program) CheckPreload() (err error) {
+	p.Binary, err = filepath.Abs(p.Binary)
 	if err != nil {
 		return err
 	}
-	if reason := unsuitable(p.binary); reason != "" {
-		return fmt.Errorf("%s cannot run as a node: %s", p.binary, reason)
+	if reason := unsuitable(p.Binary); reason != "" {
+		return fmt.Errorf("%s cannot run as a node: %s", p.Binary, reason)
 	}
 	p.library, err = library()
 	if err != nil {
@@ -178,12 +105,12 @@ func (p *Program) checkPreload() (err error) {
 	switch {
 	case errors.Is(err, fs.ErrPermission) && isRoot():
 		return fmt.Errorf("under root, servers run as the user nobody, who cannot run %s: install it in a folder "+
-			"that all users can read", p.binary)
+			"that all users can read", p.Binary)
 	case err != nil:
 		return err
 	case !strings.Contains(loaded, p.library+" (0x"):
 		return fmt.Errorf("%s does not load %s: set TMPDIR to a folder from which programs may run\n%s",
-			p.binary, p.library, strings.TrimSpace(loaded))
+			p.Binary, p.library, strings.TrimSpace(loaded))
 	}
 	return nil
 }
@@ -209,12 +136,12 @@ func unsuitable(binary string) string {
 }
 
 func (p *Program) command(folder string, args []string) *exec.Cmd {
-	command := asGuest(exec.Command(p.binary, slices.Concat(p.args, args)...), folder)
+	command := asGuest(exec.Command(p.Binary, slices.Concat(p.Args, args)...), folder)
 	command.Env = append(command.Env, "LD_PRELOAD="+p.library)
-	if p.Name == NameMySQL { // See trap/spins.c.
+	if p.Spins {
 		command.Env = append(command.Env, "WINDTUNNEL_SPINS=1")
 	}
-	if own := filepath.Dir(p.binary); own != "/usr/bin" && own != "/bin" { // It may start the programs beside it.
+	if own := filepath.Dir(p.Binary); own != "/usr/bin" && own != "/bin" { // for the programs beside it
 		command.Env = append(command.Env, "PATH="+own+":"+guestPath)
 	}
 	return command

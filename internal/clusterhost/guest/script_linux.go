@@ -17,18 +17,18 @@ func (p *Program) findInterpreter(content []byte, folder string) (err error) {
 		return nil
 	}
 	if strings.HasSuffix(command, "\r") {
-		return fmt.Errorf("the lines of %s end in CR LF, so Linux finds no interpreter: convert them", p.binary)
+		return fmt.Errorf("the lines of %s end in CR LF, so Linux finds no interpreter: convert them", p.Binary)
 	}
 	words := interpreterOf(command)
 	if len(words) == 0 {
-		return fmt.Errorf("the first line of the script %s names no interpreter", p.binary)
+		return fmt.Errorf("the first line of the script %s names no interpreter", p.Binary)
 	}
-	script := p.binary
+	script := p.Binary
 	if relative, err := filepath.Rel(folder, script); err == nil && filepath.IsLocal(relative) {
 		script = "./" + relative
 	}
-	p.args = slices.Concat(words[1:], []string{script})
-	if p.binary, err = lookUp(words[0]); err != nil {
+	p.Args = slices.Concat(words[1:], []string{script})
+	if p.Binary, err = lookUp(words[0]); err != nil {
 		return fmt.Errorf("the interpreter of %s: %w", script, err)
 	}
 	return nil

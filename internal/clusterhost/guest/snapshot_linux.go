@@ -188,7 +188,7 @@ func (s *Snapshot) describeFile(path string) (o nodedisk.Original, err error) {
 	if !o.Info.Mode().IsRegular() {
 		return o, fmt.Errorf("%s is no regular file: tablespaces are not supported", o.Info.Name())
 	}
-	if o.Data, err = os.ReadFile(path); err != nil { // It is not nil for an empty file.
+	if o.Data, err = os.ReadFile(path); err != nil { // Data is not nil for an empty file.
 		return o, err
 	}
 	o.Info, err = normalize(path, fileMode, stampOf(o.Data))

@@ -83,7 +83,7 @@ func (m *Machine) await(i int, pid int32) {
 		case n == 0:
 			m.err = errors.Join(m.ctx.Err(), stall.check(m.config.Program.Name, cpuTime(pid)))
 		case events[0].Revents&unix.POLLIN != 0:
-			var signal byte // It is there.
+			var signal byte
 			_, _, _ = unix.RawSyscall(unix.SYS_READ, uintptr(m.turns), uintptr(unsafe.Pointer(&signal)), 1)
 			return
 		case events[1].Revents != 0:
@@ -174,7 +174,7 @@ func (m *Machine) noteExit(i int, pid int32) {
 			return
 		}
 	}
-	for j, t := range m.tasks() { // It was an orphan, and others may wait for the end of its pipes.
+	for j, t := range m.tasks() { // The process was an orphan, and others may wait for the end of its pipes.
 		if t.state == waiting && t.object == 0 {
 			m.world.tasks[j].state = ready
 		}

@@ -10,10 +10,10 @@ import (
 // A folderWatcher learns from the kernel whether files in a folder may have changed, so that restore need not check
 // each. If the kernel does not let it watch, all folders count as changed.
 type folderWatcher struct {
-	mu      sync.Mutex       // It guards the maps, and the reading of events.
-	fd      int              // It is that of an inotify instance, or -1.
-	folders map[int32]uint64 // It has the inode for each watch that has had no event.
-	quiet   map[uint64]bool  // It has those inodes.
+	mu      sync.Mutex       // guards the maps, and the reading of events
+	fd      int              // an inotify instance, or -1
+	folders map[int32]uint64 // the inode for each watch that has had no event
+	quiet   map[uint64]bool  // the inodes in folders
 }
 
 var watcher = sync.OnceValue(func() *folderWatcher {

@@ -39,7 +39,7 @@ const guestPath = "/usr/bin:/bin"
 var readingCapabilities = sync.OnceValue(func() []uintptr {
 	var sets [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
-	if err != nil || !trapsCalls || sets[0].Permitted&(1<<unix.CAP_DAC_READ_SEARCH) == 0 {
+	if err != nil || !TrapsCalls || sets[0].Permitted&(1<<unix.CAP_DAC_READ_SEARCH) == 0 {
 		return nil
 	}
 	return []uintptr{unix.CAP_DAC_READ_SEARCH}
@@ -99,35 +99,7 @@ func temporaryFolder() string {
 	return folder
 }
 
-// memo computes the value of each key once, unless that fails. It is safe for concurrent use.
-type memo[T any] struct {
-	mu      sync.Mutex // guards the map
-	entries map[string]*memoEntry[T]
-}
-
-type memoEntry[T any] struct {
-	mu    sync.Mutex // held while the value is computed
-	value *T
-}
-
-func (m *memo[T]) get(key string, compute func() (*T, error)) (*T, error) {
-	m.mu.Lock()
-	if m.entries == nil {
-		m.entries = map[string]*memoEntry[T]{}
-	}
-	if m.entries[key] == nil {
-		m.entries[key] = &memoEntry[T]{}
-	}
-	entry := m.entries[key]
-	m.mu.Unlock()
-	entry.mu.Lock()
-	defer entry.mu.Unlock()
-	if entry.value == nil {
-		value, err := compute()
-		if err != nil {
-			return nil, err
-		}
-		entry.value = value
-	}
-	return entry.value, nil
+// Output runs a tool in a folder as the user of guests, without simulation. Its error has what it has printed.
+func Output(command *exec.Cmd, folder string) (string, error) {
+	return output(asGuest(command, folder))
 }

@@ -48,8 +48,8 @@ func (n *node) isSpared() bool {
 
 // noteRequest ends the setup of a container with its first work. The faults of a test begin with the first container
 // that is ready: most tests are much shorter than their setup.
-func (ct *container) noteRequest(setup *dbwire.Setup, f frame, inTransaction bool) {
-	if ct != nil && ct.inSetup && ct.onReady != nil && setup.Ends(f.Data, inTransaction) {
+func (ct *container) noteRequest(p dbwire.Protocol, setup *dbwire.Setup, f frame, inTransaction bool) {
+	if ct != nil && ct.inSetup && ct.onReady != nil && p.EndsSetup(setup, f.Data, inTransaction) {
 		ct.inSetup = false
 		ct.onReady(f.At)
 	}

@@ -85,25 +85,25 @@ const slowCommit = "slow commit"
 // commitDelays are the times of an fsync, on an idle and on a busy disk. The second spans the opening of a connection.
 var commitDelays = [...]time.Duration{2 * time.Millisecond, 20 * time.Millisecond}
 
-// commitState is what slow commits need to know of a connection to PostgreSQL.
+// commitState is what slow commits need to know of a connection.
 type commitState struct {
+	*dbwire.Database
 	inBlock bool
 	// A statement may be named in the latest request, or in the previous one that has prepared it.
 	latest, previous []byte
 }
 
 func (s *commitState) noteRequest(data []byte) { s.latest, s.previous = data, s.latest }
-func (s *commitState) noteReply(data []byte)   { s.inBlock = dbwire.EndsInTransaction(data) }
+func (s *commitState) noteReply(data []byte)   { _, s.inBlock = s.StateAfter(data) }
 
 // shape returns one of a bounded set of numbers for the latest statement, whatever its values are.
 func (s *commitState) shape() uint8 {
-	return uint8(choice.HashString(0, cmp.Or(dbwire.StatementShape(s.latest), dbwire.StatementShape(s.previous))))
+	return uint8(choice.HashString(0, cmp.Or(s.Shape(s.latest), s.Shape(s.previous))))
 }
 
 // mayDelayCommit reports whether the commit of the next request on a connection may be slow.
-func (dl *delays) mayDelayCommit(server *node, s *commitState) bool {
-	return server.program.Guest.Kind == control.Postgres && !s.inBlock && !dl.run.hasSecondModel() &&
-		!dl.roster.muted && !dl.roster.finished
+func (dl *delays) mayDelayCommit(s *commitState) bool {
+	return s.SlowCommits && !s.inBlock && !dl.run.hasSecondModel() && !dl.roster.muted && !dl.roster.finished
 }
 
 // drawCommitDelay lets the run decide how long a commit takes that begins at a moment. The first one of each statement

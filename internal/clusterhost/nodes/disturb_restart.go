@@ -49,10 +49,9 @@ func (in *injector) restartGracefully(e *episode, n *node) func() {
 // canShutDown reports whether the program of the node runs, and is not shutting down already.
 func (n *node) canShutDown() bool { return n.process != nil && !n.Paused && n.shutdown == nil }
 
-// stopSignal returns the signal that stops the program of the node, and its name. PostgreSQL is deployed with SIGINT,
-// because after SIGTERM it waits for all of its clients to disconnect.
+// stopSignal returns the signal that stops the program of the node, and its name.
 func (n *node) stopSignal() (syscall.Signal, string) {
-	if guest := n.program.Guest; guest != nil && guest.Kind == control.Postgres {
+	if n.database().StopsBySIGINT {
 		return syscall.SIGINT, "SIGINT"
 	}
 	return syscall.SIGTERM, "SIGTERM"

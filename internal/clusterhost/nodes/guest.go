@@ -3,10 +3,12 @@ package nodes
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -64,29 +66,21 @@ func (gs *guests) results() (all []overlay.Guest) {
 	return all
 }
 
-func (n *node) runsMySQL() bool {
-	return n.program.Guest != nil && n.program.Guest.Kind == control.MySQL
+// database returns the one that the node was started as. It has no Kind for any other program.
+func (n *node) database() *dbwire.Database {
+	if n.program.Guest == nil {
+		return db.Of("")
+	}
+	return db.Of(n.program.Guest.Kind)
 }
 
-// databaseKind returns the kind of a reply of PostgreSQL or a command to MySQL or Redis, and else nothing.
+// databaseKind returns the kind of a message that a database's protocol names, and else nothing.
 func databaseKind(from, to *node, data []byte) messageKind {
-	var name string
-	switch {
-	case from.program.Guest != nil && from.program.Guest.Kind == control.Postgres:
-		_, name = dbwire.ClassifyReply(dbwire.Postgres, nil, data)
-	case to.runsMySQL():
-		_, name = dbwire.ClassifyReply(dbwire.MySQL, data, nil)
-	case to.program.Guest != nil && to.program.Guest.Kind == control.Redis:
-		_, name = dbwire.ClassifyReply(dbwire.Redis, data, nil)
+	_, name := to.database().Classify(data, nil)
+	if from.database().NamesReplies {
+		_, name = from.database().Classify(nil, data)
 	}
 	return messageKind(name)
-}
-
-// kindsOfPrograms has the known servers that a test may also start by StartServer.
-var kindsOfPrograms = map[string]control.GuestKind{
-	"postgres":     control.Postgres,
-	"redis-server": control.Redis, "redis-sentinel": control.Redis,
-	"valkey-server": control.Redis, "valkey-sentinel": control.Redis,
 }
 
 // serverKind returns which database a node runs, or nothing for any other program.
@@ -97,7 +91,8 @@ func (n *node) serverKind() control.GuestKind {
 	case n.program.Guest.Kind != "":
 		return n.program.Guest.Kind
 	}
-	return kindsOfPrograms[filepath.Base(n.program.Program)]
+	name := filepath.Base(n.program.Program) // A test may also start a database by StartServer.
+	return db.Find(func(d *dbwire.Database) bool { return slices.Contains(d.Replicas, name) }).Kind
 }
 
 // isServerTraffic reports whether two nodes run the same database, so that they exchange replication and heartbeats.

@@ -9,12 +9,12 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/dockerapi"
-	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/servers"
 )
 
 // images chooses the installed servers that stand in for images. The runs of a search share it.
 type images struct {
-	installed []*guest.Program
+	installed []*servers.Server
 	unusable  error // unusable says why other servers of this machine are left out.
 
 	mu      sync.Mutex // mu guards the following fields.
@@ -24,7 +24,7 @@ type images struct {
 
 func findImages() *images {
 	all := &images{}
-	all.installed, all.unusable = guest.Installed()
+	all.installed, all.unusable = servers.Installed()
 	return all
 }
 
@@ -60,14 +60,11 @@ func (l *Local) Notices() []string {
 }
 
 // choose returns the server for an image, and notes a mismatch. The error is a dockerapi.Refusal.
-func (all *images) choose(image dockerapi.Image) (*guest.Program, error) {
-	candidates := slices.DeleteFunc(slices.Clone(all.installed), func(p *guest.Program) bool {
-		product := dockerapi.Product(p.Name)
-		return (product == dockerapi.Postgres) != (image.Product == dockerapi.Postgres) ||
-			product.IsMySQL() != image.Product.IsMySQL() ||
-			image.Extension != "" && !p.HasExtension(image.Extension)
+func (all *images) choose(image dockerapi.Image) (*servers.Server, error) {
+	candidates := slices.DeleteFunc(slices.Clone(all.installed), func(p *servers.Server) bool {
+		return p.Kind != image.Product.Kind || image.Extension != "" && !p.HasExtension(image.Extension)
 	})
-	wanted := strings.TrimSpace(string(image.Product) + " " + image.Version)
+	wanted := strings.TrimSpace(image.Product.Name + " " + image.Version)
 	if image.Extension != "" {
 		wanted += " with the extension " + image.Extension
 	}
@@ -89,16 +86,16 @@ func (all *images) choose(image dockerapi.Image) (*guest.Program, error) {
 // nearest returns the newest server of the series that an image asks for. Without one, it returns the next newer
 // version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace each other,
 // and so do MySQL and MariaDB.
-func nearest(candidates []*guest.Program, image dockerapi.Image) (_ *guest.Program, matches bool) {
-	own := slices.DeleteFunc(slices.Clone(candidates), func(p *guest.Program) bool {
-		return p.Name != string(image.Product)
+func nearest(candidates []*servers.Server, image dockerapi.Image) (_ *servers.Server, matches bool) {
+	own := slices.DeleteFunc(slices.Clone(candidates), func(p *servers.Server) bool {
+		return p.Name != image.Product.Name
 	})
-	byVersion := func(a, b *guest.Program) int { return slices.Compare(numbersOf(a.Version), numbersOf(b.Version)) }
+	byVersion := func(a, b *servers.Server) int { return slices.Compare(numbersOf(a.Version), numbersOf(b.Version)) }
 	if len(own) == 0 {
 		return slices.MaxFunc(candidates, byVersion), false
 	}
 	wanted := numbersOf(image.Version)
-	var same, newer []*guest.Program
+	var same, newer []*servers.Server
 	for _, p := range own {
 		series := numbersOf(p.Version)
 		switch slices.Compare(series[:min(len(series), len(wanted))], wanted) {

@@ -5,29 +5,37 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/dockerapi"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/servers"
+	"github.com/windtunnel/windtunnel/internal/db"
 )
 
 func TestTheTagChoosesAmongInstalledVersions(t *testing.T) {
-	installed := []*guest.Program{
-		{Name: "PostgreSQL", Version: "17.2"}, {Name: "PostgreSQL", Version: "15.18"},
-		{Name: "PostgreSQL", Version: "15.4"}, {Name: "Redis", Version: "7.0.15"}, {Name: "Redis", Version: "7.4.1"},
+	pg := &dockerapi.Product{Name: "PostgreSQL", Database: db.Of(control.Postgres)}
+	redis := &dockerapi.Product{Name: "Redis", Database: db.Of(control.Redis)}
+	valkey := &dockerapi.Product{Name: "Valkey", Database: redis.Database}
+	of := func(p *dockerapi.Product, version string) *servers.Server {
+		return &servers.Server{Kind: p.Kind, Program: &guest.Program{Name: p.Name, Version: version}}
+	}
+	installed := []*servers.Server{
+		of(pg, "17.2"), of(pg, "15.18"), of(pg, "15.4"), of(redis, "7.0.15"), of(redis, "7.4.1"),
 	}
 	for _, c := range []struct {
-		product       dockerapi.Product
+		product       *dockerapi.Product
 		version, want string
 		matches       bool
 	}{
-		{dockerapi.Postgres, "", "17.2", true},
-		{dockerapi.Postgres, "15", "15.18", true},
-		{dockerapi.Postgres, "16", "17.2", false},
-		{dockerapi.Postgres, "9", "15.4", false},
-		{dockerapi.Postgres, "18", "17.2", false},
-		{dockerapi.Redis, "7", "7.4.1", true},
-		{dockerapi.Redis, "7.0", "7.0.15", true},
-		{dockerapi.Redis, "7.2", "7.4.1", false},
-		{dockerapi.Valkey, "7", "7.4.1", false},
+		{pg, "", "17.2", true},
+		{pg, "15", "15.18", true},
+		{pg, "16", "17.2", false},
+		{pg, "9", "15.4", false},
+		{pg, "18", "17.2", false},
+		{redis, "7", "7.4.1", true},
+		{redis, "7.0", "7.0.15", true},
+		{redis, "7.2", "7.4.1", false},
+		{valkey, "7", "7.4.1", false},
 	} {
 		l := &Local{images: &images{installed: installed}}
 		for run := range 2 {
@@ -37,6 +45,6 @@ func TestTheTagChoosesAmongInstalledVersions(t *testing.T) {
 			require.Equal(t, !c.matches && run == 0, len(l.Notices()) == 1, "a mismatch is said once: %v", c)
 		}
 	}
-	_, err := (&images{}).choose(dockerapi.Image{Name: "redis:7", Product: dockerapi.Redis, Version: "7"})
+	_, err := (&images{}).choose(dockerapi.Image{Name: "redis:7", Product: redis, Version: "7"})
 	require.Equal(t, dockerapi.Refusal("the image redis:7 (install Redis 7, or add its folder to PATH)"), err)
 }

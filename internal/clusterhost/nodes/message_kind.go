@@ -10,7 +10,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
 // A messageKind is what similar messages have in common, without their ids and values: "GET /orders/*". It is part of
@@ -38,8 +37,8 @@ func (known messageKinds) classify(from, to *node, conn *network.Conn, f frame) 
 	if request := known.requests[f.Conn]; onConnection && conn.Client() != from.Endpoint && request != "" {
 		kind += " for " + request
 	}
-	if guest := from.program.Guest; guest != nil && onConnection {
-		if _, name := dbwire.ClassifyReply(dbwire.Protocol(guest.Kind), known.latest[f.Conn], f.Data); name != "" {
+	if onConnection {
+		if _, name := from.database().Classify(known.latest[f.Conn], f.Data); name != "" {
 			kind = messageKind("the reply to " + name)
 		}
 	}

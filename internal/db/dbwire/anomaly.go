@@ -89,14 +89,14 @@ func (t *Transaction) Covers(from, until time.Duration) bool {
 
 // sees returns a moment whose data a statement may have read.
 func (t *Transaction) sees(s *Statement) time.Duration {
-	if t.Protocol == MySQL { // The first plain read takes the snapshot. Other statements see the latest data.
-		isPlain := func(s *Statement) bool { return len(s.Read) > 0 && len(s.Written) == 0 && !s.locks }
+	if t.Database.SnapshotAtFirstRead { // Only plain reads use it. Other statements see the latest data.
+		isPlain := func(s *Statement) bool { return len(s.Read) > 0 && len(s.Written) == 0 && !s.Locks }
 		if first := slices.IndexFunc(t.Statements, isPlain); t.Isolation == RepeatableRead && isPlain(s) {
 			return t.Statements[first].At
 		}
 		return s.At
 	}
-	if first := t.Statements[0]; slices.Contains(first.mentions, "repeatable") {
+	if first := t.Statements[0]; slices.Contains(first.Mentions, "repeatable") {
 		return first.At
 	}
 	return s.At
@@ -109,7 +109,7 @@ func anyPair(t, other *Transaction, holds func(a, b *Statement) bool) bool {
 }
 
 func deadlock(victim *Transaction, near []*Transaction) Anomaly {
-	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool { return s.failsWith("40P01", "1213") })
+	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool { return s.Cause == Deadlocked })
 	if at < 0 {
 		return Anomaly{}
 	}
@@ -125,17 +125,17 @@ func deadlock(victim *Transaction, near []*Transaction) Anomaly {
 // lostUpdate looks for a read by the client, another one's commit, and then a write that depends on the read.
 func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 	for _, write := range t.Statements {
-		if !t.Committed || len(write.overwrites) == 0 || write.rows == 0 {
+		if !t.Committed || len(write.Overwrites) == 0 || write.Rows == 0 {
 			continue
 		}
 		reader, read := latestRead(t, write, near)
-		if read == nil || read.locks {
+		if read == nil || read.Locks {
 			continue
 		}
 		for _, other := range near {
 			between := other.Committed && other.Last().Done > reader.sees(read) && other.Last().Done <= write.Done
 			overwritten := slices.IndexFunc(other.Statements, func(s *Statement) bool {
-				return s.rows > 0 && s.Conflicts(write.Access) && overlap(s.changes, write.overwrites)
+				return s.Rows > 0 && s.Conflicts(write.Access) && overlap(s.Changes, write.Overwrites)
 			})
 			if !between || overwritten < 0 || other == reader || t.sameGoroutine(other) {
 				continue
@@ -158,7 +158,7 @@ func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *
 			for _, s := range candidate.Statements {
 				precedes := candidate.Client == t.Client && s.Done != 0 && s.Done <= write.At
 				reads := len(s.Written) == 0 && s.Conflicts(write.Access) &&
-					(overlap(s.mentions, write.overwrites) || slices.Contains(s.mentions, "*"))
+					(overlap(s.Mentions, write.Overwrites) || slices.Contains(s.Mentions, "*"))
 				if precedes && reads && (read == nil || s.At > read.At) {
 					reader, read = candidate, s
 				}

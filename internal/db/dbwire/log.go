@@ -2,19 +2,8 @@ package dbwire
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-)
-
-// Protocol is what a server speaks. It is empty if that is not known.
-type Protocol string
-
-// The protocols.
-const (
-	Postgres Protocol = "postgres"
-	MySQL    Protocol = "mysql" // MariaDB speaks it, too.
-	Redis    Protocol = "redis"
 )
 
 // ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these out.
@@ -25,31 +14,41 @@ type Statement struct {
 	Text   string // on one line, with the values of its parameters
 	Result string // the first rows, the number of changed ones, or the error
 	Failed bool
+	Cause  Cause
 	// At is when it has reached the server, and Done when the server has replied; 0: never. Computing takes no virtual
 	// time, so a statement that takes some has waited.
 	At, Done time.Duration
 	Access
-
-	rows int // that it has returned or changed
+	Rows int // that it has returned or changed
 }
 
-// describeRows returns the result of a statement that has returned rows, given the first ones.
-func (s *Statement) describeRows(first []string) string {
-	if s.rows > len(first) {
-		return fmt.Sprintf("%d rows: %s ...", s.rows, strings.Join(first, " "))
+// MaxRows is the number of rows of a result that are shown.
+const MaxRows = 3
+
+// DescribeRows returns the result of a statement that has returned rows, given the first ones.
+func (s *Statement) DescribeRows(first []string) string {
+	if s.Rows > len(first) {
+		return fmt.Sprintf("%d rows: %s ...", s.Rows, strings.Join(first, " "))
 	}
 	return strings.Join(first, " ")
 }
 
-// failsWith reports whether the statement has one of some errors: an SQLSTATE of PostgreSQL, or a number of MySQL.
-func (s *Statement) failsWith(codes ...string) bool {
-	code, _, _ := strings.Cut(strings.TrimPrefix(s.Result, "ERROR "), " ")
-	return s.Failed && slices.Contains(codes, strings.TrimSuffix(code, ":"))
-}
+// Cause is an error that anomalies consist of. Other errors have the zero value.
+type Cause int
+
+// The causes.
+const (
+	Deadlocked Cause = iota + 1
+	NotUnique
+	NoParent // of a foreign key
+)
+
+// The default isolation levels of PostgreSQL and of MySQL.
+const ReadCommitted, RepeatableRead = "read committed", "repeatable read"
 
 // Transaction is the statements from BEGIN to COMMIT or from MULTI to EXEC, or one outside of these.
 type Transaction struct {
-	Protocol       Protocol
+	Database       *Database
 	Server, Client string // names of nodes
 	Conn           uint64
 	Statements     []*Statement // at least one
@@ -60,7 +59,7 @@ type Transaction struct {
 	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
 	Goroutine uint32
 
-	previous *Transaction // This is the latest earlier one with the same Client and Goroutine; see linkGoroutines.
+	previous *Transaction // the latest earlier one with the same Client and Goroutine; see linkGoroutines.
 }
 
 // Last returns the last statement.
@@ -78,52 +77,43 @@ func (t *Transaction) Writes() bool {
 
 // Log collects the transactions of one server. Call its methods in the order of the traffic.
 type Log struct {
-	Protocol     Protocol
+	Database     *Database
 	Server       string
 	Isolation    string // the default level of new sessions; empty if it is not known
 	Transactions []*Transaction
+	Scripts      map[string]string // stored by clients, by their hashes
 
-	decoders map[uint64]decoder
-	scripts  map[string]string // of Redis, by SHA-1
-	// greetings has what the server has sent before the first request of each connection. MySQL speaks first.
+	decoders map[uint64]Decoder
+	// greetings has what the server has sent before the first request of each connection.
 	greetings map[uint64][]byte
 }
 
-// A decoder follows one connection.
-type decoder interface {
-	request(data []byte, at time.Duration)
-	reply(data []byte, at time.Duration)
+// A Decoder follows one connection.
+type Decoder interface {
+	Request(data []byte, at time.Duration)
+	Reply(data []byte, at time.Duration)
 }
 
 // Request takes bytes that a client has sent on a connection.
 func (l *Log) Request(conn uint64, client string, data []byte, at time.Duration) {
 	if l.decoders == nil {
-		l.decoders, l.scripts = map[uint64]decoder{}, map[string]string{}
+		l.decoders, l.Scripts = map[uint64]Decoder{}, map[string]string{}
 	}
 	if l.decoders[conn] == nil {
-		s := session{log: l, conn: conn, client: client, isolation: l.Isolation}
-		switch l.Protocol {
-		case Postgres:
-			l.decoders[conn] = &postgresDecoder{
-				session: s, prepared: map[string]*prepared{}, portals: map[string]*portal{},
-			}
-		case MySQL:
-			l.decoders[conn] = newMySQLDecoder(s, l.greetings[conn])
-			delete(l.greetings, conn)
-		case Redis:
-			l.decoders[conn] = &redisDecoder{session: s}
-		default:
-			return
-		}
+		c := Connection{Log: l, conn: conn, client: client, Isolation: l.Isolation}
+		l.decoders[conn] = l.Database.NewDecoder(c, l.greetings[conn])
+		delete(l.greetings, conn)
 	}
-	l.decoders[conn].request(data, at)
+	if d := l.decoders[conn]; d != nil {
+		d.Request(data, at)
+	}
 }
 
 // Reply takes bytes that the server has sent on a connection.
 func (l *Log) Reply(conn uint64, data []byte, at time.Duration) {
 	if d := l.decoders[conn]; d != nil {
-		d.reply(data, at)
-	} else if l.Protocol == MySQL {
+		d.Reply(data, at)
+	} else if l.Database.SpeaksFirst {
 		if l.greetings == nil {
 			l.greetings = map[uint64][]byte{}
 		}
@@ -131,22 +121,22 @@ func (l *Log) Reply(conn uint64, data []byte, at time.Duration) {
 	}
 }
 
-// session is what the decoders of all protocols have.
-type session struct {
-	log               *Log
+// Connection is what the decoders of all protocols have.
+type Connection struct {
+	Log               *Log
 	conn              uint64
 	client            string
-	isolation         string       // of the transactions that set none
-	open              *Transaction // nil: the next statement begins one
-	requests, replies []byte       // not yet whole messages
+	Isolation         string       // of the transactions that set none
+	Open              *Transaction // nil: the next statement begins one
+	Requests, Replies []byte       // not yet whole messages
 }
 
-// add appends a statement to the open transaction.
-func (s *session) add(statement *Statement) {
-	if s.open == nil {
-		s.open = &Transaction{Protocol: s.log.Protocol, Server: s.log.Server, Client: s.client, Conn: s.conn}
-		s.open.Isolation = s.isolation
-		s.log.Transactions = append(s.log.Transactions, s.open)
+// Add appends a statement to the open transaction.
+func (s *Connection) Add(statement *Statement) {
+	if s.Open == nil {
+		s.Open = &Transaction{Database: s.Log.Database, Server: s.Log.Server, Client: s.client, Conn: s.conn}
+		s.Open.Isolation = s.Isolation
+		s.Log.Transactions = append(s.Log.Transactions, s.Open)
 	}
-	s.open.Statements = append(s.open.Statements, statement)
+	s.Open.Statements = append(s.Open.Statements, statement)
 }

@@ -43,7 +43,7 @@ func (t *Transaction) recent(earlier int) (all []*Transaction) {
 // reads returns what a statement reads without a lock. The constants of one that also writes describe the written rows.
 func (s *Statement) reads() Access {
 	switch {
-	case s.locks:
+	case s.Locks:
 		return Access{}
 	case len(s.Written) > 0:
 		return Access{Read: s.Read}
@@ -55,9 +55,9 @@ func (s *Statement) reads() Access {
 // look for their rows without locking those that are inserted later.
 func (s *Statement) dependsOn(write *Statement) bool {
 	looksIn := s.deletes && overlap(s.Written, write.Written) ||
-		s.locks && s.rows == 0 && overlap(s.Read, write.Written)
+		s.Locks && s.Rows == 0 && overlap(s.Read, write.Written)
 	looksFor := looksIn && write.inserts && s.sameRows(write.Access)
-	return write.rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
+	return write.Rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
 }
 
 // missedBy returns the transactions in which the sender of t has read data that t's writes may rest on, and has not
@@ -70,7 +70,7 @@ func missedBy(t, writer *Transaction) []*Transaction {
 		return nil
 	}
 	var repeated []string
-	elsewhere := map[string]*Transaction{} // It has the reads on other connections, by their text.
+	elsewhere := map[string]*Transaction{} // the reads on other connections, by their text
 	for _, reader := range t.recent(maxEarlier) {
 		var fresh []string
 		for _, read := range reader.Statements {
@@ -94,10 +94,10 @@ func missedBy(t, writer *Transaction) []*Transaction {
 // writeSameRow reports whether both statements update a row, or one has deleted the row that the other writes.
 func writeSameRow(a, b *Statement) bool {
 	if a.deletes != b.deletes {
-		return a.rows > 0 && b.rows > 0 && overlap(a.Written, b.Written) && a.sameRows(b.Access) &&
+		return a.Rows > 0 && b.Rows > 0 && overlap(a.Written, b.Written) && a.sameRows(b.Access) &&
 			a.sharesConstant(b.Access)
 	}
-	return len(a.changes) > 0 && len(b.changes) > 0 && a.Conflicts(b.Access)
+	return len(a.Changes) > 0 && len(b.Changes) > 0 && a.Conflicts(b.Access)
 }
 
 // writeSkew looks for two transactions that write different rows, each of which the other's sender has read before.
@@ -144,7 +144,7 @@ func checkThenAct(t *Transaction, near []*Transaction) Anomaly {
 
 // duplicateKey looks for a write that violates a unique constraint, after a read that has missed the other row.
 func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
-	fails := func(s *Statement) bool { return s.failsWith("23505", "1062") }
+	fails := func(s *Statement) bool { return s.Cause == NotUnique }
 	writesTable := func(s, failed *Statement) bool { return overlap(s.Written, failed.Written) }
 	return violation(t, near, DuplicateKey, fails, writesTable)
 }
@@ -152,7 +152,7 @@ func duplicateKey(t *Transaction, near []*Transaction) Anomaly {
 // missingRow looks for a write that violates a foreign key or finds no row, after a read that has missed a deletion.
 func missingRow(t *Transaction, near []*Transaction) Anomaly {
 	fails := func(s *Statement) bool {
-		return s.failsWith("23503", "1452") || len(s.changes) > 0 && s.rows == 0 && s.Done != 0 && !s.Failed
+		return s.Cause == NoParent || len(s.Changes) > 0 && s.Rows == 0 && s.Done != 0 && !s.Failed
 	}
 	deletes := func(s, failed *Statement) bool { return s.deletes && (failed.Failed || s.Conflicts(failed.Access)) }
 	return violation(t, near, CheckThenAct, fails, deletes)
@@ -169,7 +169,7 @@ func violation(
 		return Anomaly{}
 	}
 	failed := t.Statements[at]
-	isCause := func(s *Statement) bool { return s.rows > 0 && causes(s, failed) }
+	isCause := func(s *Statement) bool { return s.Rows > 0 && causes(s, failed) }
 	for _, other := range slices.Backward(near) {
 		if other.Last().Done > failed.Done || !slices.ContainsFunc(other.Statements, isCause) {
 			continue
@@ -184,6 +184,6 @@ func violation(
 // changesRows reports whether the transaction has committed a change.
 func (t *Transaction) changesRows() bool {
 	return t.Committed && slices.ContainsFunc(t.Statements, func(s *Statement) bool {
-		return len(s.Written) > 0 && s.rows > 0
+		return len(s.Written) > 0 && s.Rows > 0
 	})
 }

@@ -228,7 +228,7 @@ func TestWhatCannotBeCheckedIsNoPassAndNoRace(t *testing.T) {
 	restless.Restless = []string{"t"}
 	for name, test := range map[string]struct {
 		run    Run
-		serial []Run // They are returned in turn.
+		serial []Run // returned in turn
 		want   Finding
 	}{
 		"no effect":    {runOf(0, "n|0", "n|0", ok), []Run{runOf(0, "n|0", "n|0", ok)}, NoEffect},
@@ -315,7 +315,7 @@ func TestOrdersMayLeaveOutFailedRequests(t *testing.T) {
 func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
 	limited, busy := Response{Declined, "status 429 slow down"}, Response{Errored, "status 503"}
 	for name, test := range map[string]struct {
-		serial, concurrent Response // They are those of the second request.
+		serial, concurrent Response // the responses to the second request
 		after              string
 		finding            Finding
 		throttled          bool

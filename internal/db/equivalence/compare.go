@@ -11,8 +11,8 @@ type Result int
 // The results.
 const (
 	Equal          Result = iota // The runs are equal up to a renaming of fresh values.
-	Different                    // They began alike and ended differently.
-	DifferentStart               // They began differently, in a way that may have mattered.
+	Different                    // The runs began alike and ended differently.
+	DifferentStart               // The runs began differently, in a way that may have mattered.
 	TooComplex                   // The search for a renaming has reached its limit.
 )
 

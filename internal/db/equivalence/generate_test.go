@@ -27,7 +27,7 @@ type generated struct {
 	Requests   int
 	ID         freshKind   // ID is the kind of the orders' primary key.
 	ForeignKey bool        // ForeignKey says that the schema declares the reference from items to orders.
-	Columns    []freshKind // These are further columns of orders.
+	Columns    []freshKind // further columns of orders
 	Secret     freshKind   // Secret is the kind of the value that is rotated, or that claims a seat.
 	AtStart    bool        // AtStart says that the service draws its first secret when it starts.
 	Wrapping   wrapping
@@ -116,7 +116,7 @@ func (w *world) fresh(kind freshKind) string {
 	value := freshKinds[kind](w)
 	switch w.Wrapping {
 	case inJSON:
-		text, _ := json.Marshal(map[string]any{"total": 10, "value": value}) // It has a number and a string.
+		text, _ := json.Marshal(map[string]any{"total": 10, "value": value})
 		return string(text)
 	case inText:
 		return "it is " + value + " for 10"
@@ -147,7 +147,7 @@ func (w *world) handler(request int, response *Response) []func() {
 		if w.Race != wrongReference {
 			w.tables["items"] = append(w.tables["items"], []string{order[0], fmt.Sprint("item", request)})
 		}
-		if text, _ := json.Marshal(order); w.Responds { // It has only strings.
+		if text, _ := json.Marshal(order); w.Responds {
 			response.Text = "200 " + string(text)
 		}
 	}

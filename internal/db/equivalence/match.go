@@ -44,7 +44,7 @@ type matcher struct {
 	steps     int  // steps counts the pairs of rows that were tried.
 	sawRandom bool // sawRandom says that a value was accepted only because it is random.
 
-	table, column string // These say where the value stands that is being compared.
+	table, column string // the place of the value that is being compared
 	old           map[columnID]map[string]bool
 }
 

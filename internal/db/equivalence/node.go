@@ -15,8 +15,8 @@ type shape int
 const (
 	leaf shape = iota
 	null
-	list // Its children are compared in order.
-	bag  // Its children are compared in any order.
+	list // children compared in order
+	bag  // children compared in any order
 )
 
 // A node is a row, a response, or a part of one. JSON is taken apart, so that a fresh field does not hide the others.

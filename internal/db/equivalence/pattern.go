@@ -9,13 +9,13 @@ type origin int
 
 const (
 	computed origin = iota // Only the same text matches, or a corresponding time.
-	clock                  // It is a time that is known to move with the clock.
-	sequence               // It is an ID, which is renamed within its sequence.
-	token                  // It is random and unique, and is renamed.
-	random                 // It is random, but may repeat by chance. Any text matches.
-	words                  // Its parts are the results of splitWords.
-	numbers                // Its parts are the results of splitDigits.
-	framed                 // Its one part stands between a constant prefix and suffix.
+	clock                  // a time that is known to move with the clock
+	sequence               // an ID, which is renamed within its sequence
+	token                  // a random and unique value, which is renamed
+	random                 // a random value that may repeat by chance; any text matches
+	words                  // parts from splitWords
+	numbers                // parts from splitDigits
+	framed                 // one part between a constant prefix and suffix
 )
 
 // A pattern is a text of a reference, with what is known about its fresh parts.
@@ -69,7 +69,7 @@ func (p *pattern) similarity(text string) (score int) {
 		return 0
 	case p.text == text:
 		return 1 + len(splitWords(text))
-	case !strings.ContainsAny(text, ` ,:="`): // It is one word.
+	case !strings.ContainsAny(text, ` ,:="`): // one word
 	default:
 		own, others = splitWords(p.text), splitWords(text)
 	}

@@ -30,17 +30,17 @@ const (
 
 type rowID struct {
 	phase phase
-	table string // It is empty for a response.
+	table string // empty for a response
 	index int
 }
 
 // A section has the rows of one table, or one response, that have to be paired between the reference and another run.
 type section struct {
 	table    string
-	request  int // It counts from 1, and is 0 for a table.
+	request  int // from 1; 0 for a table
 	columns  []Column
-	expected []*node // These belong to the reference.
-	optional []bool  // It says for each expected row whether the other run may lack it.
+	expected []*node // the rows of the reference
+	optional []bool  // for each expected row, whether the other run may lack it
 	actual   []*node
 }
 

@@ -75,7 +75,7 @@ type Outcome int
 const (
 	NotSent   Outcome = iota
 	Responded         // The response is compared.
-	Rejected          // It is like Responded, but says that the request is wrong, as the statuses 400 and 404 do.
+	Rejected          // like Responded, but the request is wrong, as with the statuses 400 and 404
 	Declined          // The service has refused the request, which must have no effect.
 	Errored           // The service has reported an error of its own. The request may have taken effect.
 	Unknown           // There is no response. The request may have taken effect.

@@ -49,11 +49,11 @@ func importRules() []importRule {
 				"core", "core/rpc", "core/wire", "internal/abi/control",
 				"internal/process/group", "internal/base/peers",
 				"internal/abi/handshake",
-				"internal/db/dbwire", "internal/base/eventtext", "internal/findings",
+				"internal/db/...", "internal/base/eventtext", "internal/findings",
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/evidence", "internal/process/firewall",
 				"internal/process/memfile", "internal/abi/records", "sim/...",
-				"internal/db/equivalence", "internal/base/textfmt", "internal/base/gotool",
+				"internal/base/textfmt", "internal/base/gotool",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -126,6 +126,9 @@ func toolRules() []importRule {
 			of:   []string{"internal/clusterhost/network", "internal/clusterhost/eventqueue"},
 			only: []string{"internal/clusterhost/eventqueue", "internal/abi/shm", "sim/choice"},
 			why:  "the network of a cluster knows no processes, disks or databases",
+		}, {
+			of: []string{"internal/clusterhost/guest"}, never: []string{"internal/db/..."},
+			tests: []string{"internal/db/..."}, why: "it only runs a process; package servers knows the databases",
 		}, {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {

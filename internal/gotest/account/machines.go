@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -45,7 +45,7 @@ func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []Machin
 		}
 		f := MachineFault{Kind: fault.Kind, Node: fault.Node, At: fault.At, What: fault.Text, Place: place(fault.Stack)}
 		f.onDatabase = slices.ContainsFunc(r.Guests, func(g overlay.Guest) bool {
-			return g.Node == fault.Node && control.GuestKind(g.Protocol).IsSQL()
+			return g.Node == fault.Node && db.Of(g.Protocol).SQL
 		})
 		for _, loss := range fault.Lost {
 			f.Lost = append(f.Lost, LostChange{loss.What, place(loss.Stack)})

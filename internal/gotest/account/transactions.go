@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -40,7 +41,7 @@ var probe = regexp.MustCompile(
 
 // transactionsOf returns those of a server, by their beginning, without the muted ones.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
-	log := dbwire.Log{Protocol: dbwire.Protocol(g.Protocol), Server: g.Node, Isolation: g.Isolation}
+	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
 	senders := map[moment]uint32{} // the goroutines of the requests that are not muted
 	for _, s := range g.Traffic {
@@ -159,7 +160,7 @@ func scoreTransactions(all []*dbwire.Transaction, message string, hits []disrupt
 	writesNamedTable := func(s *dbwire.Statement) bool { return sharesValue(s.Written, words) }
 	for _, t := range all {
 		values[t] = valuesOf(t)
-		if t.Protocol != dbwire.Redis && slices.ContainsFunc(t.Statements, writesNamedTable) {
+		if t.Database.SQL && slices.ContainsFunc(t.Statements, writesNamedTable) {
 			scores[t] += scoreTable
 		}
 		if sharesValue(values[t], named) {
@@ -217,7 +218,7 @@ var quotedPattern = regexp.MustCompile(`'[^']*'`)
 func valuesOf(t *dbwire.Transaction) (values []string) {
 	for _, s := range t.Statements {
 		text := strings.Join(quotedPattern.FindAllString(s.Text, -1), " ")
-		if t.Protocol == dbwire.Redis {
+		if !t.Database.SQL {
 			text = strings.Join(slices.Concat(s.Read, s.Written), " ")
 		}
 		values = append(values, keyPattern.FindAllString(text, -1)...)

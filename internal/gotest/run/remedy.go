@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -46,22 +47,15 @@ func refusalOf(r overlay.Result, refused []nodes.Refusal) *RefusedError {
 func serverAt(port int) (flag, name string) {
 	const nearby = 10
 	isLike := func(usual int) bool { return port%10_000 >= usual && port%10_000 < usual+nearby || port/10 == usual }
-	switch {
+	switch d := db.Find(func(d *dbwire.Database) bool { return isLike(d.Port) }); {
 	case port == shm.DockerPort, port == shm.DockerPort+1: // The second is that of TLS.
 		return dockerServer, "Docker"
-	case port == control.PostgresPort:
-		return "postgres://USER@localhost/DATABASE", "PostgreSQL on localhost"
-	case port == control.MySQLPort:
-		return "mysql://USER:PASSWORD@localhost/DATABASE", "MySQL on localhost"
-	case port == control.RedisPort:
-		return string(control.Redis), "Redis on localhost"
-	case isLike(control.PostgresPort):
-		return fmt.Sprintf("postgres://USER@localhost:%d/DATABASE", port), fmt.Sprintf("a server at localhost:%d", port)
-	case isLike(control.MySQLPort):
-		return fmt.Sprintf("mysql://USER:PASSWORD@localhost:%d/DATABASE", port),
-			fmt.Sprintf("a server at localhost:%d", port)
-	case isLike(control.RedisPort):
-		return fmt.Sprint("redis://localhost:", port), fmt.Sprintf("a server at localhost:%d", port)
+	case port == d.Port && d.SQL:
+		return fmt.Sprintf(d.URL, "localhost"), d.Name + " on localhost"
+	case port == d.Port && d.Kind != "":
+		return string(d.Kind), d.Name + " on localhost"
+	case d.Kind != "":
+		return fmt.Sprintf(d.URL, fmt.Sprint("localhost:", port)), fmt.Sprintf("a server at localhost:%d", port)
 	}
 	return "", ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -17,15 +18,15 @@ func TestWithHasAServerForEachPort(t *testing.T) {
 		"redis", "redis://:pw@localhost:6380/3",
 	}}.servers()
 	require.NoError(t, err)
-	login := func(user, database string) nodes.Login { return nodes.Login{User: user, Database: database} }
+	login := func(user, database string) dbwire.Login { return dbwire.Login{User: user, Database: database} }
 	require.Equal(t, []nodes.LocalServer{
 		{
 			Name: "postgres", Kind: control.Postgres, Port: 5432,
-			Logins: []nodes.Login{login("ann", "shop"), login("bob", "bob")},
+			Logins: []dbwire.Login{login("ann", "shop"), login("bob", "bob")},
 		},
 		{
 			Name: "postgres-5433", Kind: control.Postgres, Port: 5433,
-			Logins: []nodes.Login{login("postgres", "postgres")},
+			Logins: []dbwire.Login{login("postgres", "postgres")},
 		},
 		{Name: "redis", Kind: control.Redis, Port: 6379},
 		{Name: "redis-6380", Kind: control.Redis, Port: 6380, Password: "pw"},

@@ -8,8 +8,7 @@ static int log_fd = -1; // the segment of the log that this process has opened l
 
 // note_open is called for each file that is opened, and with an empty path for each descriptor that is closed.
 void note_open(int fd, const char *path) {
-	static const char segment[] = "pg_wal/0"; // its name begins with the timeline
-	if (!strncmp(path, segment, sizeof segment - 1)) {
+	if (world && *world->commit_log && !strncmp(path, world->commit_log, strlen(world->commit_log))) {
 		log_fd = fd;
 	} else if (fd == log_fd) {
 		log_fd = -1;

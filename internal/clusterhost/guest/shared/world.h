@@ -59,7 +59,7 @@ struct world {
 	uint32_t lacks;
 	uint32_t delayed_calls; // a class
 	uint8_t catches_instructions;
-	uint8_t keeps_relation_cache; // see remove_name
+	char commit_log[16], kept_file[24]; // see Program in program_linux.go
 	uint8_t is_pinned;
 	uint32_t cpu; // the real one on which it runs, if it is pinned
 	char refusals[MAX_REFUSALS][128]; // what the guest has used that is not simulated

@@ -67,9 +67,7 @@ long remove_name(int base, const char *text, int flags) {
 	struct path *p = &first_path;
 	long error = find_old(p, base, text);
 	if (error) return error;
-	// PostgreSQL discards this cache when it starts, and its first session spends long on building it again. A
-	// snapshot is of a server that was shut down, so its cache is valid.
-	if (world->keeps_relation_cache && !strcmp(last_name(p), "pg_internal.init")) return 0;
+	if (*world->kept_file && !strcmp(last_name(p), world->kept_file)) return 0;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_ROOT) return -EBUSY;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_DOTS) return -ENOTEMPTY;
 	mode_t covered = covered_type(p);

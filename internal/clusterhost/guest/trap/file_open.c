@@ -163,7 +163,7 @@ long open_path(struct call *c, int base, const char *text, int flags, int mode) 
 	if (fd < 0) fd = open_resolved(c, base, text, given, mode);
 	if (fd < 0 || descriptor(fd)->kind != ON_DISK) return fd;
 	if (flags & EMULATED_FLAGS) set_emulated(fd, flags);
-	descriptor(fd)->file.is_log = !strncmp(text, "pg_wal/0", 8); // the name begins with the timeline
+	descriptor(fd)->file.is_log = *world->commit_log && !strncmp(text, world->commit_log, strlen(world->commit_log));
 	return fd;
 }
 

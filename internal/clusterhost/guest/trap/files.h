@@ -9,7 +9,7 @@ struct open_file {
 	uint8_t emulated;  // the flags that the kernel was not given; see file_of
 	bool is_examined;  // the fields that follow are valid, and so are shown and emulated
 	bool is_regular, is_writable, appends;
-	bool is_log; // it is a segment of PostgreSQL's log
+	bool is_log; // a part of world->commit_log
 };
 
 void start_disk(void);

@@ -1,0 +1,85 @@
+// Package dbwire has what the packages of all databases share. Each of those describes itself by a Database.
+//
+// A Log turns the traffic of a server into transactions with readable statements, and FindAnomalies looks for known
+// patterns among them. A Session is a minimal client for migrations and checks: a full driver would become a dependency
+// of every user, and override the version of the driver that they test.
+//
+// The traffic comes from programs under test. Malformed input gives fewer statements, never a panic.
+//
+//simvet:outside it serves the host of a cluster, and tests
+package dbwire
+
+import (
+	"net/url"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// Database is what the simulation knows of a kind of server. Package servers knows how to start it.
+type Database struct {
+	Protocol
+	Kind       control.GuestKind
+	Name       string
+	Port       int
+	Schemes    []string       // of its URLs
+	URL        string         // a value of --with, with %s for the host
+	Socket     string         // the name of its Unix socket, before the port
+	Replicas   []string       // programs whose traffic with each other is replication
+	LockFile   string         // a file that prevents a start if a power cut has left it empty
+	DialTime   time.Duration  // to accept a connection on localhost
+	NewTracker func() Tracker // nil if each reply belongs to the latest request
+
+	SQL                 bool // tables, logins and migrations; otherwise keys and a password
+	AnyPassword         bool // The simulated server checks no password.
+	StopsBySIGINT       bool // After SIGTERM, the server would wait for its clients.
+	SpeaksFirst         bool
+	NamesReplies        bool // Classify needs no request.
+	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
+	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
+	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
+}
+
+// Protocol is how clients find a database and talk to it. Requests and replies should begin with a message.
+type Protocol interface {
+	// LoginOf returns the login of a URL, with defaults.
+	LoginOf(u *url.URL) (Login, error)
+	// Environ replaces the variables by which clients find a server with those for a port of localhost.
+	Environ(env []string, port int, logins []Login) []string
+	// NewDecoder returns nil if the traffic cannot be read. The greeting is what the server has sent first.
+	NewDecoder(c Connection, greeting []byte) Decoder
+	// Classify returns the class of a reply, and a name that similar ones share, such as "COMMIT".
+	Classify(request, reply []byte) (class ReplyClass, name string)
+	// Shape returns a text that the requests for one statement share, whatever its values, or nothing.
+	Shape(request []byte) string
+	// StateAfter reports whether the end of a reply shows that more will follow, or that a transaction is open.
+	StateAfter(reply []byte) (busy, inTransaction bool)
+	// EndsSetup reports whether a request is the first work. inTransaction is that of StateAfter.
+	EndsSetup(s *Setup, request []byte, inTransaction bool) bool
+}
+
+// A Tracker takes the traffic of a connection, and returns the request to pass to Classify and Shape.
+type Tracker func(data []byte, isRequest bool) (request []byte)
+
+// Opaque is the Protocol of a program that is no known database. Others embed it for the methods that they do not need.
+var Opaque Protocol = opaque{}
+
+type opaque struct{}
+
+func (opaque) LoginOf(*url.URL) (Login, error)                 { return Login{}, nil }
+func (opaque) Environ(env []string, _ int, _ []Login) []string { return env }
+func (opaque) NewDecoder(Connection, []byte) Decoder           { return nil }
+func (opaque) Classify(_, _ []byte) (ReplyClass, string)       { return OtherReply, "" }
+func (opaque) Shape([]byte) string                             { return "" }
+func (opaque) StateAfter([]byte) (busy, inTransaction bool)    { return false, false }
+func (opaque) EndsSetup(*Setup, []byte, bool) bool             { return false }
+
+// ReplyClass says how much a reply matters to its client.
+type ReplyClass int
+
+// The classes.
+const (
+	OtherReply  ReplyClass = iota
+	Handshake              // a part of setting up the connection
+	Acknowledge            // a change has taken effect: the reply to a commit, or to a write outside of a transaction
+)

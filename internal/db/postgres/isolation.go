@@ -1,0 +1,47 @@
+package postgres
+
+import (
+	"regexp"
+	"strings"
+)
+
+const levelPattern = `(serializable|repeatable\\? read|read\\? committed|read\\? uncommitted)`
+
+var (
+	levelClause  = regexp.MustCompile(`(?i)^(?:begin|start|set transaction)\b[^;]*isolation level ` + levelPattern)
+	levelOfNow   = regexp.MustCompile(`(?i)^set (?:local )?transaction_isolation\W+(?:to\W+)?` + levelPattern)
+	defaultLevel = regexp.MustCompile(
+		`(?i)(?:default_transaction_isolation\W+(?:to\W+)?|session characteristics.*isolation level )` + levelPattern)
+	aboutDefault = regexp.MustCompile(
+		`(?i)default_transaction_isolation|session characteristics|^(?:reset|discard) all`)
+)
+
+// DefaultIsolation returns the default level that a setting, a startup message or a statement sets, or nothing.
+func DefaultIsolation(text string) string { return levelIn(defaultLevel, text) }
+
+func levelIn(pattern *regexp.Regexp, text string) string {
+	match := pattern.FindStringSubmatch(text)
+	if match == nil {
+		return ""
+	}
+	return strings.ToLower(strings.ReplaceAll(match[1], `\`, ""))
+}
+
+// noteIsolation follows the isolation level by a statement of the open transaction that has succeeded. Where the text
+// leaves a doubt, the level is not known from then on.
+func (d *decoder) noteIsolation(text string) {
+	for _, pattern := range []*regexp.Regexp{levelClause, levelOfNow} {
+		if level := levelIn(pattern, text); level != "" {
+			d.Open.Isolation = level
+		}
+	}
+	switch word, _, _ := strings.Cut(strings.ToLower(text), " "); {
+	case word == "show" || !aboutDefault.MatchString(text):
+	case word == "alter": // of a database or a role, for later sessions
+		d.Log.Isolation = ""
+	case word == "set" && len(d.Open.Statements) == 1: // it cannot be rolled back
+		d.Isolation = DefaultIsolation(text)
+	default:
+		d.Isolation = ""
+	}
+}

@@ -1,0 +1,110 @@
+package sqltext
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Token is a part of a statement.
+type Token struct {
+	Text     string
+	Constant bool
+	spaced   bool // after white space or a comment
+}
+
+// Name returns a keyword or an identifier in lower case, without quotes.
+func (t Token) Name() string { return strings.ToLower(strings.Trim(t.Text, "\"`")) }
+
+// Tokens is a statement without its comments.
+type Tokens []Token
+
+// Tokens splits the first 8 KiB of a statement, and puts the parameters in their places.
+func (d *Dialect) Tokens(sql string, parameters []string) (all Tokens) {
+	sql = strings.ToValidUTF8(sql[:min(len(sql), 8<<10)], "?")
+	for spaced, questionMarks := false, 0; sql != ""; {
+		kind, size := d.Scan(sql)
+		number := 0
+		switch {
+		case kind == Space, kind == Hint:
+			sql, spaced = sql[size:], len(all) > 0
+			continue
+		case kind == Body: // The tables in a body count, too.
+			size = 1
+		case kind == Parameter && d.Dollars:
+			number, _ = strconv.Atoi(sql[1:size]) // only digits
+		case kind == Parameter:
+			questionMarks++
+			number = questionMarks
+		}
+		t := Token{Printable(sql[:size]), kind == Scalar || kind == String, spaced}
+		if number >= 1 && number <= len(parameters) {
+			t.Text, t.Constant = parameters[number-1], true
+		}
+		all, sql, spaced = append(all, t), sql[size:], false
+	}
+	return all
+}
+
+// String returns the statement on one line.
+func (s Tokens) String() string {
+	var b strings.Builder
+	for _, t := range s {
+		if t.spaced {
+			b.WriteByte(' ')
+		}
+		b.WriteString(t.Text)
+	}
+	return b.String()
+}
+
+// At returns a token, or the zero value outside of the statement.
+func (s Tokens) At(i int) Token {
+	if i < 0 || i >= len(s) {
+		return Token{}
+	}
+	return s[i]
+}
+
+var firstWord, valuePattern = regexp.MustCompile(`^\w*`), regexp.MustCompile(`'[^']*'?|\d+`)
+
+// Verb returns the word with which a statement begins, in lower case.
+func Verb(sql string) string { return strings.ToLower(firstWord.FindString(sql)) }
+
+// Shape returns the first 256 bytes of a statement without strings and digits, also those in names and comments.
+// Failure files name faults by its hash, so it must not change.
+func Shape(sql string) string { return valuePattern.ReplaceAllString(sql[:min(len(sql), 256)], "") }
+
+// Quote returns text as a string, and other bytes in the dialect's format for hexadecimal.
+func (d *Dialect) Quote(value []byte) string {
+	if !IsText(value) {
+		return fmt.Sprintf(d.BytesFormat, value)
+	}
+	return "'" + strings.ReplaceAll(oneLine(string(value)), "'", "''") + "'"
+}
+
+// IsText reports whether bytes can be printed to a terminal.
+func IsText(b []byte) bool {
+	isControl := func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }
+	return utf8.Valid(b) && !bytes.ContainsFunc(b, isControl)
+}
+
+// Printable returns a text on one line, in Go's syntax if it has control characters.
+func Printable(text string) string {
+	if !IsText([]byte(text)) {
+		return strconv.Quote(text)
+	}
+	return oneLine(text)
+}
+
+// oneLine replaces each line break, with the white space around it, by a space.
+func oneLine(text string) string {
+	if !strings.ContainsAny(text, "\r\n\t\v\f") {
+		return text
+	}
+	return strings.Join(strings.Fields(text), " ")
+}

@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"runtime"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+)
+
+// applyOptions must be called directly by the method that the test calls, whose place identifies the functions.
+func (c *Cluster) applyOptions(
+	kind control.GuestKind, name string, options []DatabaseOption,
+) (guest *control.Guest, functions []func(string) error, primaries []*Postgres) {
+	guest = &control.Guest{Kind: kind}
+	for _, o := range options {
+		primaries = append(primaries, o.primaries...)
+		guest.Settings = append(guest.Settings, o.settings...)
+		guest.Migrations = append(guest.Migrations, o.migrations...)
+		if o.function != nil {
+			_, file, line, _ := runtime.Caller(2)
+			guest.Function = fmt.Sprintf("%s %s %s:%d", c.t.Name(), name, file, line)
+			functions = append(functions, o.function)
+		}
+	}
+	return guest, functions, primaries
+}
+
+// maxQueryTime is how long the statements on one connection may wait, in virtual time.
+const maxQueryTime = 5 * time.Minute
+
+// connect also waits for a server that is starting. It calls no t.Helper: that would be one more scheduling point, and
+// failure files name a delay by the number of its point.
+func connect[S dbwire.Session](
+	name, address, database string, logIn func(io.ReadWriteCloser, string) (S, error),
+) (session S, _ net.Conn, _ error) {
+	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(100 * time.Millisecond) {
+		conn, err := net.DialTimeout("tcp", address, recoveryTime)
+		if err == nil {
+			_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // it is open
+			if session, err = logIn(conn, database); err == nil {
+				return session, conn, nil
+			}
+			conn.Close()
+		}
+		if time.Now().After(deadline) {
+			return session, nil, fmt.Errorf("connect to %s: %w", name, err)
+		}
+	}
+}
+
+func (n *Node) query(session dbwire.Session, sql string) []dbwire.Rows {
+	n.c.t.Helper()
+	results, err := session.Query(sql)
+	if err != nil {
+		n.c.t.Fatalf("cluster: query %s: %v", n.name, err)
+	}
+	return results
+}
+
+func lastRows(results []dbwire.Rows) [][]string {
+	if len(results) == 0 {
+		return nil
+	}
+	return results[len(results)-1].Values
+}
