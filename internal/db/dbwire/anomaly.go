@@ -151,9 +151,21 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 }
 
 // latestRead returns where the value that a statement overwrites was read: in its transaction, by its goroutine, or
-// else by its client.
-func latestRead(t *Transaction, write *Statement, near []*Transaction) (reader *Transaction, read *Statement) {
-	for _, candidates := range [][]*Transaction{{t}, t.recent(maxCompared), near} {
+// else by its client. A transaction on another connection that writes has probably read for its own sake, so an
+// earlier read on the statement's connection is preferred to it.
+func latestRead(t *Transaction, write *Statement, near []*Transaction) (*Transaction, *Statement) {
+	recent := t.recent(maxCompared)
+	reader, read := latestReadIn(t, write, []*Transaction{t}, recent, near)
+	if read != nil && reader.Writes() && !t.sameSender(reader) {
+		own := slices.DeleteFunc(recent, func(other *Transaction) bool { return !t.sameSender(other) })
+		return latestReadIn(t, write, own, []*Transaction{reader})
+	}
+	return reader, read
+}
+
+// latestReadIn returns the latest read of what a statement of t overwrites, in the first of some groups that has one.
+func latestReadIn(t *Transaction, write *Statement, groups ...[]*Transaction) (reader *Transaction, read *Statement) {
+	for _, candidates := range groups {
 		for _, candidate := range candidates {
 			for _, s := range candidate.Statements {
 				precedes := candidate.Client == t.Client && s.Done != 0 && s.Done <= write.At

@@ -137,6 +137,15 @@ func TestAnAnomalyOfAPoolHasTheReadsOfBothSides(t *testing.T) {
 	require.Subset(t, dbwire.FindAnomalies(all)[0].Transactions, all)
 }
 
+func TestTheReadOfAnotherWriterHidesNoLostUpdate(t *testing.T) {
+	all := transactionsOf(`1: SELECT v FROM t; 2: BEGIN; 2: SELECT k, v FROM t; 2: UPDATE t SET v = 2; 2: COMMIT;
+		1: UPDATE t SET v = 1`)
+	found := dbwire.FindAnomalies(all)
+	require.Len(t, found, 1)
+	require.Equal(t, dbwire.LostUpdate, found[0].Kind)
+	require.Subset(t, found[0].Transactions, all)
+}
+
 func TestTheShapeOfAStatementHasNoValues(t *testing.T) {
 	for request, want := range map[string]string{
 		message('Q', "SELECT v FROM t WHERE k = 'a' LIMIT 10\x00"): "SELECT v FROM t WHERE k =  LIMIT ",
