@@ -162,7 +162,10 @@ func withoutClusters(t *testing.T, command, library string) project {
 func TestEarlierLibrariesWork(t *testing.T) {
 	need.Compiler(t)
 	for _, version := range need.AtFull([]string{"0a92090c"}, []string{"0a92090c", "dec3f642"}) {
-		out := newProject(t, sample("module"), present, version).expect(exitcode.Failed, "test . --seeds 30"+bounds)
+		p := newProject(t, sample("module"), present, version)
+		// The library of dec3f642 has no WaitForPort.
+		p.write("depot_test.go", strings.Replace(p.read("depot_test.go"), ".WaitForPort(80)", "", 1))
+		out := p.expect(exitcode.Failed, "test . --seeds 30"+bounds)
 		require.Contains(t, out, "\n4 failures:")
 		require.Contains(t, out, "StalledReplies")
 	}
