@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/sqltext"
 )
 
-// Access is the data that a statement touches, as far as its text shows. It is an estimate for reports, and never
-// decides whether a run fails.
+// Access is the data that a statement touches, as far as its text shows. It is an estimate for reports and for the
+// plan of windtunnel races.
 type Access struct {
 	Read, Written []string // tables, or keys of Redis
 	// Values has the constants that select or fill rows, by column.
@@ -105,10 +105,54 @@ func AccessOf(text sqltext.Tokens) Access {
 			a.Mentions = append(a.Mentions, name)
 		}
 	}
+	a.noteListed(text)
 	if alternatives {
 		clear(a.Values)
 	}
 	return a
+}
+
+// endsTables has the words after which a comma no longer separates tables.
+var endsTables = strings.Fields(`; select values set where group having window order limit for into returning
+	conflict duplicate`)
+
+// noteListed adds the tables that do not directly follow FROM, JOIN or UPDATE: those after a comma, a parenthesis,
+// ONLY, STRAIGHT_JOIN, or the USING of a DELETE.
+func (a *Access) noteListed(text sqltext.Tokens) {
+	lists := []*[]string{nil} // for each level of parentheses, where its tables go; nil outside of a list of tables
+	expectsTable := false
+	for i, t := range text {
+		word, before, list := strings.ToLower(t.Text), text.At(i-1).Name(), &lists[len(lists)-1]
+		expected := expectsTable
+		expectsTable = false
+		switch {
+		case word == "(" && expected:
+			lists, expectsTable = append(lists, *list), true
+		case word == "(", word == "[":
+			lists = append(lists, nil)
+		case word == ")", word == "]":
+			lists = lists[:max(1, len(lists)-1)]
+		case word == "from" && before != "distinct" && text.At(i-3).Name() != "extract":
+			*list, expectsTable = &a.Read, true
+			if before == "delete" {
+				*list = &a.Written
+			}
+		case word == "using" && *list != nil && text.At(i+1).Text != "(":
+			*list, expectsTable = &a.Read, true
+		case word == "update" && i == 0: // MySQL may write each table of the list.
+			*list, expectsTable = &a.Written, true
+		case slices.Contains(endsTables, word) && before != ".":
+			*list = nil
+		case word == ",", word == "join", word == "straight_join":
+			expectsTable = *list != nil
+		case word == "only", word == "lateral", word == "ignore", word == "low_priority":
+			expectsTable = expected
+		case expected && !t.Constant:
+			if table, _ := tableAt(text, i); !slices.Contains(**list, table) {
+				**list = append(**list, table)
+			}
+		}
+	}
 }
 
 // noteInserted reads "(a, b) VALUES (1, 2)", if that is a single row of constants.

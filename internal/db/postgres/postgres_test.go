@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/binary"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -239,4 +240,19 @@ func TestSetupEndsWithTheFirstWork(t *testing.T) {
 	require.False(t, Database.EndsSetup(s, query("CREATE TABLE t (n int)"), true))
 	require.False(t, Database.EndsSetup(s, insert, true), "it is a part of the migration")
 	require.True(t, Database.EndsSetup(s, insert, false))
+}
+
+func TestEachTableOfAListIsAccessed(t *testing.T) {
+	for sql, want := range map[string]string{
+		"SELECT x, y FROM a p, s.b AS q, c ORDER BY x, y":           "[a b c] []",
+		"SELECT FROM a JOIN b ON f(x, y) = ARRAY[x, y], c":          "[a b c] []",
+		"SELECT FROM a, (SELECT x, y FROM b, c) t (x, y), d":        "[a b c d] []",
+		"SELECT FROM a, (c JOIN b USING (x, y)), ONLY d FOR UPDATE": "[a b c d] []",
+		"UPDATE a SET x = 1, y = 2 FROM b, c RETURNING x, y":        "[b c] [a]",
+		"DELETE FROM a USING b, c WHERE x IN (y, z)":                "[b c] [a]",
+		"UPDATE a, b SET x = 1, y = 2":                              "[] [a b]",
+	} {
+		access := dbwire.AccessOf(dialect.Tokens(sql, nil))
+		require.Equal(t, want, fmt.Sprint(access.Read, access.Written), sql)
+	}
 }
