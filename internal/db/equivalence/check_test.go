@@ -119,6 +119,10 @@ func TestACacheEntryMayBeMissingButNotStale(t *testing.T) {
 	compare := func(serial, run Run) string { return sentences(NewReference(serial).Compare(run).Differences) }
 	require.Empty(t, compare(cached("k|new", time.Hour), cached("", 0)))
 	require.Empty(t, compare(cached("", 0), cached("lock|me", time.Second)))
+	require.Empty(t, compare(cached("j|a; k|a; k|b", time.Hour), cached("j|a", time.Hour)))
+	require.Empty(t, compare(cached("k|a; k|b", time.Hour), cached("k|a; k|b", time.Second)))
+	require.Equal(t, "table t lacks the row (k, b) here, but has it there",
+		compare(cached("j|a; k|a; k|b", time.Hour), cached("k|a", time.Hour)))
 	require.NotEmpty(t, compare(cached("k|new", 0), cached("", 0)))
 	require.NotEmpty(t, compare(cached("", 0), cached("k|old", time.Hour)))
 	require.Equal(t, "table t (name = k): value is old here, but new there",

@@ -3,6 +3,7 @@ package equivalence
 import (
 	"slices"
 	"strconv"
+	"time"
 )
 
 // Reference is a serial run, with what its repetitions have shown about its fresh values.
@@ -65,13 +66,19 @@ func (r *Reference) sections(p phase, other *Run) (all []*section) {
 			common = common.intersect(own.Rows).intersect(others.Rows)
 		}
 		s := &section{table: name, columns: own.Columns}
+		// The reference may have waited longer, and so have lost a row that expires soon.
+		soon := r.run.state(p).At.Sub(r.run.Started)
+		ownKeys, otherKeys := expiringKeys(own.Rows, 0), expiringKeys(others.Rows, soon)
 		for _, i := range common.remainder(own.Rows) {
-			s.expected = append(s.expected, r.row(rowID{p, name, i}))
-			s.optional = append(s.optional, own.Rows[i].TTL > 0)
+			optional := own.Rows[i].TTL > 0
+			if optional && p == after { // A key expires with all its rows. Its name may be fresh, so keys are counted.
+				key := own.Rows[i].Values[0].Text
+				optional = ownKeys[key] == 1 || otherKeys[key] == 0 && len(otherKeys) < len(ownKeys)
+			}
+			s.expected, s.optional = append(s.expected, r.row(rowID{p, name, i})), append(s.optional, optional)
 		}
 		for _, i := range common.remainder(others.Rows) {
-			// The reference may have waited longer, and so have lost a row that expires soon.
-			if ttl := others.Rows[i].TTL; ttl == 0 || ttl > r.run.state(p).At.Sub(r.run.Started) {
+			if ttl := others.Rows[i].TTL; ttl == 0 || ttl > soon {
 				s.actual = append(s.actual, rowNode(others.Columns, others.Rows[i]))
 			}
 		}
@@ -86,6 +93,17 @@ func (r *Reference) sections(p phase, other *Run) (all []*section) {
 		}
 	}
 	return all
+}
+
+// expiringKeys counts the rows of each key that expires after more than some time.
+func expiringKeys(rows []Row, after time.Duration) map[string]int {
+	keys := map[string]int{}
+	for _, row := range rows {
+		if row.TTL > after {
+			keys[row.Values[0].Text]++
+		}
+	}
+	return keys
 }
 
 func (r *Reference) row(id rowID) *node {

@@ -42,6 +42,7 @@ type Column struct {
 type Row struct {
 	Values []Value
 	// TTL is the time until the row expires, or 0. Such a row is a cache entry or a lease, which a run may lack.
+	// Rows with the same first value are the members of one key, and expire together.
 	TTL time.Duration
 }
 
