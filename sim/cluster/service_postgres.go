@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/sqltext"
 )
 
 // transactionIDs is the name under which the IDs of transactions count as a sequence.
@@ -194,10 +196,22 @@ func (t relation) table(values [][]string) equivalence.Table {
 		table.Rows[i].Values = make([]equivalence.Value, len(texts))
 		for column, text := range texts {
 			text, isSet := strings.CutPrefix(text, "=")
-			table.Rows[i].Values[column] = equivalence.Value{Text: text, Null: !isSet}
+			table.Rows[i].Values[column] = equivalence.Value{Text: decodeBytea(text), Null: !isSet}
 		}
 	}
 	return table
+}
+
+// decodeBytea returns the text that a bytea holds, and any other value as it is. In hexadecimal a document is one word,
+// so a time in it would hide the rest.
+func decodeBytea(value string) string {
+	const minBytes = 16 // Fewer random bytes may be text by chance.
+	if digits, ok := strings.CutPrefix(value, `\x`); ok && len(digits) >= 2*minBytes {
+		if decoded, err := hex.DecodeString(digits); err == nil && sqltext.IsText(decoded) {
+			return string(decoded)
+		}
+	}
+	return value
 }
 
 func withoutIgnored(relations []relation, ignored nameFilter) (compared []relation) {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,4 +23,14 @@ func TestASnapshotShowsAnEarlierOpenTransaction(t *testing.T) {
 		require.EqualValues(t, 8, latest)
 		require.Equal(t, wantOpen, hasOpen)
 	}
+}
+
+func TestTextInAByteaIsComparedAsText(t *testing.T) {
+	read := func(content string) string {
+		return relation{}.table([][]string{{fmt.Sprintf(`=\x%x`, content)}}).Rows[0].Values[0].Text
+	}
+	const document = `{"n": 1, "at": "2026-03-11"}`
+	require.Equal(t, document, read(document))
+	require.Equal(t, `\x6162`, read("ab"))
+	require.Equal(t, fmt.Sprintf(`\x%xff`, document), read(document+"\xff"))
 }
