@@ -39,7 +39,11 @@ type Provide struct {
 	Pointer string // a JSON pointer (RFC 6901): "/user/token", or
 	Path    string // a JSONPath (RFC 9535), whose first result is taken: "$.items[?@.price < 10].id", or
 	Cookie  string // the name of a cookie that the response sets, or
-	Pattern string // a regular expression for the body: its first group, or all that it matches
+	Pattern string // a regular expression for the body, or for Header: its first group, or all that it matches
+
+	// Decode names the escapes that are removed from the value: "html" for character references such as &#43;, "url"
+	// for percent-encoding, or "" for none.
+	Decode string
 }
 
 // Fields implements wire.Message.
@@ -50,14 +54,18 @@ func (p *Provide) Fields(c *wire.Coder) {
 	c.String(4, &p.Path)
 	c.String(5, &p.Cookie)
 	c.String(6, &p.Pattern)
+	c.String(7, &p.Decode)
 }
 
 func (p Provide) validate() error {
 	if !ValidValueName(p.Name) {
 		return invalid("provide.name", quote(p.Name), "1 to 64 letters, digits, '_' or '-'")
 	}
+	if p.Decode != "" && p.Decode != "html" && p.Decode != "url" {
+		return invalidEntry("provide", p.Name, quote(p.Decode), "decoded as html or url")
+	}
 	given := ""
-	for _, place := range []string{p.Header, p.Pointer, p.Path, p.Cookie, p.Pattern} {
+	for _, place := range []string{p.Header + p.Pattern, p.Pointer, p.Path, p.Cookie} {
 		if place != "" && given != "" || len(place) > MaxHeader {
 			return invalidEntry("provide", p.Name, quote(given+place), "one place, of at most 8192 bytes")
 		}

@@ -16,7 +16,8 @@ import (
 //	2  generated values and random pauses; managers have workflows share the cores of their job: see
 //	   WorkflowSpec.Cores
 //	3  plans are changed while they run: see Change
-const Edition = 3
+//	4  provided values are decoded, or are a part of a header
+const Edition = 4
 
 // ChangeEdition is the edition that a node needs for a plan that was changed.
 const ChangeEdition = 3
@@ -36,6 +37,10 @@ func (m *JobSpec) Needs() (edition uint32) {
 // Needs returns the edition that a node needs to run the workflow, and the key of a job file that an older one ignores.
 func (m *WorkflowSpec) Needs() (edition uint32, key string) {
 	p, t := &m.Plan, &m.Target
+	key = m.needsFourth()
+	if key != "" {
+		return 4, key
+	}
 	if p.Changed() {
 		return ChangeEdition, "changes"
 	}
@@ -102,6 +107,18 @@ func (m *WorkflowSpec) needsSecond() string {
 	}
 	if slices.ContainsFunc(i.Steps, func(s load.Step) bool { return s.Spread != load.Spread{} }) {
 		return "steps.pause"
+	}
+	return ""
+}
+
+// needsFourth returns the key of a job file for which a node needs edition 4, or "".
+func (m *WorkflowSpec) needsFourth() string {
+	for _, t := range append(m.Target.Requests(), &m.Target) {
+		for _, provided := range t.Provide {
+			if provided.Decode != "" || provided.Header != "" && provided.Pattern != "" {
+				return "provide." + provided.Name
+			}
+		}
 	}
 	return ""
 }

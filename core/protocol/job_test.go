@@ -54,3 +54,16 @@ func TestAWorkflowsRequestsFollowFromItsPlanAndSteps(t *testing.T) {
 		require.Equal(t, c.requests > 0, known, name)
 	}
 }
+
+func TestDecodedValuesAndPartsOfHeadersNeedTheFourthEdition(t *testing.T) {
+	for _, provided := range []load.Provide{
+		{Name: "a", Cookie: "id", Decode: "url"}, {Name: "a", Header: "Location", Pattern: "[0-9]+"},
+	} {
+		step := load.Step{Target: load.Target{Provide: []load.Provide{provided}}}
+		for _, target := range []load.Target{step.Target, {Iteration: &load.Iteration{Steps: []load.Step{step}}}} {
+			edition, key := (&protocol.WorkflowSpec{Target: target}).Needs()
+			require.EqualValues(t, 4, edition)
+			require.Equal(t, "provide.a", key)
+		}
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"html"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -83,6 +85,9 @@ func (w *extraction) from(document *document) (value load.Value, ok bool, err er
 	switch {
 	case w.Header != "":
 		value.Value, ok = got.header(w.Header)
+		if ok && w.pattern != nil {
+			value.Value, ok = match(w.pattern, []byte(value.Value))
+		}
 	case w.Cookie != "":
 		value.Value, ok = got.cookie(w.Cookie)
 	case w.pattern != nil:
@@ -95,7 +100,23 @@ func (w *extraction) from(document *document) (value load.Value, ok bool, err er
 		value, ok, err = document.at(w.Pointer)
 	}
 	value.Name = w.Name
+	if !value.JSON {
+		value.Value = withoutEscapes(value.Value, w.Decode)
+	}
 	return value, ok && err == nil, err
+}
+
+// withoutEscapes applies load.Provide.Decode. A value that is not validly encoded stays as it is.
+func withoutEscapes(value, encoding string) string {
+	switch encoding {
+	case "html":
+		return html.UnescapeString(value)
+	case "url":
+		if plain, err := url.PathUnescape(value); err == nil {
+			return plain
+		}
+	}
+	return value
 }
 
 // match returns the first group of a regular expression, or all that it matches if it has none.

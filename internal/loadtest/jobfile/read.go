@@ -391,6 +391,8 @@ func (r *reader) provides(path string, n yamlfile.Node, to *[]load.Provide) erro
 				provide.Cookie = text
 			case f.Key == "regex" && isText:
 				provide.Pattern = text
+			case f.Key == "decode" && isText:
+				provide.Decode = text
 			default:
 				return f.KeyAt.Errorf(join(path, f.Key), form)
 			}

@@ -39,7 +39,7 @@ func (g *Jobs) target(after []string) load.Target {
 	t.Secrets = []load.Value{{Name: "key", Value: "12345678", JSON: true}}
 	t.Headers = []load.Header{{Name: "Content-Type", Value: "application/json"}}
 	t.Provide = append(t.Provide, load.Provide{Name: "p", Pointer: "/id"}, load.Provide{Name: "q", Path: "$.id"},
-		load.Provide{Name: "r", Cookie: "id"}, load.Provide{Name: "s", Pattern: "id"})
+		load.Provide{Name: "r", Cookie: "id"}, load.Provide{Name: "s", Pattern: "id", Decode: "html"})
 	t.Checks = []load.Check{{Kind: load.CheckHeader, Name: "Server", Want: "shop"}}
 	t.Redirects, t.RedirectHosts, t.Resolve = 2, []string{"login"}, []string{"shop:80:127.0.0.1"}
 	t.Retries, t.Version, t.NoKeepAlive, t.Connections, t.MaxAnswer = 1, load.HTTP1, true, 8, 1<<20
