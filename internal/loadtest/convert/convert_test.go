@@ -212,7 +212,7 @@ func TestWhatAResponseHasGivenIsProvided(t *testing.T) {
 	}, ",")+`]}}`), HAROptions{})
 	require.NoError(t, err)
 	steps := parse(t, file).Spec.Workflows[0].Target.Iteration.Steps
-	require.Equal(t, []load.Provide{{Name: "_csrf", Pattern: `<input type='hidden' name='_csrf' value='([^"']+)`}},
+	require.Equal(t, []load.Provide{{Name: "_csrf", Pattern: `name='_csrf'[^>]*?\svalue='([^"']+)`, Decode: "html"}},
 		steps[0].Target.Provide)
 	require.Equal(t, "user=ann-2026x&_csrf=${_csrf}", string(steps[1].Target.Body))
 	require.Equal(t, []load.Provide{

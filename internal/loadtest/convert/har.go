@@ -154,7 +154,7 @@ func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*Fi
 }
 
 // followRedirects joins a request that is redirected to the page of what it has created with the request for that
-// page. A job cannot take an ID out of a Location header, but it can follow one.
+// page. The step then works whatever path the service chooses.
 func followRedirects(entries []entry) (joined []entry) {
 	for i := 0; i < len(entries); i++ {
 		e := entries[i]

@@ -47,15 +47,36 @@ func pairFields(list, separator string, at int, parent string, decode func(strin
 			if decoded, err := decode(encoded); err == nil {
 				f.value = decoded
 			}
-			all = append(all, f)
+			all = append(all, f.withMembers(encoded)...)
 		}
 		at += len(pair) + len(separator)
 	}
 	return all
 }
 
+// withMembers returns a field and, if its value is a JSON object or list, the fields within it. written is the value
+// in its text, where it may be percent-encoded.
+func (f field) withMembers(written string) []field {
+	all := []field{f}
+	if !strings.ContainsAny(f.value, "{[") || !json.Valid([]byte(f.value)) {
+		return all
+	}
+	offsets := make([]int, 0, len(f.value)+1) // in the text, of each byte of the value and of its end
+	for i := 0; i <= len(written); i++ {
+		offsets = append(offsets, f.start+i)
+		if len(written) != len(f.value) && strings.HasPrefix(written[i:], "%") {
+			i += len("2F")
+		}
+	}
+	for _, member := range jsonFields(f.value, ownerName(f.name, f.parent)) {
+		member.start, member.end = offsets[member.start], offsets[member.end]
+		all = append(all, member)
+	}
+	return all
+}
+
 var (
-	multipartField = regexp.MustCompile(`(?is); name="([^"]*)"\r\n(?:[^\r]+\r\n)*\r\n(.*?)\r\n--`)
+	multipartField = regexp.MustCompile(`(?is); name="([^"]*)"[^\r]*\r\n(?:[^\r]+\r\n)*\r\n(.*?)\r\n--`)
 	xmlField       = regexp.MustCompile(`<([\w:.-]+)[^<>]*>([^<]+)</`)
 	// quotedField matches an argument of GraphQL, an attribute of XML, or a member of what is not quite JSON.
 	quotedField = regexp.MustCompile(`(\w+)"?\s*[:=]\s*"((?:[^"\\]|\\.)+)"`)
@@ -71,7 +92,11 @@ func bodyFields(body, resource string) []field {
 	case json.Valid([]byte(body)):
 		return jsonFields(body, resource)
 	case strings.HasPrefix(body, "--"):
-		return matchedFields(multipartField, body, 0, resource)
+		var all []field
+		for _, f := range matchedFields(multipartField, body, 0, resource) {
+			all = append(all, f.withMembers(f.value)...)
+		}
+		return all
 	case formBody.MatchString(body):
 		return pairFields(strings.TrimSuffix(body, "\n"), "&", 0, resource, url.QueryUnescape)
 	}
@@ -145,11 +170,15 @@ func resourceOf(address string) string {
 	return ""
 }
 
-var nameWord = regexp.MustCompile(`[A-Z]+s\b|[A-Z]?[a-z]+|[A-Z]+`)
+var (
+	nameWord = regexp.MustCompile(`[A-Z]+s\b|[A-Z]?[a-z]+|[A-Z]+`)
+	// afterInitialism matches the boundary in a name such as APIKey, but not in IDs.
+	afterInitialism = regexp.MustCompile(`([A-Z])([A-Z](?:[a-rt-z]|s[a-z]))`)
+)
 
 // wordsOf returns the words of a name such as feed_id, feedID or X-Feed-Id, in lower case.
 func wordsOf(name string) []string {
-	words := nameWord.FindAllString(name, -1)
+	words := nameWord.FindAllString(afterInitialism.ReplaceAllString(name, "$1 $2"), -1)
 	for i := range words {
 		words[i] = strings.ToLower(words[i])
 	}

@@ -64,9 +64,6 @@ func (w *stepWriter) add(e *entry) error {
 	if e.Response.Status >= http.StatusBadRequest {
 		r.status = e.Response.Status
 	}
-	if e.Response.Status == http.StatusCreated && e.location() != "" && e.Response.Content.Text == "" {
-		r.note("not taken over: the ID in the response's Location header. Later steps have it as recorded")
-	}
 	if e.missing != "" {
 		r.note("not taken over: %s", e.missing)
 	}
@@ -171,7 +168,8 @@ func (w *stepWriter) addBody(e *entry, resource string) {
 			isMultipart = true
 			continue
 		}
-		value := quote(w.fill(p.Value, []field{{name: p.Name, parent: resource, value: p.Value, end: len(p.Value)}}))
+		whole := field{name: p.Name, parent: resource, value: p.Value, end: len(p.Value)}
+		value := quote(w.fill(p.Value, whole.withMembers(p.Value)))
 		if p.ContentType != "" {
 			value = "{text: " + value + ", type: " + quote(p.ContentType) + "}"
 		}
@@ -211,12 +209,16 @@ func (w *stepWriter) placeholderOf(f field) (string, bool) {
 	if f.isCredential() || w.secrets.isRepeated(f.value) {
 		return w.secrets.placeholder(f.name, f.value)
 	}
+	note := ""
 	if v := w.responses.resembling(f); v != nil {
-		note := fmt.Sprintf("%s %s stays as recorded. If it is the value of step %s, provide it there: {%s}",
-			f.name, f.value, w.steps[v.step].name, v.place)
-		if !slices.Contains(w.current.notes, note) {
-			w.current.notes = append(w.current.notes, note)
-		}
+		note = fmt.Sprintf("%s %s stays as recorded. If it is the value of step %s, provide it there: {%s}",
+			f.name, f.value, w.steps[v.step].name, v.place())
+	} else if generatedValue.MatchString(f.value) && !strings.Contains(w.responses.sent.String(), f.value) {
+		note = fmt.Sprintf("%s stays as recorded: it looks generated, but no response gave it. "+
+			"If the client generates it, write ${uuid}", f.value)
+	}
+	if note != "" && !slices.Contains(w.current.notes, note) {
+		w.current.notes = append(w.current.notes, note)
 	}
 	return "", false
 }

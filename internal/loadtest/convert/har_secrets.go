@@ -13,11 +13,15 @@ import (
 
 var (
 	// secretName matches the words of the name of a secret, joined by spaces.
-	secretName = regexp.MustCompile(`(password|passwd|passphrase)( (confirm\w*|again|repeat|hash))?$|` +
-		`(secret|token|apikey|sessid|sessionid)$|` +
-		`\b(pwd|pw|pass|passcode|auth|authorization|credentials?|cookie|session|session id|sid|csrf|xsrf|jwt|` +
+	secretName = regexp.MustCompile(`(password|passwd|passphrase|\bpwd)(confirm\w*|new|old)?\b|` +
+		`((secret|token|apikey|sessid|sessionid)|` +
+		`\b(pw|pass|passcode|auth|authorization|credentials?|cookie|session|session id|sid|csrf|xsrf|jwt|` +
 		`signature|otp|totp|pin|cvv|cvc|card number|access key id|` +
-		`(api|access|secret|private|auth|license|session) key)$`)
+		`(api|access|secret|private|auth|license|session) key))` +
+		`( (new|old|current|confirm\w*|again|repeat|first|second|value))?$`)
+	// settingName matches the words of a name that says something about a password, but does not have one.
+	settingName = regexp.MustCompile(`\b(length|policy|strength|required|enabled|` +
+		`expir\w+|at|date|days|type|url|email)$`)
 	// secretValue matches a JSON Web Token, a private key, and a URL with a password.
 	secretValue = regexp.MustCompile(`eyJ[\w-]+\.eyJ[\w-]+\.|PRIVATE KEY-----|://[^/\s:@]*:[^/\s@]+@`)
 	authScheme  = regexp.MustCompile(`^[A-Za-z][\w-]* +`)
@@ -30,7 +34,10 @@ const (
 	minRepeated = 8
 )
 
-func isSecretName(name string) bool { return secretName.MatchString(strings.Join(wordsOf(name), " ")) }
+func isSecretName(name string) bool {
+	words := strings.Join(wordsOf(name), " ")
+	return secretName.MatchString(words) && !settingName.MatchString(words)
+}
 
 // isCredential reports whether a field has a secret, by its name or by the form of its value.
 func (f field) isCredential() bool {
@@ -59,9 +66,16 @@ type secrets struct {
 	step      string   // the name of the step that is being converted
 }
 
+// shellVariables are set by shells and logins. A job would send their values, although the user has set nothing.
+var shellVariables = strings.Fields("PWD OLDPWD HOME PATH USER USERNAME LOGNAME UID HOST HOSTNAME SHELL TERM LANG MAIL")
+
 // placeholder returns what stands for a secret, or false if it stays in the file.
 func (s *secrets) placeholder(name, value string) (string, bool) {
-	variable := s.variables.reserve(value, strings.ToUpper(cmp.Or(strings.Join(wordsOf(name), "_"), "secret")))
+	wanted := strings.ToUpper(cmp.Or(strings.Join(wordsOf(name), "_"), "secret"))
+	if slices.Contains(shellVariables, wanted) {
+		wanted = "JOB_" + wanted
+	}
+	variable := s.variables.reserve(value, wanted)
 	if !slices.Contains(s.values, value) {
 		s.values = append(s.values, value)
 		s.uses = append(s.uses, variable+" (first in "+cmp.Or(s.step, "a path")+")")

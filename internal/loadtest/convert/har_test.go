@@ -118,9 +118,15 @@ func TestAnErrorIsExpectedAgain(t *testing.T) {
 	require.Contains(t, string(recordingOf(t, true, "GET /none -> 404").Text), "checks: {status: 404}")
 }
 
-func TestAnIDInAHeaderAloneIsNamed(t *testing.T) {
+func TestAShortIDInALocationIsProvided(t *testing.T) {
 	file := recordingOf(t, true, "POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7")
-	requireNote(t, file, "not taken over: the ID in the response's Location")
+	require.Contains(t, string(file.Text), "order_id: {header: Location, regex: ")
+	require.Contains(t, string(file.Text), "/orders/${order_id}")
+}
+
+func TestAGeneratedValueWithoutASourceIsMarkedOnce(t *testing.T) {
+	const line = "PUT /carts/0b1d2c3e-4f50-4a6b-8c7d-9e0f1a2b3c4d"
+	require.Equal(t, 1, strings.Count(string(recordingOf(t, true, line, line).Text), "looks generated"))
 }
 
 func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
@@ -153,6 +159,16 @@ func TestSecretsAreLeftOut(t *testing.T) {
 		`POST / {"a": "eyJhbGc.eyJS3cret.c"}`:             `"a": "${secrets.A}"`,
 		`POST / <a><Password>@</Password></a>`:            "<Password>${secrets.PASSWORD}<",
 		"POST / --b\r\nC: f; name=\"pw\"\r\n\r\n@\r\n--b": "${secrets.PW}",
+
+		`POST / {"APIKey": "@"}`:             "${secrets.API_KEY}",
+		`POST / {"OAuthToken": "@"}`:         "${secrets.O_AUTH_TOKEN}",
+		"POST / password_current=@":          "${secrets.PASSWORD_CURRENT}",
+		"POST / u[plainPassword][first]=@":   "${secrets.U_PLAIN_PASSWORD_FIRST}",
+		"POST / pin_new=@":                   "${secrets.PIN_NEW}",
+		"POST / pwd=@":                       "${secrets.JOB_PWD}",
+		"POST / a=%7B%22pw%22%3A+%22@%22%7D": "a=%7B%22pw%22%3A+%22${secrets.PW}%22%7D",
+
+		"POST / --b\r\nC: f; name=\"a\"; filename=\"blob\"\r\n\r\n{\"pw\": \"@\"}\r\n--b": "${secrets.PW}",
 
 		`POST / {"pw": "@"} | Content-Type: application/x-www-form-urlencoded`: "${secrets.PW|raw}",
 	} {

@@ -2,10 +2,7 @@ package convert
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,10 +12,9 @@ import (
 
 // responseValue is a value that a response of a recording has, such as a token, for the requests after it.
 type responseValue struct {
-	field
-	step  int
-	place string // where the response has the value, in the syntax of the key provide
-	used  string // the name of the placeholder; empty until a request uses the value
+	offer
+	step int
+	used string // the name of the placeholder; empty until a request uses the value
 }
 
 // reference is a value as the ID of a kind of thing. The number 1 is that of a user, an order and a product.
@@ -122,99 +118,19 @@ func (rs *responses) read(step int, e *entry) {
 	for _, f := range slices.Concat(urlFields(address), bodyFields(body, resource)) {
 		fmt.Fprintln(&rs.sent, f.value)
 	}
-	add := func(name, parent, place, value string) {
-		v := &responseValue{field: field{name: name, parent: parent, value: value}, step: step, place: place}
+	for _, o := range offersOf(e, resource) {
 		// A database may give the ID of what was deleted to what is created next.
-		isNew := strings.EqualFold(e.Request.Method, http.MethodPost) && e.Response.Status < http.StatusBadRequest &&
-			entityOf(name, parent) == entityOf("", resource) && !slices.Contains(strings.Split(address, "/"), value)
-		rs.add(v, isNew)
-	}
-	for _, c := range e.setCookies() {
-		add(c.Name, "", "cookie: "+quote(c.Name), c.Value)
-	}
-	for _, h := range e.Response.Headers {
-		if isTokenName.MatchString(h.Name) || strings.EqualFold(h.Name, "ETag") ||
-			isSecretName(h.Name) && !strings.EqualFold(h.Name, "Set-Cookie") {
-			add(h.Name, "", "header: "+quote(h.Name), h.Value)
-		}
-	}
-	text := decodeContent(e.Response.Content.Text, e.Response.Content.Encoding)
-	decoder := json.NewDecoder(strings.NewReader(text))
-	decoder.UseNumber()
-	var document any
-	if decoder.Decode(&document) == nil {
-		walkJSON("", "", resource, document, add)
-	} else {
-		walkHTML(text, resource, add)
+		isNew := e.creates() && entityOf(o.name, o.parent) == entityOf("", resource) &&
+			!slices.Contains(strings.Split(address, "/"), o.value)
+		rs.add(&responseValue{offer: o, step: step}, isNew)
 	}
 }
 
-// addValue receives a value of a response, with its names and its place.
-type addValue func(name, parent, place, value string)
-
 var (
-	isTokenName = regexp.MustCompile(`(?i)token|csrf|xsrf|session|nonce|viewstate`)
-	hidden      = regexp.MustCompile(`(?i)<(?:input|meta)\b[^>]*>`)
-	hiddenName  = regexp.MustCompile(`(?i)\bname=["']([^"']+)["']`)
-	hiddenValue = regexp.MustCompile(`(?i)\b(?:value|content)=["']([^"']+)["']`)
-	linkedID    = regexp.MustCompile(`/([A-Za-z_-]+)/` + idPattern)
-
 	// isOwnValue matches what is hardly the name of one thing: a date, an address, or a text of words.
 	isOwnValue = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([T ].*)?$|^https?://|@|\s`)
 	digit      = regexp.MustCompile(`[0-9]`)
 )
-
-// idPattern matches a UUID or a number as a segment of a link.
-const idPattern = `([0-9a-f]{8}-[0-9a-f-]{27}|[0-9]+)[/"'?#]`
-
-// maxItems is how many items of each list of a response are looked at.
-const maxItems = 20
-
-// walkJSON visits the values of a JSON document.
-func walkJSON(pointer, name, parent string, value any, add addValue) {
-	switch value := value.(type) {
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			escaped := strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
-			walkJSON(pointer+"/"+escaped, key, ownerName(name, parent), value[key], add)
-		}
-	case []any:
-		for i, item := range value[:min(len(value), maxItems)] {
-			walkJSON(fmt.Sprintf("%s/%d", pointer, i), name, parent, item, add)
-		}
-	case json.Number, string:
-		if pointer != "" {
-			add(name, parent, "json: "+quote(pointer), fmt.Sprint(value))
-		}
-	}
-}
-
-// walkHTML visits the tokens and IDs in the fields of a page, and the first and last ID of each entity in its links.
-func walkHTML(page, resource string, add addValue) {
-	var patterns []string
-	match := func(name, parent, pattern string) {
-		if slices.Contains(patterns, pattern) || len(patterns) == load.MaxProvides {
-			return
-		}
-		patterns = append(patterns, pattern)
-		if compiled, err := regexp.Compile(pattern); err == nil { // The page may not be UTF-8.
-			add(name, parent, "regex: "+quote(pattern), compiled.FindStringSubmatch(page)[1])
-		}
-	}
-	for _, tag := range hidden.FindAllString(page, -1) {
-		name, value := hiddenName.FindStringSubmatch(tag), hiddenValue.FindStringSubmatchIndex(tag)
-		if name != nil && value != nil && (isTokenName.MatchString(name[1]) || isIDName(name[1])) {
-			match(name[1], resource, regexp.QuoteMeta(tag[:value[2]])+`([^"']+)`)
-		}
-	}
-	if !strings.HasPrefix(strings.TrimSpace(page), "<") { // not HTML, but a script, for example
-		return
-	}
-	for _, link := range linkedID.FindAllStringSubmatch(page, -1) {
-		match("id", link[1], "/"+link[1]+"/"+idPattern)
-		match("id", link[1], "(?s).*/"+link[1]+"/"+idPattern)
-	}
-}
 
 // add adds a value if a later request can be told to have it from this response.
 func (rs *responses) add(v *responseValue, isNew bool) {
@@ -249,7 +165,7 @@ func (rs *responses) provide(steps []request) string {
 	count := 0
 	for _, v := range rs.given {
 		if v.used != "" {
-			steps[v.step].provides = append(steps[v.step].provides, setting{v.used, "{" + v.place + "}"})
+			steps[v.step].provides = append(steps[v.step].provides, setting{v.used, "{" + v.place() + "}"})
 			count++
 		}
 	}

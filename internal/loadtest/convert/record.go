@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
@@ -32,6 +33,8 @@ type Recorder struct {
 	target   *url.URL
 	listener net.Listener
 	options  HAROptions
+	// keepHost is set once the service has shown that its base URL is the address of the proxy.
+	keepHost atomic.Bool
 
 	mu       sync.Mutex // guards the fields below, and the writes to progress
 	progress io.Writer

@@ -51,9 +51,20 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 			e.Request.Method, e.Request.URL = r.Out.Method, r.Out.URL.String()
 			e.Request.Headers = headersOf(r.Out.Header)
 			r.Out.Header.Add("Via", p.via())
+			if p.keepHost.Load() {
+				restoreHost(r)
+			}
 		},
 		ModifyResponse: func(response *http.Response) error {
-			p.keep(e, response)
+			isDetour := redirectsToItself(in, response) && response.Request.Host != in.Host
+			if isDetour {
+				p.keepHost.Store(true)
+				response.StatusCode = http.StatusTemporaryRedirect // a browser would cache a permanent one
+			}
+			replaceOrigin(response.Header, "Location", own, p.origin())
+			if !isDetour || len(response.Cookies()) > 0 {
+				p.keep(e, response)
+			}
 			p.rewriteResponse(response.Header, own)
 			return nil
 		},
@@ -101,6 +112,22 @@ func (p proxy) rewriteRequest(r *httputil.ProxyRequest, own string) {
 	if out.Method == http.MethodGet { // A response from the client's cache would hide its values.
 		out.Header.Del("If-None-Match")
 		out.Header.Del("If-Modified-Since")
+	}
+}
+
+// redirectsToItself reports whether a service sends the client to the URL of the proxy that it has just asked for.
+func redirectsToItself(in *http.Request, response *http.Response) bool {
+	return in.Method == http.MethodGet && response.StatusCode/100 == 3 && !in.URL.IsAbs() &&
+		response.Header.Get("Location") == "http://"+in.Host+in.URL.RequestURI()
+}
+
+// restoreHost lets the service see the address that the client has used.
+func restoreHost(r *httputil.ProxyRequest) {
+	r.Out.Host = r.In.Host
+	for _, name := range []string{"Origin", "Referer"} {
+		if values := r.In.Header[name]; values != nil {
+			r.Out.Header[name] = values
+		}
 	}
 }
 

@@ -160,3 +160,25 @@ func TestWhatIsNotRecordedStillPassesAndIsNamed(t *testing.T) {
 	}
 	requireNote(t, file, "not taken over: the body")
 }
+
+func TestAServiceWhoseBaseURLIsTheProxySeesThatHost(t *testing.T) {
+	service := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if base := r.Header.Get("X-Base"); "http://"+r.Host != base {
+			http.Redirect(w, r, base+r.URL.Path, http.StatusMovedPermanently)
+			return
+		}
+		fmt.Fprint(w, r.Header.Get("Origin"))
+	})
+	r, stop := startRecorder(t, service, HAROptions{})
+	head := "GET /home\nX-Base: " + r.URL() + "\nOrigin: " + r.URL()
+	first := exchange(t, r, head, "")
+	bodyText(t, first)
+	require.Equal(t, http.StatusTemporaryRedirect, first.StatusCode)
+	require.Equal(t, r.URL()+"/home", first.Header.Get("Location"))
+	require.Equal(t, r.URL(), bodyText(t, exchange(t, r, head, "")))
+	file, err := stop()
+	require.NoError(t, err)
+	requests := parse(t, file).Spec.Workflows[0].Target.Requests()
+	require.Len(t, requests, 1)
+	require.Equal(t, service+"/home", requests[0].URL)
+}
