@@ -22,7 +22,9 @@ func (m *Model) checkLosses(j *job) error {
 			if l.Stream.Datacenter == topo.Rogue {
 				continue
 			}
-			if err := cmp.Or(m.checkLoss(j, l), m.checkBound(j, l), m.checkSuccessor(j, r.value, l)); err != nil {
+			err := cmp.Or(m.checkLoss(j, l), m.checkBound(j, l), m.checkSuccessor(j, r.value, l),
+				between("its part of the job's unknown requests", l.AtMost, 0, r.value.Books.Sum.Unknown))
+			if err != nil {
 				return in(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.in.blame(err))
 			}
 		}

@@ -187,6 +187,9 @@ func TestAResultHasWhatWasLateLostAndInNoWindow(t *testing.T) {
 		Stream: streamIn("dc"), Worker: "w", Last: 1, Applied: one, AtMost: 22,
 		At: int64(now), Why: "dead", Next: "spare",
 	}}, r.Lost)
+	var short protocol.JobResult
+	b.CountJob(&short, []stats.Plan{{Datacenter: "dc", Workflow: "wf", Arrivals: 10}})
+	require.Equal(t, []uint64{9, 9}, []uint64{short.Lost[0].AtMost, short.Books.Sum.Unknown}, "the rest of the plan")
 	require.Equal(t, []uint64{600, 1, 1, 1},
 		[]uint64{r.Planned, r.LateEntries, r.Lateness.Count(), r.Measures.Latency.Count()})
 	require.Equal(t, []stats.Counts{one, one}, []stats.Counts{r.Unwindowed, r.Workflows[0].Datacenters[0].Totals})

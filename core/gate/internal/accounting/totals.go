@@ -67,7 +67,7 @@ func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	}
 	for i := range summary.Accounts {
 		if x := &summary.Accounts[i]; x.Closed && !x.Final {
-			r.Lost = append(r.Lost, a.lost(x))
+			r.Lost = append(r.Lost, a.lost(x, r.Books.Lines))
 		}
 	}
 	for i := range r.Workflows {
@@ -79,10 +79,17 @@ func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	r.Requests = inRequests(tallies)
 }
 
-func (a *Accounting) lost(x *stats.Account) protocol.LostStream {
+// lost describes a lost attempt. It cannot have sent more than all attempts of its shard leave of the plan.
+func (a *Accounting) lost(x *stats.Account, shards []stats.Line) protocol.LostStream {
 	lost := protocol.LostStream{
 		Stream: x.Stream, Worker: x.Source.Worker, Last: x.Last, Applied: x.Applied,
 		Refused: x.Refused, AtMost: x.Unknown, Answered: x.Answered, Uncounted: x.Uncounted,
+	}
+	for i := range shards {
+		l, s := &shards[i], x.Stream
+		if l.Datacenter == s.Datacenter && l.Workflow == s.Workflow && l.Shard == s.Shard {
+			lost.AtMost = min(lost.AtMost, l.Unknown)
+		}
 	}
 	if i, found := a.losses.search(x.Stream); found {
 		lost.At, lost.Why, lost.Next = int64(a.losses[i].at), a.losses[i].why, a.losses[i].next
