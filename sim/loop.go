@@ -28,6 +28,9 @@ func (w *World) Run() *Failure {
 		}
 		return w.blocked
 	}
+	if w.sites != nil {
+		w.sites.end(w.nodes)
+	}
 	for _, n := range w.nodes {
 		n.kill()
 	}

@@ -6,36 +6,15 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
 	"github.com/windtunnel/windtunnel/sim/internal/goroutines"
 )
-
-// frameworkFunctions are the prefixes of functions that are never the place at which a program waits.
-var frameworkFunctions = [...]string{
-	"runtime.", "iter.", "context.", "time.", "sync.",
-	"github.com/windtunnel/windtunnel/core.", "github.com/windtunnel/windtunnel/core/rpc.",
-	"github.com/windtunnel/windtunnel/sim.",
-}
-
-func isFramework(function, file string) bool {
-	if strings.HasSuffix(file, "_test.go") {
-		return false
-	}
-	for _, prefix := range frameworkFunctions {
-		if strings.HasPrefix(function, prefix) {
-			return true
-		}
-	}
-	return false
-}
 
 // callerOutside returns the file:line of the innermost caller that is code under test, or "".
 func callerOutside() string {
 	pcs := make([]uintptr, 64)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	for frame, more := frames.Next(); more; frame, more = frames.Next() {
-		if !isFramework(frame.Function, frame.File) {
-			return fmt.Sprintf("%s:%d", filepath.Base(frame.File), frame.Line)
-		}
+	if lines := frames.UnderTest(pcs[:runtime.Callers(2, pcs)], 1); len(lines) > 0 {
+		return lines[0].String()
 	}
 	return ""
 }
@@ -51,7 +30,7 @@ func (t *task) place() string {
 			continue
 		}
 		place, _, _ = strings.Cut(strings.TrimSpace(place), " ")
-		if file := place[:max(strings.LastIndexByte(place, ':'), 0)]; !isFramework(function, file) {
+		if file := place[:max(strings.LastIndexByte(place, ':'), 0)]; !frames.IsFramework(function, file) {
 			return filepath.Base(place)
 		}
 	}

@@ -94,6 +94,9 @@ func (e *env) start(name string, f func()) *task {
 	}
 	t.ticket.task = t
 	e.tasks = append(e.tasks, t)
+	if w.sites != nil {
+		w.sites.start(t)
+	}
 	w.wake(t, w.emit(&t.lane, trace.Start, w.event, 0, 0))
 	return t
 }

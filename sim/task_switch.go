@@ -43,6 +43,9 @@ func (t *task) begin() {
 	if w.codeStacks != nil {
 		w.codeStacks.setCurrent(&t.ticket)
 	}
+	if w.sites != nil {
+		w.sites.resume(t)
+	}
 	w.emitCause(&t.lane, trace.Step, t.ticket.cause, 0, 0)
 }
 
@@ -56,6 +59,9 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 	}
 	t.ticket.cause, t.due = cause, due
 	w.codeStacks.record(&t.ticket)
+	if w.sites != nil {
+		w.sites.park(t)
+	}
 	if due != core.Forever {
 		stall, rank := w.drawReady(t)
 		it := item{due: addTime(due, stall), order: w.order(rank), gen: t.ticket.gen, ticket: &t.ticket}

@@ -59,6 +59,7 @@ type World struct {
 	scratch     []byte
 	heartbeat   heartbeat
 	codeStacks  *codeStacks // nil unless Config.Stacks
+	sites       *sites      // nil unless all events are kept
 	rareState   rareState
 	warnings    []string
 }
@@ -97,6 +98,9 @@ func NewWorld(config Config) *World {
 	w.spare.lendTo(w)
 	if config.Stacks && config.Keep != 0 {
 		w.codeStacks = &codeStacks{stacks: make(map[*ticket][]uintptr)}
+	}
+	if config.Keep == trace.All {
+		w.sites = newSites()
 	}
 	w.net = newNetwork(w, config.Network)
 	if err != nil {

@@ -28,6 +28,7 @@ type Outcome struct {
 
 	Trace   []trace.Event  // includes log lines
 	Choices []trace.Choice // the non-default ones, as text, in the order asked
+	Sites   []trace.Site   // where tasks waited and noted facts, in order; only of a failed run
 	Judged  []Judged       // in the order judged
 }
 

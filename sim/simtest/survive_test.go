@@ -104,6 +104,7 @@ func TestFailureIsShrunkToTheOneStallThatMatters(t *testing.T) {
 the run passes without this choice: \+0\.099s g1/push is late by 100ms; the first difference is
   failing run  \+0\.150s g1/level end
   passing run  \+0\.099s g1/push end
+g1/push is DELAYED .*(\n  .*)+
 seed \d+ \(run \d+ from base 1\), strategy random, shrunk from \d+ choices in \d+ runs$`, described.Text())
 }
 

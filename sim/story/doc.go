@@ -1,7 +1,8 @@
 // Package story describes a failed run to a person.
 //
 // The first line says what failed, when and in which task. It is followed by what was expected and observed,
-// the choices that matter, the closest passing run, the seed and the settings that it drew, the active faults,
+// the choices that matter, the closest passing run, the lines at which tasks were delayed or still wait,
+// the seed and the settings that it drew, the active faults,
 // the last events of the nodes involved, the last lines that were logged, and the command that replays the run:
 //
 //	invariant "no push under REJECT" broken at step 1204, +14.200s, by g1/push

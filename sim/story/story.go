@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/story/internal/lines"
 	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -87,6 +88,7 @@ func (s Story) Text() string {
 		s.closest(&b)
 		s.moments(&b)
 	}
+	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
 	s.origin(&b)
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/sim/story/internal/lines"
 	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -105,6 +106,9 @@ func (s Story) summaryRows(r race.Race) []summaryRow {
 		rows = append(rows, row)
 	}
 	for _, c := range r.Choices {
+		if site, ok := lines.SiteOf(s.Outcome, c); ok {
+			c.Text += ", at " + lines.Place(site)
+		}
 		rows = append(rows, summaryRow{'>', c.At, c.Step, c.Lane, c.Text})
 	}
 	slices.SortStableFunc(rows, func(a, b summaryRow) int {

@@ -145,6 +145,7 @@ func toolRules() []importRule {
 // worldless are the packages of the simulator that know no World.
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
+	"sim/internal/frames",
 	"internal/base/eventtext",
 }
 

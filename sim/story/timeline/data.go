@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
+	"github.com/windtunnel/windtunnel/sim/story/internal/lines"
 	"github.com/windtunnel/windtunnel/sim/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -71,6 +72,7 @@ type head struct {
 	Anchor    int         `json:"anchor"` // event at which the failure shows; -1: there is no view of the race
 	Stack     string      `json:"stack,omitempty"`
 	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
+	Source    string      `json:"source,omitempty"`  // the lines at which tasks were delayed or still wait
 	Origin    string      `json:"origin"`            // seed, strategy, choices
 	Drawn     [][2]string `json:"drawn"`
 	Faults    []string    `json:"faults"`
@@ -188,6 +190,7 @@ func newHead(runStory story.Story, file explore.File) head {
 		Build: strings.TrimSpace(strings.Join([]string{file.Go, file.Arch, file.Commit}, " ")),
 		Trace: file.TraceHash, Matters: runStory.Matters(), Origin: runStory.Origin(),
 		Drawn: [][2]string{}, Faults: []string{},
+		Source: lines.Text(runStory.Outcome, runStory.Choices, runStory.Flips),
 	}
 	for _, setting := range runStory.Outcome.Config {
 		h.Drawn = append(h.Drawn, [2]string{setting.Name, setting.Value})

@@ -71,8 +71,8 @@ func (r run) callers(operations []trace.Operation) map[int]string {
 		switch before, known := names[op.Client]; {
 		case !known || before == lane:
 			names[op.Client] = lane
-		case nodeOf(before) == nodeOf(lane):
-			names[op.Client] = nodeOf(lane)
+		case NodeOf(before) == NodeOf(lane):
+			names[op.Client] = NodeOf(lane)
 		default:
 			names[op.Client] = ""
 		}

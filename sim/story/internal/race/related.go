@@ -43,7 +43,7 @@ func (s selection) addRelated(failure *explore.Failure, anchor int) {
 		for _, word := range candidates[i].shared {
 			candidates[i].score += math.Log1p(float64(len(candidates)) / float64(frequency[word]))
 		}
-		if failure.Who != "" && nodeOf(s.events[candidates[i].event].Lane) != nodeOf(failure.Who) {
+		if failure.Who != "" && NodeOf(s.events[candidates[i].event].Lane) != NodeOf(failure.Who) {
 			candidates[i].score /= 2
 		}
 	}
@@ -100,9 +100,14 @@ func words(text string) []string {
 
 // namesAnother reports whether a fact is about something else than the message: both have ids, but not the same.
 func namesAnother(text string, message []string) bool {
-	ids := slices.DeleteFunc(words(text), func(word string) bool { return !isID(word) })
+	ids := IDs(text)
 	return len(ids) > 0 && slices.ContainsFunc(message, isID) &&
 		!slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(message, id) })
+}
+
+// IDs returns the generated names in a text.
+func IDs(text string) []string {
+	return slices.DeleteFunc(words(text), func(word string) bool { return !isID(word) })
 }
 
 // isID reports whether a word looks like a generated name, such as j69wfs14.

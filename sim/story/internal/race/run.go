@@ -74,8 +74,8 @@ func (r run) factsOf(step int) (facts []int) {
 	return facts
 }
 
-// nodeOf returns the node of a lane such as "g1/push".
-func nodeOf(lane string) string {
+// NodeOf returns the node of a lane such as "g1/push".
+func NodeOf(lane string) string {
 	node, _, _ := strings.Cut(lane, "/")
 	return node
 }

@@ -6,6 +6,8 @@ function tellHead(m) {
   byID("headline").textContent = `${h.invariant ? `invariant “${h.key}” broken` : `failed: ${h.key}`} at step ${h.step}, ${seconds(h.at)}${by}`;
   byID("message").textContent = h.message;
   if (h.matters) tellMatters(m, byID("matters"));
+  byID("source").hidden = !h.source;
+  byID("lines").textContent = h.source || "";
   byID("origin").textContent = `${h.scenario}: ${h.origin}`;
   const list = byID("facts"), add = (name, value) => list.append(make("dt", name), typeof value === "string" ? make("dd", value) : value);
   if (h.replay) add("replay", replayLine(h.replay));

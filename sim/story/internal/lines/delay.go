@@ -1,0 +1,99 @@
+package lines
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/sim/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+const (
+	maxDelays     = 3
+	maxOvertakers = 4
+)
+
+// delay is a choice that matters and has made a task continue later.
+type delay struct {
+	Choice trace.Choice
+	Site   trace.Site // the wait that the choice has prolonged
+	// Overtakers are facts and ends of waits of other tasks during the delay, in order.
+	Overtakers []trace.Site
+}
+
+// delays returns the last delays of a race that have a line in the code under test.
+func delays(o explore.Outcome, r race.Race) (all []delay) {
+	for _, c := range r.Choices {
+		if site, ok := SiteOf(o, c); ok {
+			all = append(all, delay{c, site, overtakers(o, r, c, site)})
+		}
+	}
+	return all[max(0, len(all)-maxDelays):]
+}
+
+// SiteOf returns the wait that a choice has prolonged, if the choice is about scheduling.
+func SiteOf(o explore.Outcome, c trace.Choice) (trace.Site, bool) {
+	if !strings.HasPrefix(c.Key, "stall ") && !strings.HasPrefix(c.Key, "pick ") {
+		return trace.Site{}, false
+	}
+	for _, s := range slices.Backward(o.Sites) {
+		if s.World == c.World && s.Lane == c.Lane && s.Fact == "" && s.Step <= c.Step {
+			return s, hasLine(s)
+		}
+	}
+	return trace.Site{}, false
+}
+
+func hasLine(s trace.Site) bool { return len(frames.UnderTest(s.Stack, 1)) > 0 }
+
+// momentOf returns when a fact was noted, or when a wait ended. Its step is 0 if the wait did not end.
+func momentOf(s trace.Site) trace.Stamp {
+	if s.Fact != "" {
+		return trace.Stamp{Step: s.Step, At: s.At}
+	}
+	return trace.Stamp{Step: s.Resumed, At: s.ResumedAt}
+}
+
+// overtakers returns what other tasks did during a delay, of the first kind that there is: facts that the race has
+// selected; facts of the same node; steps of the same node, which shares memory with the task; anything.
+func overtakers(o explore.Outcome, r race.Race, c trace.Choice, delayed trace.Site) []trace.Site {
+	var kinds [4][]trace.Site
+	for _, s := range o.Sites {
+		m := momentOf(s)
+		isDuring := m.Step > c.Step && m.At >= c.At && (delayed.Resumed == 0 || m.Step < delayed.Resumed)
+		if !isDuring || s.World != c.World || s.Lane == c.Lane || !hasLine(s) {
+			continue
+		}
+		isSelected := func(i int) bool { return o.Trace[i].Step == s.Step && o.Trace[i].Text == s.Fact }
+		kind := 3
+		switch isLocal := race.NodeOf(s.Lane) == race.NodeOf(c.Lane); {
+		case s.Fact != "" && slices.ContainsFunc(r.Events, isSelected):
+			kind = 0
+		case s.Fact != "" && isLocal:
+			kind = 1
+		case isLocal:
+			kind = 2
+		}
+		kinds[kind] = append(kinds[kind], s)
+	}
+	for _, found := range kinds {
+		if len(found) > 0 {
+			return firstOfEachLine(found)
+		}
+	}
+	return nil
+}
+
+func firstOfEachLine(sites []trace.Site) (first []trace.Site) {
+	slices.SortStableFunc(sites, func(a, b trace.Site) int { return cmp.Compare(momentOf(a).Step, momentOf(b).Step) })
+	for _, s := range sites {
+		isSame := func(other trace.Site) bool { return slices.Equal(other.Stack, s.Stack) }
+		if len(first) < maxOvertakers && !slices.ContainsFunc(first, isSame) {
+			first = append(first, s)
+		}
+	}
+	return first
+}

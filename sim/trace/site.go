@@ -1,0 +1,21 @@
+package trace
+
+import "time"
+
+// Site says where in its code a task waited, or noted a fact. It is not an event: it is neither numbered nor hashed.
+type Site struct {
+	World int // which of the run's Worlds it is in, from 0
+	Lane  string
+	Step  uint64
+	At    time.Duration
+	Stack []uintptr // as returned by runtime.Callers; shared, and valid only in this process
+
+	Fact string // the text of the fact; empty for a wait
+
+	// Resumed and ResumedAt are the step and the time at which a wait ended. They are 0 if it did not.
+	Resumed   uint64
+	ResumedAt time.Duration
+	// Pending describes a wait that lasts at the end of the run: "waits for a signal". It is empty otherwise, also if
+	// the node has crashed.
+	Pending string
+}
