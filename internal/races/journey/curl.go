@@ -185,7 +185,7 @@ func (w *curlWriter) word(text string, typed bool) string {
 
 var (
 	notInVariable = regexp.MustCompile(`\W`)
-	plainPath     = regexp.MustCompile(`^\$(\.[A-Za-z_]\w*|\[\d+\])+$`)
+	plainPath     = regexp.MustCompile(`^\$(\.[A-Za-z_]\w*|\[\d+\])*$`)
 	arrayIndex    = regexp.MustCompile(`^(0|[1-9]\d*)$`)
 )
 
@@ -199,19 +199,34 @@ func (w *curlWriter) extract(p load.Provide) load.Value {
 	switch {
 	case p.Header != "":
 		search(`(?im)^`+regexp.QuoteMeta(p.Header)+`: *([^\r\n]*)`, "headers")
+		if p.Pattern != "" {
+			fmt.Fprintf(w, "printf %%s \"$%s\" >header\n", v.name)
+			search(p.Pattern, "header")
+		}
 	case p.Cookie != "":
 		search(`(?m)^(?i:set-cookie): *`+regexp.QuoteMeta(p.Cookie)+`=([^;\r\n]*)`, "headers")
 	case p.Pattern != "":
 		search(p.Pattern, "body")
 	case p.Pointer != "" || plainPath.MatchString(p.Path):
-		v.isJSON = true
+		v.isJSON = p.Decode == ""
 		fmt.Fprintf(w, "%[1]s=$(jq -r %[2]s body); %[1]s_json=$(jq -c %[2]s body)\n", v.name,
 			textfmt.ShellQuote(jqFilter(p)))
 	default:
 		question := textfmt.ShellQuote("the value at " + p.Path + "? ")
 		fmt.Fprintf(w, "cat body; printf '\\n%%s' %s; read -r %s\n", question, v.name)
 	}
+	if decoder := decoders[p.Decode]; decoder != "" {
+		fmt.Fprintf(w, "%[1]s=$(printf %%s \"$%[1]s\" | perl %[2]s)\n", v.name, decoder)
+	}
 	return load.Value{Name: p.Name, Value: w.token(v)}
+}
+
+// decoders has the arguments of perl for each load.Provide.Decode. Of the named entities of HTML, it knows those that
+// template engines write.
+var decoders = map[string]string{
+	"url": `-0777 -pe 's/%([0-9a-f]{2})/chr hex $1/gie'`,
+	"html": `-CS -0777 -pe '%n = qw(amp 38 lt 60 gt 62 quot 34 apos 39); ` +
+		`s/&(?:#(\d+)|#[xX](\w+)|(amp|lt|gt|quot|apos));/chr($1 || $n{$3} || hex $2)/ge'`,
 }
 
 // jqFilter translates a JSON pointer, or a JSONPath of only names and indexes.
