@@ -1,6 +1,6 @@
 # All that `windtunnel test` needs: Go, a C compiler, PostgreSQL, MariaDB and Redis. See docs/start/platforms.md.
 # The Dockerfile in the root of the repository is that of the load tester.
-FROM golang:1.27-bookworm
+FROM golang:1.26-bookworm
 
 # The base image forbids other toolchains. A module that requires one gets it, as it does outside the container.
 ENV GOTOOLCHAIN=auto
@@ -10,7 +10,8 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends postgresql mariadb-server-core mariadb-client-core redis-server \
     && rm -rf /var/lib/apt/lists/*
 
-ARG VERSION=latest
+# The Go of the base image must be one that this release supports.
+ARG VERSION=78240dc7
 RUN GOBIN=/usr/local/bin go install "github.com/windtunnel/windtunnel/cmd/windtunnel@${VERSION}" \
     && go clean -cache -modcache
 

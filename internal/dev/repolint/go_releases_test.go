@@ -1,7 +1,6 @@
 package repolint
 
 import (
-	"go/version"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -25,7 +24,7 @@ func TestManualNamesTheReleasesOfGoThatAreChecked(t *testing.T) {
 	require.Contains(t, all, oldestForModule)
 	allowed := []string{all, "Go " + all[strings.Index(all, oldestForModule):]}
 	require.Contains(t, read("docs/start/platforms.md"), all)
-	require.Contains(t, read("deploy/devcontainer/Dockerfile"), "FROM golang:"+version.Lang(gotool.Newest())[2:])
+	require.Contains(t, read("deploy/devcontainer/Dockerfile"), "FROM golang:"+oldestForModule)
 
 	pages, err := filepath.Glob("docs/*/*.md")
 	require.NoError(t, err)

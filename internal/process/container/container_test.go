@@ -67,7 +67,7 @@ func TestTheImageHasWhatTheCommandNames(t *testing.T) {
 	_, folder, _ := strings.Cut(buildContext, "#:")
 	image, err := os.ReadFile(filepath.Join("../../..", folder, "Dockerfile"))
 	require.NoError(t, err)
-	for _, text := range []string{"ARG VERSION=latest", "WORKDIR " + sourceFolder, "XDG_CACHE_HOME=" + cacheFolder} {
+	for _, text := range []string{"ARG VERSION=", "WORKDIR " + sourceFolder, "XDG_CACHE_HOME=" + cacheFolder} {
 		require.Contains(t, string(image), text)
 	}
 	require.Contains(t, string(image), "\nENV GOTOOLCHAIN=auto\n", "a module may require another Go")
