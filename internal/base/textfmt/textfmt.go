@@ -1,4 +1,7 @@
 // Package textfmt formats counts and the arguments of commands for messages.
+//
+// Reports print commands that the reader pastes into a shell, so each word that comes from a user goes through
+// ShellQuote. The package imports nothing of the project, and any other may use it.
 package textfmt
 
 import (

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // A responder returns a response for entryOf that has a token, beside others that next returns.
@@ -64,7 +65,7 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 	}
 	for name, respond := range responders(t) {
 		random.Seed([32]byte{})
-		for i := range 12 {
+		for i := range need.Of(4, 12) {
 			next := forms[i%len(forms)]
 			recorded, fresh := next(), next()
 			file := recordingOf(t, true, "GET /a -> "+respond(recorded, next), "POST /b v="+url.QueryEscape(recorded))
