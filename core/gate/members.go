@@ -40,6 +40,7 @@ type manager struct {
 	edition     uint32 // of the jobs that it understands
 	older       string // as in its last heartbeat
 	leaving     bool   // it accepts no new work
+	profile     *job.ManagerProfile
 }
 
 // recordCores records the cores in a heartbeat. It returns true when a start may fit now that did not before.
@@ -81,6 +82,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 		m.managers = slices.Insert(m.managers, i, x)
 	}
 	x := m.managers[i]
+	x.recordProfile(&hello, now)
 	if x.Boot != hello.Boot || x.incarnation == 0 {
 		x.lead(&hello, x.lastMessage)
 		m.lastIncarnation++
@@ -96,7 +98,9 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 func (m *members) publish(x *manager) {
 	leaders := map[string]job.Manager{}
 	maps.Copy(leaders, m.leaders)
-	leaders[x.datacenter] = job.Manager{Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Older: x.older}
+	leaders[x.datacenter] = job.Manager{
+		Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Older: x.older, Profile: x.profile,
+	}
 	m.leaders = leaders
 }
 

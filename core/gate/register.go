@@ -127,6 +127,7 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 				x.older = in.Older
 				t.members.publish(x)
 			}
+			t.members.updateProfile(x, in)
 		}
 	})
 	if answer == nil {

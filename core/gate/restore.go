@@ -83,7 +83,7 @@ func (t *term) restoreJob(found *store.Found) error {
 			t.queue.Restore(&d.Job)
 		}
 	}
-	d.send(job.Resume{}, nil)
+	d.send(job.Resume{StoredAt: found.StoredAt()}, nil)
 	t.env.Note(fact.Restored{Job: d.ID, Number: records.Number, State: d.state()})
 	return nil
 }

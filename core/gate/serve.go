@@ -44,6 +44,8 @@ func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 func (t *term) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Responder) {
 	switch d := t.findFor(r, in.Job, protocol.MethodStatus); {
 	case d == nil:
+	case in.Incident:
+		r.Reply(d.statusWithIncident())
 	case t.writer != nil: // what it reports must not be different after a restart
 		d.request(job.Request{Message: in}, r)
 	default:

@@ -105,7 +105,7 @@ func (t *term) jobConfig(plan *job.Plan) job.Config {
 		},
 		Counters: &t.counters.Counters, Boot: t.boot, Ledger: t.writer != nil, SharedLedger: t.until != nil,
 		Heartbeat: c.Heartbeat, QueueWait: c.QueueWait, CancelWait: c.CancelWait, Retention: c.Retention,
-		PushTimeout: c.PushTimeout,
+		PushTimeout: c.PushTimeout, Lease: c.Lease,
 	}
 	config.Windows.Held = maxHeld(config.Windows, &plan.Spec, c.Memory)
 	if t.env.Rare("gate/early-windows") {

@@ -125,6 +125,8 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 				Datacenter: m.config.Datacenter, Boot: m.boot, Cores: m.cores.Load(),
 				Heartbeat: m.config.Heartbeat, Edition: protocol.Edition,
 				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
+				Workers: m.workers.count(), Dead: m.config.Dead, Grace: m.config.Grace,
+				GateTimeoutSetting: m.config.gateTimeout(),
 			})
 	}
 	older, _ := m.workers.older.Load().(string)
@@ -132,6 +134,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
 			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
+			Workers: m.workers.count(),
 		})
 }
 

@@ -45,6 +45,11 @@ func (w *workers) set(all members) {
 	w.leaving.Store(n.leaving)
 }
 
+// count returns the number of workers in any state.
+func (w *workers) count() uint32 {
+	return uint32(w.live.Load() + w.suspected.Load() + w.lost.Load() + w.leaving.Load())
+}
+
 // Workers returns how many workers the manager has, by state: live; suspected, which have been silent and get no new
 // work; lost, whose load is about to be given up; leaving. Any goroutine may call it.
 func (m *Manager) Workers() []role.Counter {

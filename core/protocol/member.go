@@ -22,6 +22,10 @@ type ManagerHello struct {
 	Place string
 	// GateTimeout is how long it responds to its workers although no gate responds to it.
 	GateTimeout time.Duration
+
+	// The number of its workers, and its settings, are only for incident records. Older managers report none.
+	Workers                         uint32
+	Dead, Grace, GateTimeoutSetting time.Duration
 }
 
 // Fields implements wire.Message.
@@ -33,6 +37,10 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 	wire.Enum(c, 6, &m.Edition)
 	c.String(7, &m.Place)
 	c.Duration(8, &m.GateTimeout)
+	wire.Enum(c, 9, &m.Workers)
+	c.Duration(10, &m.Dead)
+	c.Duration(11, &m.Grace)
+	c.Duration(12, &m.GateTimeoutSetting)
 }
 
 // GateHello is the gate's response to a registration or heartbeat. Without a ledger a job does not outlive its gate:
@@ -74,7 +82,8 @@ type ManagerHeartbeat struct {
 	Free       uint32 // free cores, on workers that accept new work
 	Leaving    bool   // shutdown was requested: it accepts no new work
 	// Older names its workers with an edition before ChangeEdition, one a line.
-	Older string
+	Older   string
+	Workers uint32 // as in ManagerHello
 }
 
 // Fields implements wire.Message.
@@ -86,6 +95,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	wire.Enum(c, 5, &m.Free)
 	c.Bool(6, &m.Leaving)
 	c.String(7, &m.Older)
+	wire.Enum(c, 8, &m.Workers)
 }
 
 // Complete is a datacenter's hint that every worker of a job has reported all windows up to and including Through.

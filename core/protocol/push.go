@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -257,6 +258,8 @@ type JobResult struct {
 
 	// Requests are those of all arrivals in the totals, if some are iterations, which send several; otherwise nil.
 	Requests *stats.Requests
+	// Incident is what has happened to the job until its end; nil from older gates.
+	Incident *incident.Record
 }
 
 // HasIterations reports whether some arrivals of the job consist of several requests.
@@ -305,6 +308,7 @@ func (m *JobResult) Fields(c *wire.Coder) {
 	c.Duration(22, &m.Extended)
 	wire.List(c, 23, (*[]stats.Cause)(&m.Causes))
 	wire.Optional(c, 24, &m.Requests)
+	wire.Optional(c, 25, &m.Incident)
 }
 
 // LostStream is an attempt that was closed before its final entry: its worker, the last entry that counts, and the

@@ -141,6 +141,8 @@ type CloseStream struct {
 	// Term is the one in which the manager leads: see GateHello. A request of an earlier term is refused; 0, as from
 	// older managers, is not checked.
 	Term uint64
+	// CutOff means that the worker has stopped because it got no responses. It is only for incident records.
+	CutOff bool
 }
 
 // Fields implements wire.Message.
@@ -154,6 +156,7 @@ func (m *CloseStream) Fields(c *wire.Coder) {
 	c.Bool(7, &m.Stopped)
 	wire.Nested(c, 8, &m.Counted)
 	c.Uint64(9, &m.Term)
+	c.Bool(10, &m.CutOff)
 }
 
 // StreamClosed is the last entry at which a stream was closed. Closing a stream whose final entry was applied changes

@@ -4,15 +4,22 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // StatusRequest asks for the current status of a job.
-type StatusRequest struct{ Job string }
+type StatusRequest struct {
+	Job      string
+	Incident bool // the response is to have the incident record, and not to wait for the ledger
+}
 
 // Fields implements wire.Message.
-func (m *StatusRequest) Fields(c *wire.Coder) { c.String(1, &m.Job) }
+func (m *StatusRequest) Fields(c *wire.Coder) {
+	c.String(1, &m.Job)
+	c.Bool(2, &m.Incident)
+}
 
 // JobStatus is a consistent snapshot of a job: it never holds a part of a merge.
 type JobStatus struct {
@@ -39,6 +46,7 @@ type JobStatus struct {
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64
 	Changes         []WorkflowChange // of its load, in order; Planned includes them
+	Incident        *incident.Record // only if a StatusRequest asks for it
 }
 
 // InRequests returns the counts of a job's requests so far, their causes, and how many were planned, or 0 if that is
@@ -72,6 +80,7 @@ func (m *JobStatus) Fields(c *wire.Coder) {
 	c.Uint64(18, &m.PlannedRequests)
 	c.String(20, &m.Criteria)
 	wire.List(c, 21, &m.Changes)
+	wire.Optional(c, 22, &m.Incident)
 }
 
 // WorkflowStatus is the status of one workflow of a job.

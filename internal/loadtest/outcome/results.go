@@ -29,7 +29,7 @@ func (e *Ending) Document() *results.Document {
 		Interrupted: sum.Applied.Interrupted, Traffic: trafficOf(&sum.Applied), Iterations: e.iterations(""),
 		NotSent: reasons(sum.NotSentByReason()), Followed: sum.Applied.Followed, Resent: sum.Applied.Resent,
 		Causes: causesOf(requests.Causes, sum.Applied), ElapsedMS: ms(r.Elapsed), Extended: ms(r.Extended),
-		Duplicates: r.Duplicates, Conflicts: r.Conflicts,
+		Duplicates: r.Duplicates, Conflicts: r.Conflicts, Incident: r.Incident,
 		Latency: quantilesOf(&requests.Measures.Latency), Service: quantilesOf(&requests.Measures.Service),
 		SendLag: quantilesOf(&requests.Measures.SendLag), Phases: phasesOf(requests.Measures.Phases),
 		Coverage:   r.Books.Share.Fraction(),

@@ -13,7 +13,7 @@ import (
 )
 
 func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
-	internal := []string{"Version", "Context", "Criteria"} // what only nodes and commands read
+	internal := []string{"Version", "Context", "Criteria", "Incident"} // what only nodes and commands read
 	none, err := StatusJSON(protocol.JobStatus{})
 	require.NoError(t, err)
 	status := reflect.TypeFor[protocol.JobStatus]()
@@ -22,7 +22,10 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 		field := reflect.ValueOf(&changed).Elem().Field(i)
 		switch field.Kind() {
 		case reflect.Pointer:
-			changed.Requests = &stats.Requests{Counts: stats.Counts{OK: 1}}
+			field.Set(reflect.New(field.Type().Elem()))
+			if changed.Requests != nil {
+				changed.Requests.Counts.OK = 1
+			}
 		case reflect.String:
 			field.SetString("text")
 		case reflect.Slice:

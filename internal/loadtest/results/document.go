@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
@@ -67,6 +68,8 @@ type Document struct {
 	Failures       []Failure   `json:"failures,omitempty" jsonschema:"the first of each cause, with responses"`
 	Duplicates     uint64      `json:"duplicate_results" jsonschema:"reported twice, and counted once"`
 	Conflicts      uint64      `json:"conflicting_results" jsonschema:"results that contradicted an earlier one"`
+
+	Incident *incident.Record `json:"incident,omitempty" jsonschema:"for windtunnel sim --incident"`
 
 	Paused bool `json:"-"` // at the moment: for live pages
 

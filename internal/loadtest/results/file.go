@@ -116,11 +116,14 @@ func Parse(name string, data []byte) (*Document, error) {
 	var d Document
 	err = json.Unmarshal(data, &d)
 	var mistake *json.SyntaxError
+	var mistyped *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &mistake) && mistake.Offset == int64(len(data)) && data[0] == '{':
 		return nil, fmt.Errorf("%s: incomplete: the file ends within the result", name)
 	case err == nil && d.Version > Version:
 		return nil, fmt.Errorf("%s: format version %d; this windtunnel reads up to %d", name, d.Version, Version)
+	case errors.As(err, &mistyped) && d.Job != "" && d.State != "":
+		return nil, fmt.Errorf("%s: damaged: unexpected %s in %s", name, mistyped.Value, mistyped.Field)
 	case err != nil, d.Job == "" || d.State == "":
 		return nil, fmt.Errorf("%s: not a results.json of windtunnel; `windtunnel run --out FILE` writes one", name)
 	}

@@ -12,7 +12,7 @@
 //	change.go     changes the rate of running workflows, or pauses them
 //	cancel.go     ends a job early; retention.go keeps one that has ended
 //	successor.go  a worker is lost; adopt.go: a manager is lost; restore.go: the gate is lost
-//	view.go       what clients see
+//	view.go       what clients see; record.go keeps what has happened to the job, for the simulator
 //
 // A job's load is divided three times. Each workflow has an equal share in each datacenter; the datacenter's manager
 // splits the share into shards; a shard is run by one attempt at a time, on one worker. Only the gate opens and closes

@@ -23,7 +23,7 @@ type Config struct {
 	Boot                 uint64
 	Ledger, SharedLedger bool
 
-	Heartbeat, QueueWait, CancelWait, Retention, PushTimeout time.Duration
+	Heartbeat, QueueWait, CancelWait, Retention, PushTimeout, Lease time.Duration
 }
 
 // Counters count what the jobs of a gate refused, gave up or received out of order. No step reads them.
@@ -78,6 +78,7 @@ type Job struct {
 	accounting            *accounting.Accounting
 	countdown             countdown
 	changes               []protocol.WorkflowChange
+	history               history
 
 	// What follows from the plan.
 	id         string
@@ -95,6 +96,7 @@ type Job struct {
 	withheld     bool              // the level was REJECT since the last Tick began
 	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
 	attendance   attendance
+	reportedAt   map[uint64]stats.Time // by the incarnation of a worker: when its entries last arrived
 
 	// The step that is being taken.
 	now     Now
@@ -122,6 +124,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	j.accounting.Fields(c)
 	wire.Nested(c, 22, &j.countdown)
 	wire.List(c, 23, &j.changes)
+	wire.Nested(c, 24, &j.history)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.
@@ -137,6 +140,7 @@ func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err erro
 		j.workflows = append(j.workflows,
 			workflow{state: protocol.WorkflowPending, shares: make([]share, len(plan.Spec.Datacenters))})
 	}
+	j.beginHistory(false)
 	return j, j.link(&plan.Spec)
 }
 

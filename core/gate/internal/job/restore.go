@@ -32,6 +32,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	if s := j.ending.state; s != protocol.JobUnknown && s != protocol.JobCancelled && s != protocol.JobFailed {
 		return nil, fmt.Errorf("%w: it is being ended in state %d", stats.ErrInvalid, s)
 	}
+	j.beginHistory(true)
 	j.restoredAt = now
 	j.linkChanges()
 	for _, w := range j.all() {

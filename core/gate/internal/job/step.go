@@ -22,6 +22,7 @@ type Now struct {
 	Delivered uint64             // and every subscriber those up to this one
 	Failure   error              // why the ledger cannot be written, or nil
 	Outage    time.Duration      // for how long it could not be written, in all, since this gate has the job
+	Silent    []Silence          // the managers of the job that are absent
 }
 
 // Manager is the manager that leads a datacenter. Incarnation is 0 until it has registered at this gate.
@@ -29,6 +30,8 @@ type Manager struct {
 	Incarnation, Term uint64
 	Edition           uint32 // of the jobs that it understands
 	Older             string // as in protocol.ManagerHeartbeat
+
+	Profile *ManagerProfile // never changed; nil until it has registered
 }
 
 // Event is something that happens to a job.
@@ -76,8 +79,8 @@ type (
 	}
 	// ManagerReplaced says that a datacenter has a new manager, which knows no jobs.
 	ManagerReplaced struct{ Datacenter string }
-	// Resume is the first event of a restored job.
-	Resume struct{}
+	// Resume is the first event of a restored job. StoredAt is the time of its last checkpoint.
+	Resume struct{ StoredAt stats.Time }
 	// Shutdown says that the gate stops. A job without a ledger is cancelled, and waits for its measurements for Wait.
 	Shutdown struct{ Wait time.Duration }
 )
@@ -86,7 +89,7 @@ type (
 func (j *Job) Step(now Now, event Event) Effects {
 	j.withheld = j.withheld || now.Level == backpressure.Reject
 	j.now, j.effects = now, Effects{}
-	event.apply(j)
+	j.applyAndRecord(event)
 	return j.effects
 }
 

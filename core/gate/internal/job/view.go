@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -22,13 +23,14 @@ type View struct {
 
 	totals   *accounting.Totals
 	observer accounting.Observer
+	record   *incident.Record
 }
 
 // View returns the job as it is now.
 func (j *Job) View() *View {
 	v := &View{
 		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt,
-		totals: j.accounting.Totals, observer: j.config.Observer,
+		totals: j.accounting.Totals, observer: j.config.Observer, record: j.history.record,
 	}
 	v.Base = protocol.JobStatus{
 		Job: j.id, State: j.state, Message: j.message, Degraded: slices.Clip(j.degraded), Context: j.values.version,
@@ -116,7 +118,7 @@ func (j *Job) pushResult() {
 	r := &protocol.JobResult{
 		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
 		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
-		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum,
+		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum, Incident: j.history.record,
 	}
 	if !j.Changed() { // otherwise only the accounting knows: see plans
 		r.Planned, _ = Planned(j.spec)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
@@ -65,7 +66,8 @@ func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	require.Equal(t, []string{"job/j/state", "job/j/push/0000000000000001"}, keysOf(records.Checkpoint(j, 3)))
 	require.EqualValues(t, 3, records.Number)
 
-	changed := append(wire.Marshal(j), wire.Marshal(changesOnly{})...)
+	before, _, _ := bytes.Cut(wire.Marshal(j), []byte{0xc2, 1}) // the tag of field 24, which follows the changes
+	changed := append(before, wire.Marshal(changesOnly{})...)
 	require.NoError(t, wire.UnmarshalStored(changed, j))
 	require.Equal(t, []string{"job/j/changed", "job/j/state"}, keysOf(records.Checkpoint(j, 4)))
 	require.Empty(t, records.Checkpoint(j, 5))

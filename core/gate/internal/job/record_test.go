@@ -1,0 +1,82 @@
+package job
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+func (b *rig) lead(term uint64, profile ManagerProfile) {
+	profile.Name = "dc"
+	b.world.Managers["dc"] = Manager{Incarnation: term, Term: term, Edition: protocol.Edition, Profile: &profile}
+}
+
+func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
+	b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
+	b.lead(1, ManagerProfile{})
+	b.wait(time.Second)
+	b.settle(b.entry(false))
+	b.world.Level, b.world.Silent = backpressure.Reject, []Silence{{"dc", 3 * time.Second}}
+	b.wait(4 * time.Second)
+	published := b.View().record
+	before := wire.Marshal(published)
+
+	b.world.Level, b.world.Silent = backpressure.None, nil
+	b.lead(2, ManagerProfile{Gap: 6 * time.Second, Standby: true})
+	b.wait(3 * time.Second)
+	closing, next := Request{b.closing()}, Request{b.successor()}
+	b.settle(closing, next)
+	b.wait(time.Second)
+	b.restart()
+	b.settle(closing, next, Request{&protocol.Cancel{Reason: "secret"}}, Request{&protocol.Cancel{}})
+
+	require.Equal(t, []incident.Event{
+		{Kind: incident.Reject, From: 5000, Until: 8000},
+		{Kind: incident.ManagerReplaced, From: 2000, Until: 8000, Datacenter: "dc"},
+		{Kind: incident.WorkerLost, From: 1000, Until: 8000, Datacenter: "dc", Worker: "w", Attempt: 1},
+		{Kind: incident.SuccessorOpened, From: 8000, Until: 8000, Datacenter: "dc", Worker: "w", Attempt: 2},
+		{Kind: incident.GateReplaced, Until: 9000},
+		{Kind: incident.Cancelled, From: 9000, Until: 9000},
+	}, b.history.record.Events)
+	require.Equal(t, before, wire.Marshal(published), "a record that readers have does not change")
+	require.NotRegexp(t, "secret|target|dead", string(wire.Marshal(b.history.record)))
+}
+
+func TestAFullRecordDropsLevelsFirst(t *testing.T) {
+	b := running(t, nil)
+	for i := range 200 {
+		if i == 80 {
+			b.settle(Request{b.closing()})
+		}
+		b.world.Level = []backpressure.Level{backpressure.Batch, backpressure.None}[i%2]
+		b.wait(time.Millisecond)
+	}
+	r := b.history.record
+	require.Len(t, r.Events, incident.MaxEvents)
+	require.EqualValues(t, 101-incident.MaxEvents, r.Omitted)
+	require.Equal(t, incident.WorkerLost, r.Events[3].Kind)
+}
+
+func TestAJobOfAnOlderGateGetsAPartialRecord(t *testing.T) {
+	b := running(t, nil)
+	b.history = history{}
+	b.restart()
+	require.True(t, b.history.record.Partial)
+	require.NotZero(t, b.history.record.Started)
+}
+
+func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
+	b := running(t, nil)
+	r := b.View().Incident(Now{Time: start.Add(time.Minute), Failure: errFull, Silent: []Silence{{"dc", time.Second}}})
+	require.Equal(t, []incident.Event{
+		{Kind: incident.LedgerFailed, From: 60_000, Until: 60_000, Ongoing: true},
+		{Kind: incident.ManagerSilent, From: 59_000, Until: 59_000, Ongoing: true, Datacenter: "dc"},
+	}, r.Events)
+	require.Empty(t, b.history.record.Events)
+}
