@@ -145,7 +145,7 @@ func (d *driver) moment() job.Now {
 	}
 	now.Outage, now.Failure = d.writer.Failure()
 	now.Outage -= d.outagesBefore
-	d.locked(func() { now.Managers, now.Silent = d.members.leaders, d.members.silences(d.Datacenters, d.env.Now()) })
+	d.locked(func() { now.Managers, now.Silent, d.steppedAt = d.members.leaders, d.silences(), d.env.Now() })
 	return now
 }
 

@@ -40,6 +40,8 @@ type handle struct {
 	replaced  []string // datacenters with a new manager, of which the job has not learned
 	unadopted []string // those whose manager has not adopted the job yet, including these
 
+	steppedAt core.Instant // of the last step, for the incident record; guarded by mu
+
 	// lock guards the job, which only the driver steps, and who follows it.
 	lock     sync.Locker
 	job      *job.Job

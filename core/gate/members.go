@@ -41,6 +41,7 @@ type manager struct {
 	older       string // as in its last heartbeat
 	leaving     bool   // it accepts no new work
 	profile     *job.ManagerProfile
+	absence     absence
 }
 
 // recordCores records the cores in a heartbeat. It returns true when a start may fit now that did not before.
@@ -82,7 +83,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 		m.managers = slices.Insert(m.managers, i, x)
 	}
 	x := m.managers[i]
-	x.recordProfile(&hello, now)
+	m.recordProfile(x, &hello, now)
 	if x.Boot != hello.Boot || x.incarnation == 0 {
 		x.lead(&hello, x.lastMessage)
 		m.lastIncarnation++
@@ -118,6 +119,7 @@ func (m *members) recordMessage(
 		level = backpressure.Reject
 	}
 	changed = m.levelOf(dc, now) != level
+	m.recordReturn(x, now)
 	x.lastMessage, x.level = now, level
 	return x, changed
 }

@@ -8,8 +8,9 @@ import (
 )
 
 // recordProfile keeps what incident records need of a hello, before its sender takes the place of x.
-func (x *manager) recordProfile(hello *protocol.ManagerHello, now core.Instant) {
+func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now core.Instant) {
 	if x.Boot == hello.Boot && x.profile != nil {
+		m.recordReturn(x, now)
 		return
 	}
 	ms := incident.MillisOf
@@ -32,11 +33,29 @@ func (m *members) updateProfile(x *manager, in *protocol.ManagerHeartbeat) {
 	}
 }
 
-// silences returns those of some datacenters whose managers are absent.
-func (m *members) silences(datacenters []string, now core.Instant) (silent []job.Silence) {
-	for _, name := range datacenters {
-		if x := m.known(name); x != nil && now > m.absentAfter(x) {
+// absence is the latest time in which a manager was absent, and after which it has returned.
+type absence struct{ from, until core.Instant }
+
+// recordReturn ends the absence of a manager whose message has arrived. Its jobs may have had no step meanwhile.
+func (m *members) recordReturn(x *manager, now core.Instant) {
+	if now > m.absentAfter(x) {
+		x.absence = absence{x.lastMessage, now}
+	}
+}
+
+// silences returns the managers of the job that are absent, or have returned since its last step. Called under the
+// lock.
+func (h *handle) silences() (silent []job.Silence) {
+	now := h.env.Now()
+	for _, name := range h.Datacenters {
+		switch x := h.members.known(name); {
+		case x == nil:
+		case now > h.members.absentAfter(x):
 			silent = append(silent, job.Silence{Datacenter: name, For: now.Sub(x.lastMessage)})
+		case h.steppedAt != 0 && x.absence.until > h.steppedAt:
+			silent = append(silent, job.Silence{
+				Datacenter: name, For: now.Sub(x.absence.from), Ended: max(now.Sub(x.absence.until), 1),
+			})
 		}
 	}
 	return silent
@@ -48,7 +67,7 @@ func (h *handle) statusWithIncident() *protocol.JobStatus {
 	view := h.view.Load()
 	now := job.Now{Time: h.now(), Level: h.levelNow()}
 	_, now.Failure = h.writer.Failure()
-	h.locked(func() { now.Silent = h.members.silences(h.Datacenters, h.env.Now()) })
+	h.locked(func() { now.Silent = h.silences() })
 	status := view.Status(now.Time, now.Level)
 	status.Incident = view.Incident(now)
 	return status

@@ -37,6 +37,7 @@ type ManagerProfile struct {
 type Silence struct {
 	Datacenter string
 	For        time.Duration
+	Ended      time.Duration // how long ago it has returned, which is a part of For; 0: it has not
 }
 
 // beginHistory begins a record, unless the job has one. partial means that an older gate had the job.
@@ -149,6 +150,9 @@ func (h *history) trackConditions(now *Now, at incident.Millis) {
 			since = max(at-incident.MillisOf(now.Silent[i].For), 0)
 		}
 		h.track(incident.ManagerSilent, d.Name, i >= 0, since)
+		if i >= 0 && now.Silent[i].Ended > 0 {
+			h.track(incident.ManagerSilent, d.Name, false, at-incident.MillisOf(now.Silent[i].Ended))
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 	b.lead(1, ManagerProfile{})
 	b.wait(time.Second)
 	b.settle(b.entry(false))
-	b.world.Level, b.world.Silent = backpressure.Reject, []Silence{{"dc", 3 * time.Second}}
+	b.world.Level, b.world.Silent = backpressure.Reject, []Silence{{"dc", 3 * time.Second, 0}}
 	b.wait(4 * time.Second)
 	published := b.View().record
 	before := wire.Marshal(published)
@@ -73,7 +73,7 @@ func TestAJobOfAnOlderGateGetsAPartialRecord(t *testing.T) {
 
 func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
 	b := running(t, nil)
-	r := b.View().Incident(Now{Time: start.Add(time.Minute), Failure: errFull, Silent: []Silence{{"dc", time.Second}}})
+	r := b.View().Incident(Now{Time: start.Add(time.Minute), Failure: errFull, Silent: []Silence{{"dc", 1e9, 0}}})
 	require.Equal(t, []incident.Event{
 		{Kind: incident.LedgerFailed, From: 60_000, Until: 60_000, Ongoing: true},
 		{Kind: incident.ManagerSilent, From: 59_000, Until: 59_000, Ongoing: true, Datacenter: "dc"},
