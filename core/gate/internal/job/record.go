@@ -93,9 +93,9 @@ func (h *history) edit() *incident.Record {
 	return &r
 }
 
-// levelKinds are the events of the backpressure levels.
-var levelKinds = [...]incident.Kind{
-	backpressure.Throttle: incident.Throttle, backpressure.Batch: incident.Batch, backpressure.Reject: incident.Reject,
+// levelKinds returns the events of the backpressure levels, by level.
+func levelKinds() []incident.Kind {
+	return []incident.Kind{backpressure.Throttle: incident.Throttle, incident.Batch, incident.Reject}
 }
 
 // add adds an event. A full record drops its oldest level, since these may change all the time, or else an event from
@@ -104,7 +104,7 @@ func (h *history) add(e incident.Event) {
 	r := h.edit()
 	if len(r.Events) >= incident.MaxEvents {
 		drop := slices.IndexFunc(r.Events, func(e incident.Event) bool {
-			return !e.Ongoing && slices.Contains(levelKinds[:], e.Kind)
+			return !e.Ongoing && slices.Contains(levelKinds(), e.Kind)
 		})
 		if drop < 0 {
 			drop = incident.MaxEvents / 2
@@ -141,7 +141,7 @@ func (h *history) trackConditions(now *Now, at incident.Millis) {
 		return
 	}
 	for level := backpressure.Throttle; level <= backpressure.Reject; level++ {
-		h.track(levelKinds[level], "", now.Level == level, at)
+		h.track(levelKinds()[level], "", now.Level == level, at)
 	}
 	h.track(incident.LedgerFailed, "", now.Failure != nil, at)
 	for _, d := range pointers(h.record.Datacenters) {
