@@ -14,6 +14,8 @@
 //	internal/harness    boots gates, managers, workers and clients
 //	internal/topo       the names of the nodes
 //
+// FromIncident makes a further scenario of the result of a real job.
+//
 // Invariants compare what the roles note (package core/fact) with the truth; none queries a node about itself.
 // Durations, and the order within one step, are checked in a World only.
 //

@@ -34,6 +34,7 @@ type Stage struct {
 	sharedJob atomic.Pointer[string] // the id of a job that one client submits and others follow
 	saved     savings                // what this run leaves out
 	generated *generatedRun          // of a generated scenario
+	incident  *incidentRun           // of the scenario of an incident
 	aim       func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
 }
 

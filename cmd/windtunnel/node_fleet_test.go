@@ -27,6 +27,8 @@ type fleet struct {
 	t      *testing.T
 	target *countingTarget
 	nodes  map[string]*process // "gate", "dc-a", "dc-a-w1"
+
+	prepare func(*exec.Cmd) // changes each command before it starts; may be nil
 }
 
 // process is a started command, with its output so far.
@@ -71,6 +73,9 @@ func (f *fleet) run(args ...string) *process {
 	f.t.Helper()
 	p := &process{Cmd: command(f.t, args...), output: newTranscript(), ended: make(chan struct{})}
 	p.Stdout, p.Stderr = p.output, p.output.log()
+	if f.prepare != nil {
+		f.prepare(p.Cmd)
+	}
 	require.NoError(f.t, p.Start())
 	p.started = time.Now()
 	killed := time.AfterFunc(bound, func() { _ = p.Process.Kill() })

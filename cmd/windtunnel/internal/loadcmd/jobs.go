@@ -87,7 +87,8 @@ func (f *gateFlags) awaitLeader(
 // StatusCommand shows the state of a job.
 type StatusCommand struct {
 	jobFlags
-	JSON bool `help:"Print JSON."`
+	JSON     bool `help:"Print JSON."`
+	Incident bool `help:"Print what has happened to the job so far, as a file for windtunnel sim --incident."`
 }
 
 // Help returns what --help prints besides the flags.
@@ -99,15 +100,19 @@ func (StatusCommand) Help() string {
 func (s *StatusCommand) Run(c *commandIO) error {
 	s.findGate()
 	return s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
-		status, err := gateClient.Status(ctx, s.Job)
+		ask, encode := gateClient.Status, outcome.StatusJSON
+		if s.Incident {
+			ask, encode = gateClient.StatusWithIncident, outcome.IncidentJSON
+		}
+		status, err := ask(ctx, s.Job)
 		if err != nil {
 			return err
 		}
-		if !s.JSON {
+		if !s.JSON && !s.Incident {
 			c.Printf("%s", outcome.Status(status))
 			return nil
 		}
-		text, err := outcome.StatusJSON(status)
+		text, err := encode(status)
 		if err != nil {
 			return err
 		}

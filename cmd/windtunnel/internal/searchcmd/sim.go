@@ -31,6 +31,7 @@ import (
 // SimCommand runs a campaign.
 type SimCommand struct {
 	Scenarios []string      `arg:"" optional:"" help:"Scenarios to run; all by default."`
+	Incident  string        `help:"Search around what happened to the job of a results.json." placeholder:"FILE"`
 	Seeds     int           `help:"Number of runs, divided evenly among the scenarios; 1000 without another end."`
 	For       time.Duration `help:"Stop after this real time, instead of after a number of runs."`
 	Seed      uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
@@ -45,6 +46,8 @@ type SimCommand struct {
 	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
 	simMeasures
 	simReports
+
+	around *incidentSearch
 }
 
 // Help returns what --help prints besides the flags.
@@ -59,7 +62,7 @@ func (*SimCommand) Help() string {
 
 // Run executes the command.
 func (s *SimCommand) Run(c *console.Console) error {
-	chosen, err := chosenScenarios(s.Scenarios)
+	chosen, err := s.chosen()
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -80,6 +83,14 @@ func (s *SimCommand) Run(c *console.Console) error {
 	demands := map[string]explore.Demands{}
 	for _, sc := range chosen {
 		demands[sc.ID] = demandsOf(sc)
+	}
+	if s.around != nil {
+		out := c.Out
+		if s.JSON {
+			out = c.Err
+		}
+		fmt.Fprint(out, s.around.Describe())
+		defer func() { fmt.Fprint(out, s.around.Compare(s.around.runs, s.around.reached)) }()
 	}
 	return s.play(c, search, demands)
 }
@@ -156,7 +167,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.Covered(s.Out)
 	recorder.OnSave(corpus.Save)
 	recorder.OnSave(coverage.Save)
-	recorder.Add(shards.Demanded(demands, scenarios.RareBranches()))
+	recorder.Add(shards.Demanded(demands, s.rareBranches()))
 	recorder.Add(shards.Tally{Invariants: aimedInvariants(search.Scenarios)})
 	search.Base = s.Shard.Base(search.Base)
 	if !s.JSON {
@@ -175,7 +186,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	}
 	result := campaign.Result{
 		Base: search.Base, Strategy: search.Strategy.Name, Took: time.Since(started),
-		Rare: scenarios.RareBranches(), Unreadable: unreadable,
+		Rare: s.rareBranches(), Unreadable: unreadable,
 	}
 	for i, report := range reports {
 		result.Scenarios = append(result.Scenarios, campaign.Scenario{
@@ -222,6 +233,7 @@ func (s *SimCommand) explore(
 	}
 	search.Each = func(ran explore.Ran) {
 		failures.recorder.Saw(ran)
+		s.around.count(ran.Outcome)
 		if ran.Kept != nil {
 			corpus.Keep(ran.Scenario, ran.Kept)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -39,7 +40,7 @@ func (s *simFailures) replayKept(scenarios []explore.Scenario) []error {
 	s.recorder.FindRemoved(func(name string) bool {
 		_, _, isTest := search.TestOf(name)
 		_, unknown := chosenScenarios([]string{name})
-		return !isTest && unknown != nil &&
+		return !isTest && unknown != nil && !incidents.IsID(name) &&
 			!slices.ContainsFunc(scenarios, func(searched explore.Scenario) bool { return searched.Name == name })
 	})
 	files, unreadable := findings.Read(s.Out)
@@ -118,6 +119,7 @@ func (s *simFailures) announce(scenario string, found explore.Found, after time.
 		return false
 	}
 	f := findings.AsFound(s.base, found)
+	f.File = s.around.addTo(f.File)
 	f.Story.Replay, f.Story.Strategy = s.seedCommand(scenario, found.Seed), s.Strategy
 	if found.Diverged == nil && !found.Outcome.Failure.Blocked {
 		if err := f.Write(s.Out, campaign.ReplayCommand); err != nil {
@@ -135,6 +137,9 @@ func (s *simFailures) announce(scenario string, found explore.Found, after time.
 
 // seedCommand returns the command that repeats the run of a seed.
 func (s *SimCommand) seedCommand(scenario string, seed uint64) string {
+	if s.around != nil {
+		scenario = fmt.Sprintf("--incident %q", s.Incident)
+	}
 	return fmt.Sprintf("windtunnel sim %s --seed %d --seeds 1 --strategy %s", scenario, seed, s.Strategy)
 }
 
@@ -184,7 +189,7 @@ func (s *simFailures) keep(body explore.Body, scenario string, cause *simCause, 
 	if s.Shrink > 0 && s.c.Ctx.Err() != nil && f.File.ShrunkFrom == 0 {
 		f.Story.Remark = "not shrunk: interrupted; the next search with the same --out shrinks it"
 	}
-	f.Path, f.File = cause.File, evidence.Rate{Failed: cause.Times, Runs: runs}.AddTo(f.File)
+	f.Path, f.File = cause.File, evidence.Rate{Failed: cause.Times, Runs: runs}.AddTo(s.around.addTo(f.File))
 	err := f.Write(s.Out, campaign.ReplayCommand)
 	s.record(scenario, f, cause.Times)
 	cause.Cause, cause.File, cause.Story = *f.Story.Outcome.Failure, f.Path, f.Story.Text()

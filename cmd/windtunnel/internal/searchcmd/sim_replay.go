@@ -3,7 +3,6 @@ package searchcmd
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -41,15 +40,17 @@ func (r *ReplayCommand) Run(c *console.Console) error {
 		return exitcode.With(exitcode.Usage, errors.New(
 			"--explain, --trace and --export need a complete run: omit --until and --break"))
 	}
-	all := scenarios.All()
-	i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == file.Scenario })
-	if i < 0 {
+	scenario, err := scenarioOf(r.Failure, file)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if scenario == nil {
 		return r.replayOther(c, file)
 	}
 	if r.point().IsSet() {
-		return r.stop(c, file, all[i].Play)
+		return r.stop(c, file, scenario.Play)
 	}
-	return r.replay(c, file, check.Scenario(file.Scenario, all[i].Play).Body)
+	return r.replay(c, file, check.Scenario(file.Scenario, scenario.Play).Body)
 }
 
 // replay runs a failure to its end and prints its report.

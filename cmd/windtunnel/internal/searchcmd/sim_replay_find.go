@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/incidents"
 )
 
 // maxTestFiles bounds how many test files findSimtest reads.
@@ -22,6 +24,9 @@ var (
 // the name of that test, or one that the test states. location is the package as the go command names it. Each result
 // is empty if it is not known.
 func findSimtest(scenario string) (location, test string) {
+	if incidents.IsID(scenario) {
+		scenario = "TestIncidents/" + scenario
+	}
 	if top, _, _ := strings.Cut(scenario, "/"); testName.MatchString(top) {
 		return findTestFile(func(text []byte) bool { return bytes.Contains(text, []byte("func "+top+"(")) }), scenario
 	}

@@ -1,0 +1,129 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/sim/mutate"
+)
+
+// failoverBug is a mutant, the node whose death it needs, and the event that this causes.
+type failoverBug struct{ mutant, victim, event string }
+
+var failoverBugs = []failoverBug{
+	{"gate-job-never-handed-over", "manager", "manager restarted in dc-a"},
+	{"manager-successor-from-the-start", "worker", "worker lost: worker in dc-a"},
+	{"gate-marks-before-the-ledger", "gate", "gate replaced"},
+}
+
+// With -record, it saves the results for testdata/incidents.
+func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
+	need.Compiler(t)
+	t.Parallel()
+	bugs := failoverBugs[:need.AtFull(1, len(failoverBugs))]
+	program, switches := buildWithBugs(t, bugs)
+	for _, bug := range bugs {
+		t.Run(bug.mutant, func(t *testing.T) {
+			t.Parallel()
+			f := &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}
+			f.prepare = func(c *exec.Cmd) { c.Path, c.Env = program, append(c.Env, switches[bug.mutant]) }
+			calm, disturbed := f.causeIncident(bug.victim)
+			search := func(file string, seeds int) []string {
+				return []string{"sim", "--incident", file, "--seed=1", fmt.Sprint("--seeds=", seeds), "--stop-early",
+					"--shrink=1s"}
+			}
+
+			found := f.run(search(disturbed, 300)...)
+			require.Equal(t, exitcode.Failed, found.end())
+			require.Contains(t, found.output.String(), bug.event)
+			t.Logf("%s\nCPU time: %v", found.output, found.ProcessState.UserTime()+found.ProcessState.SystemTime())
+
+			seeds := need.AtFull(20, 100)
+			require.Zero(t, f.run(search(calm, seeds)...).end(), "without the incident's events, the bug is hidden")
+			code, out, problems := windtunnel(t, search(disturbed, seeds)...)
+			require.Zero(t, code, "without the bug:\n%s%s", out, problems)
+
+			require.NoError(t, os.Remove(disturbed), "a failure file has all that it needs")
+			file := regexp.MustCompile(`out/incident-\S+\.json`).FindString(found.output.String())
+			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).end())
+		})
+	}
+}
+
+// buildWithBugs builds the command with mutants, and returns the variable of the environment that activates each.
+func buildWithBugs(t *testing.T, bugs []failoverBug) (program string, switches map[string]string) {
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	var mutants []mutate.Mutant
+	for _, bug := range bugs {
+		text, err := os.ReadFile(filepath.Join(root, "testdata", "mutants", bug.mutant+".txtar"))
+		require.NoError(t, err)
+		m, err := mutate.Parse(text)
+		require.NoError(t, err)
+		mutants = append(mutants, m)
+	}
+	overlay, switches, err := mutate.ApplySwitched(root, t.TempDir(), mutants)
+	require.NoError(t, err)
+	require.Len(t, switches, len(bugs))
+	program = filepath.Join(t.TempDir(), "windtunnel")
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay, "-o", program, ".")
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return program, switches
+}
+
+const incidentJob = `name: checkout
+target: %s
+datacenters: [dc-a]
+deadline: 40s
+workflows: [{name: steady, rate: 20/s, duration: 22s, cores: 2, http: {url: /private}}]
+`
+
+// causeIncident runs a job twice, and kills a node during the second one. It returns the files of their results.
+func (f *fleet) causeIncident(victim string) (calm, disturbed string) {
+	t := f.t
+	f.start("gate", "gate", "--listen", "127.0.0.1:0", "--data", t.TempDir())
+	gate := f.nodes["gate"].address
+	f.start("manager", "manager", "--datacenter", "dc-a", "--listen", "127.0.0.1:0", "--gate", gate)
+	for _, name := range []string{"worker", "spare"} {
+		f.start(name, "worker", "--name", name, "--manager", f.nodes["manager"].address)
+	}
+	run := []string{"run", jobFile(t, fmt.Sprintf(incidentJob, f.target.URL)), "--gate", gate, "--out", "results.json"}
+	first := f.run(run...)
+	first.await(t, jobID)
+	code, record, problems := windtunnel(t, "status", jobID.FindStringSubmatch(first.output.String())[1],
+		"--gate", gate, "--incident")
+	require.Zero(t, code, problems)
+	require.NotContains(t, record, "private")
+	require.Zero(t, f.run("sim", "--incident", jobFile(t, record), "--seed=1", "--seeds=1").end())
+	first.end()
+
+	second := f.run(run...)
+	f.target.more(t, 50, second)
+	f.kill(victim)
+	if victim != "worker" {
+		f.restart(victim)
+	}
+	second.end()
+	require.NotEmpty(t, second.resultsOf(t).Incident.Events)
+	calm, disturbed = filepath.Join(first.Dir, "results.json"), filepath.Join(second.Dir, "results.json")
+	if need.Record() != "" {
+		result := second.resultsOf(t)
+		result.Series = nil
+		text, err := results.Encode(result)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), victim+"-killed.json"), text, 0o644))
+	}
+	return calm, disturbed
+}

@@ -1,0 +1,297 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// The bounds of a script, with which a run takes a fraction of a second.
+const (
+	maxDatacenters = 3
+	maxWorkers     = 4 // of a datacenter
+	maxCores       = 4 // of a worker
+	maxWorkflows   = 4
+	maxFaults      = 12
+	maxRate        = 5                // arrivals a second, of a worker in a workflow
+	maxQuiet       = 10 * time.Second // without an event or a fault
+	maxOutage      = time.Minute      // without an event, during a fault; longer than the timeouts
+)
+
+// Script is an incident at a size that the simulator can search.
+type Script struct {
+	Datacenters, Workers int
+	Cores                uint32 // of each worker
+	Durable              bool
+	Lease                time.Duration // 0: there is one gate
+
+	Heartbeat, Dead, Grace, GateTimeout time.Duration
+
+	Job    protocol.JobSpec // without datacenters; its engine is the scripted one, which sends nothing
+	Faults []Fault          // in order
+	// Observed is when the job of the incident was seen unfinished; 0 if it had ended.
+	Observed time.Duration
+	Notes    []string // how it differs from the incident
+}
+
+func (s *Script) note(format string, args ...any) {
+	s.Notes = append(s.Notes, fmt.Sprintf(format, args...))
+}
+
+// Has reports whether the script has a kind of fault.
+func (s *Script) Has(kind incident.Kind) bool {
+	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == kind })
+}
+
+// Script returns the incident, scaled down.
+func (in *Incident) Script() *Script {
+	s := &Script{}
+	s.Faults = in.faults(s)
+	model := s.chooseDatacenters(in.Record.Datacenters)
+	s.limitFaults()
+	s.Durable = in.Record.Durable || s.Has(incident.LedgerFailed)
+	s.Lease = s.clamp("lease", in.Record.Lease, time.Second, 10*time.Second)
+	s.setTimeouts(withDefaults(model))
+	workflows := s.limitWorkflows(in.Record.Workflows)
+	s.scaleCores(model, workflows)
+	s.assignWorkers(in, workflows)
+	s.setJob(in, workflows)
+	return s
+}
+
+// chooseDatacenters keeps those with the first faults. It returns the one that all simulated ones are like.
+func (s *Script) chooseDatacenters(all []incident.Datacenter) incident.Datacenter {
+	var kept []int
+	keep := func(i int) {
+		if i >= 0 && len(kept) < maxDatacenters && !slices.Contains(kept, i) {
+			kept = append(kept, i)
+		}
+	}
+	for _, f := range s.Faults {
+		keep(f.Datacenter)
+	}
+	for i := range all {
+		keep(i)
+	}
+	model, before := all[kept[0]], len(s.Faults)
+	slices.Sort(kept)
+	s.Datacenters = len(kept)
+	s.Faults = slices.DeleteFunc(s.Faults, func(f Fault) bool {
+		return f.Datacenter >= 0 && !slices.Contains(kept, f.Datacenter)
+	})
+	for i := range s.Faults {
+		s.Faults[i].Datacenter = max(slices.Index(kept, s.Faults[i].Datacenter), 0)
+	}
+	if len(kept) < len(all) {
+		s.note("%d of %d datacenters (the others had %s)", len(kept), len(all),
+			textfmt.Plural(before-len(s.Faults), "fault"))
+	}
+	if slices.ContainsFunc(all, func(d incident.Datacenter) bool {
+		d.Name = model.Name
+		return d != model
+	}) {
+		s.note("all datacenters like %s", results.OneLine(model.Name))
+	}
+	return model
+}
+
+// limitFaults drops levels first, and then the faults in the middle.
+func (s *Script) limitFaults() {
+	if len(s.Faults) > maxFaults {
+		s.note("%d of %d faults", maxFaults, len(s.Faults))
+	}
+	for len(s.Faults) > maxFaults {
+		i := slices.IndexFunc(s.Faults, Fault.IsLevel)
+		if i < 0 {
+			i = maxFaults / 2
+		}
+		s.Faults = slices.Delete(s.Faults, i, i+1)
+	}
+}
+
+// withDefaults fills in the timeouts that an older manager has not reported.
+func withDefaults(d incident.Datacenter) incident.Datacenter {
+	c, ms := manager.DefaultConfig(), incident.MillisOf
+	if d.Dead == 0 {
+		d.Dead, d.Grace = ms(c.Dead), ms(c.Grace)
+	}
+	d.Heartbeat, d.GateTimeout = cmp.Or(d.Heartbeat, ms(c.Heartbeat)), cmp.Or(d.GateTimeout, ms(c.GateTimeout))
+	return d
+}
+
+// clamp returns a setting within the range in which the checks of durations hold. 0 stays the default.
+func (s *Script) clamp(name string, setting incident.Millis, low, high time.Duration) time.Duration {
+	if setting == 0 {
+		return 0
+	}
+	d := min(max(setting.Duration(), low), high)
+	if d != setting.Duration() {
+		s.note("%s %v instead of %v", name, d, setting.Duration())
+	}
+	return d
+}
+
+func (s *Script) setTimeouts(d incident.Datacenter) {
+	s.Heartbeat = s.clamp("heartbeat", d.Heartbeat, 250*time.Millisecond, time.Second)
+	s.Dead = s.clamp("dead", d.Dead, max(3*s.Heartbeat, time.Second), 15*time.Second)
+	s.Grace = s.clamp("grace", d.Grace, 0, 15*time.Second-s.Dead)
+	s.GateTimeout = s.clamp("gate timeout", d.GateTimeout, 3*time.Second, 45*time.Second)
+}
+
+// limitWorkflows returns a copy of the workflows, or one that takes as long as all of them.
+func (s *Script) limitWorkflows(all []incident.Workflow) []incident.Workflow {
+	if len(all) <= maxWorkflows {
+		return slices.Clone(all)
+	}
+	s.note("one workflow instead of %d", len(all))
+	one := incident.Workflow{Duration: incident.MillisOf(slices.Max(plannedEnds(all)))}
+	for _, w := range all {
+		one.Arrivals, one.Users, one.Cores = one.Arrivals+w.Arrivals, one.Users+w.Users, max(one.Cores, w.Cores)
+	}
+	for i := range s.Faults {
+		s.Faults[i].Workflow = 0
+	}
+	return []incident.Workflow{one}
+}
+
+// scaleCores sizes the datacenters, and leaves each workflow about its part of their cores.
+func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow) {
+	if d.Cores == 0 {
+		for _, w := range workflows {
+			d.Cores += w.Cores
+		}
+		s.note("enough cores for the job, although %s reported none", results.OneLine(d.Name))
+	}
+	workers, cores := uint64(cmp.Or(d.Workers, d.Cores)), uint64(d.Cores)
+	s.Workers, s.Cores = int(min(workers, maxWorkers)), uint32(min((cores+workers-1)/workers, maxCores))
+	total := uint32(s.Workers) * s.Cores
+	if total != d.Cores || uint32(s.Workers) != d.Workers {
+		s.note("%s of %s in each datacenter", textfmt.Plural(s.Workers, "worker"), textfmt.Plural(int(s.Cores), "core"))
+	}
+	for i, w := range workflows {
+		if w.Cores > d.Cores {
+			workflows[i].Cores = total + 1
+		} else if total < d.Cores {
+			spread := min(w.Cores, uint32(s.Workers), total/uint32(len(workflows)))
+			workflows[i].Cores = max(uint32(uint64(w.Cores)*uint64(total)/cores), spread, 1)
+		}
+	}
+}
+
+// assignWorkers gives different shards different simulated ones, as far as there are enough. The last worker of a
+// datacenter returns if the real job has found a successor.
+func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
+	var shards [maxDatacenters][]int
+	var lost [maxDatacenters]int
+	for i := range s.Faults {
+		f := &s.Faults[i]
+		if !f.OfWorker() {
+			continue
+		}
+		seen := &shards[f.Datacenter]
+		if !slices.Contains(*seen, f.Shard) {
+			*seen = append(*seen, f.Shard)
+		}
+		f.Shard = ((*seen)[0] + slices.Index(*seen, f.Shard)) % min(s.Workers, int(workflows[f.Workflow].Cores))
+		if f.Permanent {
+			lost[f.Datacenter]++
+			f.Permanent = lost[f.Datacenter] < s.Workers || !in.hadSuccessor()
+		}
+	}
+}
+
+// shorten returns a function that maps times of the incident to those of the script. It keeps their order, and the
+// distance of those that are close enough to interact.
+func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Duration {
+	points = append(slices.Clone(points), 0)
+	for _, f := range faults {
+		points = append(points, f.From, f.Until)
+	}
+	slices.Sort(points)
+	return func(at time.Duration) time.Duration {
+		short := at
+		for i := 1; i < len(points) && points[i-1] < at; i++ {
+			from, limit := points[i-1], maxQuiet
+			if slices.ContainsFunc(faults, func(f Fault) bool {
+				return f.From <= from && (from < f.Until || f.Permanent && !f.OfWorker())
+			}) {
+				limit = maxOutage
+			} else if from > 0 {
+				limit = 2 * maxQuiet // for the recovery from the last fault
+			}
+			short -= max(min(points[i], at)-from-limit, 0)
+		}
+		return short
+	}
+}
+
+// setJob makes the job, and shortens it together with the faults.
+func (s *Script) setJob(in *Incident, workflows []incident.Workflow) {
+	r, ends := &in.Record, plannedEnds(workflows)
+	length, observed := slices.Max(ends), max(in.Elapsed-r.Started, 1).Duration()
+	short := shorten(slices.Clone(s.Faults), ends)
+	if !in.state().Terminal() {
+		short = shorten(slices.Clone(s.Faults), append(slices.Clone(ends), min(observed, length)))
+		s.Observed = short(observed)
+	}
+	if short(length) < length {
+		s.note("%s of load instead of %s", seconds(short(length)), seconds(length))
+	}
+	for i, f := range s.Faults {
+		s.Faults[i].From, s.Faults[i].Until = short(f.From), short(f.Until)
+		if lasts := short(f.Until) - short(f.From); lasts < f.Until-f.From {
+			s.note("%s for %s instead of %s", f.Kind, seconds(lasts), seconds(f.Until-f.From))
+		}
+	}
+	margin := s.clamp("time from the load's end to the deadline", r.Deadline-incident.MillisOf(length),
+		-min(short(length), time.Minute)/2, 2*time.Minute)
+	s.Job = protocol.JobSpec{
+		Name: "incident", ShareTarget: true, LostWorkers: in.policy(), Windows: stats.DefaultConfig(),
+		Deadline: max(short(length)+margin+time.Millisecond, time.Second), Extensions: r.Extensions,
+		Extension:  s.clamp("extension", r.Extension, time.Second, time.Minute),
+		ResultWait: s.clamp("result wait", r.ResultWait, time.Second, time.Minute), Stuck: r.Stuck.Duration(),
+	}
+	s.Job.Windows.Size = s.clamp("window", cmp.Or(r.Window, usualWindow), 100*time.Millisecond, 2*time.Second)
+	reduced := false
+	for i, w := range workflows {
+		spec := protocol.WorkflowSpec{
+			Name: workflowName(uint64(i)), Engine: "scripted", Cores: w.Cores,
+			Target: load.Target{Method: "GET", URL: "http://target/", Timeout: 2 * time.Second},
+		}
+		for _, other := range w.After {
+			spec.After = append(spec.After, workflowName(other))
+		}
+		plan, less := s.planOf(w, short(ends[i])-short(ends[i]-w.Duration.Duration()))
+		spec.Plan, reduced = plan, reduced || less
+		s.Job.Workflows = append(s.Job.Workflows, spec)
+	}
+	if reduced {
+		s.note("at most %d requests a second for each shard", maxRate)
+	}
+}
+
+func workflowName(i uint64) string { return "wf" + strconv.FormatUint(i+1, 10) }
+
+// planOf returns a steady plan for a workflow, and whether that has less load.
+func (s *Script) planOf(w incident.Workflow, lasts time.Duration) (plan load.Plan, reduced bool) {
+	shards := uint64(s.Datacenters * min(s.Workers, int(w.Cores)))
+	if w.Users > 0 {
+		users := min(w.Users, shards)
+		return load.Plan{
+			Closed: true, Duration: lasts, Stages: []load.Stage{{From: users, To: users, For: lasts}},
+			Pause: time.Second / maxRate,
+		}, true
+	}
+	rate, limit := float64(w.Arrivals)/w.Duration.Duration().Seconds(), float64(maxRate*shards)
+	return load.Plan{Rate: load.PerSecond(max(uint64(min(rate, limit)), 1)), Duration: lasts}, rate > limit
+}

@@ -1,0 +1,24 @@
+package outcome
+
+import (
+	"encoding/json"
+	"errors"
+
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// IncidentJSON returns the part of a results.json that `windtunnel sim --incident` needs, for a job in any state.
+func IncidentJSON(s protocol.JobStatus) ([]byte, error) {
+	if s.Incident == nil {
+		return nil, errors.New("the gate has an older version of windtunnel, which keeps no incident records; " +
+			"pass the job's results.json to windtunnel sim --incident")
+	}
+	text, err := json.MarshalIndent(struct {
+		Job       string           `json:"job"`
+		State     string           `json:"state"`
+		ElapsedMS float64          `json:"elapsed_ms"`
+		Incident  *incident.Record `json:"incident"`
+	}{s.Job, s.State.String(), ms(s.Elapsed), s.Incident}, "", "  ")
+	return append(text, '\n'), err
+}

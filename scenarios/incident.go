@@ -1,0 +1,243 @@
+package scenarios
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// FromIncident returns a scenario that searches schedules and timings around what has happened to a real job. data is
+// its results.json, or the output of `windtunnel status --incident`; name is for errors. A long or large job is scaled
+// down, and its target is simulated.
+func FromIncident(name string, data []byte) (*Scenario, error) {
+	in, err := incidents.Parse(name, data)
+	if err != nil {
+		return nil, err
+	}
+	script := in.Script()
+	for dc := range script.Datacenters {
+		script.Job.Datacenters = append(script.Job.Datacenters, topo.Datacenter(dc))
+	}
+	if err := jobspec.Validate(&script.Job); err != nil {
+		return nil, fmt.Errorf("%s: damaged: no gate accepts its job: %w", name, err)
+	}
+	return &Scenario{
+		ID: in.ID(), Family: "incidents", Line: "what has happened to a real job", InWorld: true, Usual: true,
+		Shape: Shape{Datacenters: script.Datacenters, Workers: script.Workers, Cores: script.Cores, Clients: 1},
+		Vary:  func(s *Stage) { s.incident = newIncidentRun(s, script) },
+		Body:  func(s *Stage) { s.Client(0, s.incident.play) },
+	}, nil
+}
+
+// incidentRun is one run of an incident's script.
+type incidentRun struct {
+	aimer
+	script *incidents.Script
+
+	client   *client.Client
+	job      string
+	accepted time.Duration
+	pending  int      // faults that have not begun
+	victims  []string // the workers that have had one
+	armed    []*armedFault
+	fills    []float64 // of the faults that raise the level at the moment
+
+	leaders  map[string]string // managers, by datacenter
+	attempts []latestAttempt
+	outcome  incidents.Outcome
+	endedAt  time.Duration // 0: the job has not ended
+}
+
+// latestAttempt is that of a shard.
+type latestAttempt struct {
+	fact.Opened
+	finalAt time.Duration // when its final entry was applied; 0: not yet
+}
+
+// attemptOf returns the latest attempt of a stream's shard, or nil.
+func (r *incidentRun) attemptOf(stream stats.Stream) *latestAttempt {
+	for i, a := range r.attempts {
+		stream.Attempt = a.Stream.Attempt
+		if a.Stream == stream {
+			return &r.attempts[i]
+		}
+	}
+	return nil
+}
+
+// incidentRetention stands for the ten minutes of a real cluster: it outlasts an outage of a script.
+const incidentRetention = 90 * time.Second
+
+// newIncidentRun gives a stage the cluster of a script.
+func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
+	const ms = time.Millisecond
+	r := &incidentRun{
+		aimer: aimer{Stage: s}, script: script, leaders: map[string]string{},
+	}
+	s.Shape.Gate = func(c *gate.Config) { c.Lease, c.StopWithin = cmp.Or(script.Lease, c.Lease), 2*incidents.HandOver }
+	if script.Lease > 0 {
+		s.Shape.Gates = 2
+	} else if script.Durable {
+		s.Shape.Disk = &memory.Faults{Latency: check.Draw(s.Run, "a write takes", 5*ms, 20*ms)}
+	}
+	if script.Has(incident.ManagerReplaced) {
+		s.Shape.Standbys = 1
+	}
+	s.Shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
+		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
+		c.Suspected = min(c.Suspected, c.Dead)
+		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
+			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.fills...)) }
+		}
+	}
+	s.Shape.Worker = func(_ *Stage, c *worker.Config) {
+		c.Heartbeat, c.Dead, c.Grace, c.StopWithin = script.Heartbeat, script.Dead, script.Grace, 2*incidents.HandOver
+	}
+	s.keepFor(incidentRetention)
+	r.declareFaults()
+	s.audit.WithoutCauses = check.Draw(s.Run, "without causes", true, true, true, true, true, true, true, false)
+	s.World.Observe(r.follow)
+	return r
+}
+
+// declareFaults has the reference model require as much as the script's faults allow.
+func (r *incidentRun) declareFaults() {
+	onlyCrashes, outages := true, time.Duration(0)
+	for _, f := range r.script.Faults {
+		switch {
+		case f.OfClient(), f.OfWorker() && !f.Graceful && f.Kind != incident.WorkerCutOff:
+		case (f.Kind == incident.GateReplaced || f.Kind == incident.ManagerRestarted) && !f.Graceful &&
+			r.Shape.Gates == 0 && (r.script.Durable || f.Kind == incident.ManagerRestarted):
+			outages += f.Until - f.From + incidentReconnect
+		default:
+			onlyCrashes = false
+		}
+	}
+	switch {
+	case !onlyCrashes:
+	case outages == 0:
+		r.audit.Model.Declare()
+	case outages < min(r.script.Dead+r.script.Grace, r.script.GateTimeout): // no worker has a reason to stop
+		r.audit.Model.ExpectRecovery()
+	}
+}
+
+// follow keeps track of who has which role and of the job's outcome, and releases faults that wait for a fact.
+func (r *incidentRun) follow(o sim.Observation) {
+	switch f := o.Event.(type) {
+	case fact.Leads:
+		if f.Term > 0 {
+			r.leaders[f.Datacenter] = o.Node
+		}
+	case fact.Opened:
+		if a := r.attemptOf(f.Stream); a != nil {
+			*a = latestAttempt{Opened: f}
+		} else {
+			r.attempts = append(r.attempts, latestAttempt{Opened: f})
+		}
+		r.outcome.Successor = r.outcome.Successor || f.Stream.Attempt > 1
+	case fact.Applied:
+		if a := r.attemptOf(f.Stream); f.Final && a != nil && a.Stream == f.Stream {
+			a.finalAt = o.At
+		}
+	case fact.Ended:
+		if f.Revision == 1 {
+			r.outcome.State, r.outcome.Complete, r.endedAt = f.State, f.Balanced, o.At
+		}
+	}
+	for _, a := range r.armed {
+		if !a.released && a.moment.matches(o.Event) {
+			r.release(a)
+		}
+	}
+}
+
+// play submits the job, has its faults injected, and records its outcome.
+func (r *incidentRun) play(env core.Env, c *client.Client) {
+	r.sleep(env, 3*time.Second) // until every node has found the one that leads
+	spec := r.script.Job
+	spec.Workflows = slices.Clone(spec.Workflows)
+	if check.Draw(r.Run, "coarse windows", false, true) { // they save time
+		spec.Windows.Size = max(spec.Windows.Size, time.Second)
+	}
+	session := r.mustSubmit(env, c, spec)
+	r.client, r.job, r.accepted, r.pending = c, session.Job(), r.World.Now(), len(r.script.Faults)
+	for i, f := range r.script.Faults {
+		r.schedule(f, fmt.Sprintf("fault %d (%s)", i+1, f.Kind))
+	}
+	const patience = 5 * time.Minute // the invariants have tighter bounds
+	for r.pending+r.open > 0 || r.endedAt == 0 && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
+		r.sleep(env, time.Second)
+		r.checkEndsSoon()
+	}
+	if r.script.Observed > 0 && r.endedAt > r.accepted+r.script.Observed {
+		r.outcome = incidents.Outcome{}
+	}
+	r.Run.Reached(r.outcome.String())
+	if result, ok := r.await(env, session, longEnough); ok {
+		for _, e := range result.Incident.Events {
+			r.Run.Reached("the gate recorded: " + string(e.Kind))
+		}
+	}
+	if check.Draw(r.Run, "another job follows", false, false, false, false, false, false, false, true) {
+		r.checkAftermath(env)
+	}
+}
+
+// checkEndsSoon requires that a job does not wait for its deadline once the gate has all entries, and every node that
+// has to report an end is there. The reference model requires that only of short outages of single nodes.
+func (r *incidentRun) checkEndsSoon() {
+	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() }
+	if r.endedAt != 0 || len(r.attempts) == 0 || slices.ContainsFunc(r.script.Faults, isGone) {
+		return
+	}
+	due := r.audit.Disturbed + r.script.Lease
+	for _, a := range r.attempts {
+		if a.finalAt == 0 || slices.Contains(r.victims, a.Worker) {
+			return
+		}
+		due = max(due, a.finalAt)
+	}
+	for _, w := range r.script.Job.Workflows {
+		if !slices.ContainsFunc(r.attempts, func(a latestAttempt) bool { return a.Stream.Workflow == w.Name }) {
+			return
+		}
+	}
+	const within = 15 * time.Second // a call times out and is retried, twice
+	if r.World.Now() > due+within {
+		r.Run.Unreachable("a job ends after its load",
+			"job %s has not ended %v after its last entry and the last fault", r.job, within)
+	}
+}
+
+// checkAftermath starts the nodes that are down, and requires that a new job gets all cores and completes.
+func (r *incidentRun) checkAftermath(env core.Env) {
+	r.sleep(env, invariant.NoticeDelay)
+	for _, node := range r.World.Nodes() {
+		if !node.Up() || !node.HasTasks() {
+			r.restart(node.Name(), false, 0, r.beginFault(node.Name(), crashWorker))
+		}
+	}
+	r.sleep(env, incidentRetention)
+	spec := r.Stage.job("afterwards", 20, time.Second)
+	spec.Workflows[0].Cores = uint32(r.Shape.Workers) * r.Shape.Cores
+	r.mustComplete(env, r.client, []protocol.JobSpec{spec})
+}

@@ -1,0 +1,201 @@
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// A gate knows the time of a fault only to about a heartbeat, and cannot tell a crash from a pause or a partition. Each
+// run draws these. By default a fault is as it was recorded.
+
+// incidentReconnect is how long nodes with default settings take to find one that was restarted.
+const incidentReconnect = 9 * time.Second
+
+// armedFault is a fault that waits for a kind of fact.
+type armedFault struct {
+	moment   moment
+	delay    time.Duration
+	inject   func()
+	released bool
+}
+
+func (r *incidentRun) release(a *armedFault) {
+	if !a.released {
+		a.released = true
+		r.World.After(a.delay, "incident", a.inject)
+	}
+}
+
+// schedule has a fault injected near its time, or right after a step of the cluster near that time.
+func (r *incidentRun) schedule(f incidents.Fault, label string) {
+	const ms, near = time.Millisecond, 1500 * time.Millisecond
+	lasts := max(f.Until-f.From+check.Draw(r.Run, label+" lasts longer by", 0, 0, -300*ms, -near, 500*ms), 0)
+	inject := func() {
+		r.pending--
+		r.injectFault(f, label, lasts)
+	}
+	if !check.Draw(r.Run, label+" is aimed", false, false, true) {
+		shift := check.Draw(r.Run, label+" is shifted by", 0, 2*ms, 30*ms, 110*ms, 240*ms, 900*ms, -70*ms, -near)
+		r.World.After(max(f.From+shift, 0), "incident", inject)
+		return
+	}
+	a := &armedFault{
+		moment: check.Draw(r.Run, label+" comes when", laterMoments()...), inject: inject,
+		delay: check.Draw(r.Run, label+" is delayed by", 0, ms/2, 3*ms/2, 4*ms, 25*ms),
+	}
+	r.World.After(max(f.From-near, 0), "aim", func() { r.armed = append(r.armed, a) })
+	r.World.After(f.From+near, "aim", func() { r.release(a) })
+}
+
+// beginFault is aimer.begin, with the time that the script's cluster takes to recover.
+func (r *incidentRun) beginFault(worker string, kind aimedKind) (healed func()) {
+	recovery := incidentReconnect
+	if len(r.victims) > 0 || worker != "" { // a new manager waits for a lost worker anew
+		recovery += (r.script.Dead + r.script.Grace) * 11 / 10
+	}
+	return r.begin(aimedFault{kind: kind, recovery: recovery}, worker)
+}
+
+func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
+	if f.Permanent {
+		lasts = forGood
+	}
+	datacenter, gate := topo.Datacenter(f.Datacenter), cmp.Or(r.audit.Leader().Node, topo.Gate)
+	manager := cmp.Or(r.leaders[datacenter], topo.Manager(f.Datacenter))
+	switch {
+	case f.OfClient():
+		r.Host.Workload(topo.Client(0), label, func(env core.Env) { r.request(env, f.Kind, label) })
+	case f.OfWorker():
+		worker, workflow := topo.Worker(f.Datacenter, f.Shard), r.script.Job.Workflows[f.Workflow].Name
+		shard := stats.Stream{Job: r.job, Datacenter: datacenter, Workflow: workflow, Shard: uint32(f.Shard)}
+		if a := r.attemptOf(shard); a != nil {
+			worker = a.Worker
+		}
+		r.victims = append(r.victims, worker)
+		if f.Kind == incident.WorkerCutOff {
+			r.separate(worker, r.audit.Shape.ManagersOf(datacenter), lasts, r.beginFault(worker, isolateWorker))
+		} else {
+			r.takeDown(worker, f.Graceful, lasts, r.beginFault(worker, crashWorker))
+		}
+	case f.Permanent && f.Kind == incident.GateReplaced:
+		r.loseForGood(f, r.audit.Shape.GateNames(), r.script.GateTimeout+incidentReconnect)
+	case f.Permanent:
+		r.loseForGood(f, r.audit.Shape.ManagersOf(datacenter), r.script.Dead+r.script.Grace)
+	case f.IsLevel():
+		r.raiseLevel(f.Kind, lasts)
+	case f.Kind == incident.LedgerFailed:
+		healed := r.beginFault("", crashGate)
+		r.Host.Workload(topo.Client(0), label, func(env core.Env) {
+			r.failLedger(env, lasts)
+			healed()
+		})
+	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
+		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
+	case f.Kind == incident.GateReplaced:
+		r.takeDown(gate, f.Graceful, lasts, r.beginFault("", crashGate))
+	case f.Kind == incident.ManagerRestarted:
+		r.takeDown(manager, f.Graceful, lasts, r.beginFault("", crashManager))
+	default:
+		r.silence(f, label, manager, r.audit.Shape.GateNames(), lasts)
+	}
+}
+
+// loseForGood takes down a leader that nobody has replaced, with its standbys. Nothing can tell workers to stop then,
+// so the fault lasts until they do by themselves.
+func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
+	for _, node := range nodes {
+		healed := r.beginFault("", crashManager)
+		r.takeDown(node, f.Graceful, forGood, func() { r.World.After(stopsAfter, "load stopped", healed) })
+	}
+}
+
+// takeDown is aimer.restart, but a node that has shut down for good also closes its connections, as a process does.
+func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
+	r.restart(name, leaves, down, func() {
+		if node := r.World.Node(name); down == forGood && !node.HasTasks() {
+			node.Crash()
+		}
+		healed()
+	})
+}
+
+// silence keeps a leader from its peers in one of the ways that look the same to them. One that was replaced returns
+// after that.
+func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []string, lasts time.Duration) {
+	const crash, pause, partition = "a crash", "a pause", "a partition"
+	healed, how := r.beginFault("", crashManager), crash
+	switch {
+	case f.Graceful:
+	case f.Kind == incident.ManagerSilent:
+		how = check.Draw(r.Run, label+" is", partition, pause)
+	default:
+		how = check.Draw(r.Run, label+" is", crash, crash, partition, pause)
+		lasts += check.Draw(r.Run, label+" ends after another", 10*time.Second, 2*time.Second)
+	}
+	switch how {
+	case crash:
+		r.takeDown(node, f.Graceful, lasts, healed)
+	case partition:
+		r.separate(node, peers, lasts, healed)
+	case pause:
+		r.World.Node(node).Pause()
+		r.World.After(lasts, "resume", func() {
+			r.World.Node(node).Resume()
+			healed()
+		})
+	}
+}
+
+// separate stalls the links between a node and its peers for a time.
+func (r *incidentRun) separate(node string, peers []string, lasts time.Duration, healed func()) {
+	var links []sim.Link
+	for _, peer := range peers {
+		links = append(links, sim.Link{From: node, To: peer}, sim.Link{From: peer, To: node})
+	}
+	r.hold(lasts, healed, links...)
+}
+
+// raiseLevel puts pressure on the first datacenter, whose manager looks at that once a heartbeat.
+func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
+	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
+	healed := r.beginFault("", rejectAll)
+	r.fills = append(r.fills, fill)
+	r.World.After(max(lasts, r.script.Heartbeat), "relief", func() {
+		i := slices.Index(r.fills, fill)
+		r.fills = slices.Delete(r.fills, i, i+1)
+		healed()
+	})
+}
+
+// request does what a client did. The checks judge the response.
+func (r *incidentRun) request(env core.Env, kind incident.Kind, label string) {
+	change := protocol.Change{Job: r.job}
+	switch kind {
+	case incident.Cancelled:
+		_, _ = r.audit.Cancel(env, r.client, r.job, label)
+		return
+	case incident.Paused:
+		change.Action = load.Pause
+	case incident.Resumed:
+		change.Action = load.Resume
+	default:
+		var names []string
+		for _, w := range r.script.Job.Workflows {
+			names = append(names, w.Name)
+		}
+		change.Workflow = check.Draw(r.Run, label+" of", names...)
+		change.Rate = load.PerSecond(check.Draw(r.Run, label+" to", uint64(30), 12))
+	}
+	_, _ = r.audit.Model.Change(env.Context(), r.client, change)
+}
