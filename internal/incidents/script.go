@@ -191,18 +191,19 @@ func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow
 // assignWorkers gives different shards different simulated ones, as far as there are enough. The last worker of a
 // datacenter returns if the real job has found a successor.
 func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
-	var shards [maxDatacenters][]int
+	shards := make([][]int, s.Datacenters)
 	var lost [maxDatacenters]int
 	for i := range s.Faults {
 		f := &s.Faults[i]
 		if !f.OfWorker() {
 			continue
 		}
-		seen := &shards[f.Datacenter]
-		if !slices.Contains(*seen, f.Shard) {
-			*seen = append(*seen, f.Shard)
+		seen := shards[f.Datacenter]
+		if !slices.Contains(seen, f.Shard) {
+			seen = append(seen, f.Shard)
+			shards[f.Datacenter] = seen
 		}
-		f.Shard = ((*seen)[0] + slices.Index(*seen, f.Shard)) % min(s.Workers, int(workflows[f.Workflow].Cores))
+		f.Shard = (seen[0] + slices.Index(seen, f.Shard)) % min(s.Workers, int(workflows[f.Workflow].Cores))
 		if f.Permanent {
 			lost[f.Datacenter]++
 			f.Permanent = lost[f.Datacenter] < s.Workers || !in.hadSuccessor()
