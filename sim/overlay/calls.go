@@ -121,7 +121,7 @@ func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
 		case !entry.IsDir() && strings.HasSuffix(path, ".go"):
 			files = append(files, path)
 		}
-		return nil
+		return nil //nolint:nilerr // see the first case
 	})
 	if err != nil {
 		return o, err

@@ -1,7 +1,8 @@
 // Package textfmt formats counts and the arguments of commands for messages.
 //
 // Reports print commands that the reader pastes into a shell, so each word that comes from a user goes through
-// ShellQuote. The package imports nothing of the project, and any other may use it.
+// ShellQuote, which is for POSIX shells. Plural knows only nouns whose plural ends in s.
+// The package imports nothing of the project, and any other may use it.
 package textfmt
 
 import (

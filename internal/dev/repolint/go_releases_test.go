@@ -22,7 +22,8 @@ func TestManualNamesTheReleasesOfGoThatAreChecked(t *testing.T) {
 	all := gotool.ReleaseNames()
 	oldestForModule := regexp.MustCompile(` go (1\.\d+)`).FindStringSubmatch(read("go.mod"))[1]
 	require.Contains(t, all, oldestForModule)
-	allowed := []string{all, "Go " + all[strings.Index(all, oldestForModule):]}
+	_, newer, _ := strings.Cut(all, oldestForModule)
+	allowed := []string{all, "Go " + oldestForModule + newer}
 	require.Contains(t, read("docs/start/platforms.md"), all)
 	require.Contains(t, read("deploy/devcontainer/Dockerfile"), "FROM golang:"+oldestForModule)
 
