@@ -460,3 +460,14 @@ func TestAnOldProcessDoesNotTakeItsNameBack(t *testing.T) {
 		s.register(2)
 	})
 }
+
+func TestCountsOfAnAttemptThatWasGivenUpReachTheGate(t *testing.T) {
+	playAll(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.register(2) // the first process is given up
+		counted := stats.Counts{OK: 7}
+		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true, Counted: counted})
+		s.sleep(time.Second)
+		require.Contains(r, s.counts, counted)
+	})
+}

@@ -55,6 +55,7 @@ type stage struct {
 	runs                 []protocol.Run
 	ranAt                []core.Instant
 	nexts                []protocol.NextAttempt
+	counts               []stats.Counts // of closed attempts
 	nextAt               []core.Instant
 	refuseNext           bool
 	holdNext             bool
@@ -162,6 +163,7 @@ func (s *stage) handle() {
 func (s *stage) handleCallsOfAttempts() {
 	rpc.HandleInline(s.node, protocol.MethodStreamRefused,
 		func(_ core.Address, in *protocol.Refused, r rpc.Responder) {
+			s.counts = append(s.counts, in.Cumulative)
 			if in.Stream.Job == "still open" {
 				r.Fail(rpc.Errorf(rpc.Busy, "not closed yet"))
 				return
