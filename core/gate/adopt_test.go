@@ -166,3 +166,17 @@ func TestACompleteResultOutlivesItsManager(t *testing.T) {
 		})
 	})
 }
+
+func TestAManagerAwaitsNoJobThatHasEndedSinceItsPredecessorWasToAdoptIt(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+			job := s.job().Job
+			s.unanswered = 1000
+			require.Equal(r, []string{job}, s.register(8).Adopt)
+			s.end(job, "wf")
+			s.sleep(time.Second)
+			require.True(r, s.status(job).State.Terminal())
+			require.Empty(r, s.register(9).Adopt)
+		})
+	})
+}

@@ -101,6 +101,10 @@ func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
 		}
 		view := d.view.Load()
 		isNew := !again && (view.Stage < job.Ended || slices.Contains(view.Awaited, datacenter))
+		if !again && !isNew && !slices.Contains(d.replaced, datacenter) {
+			// It has ended since the last manager was to adopt it, and this one would wait for it in vain.
+			d.unadopted = slices.DeleteFunc(d.unadopted, func(other string) bool { return other == datacenter })
+		}
 		if isNew && !slices.Contains(d.replaced, datacenter) {
 			d.replaced = append(d.replaced, datacenter)
 		}
