@@ -277,3 +277,11 @@ func TestAJobThatIsStoppedBeforeItRunsSaysWhyAtOnce(t *testing.T) {
 	status, _ := b.lastPushed()
 	require.Equal(t, "cancelled: enough", status.Message)
 }
+
+func TestAWorkflowThatWasGivenUpSaysWhyAfterItsLateResult(t *testing.T) {
+	b := running(t, func(*Plan) {})
+	b.wait(time.Minute)
+	late := &b.workflows[0].shares[0]
+	late.whole, late.result.State = true, protocol.EndCompleted
+	require.Equal(t, "wf was given up before its results arrived: deadline of 1m0s reached", b.reason())
+}

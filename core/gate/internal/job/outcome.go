@@ -80,6 +80,7 @@ func (j *Job) reason() string {
 		if j.stage == Stopping {
 			why = "" // end puts it first, once
 		}
+		first := len(reasons)
 		var idle, waiting []string // datacenters that had not started it, or not finished it, when it was decided
 		for _, x := range w.all() {
 			switch {
@@ -101,6 +102,10 @@ func (j *Job) reason() string {
 		}
 		if w.end == protocol.EndSkipped || w.end == protocol.EndFailed && !w.isOpened() && w.message != "" {
 			reasons = append(reasons, w.spec.Name+" did not start"+colonPrefixed(w.message))
+		}
+		isExplained := j.stage == Stopping || strings.Join(reasons[first:], "") != ""
+		if w.timedOut && w.end != protocol.EndCompleted && !isExplained {
+			reasons = append(reasons, w.spec.Name+" was given up before its results arrived"+why)
 		}
 	}
 	return joinReasons(reasons...)
