@@ -12,8 +12,9 @@ import (
 //go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go
 //go:embed core/*.go core/internal/bounds/*.go core/load/*.go core/load/*/*.go core/stats/*.go core/wire/*.go
 //go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go
-//go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/goroutines/*.go sim/linear/*.go
-//go:embed sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
+//go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go
+//go:embed sim/internal/inspect/*.go sim/linear/*.go
+//go:embed sim/story/internal/lines/*.go sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
 var driverSource embed.FS
 
 // DriverSource returns the source of the driver of `windtunnel races`, as it was when this program was built. It is for

@@ -26,8 +26,10 @@ func NewMailbox[T any](signal Signal, bound int) *Mailbox[T] {
 
 // Put adds an item, or returns false and counts it as refused when the mailbox is full.
 func (m *Mailbox[T]) Put(item T) bool {
+	simulated, is := m.signal.(interface{ Refuses() bool }) // see sim.SiteFaults
+	isRefused := is && simulated.Refuses()
 	m.mu.Lock()
-	if m.count == m.bound {
+	if m.count == m.bound || isRefused {
 		m.refused++
 		m.mu.Unlock()
 		return false

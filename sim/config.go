@@ -43,6 +43,10 @@ type Config struct {
 	// nothing is drawn, so that a run with known timing keeps it.
 	Rare string
 
+	// CheckPublished fails the run if a value changes after core.Publish. It reads each such value twice, and watches
+	// the latest 64.
+	CheckPublished bool
+
 	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such
 	// a task stops where it is, and its deferred calls run after the end of the run, because a power failure
 	// leaves no time for them. Until then the memory of crashed nodes is kept. UnwindCrashed frees it, for

@@ -182,6 +182,7 @@ func (d *Disk) perform(o operation) error {
 func (d *Disk) park(t *task, what string, takes time.Duration) {
 	w := d.node.world
 	t.park(waitDisk, what, addTime(w.now, takes), w.event)
+	w.injector.mayDelay()
 	w.touch(w.resourceBit(&d.resource))
 }
 

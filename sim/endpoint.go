@@ -58,7 +58,9 @@ func (e *endpoint) Addr() core.Address { return e.addr }
 // Send implements core.Endpoint. It is an interleaving point; on "tcp" it waits while a connection is made.
 func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) error {
 	t := e.env.callingTask()
+	e.env.exchange(m, false)
 	t.yield()
+	e.net.world.injector.mayDelay()
 	e.net.world.touch(touchedNetwork)
 	err := e.send(ctx, t, to, m)
 	e.env.checkAlive() // a rule that judged the message may have crashed this node
@@ -74,7 +76,7 @@ func (e *endpoint) send(ctx context.Context, t *task, to core.Address, m core.Me
 	}
 	for {
 		if side := e.connectionTo(to); side != nil {
-			return e.sendOn(side, to, m)
+			return e.sendOn(side, to, m, e.net.world.injector.refuseSend())
 		}
 		if hostOf(to) == "" {
 			return notDelivered(to, unreachable(to, "not connected"))
@@ -122,6 +124,7 @@ func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error)
 		}
 		if p := e.inbox.pop(); p != nil {
 			from, m := e.unpack(p)
+			e.env.exchange(m, true)
 			if t.workload {
 				e.net.world.noteProgress()
 			}

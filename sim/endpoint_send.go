@@ -3,8 +3,8 @@ package sim
 import "github.com/windtunnel/windtunnel/core"
 
 // sendOn sends on a connection that this side considers open.
-func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message) error {
-	if side.pending[m.Class] >= side.link.current.Queue {
+func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sendFault) error {
+	if side.pending[m.Class] >= side.link.current.Queue || fault == fullQueue {
 		return notDelivered(to, core.ErrQueueFull)
 	}
 	p := e.net.newPacket()
@@ -18,15 +18,18 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message) error {
 	}
 	outcome := side.link.drawReset()
 	verdict := e.net.applyRules(p)
+	if fault == lateMessage {
+		p.delay = max(p.delay, e.net.world.injector.MaxDelay)
+	}
 	switch {
 	case verdict.decision == dropped:
 		e.net.drop(p, DropRule)
 		side.resetAt(loseNone)
 		return nil
-	case outcome == sendLost:
+	case outcome == sendLost, fault == resetBeforeArrival:
 		e.net.drop(p, DropTail)
 		side.resetAt(loseTail)
-	case outcome == sendArrives:
+	case outcome == sendArrives, fault == resetAfterArrival:
 		side.link.send(p)
 		side.resetAt(loseNone)
 	default:

@@ -94,7 +94,7 @@ func (e *env) panicOutsideTask(t *task) {
 func (e *env) Go(name string, f func()) {
 	e.checkAlive()
 	if !e.dead {
-		e.start(name, f)
+		e.start(name, e.world.injector.beforeStart(f))
 	}
 }
 
@@ -124,6 +124,7 @@ func (e *env) NewSignal() core.Signal {
 
 func (e *env) Yield(point string) {
 	e.callingTask().park(waitPoint, point, e.world.now, e.world.event)
+	e.world.injector.mayDelay()
 }
 
 func (e *env) Rare(point string) bool {
@@ -163,7 +164,9 @@ func (e *env) Sleep(ctx context.Context, d time.Duration) error {
 	t.waitUnder(ctx)
 	t.park(waitSleep, "", e.dueAfter(d), e.world.event)
 	t.doneWaiting()
-	return endCause(ctx)
+	err := endCause(ctx)
+	e.world.injector.mayDelay()
+	return err
 }
 
 // lane returns the lane for events of the running task, or that of the node when none of its tasks runs.

@@ -21,6 +21,7 @@ type locker struct {
 func (l *locker) Lock() {
 	t, w := l.env.callingTask(), l.env.world
 	t.yield()
+	w.injector.mayDelay()
 	for l.locked {
 		w.touch(w.resourceBit(&l.resource))
 		l.waiters = append(l.waiters, t)

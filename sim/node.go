@@ -21,10 +21,11 @@ type Node struct {
 	incarnation int  // of env, or of the last one
 
 	paused      bool
-	pausedSince time.Duration // when it was paused
-	delayed     time.Duration // see Delayed
-	ready       []*task       // that became ready while it was paused
-	stalls      *StallWeights // nil: tasks are never late
+	pausedSince time.Duration   // when it was paused
+	delayed     time.Duration   // see Delayed
+	delays      []time.Duration // when the site faults began that delay its tasks now
+	ready       []*task         // that became ready while it was paused
+	stalls      *StallWeights   // nil: tasks are never late
 	wall        wallClock
 	stalled     uint64 // steps of its tasks that were late
 	steady      int64  // drift of the steady clock, in parts per million
@@ -113,6 +114,7 @@ func (n *Node) kill() {
 	w.abandoned = append(w.abandoned, e.tasks...)
 	w.urgent = true
 	n.delayed = n.Delayed()
+	n.delays = nil
 	n.env, n.paused, n.ready = nil, false, nil
 }
 

@@ -26,10 +26,14 @@ func (n *Node) HasTasks() bool { return n.env != nil && len(n.env.tasks) > 0 }
 // Delayed returns how long the node was paused since the run began, plus the total lateness of its tasks. A
 // bound on the node's own reactions has to be longer by this amount. It never decreases.
 func (n *Node) Delayed() time.Duration {
+	total := n.delayed
 	if n.paused {
-		return n.delayed + n.world.now - n.pausedSince
+		total += n.world.now - n.pausedSince
 	}
-	return n.delayed
+	for _, since := range n.delays {
+		total += n.world.now - since
+	}
+	return total
 }
 
 // RememberCauses makes Cause work for the newest events, for at least the given number of them.
@@ -42,7 +46,11 @@ func (w *World) Cause(id uint64) (cause uint64, lane string) { return w.trace.Ca
 
 // FaultsEnd returns when, since the run began, the last episode drawn by a nemesis ends; 0 without any. A stop
 // does not end before its node: while that takes longer than the last episode, the result is the current time.
+// The site faults that have begun count, too.
 func (w *World) FaultsEnd() (end time.Duration) {
+	if w.injector != nil {
+		end = w.injector.end
+	}
 	for _, n := range w.net.nemeses {
 		for _, e := range n.episodes {
 			end = max(end, e.end)

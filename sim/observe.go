@@ -51,6 +51,25 @@ func (e *env) note(event core.Event) {
 	}
 }
 
+// Exchange is a message that a node passes to Send, or gets from Recv. Its Body must not be retained or modified.
+type Exchange struct {
+	Node        string
+	Incarnation int
+	Now         core.Instant // on the node's clock
+	Received    bool
+	Message     core.Message
+}
+
+// ObserveMessages calls f in the step that calls Send, even if that fails later, and in the step in which Recv returns.
+// f must not block.
+func (w *World) ObserveMessages(f func(Exchange)) { w.taps = append(w.taps, f) }
+
+func (e *env) exchange(m core.Message, received bool) {
+	for _, tap := range e.world.taps {
+		tap(Exchange{e.node.name, e.incarnation, e.Now(), received, m})
+	}
+}
+
 // scan is a periodic check of an invariant.
 type scan struct {
 	every uint64
@@ -86,6 +105,9 @@ func (w *World) scan() {
 func (w *World) finalScan() {
 	for _, s := range w.scans {
 		s.check()
+	}
+	for _, p := range w.published {
+		p.check(w)
 	}
 }
 

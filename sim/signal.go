@@ -45,5 +45,9 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	if err == nil && t.workload {
 		s.env.world.noteProgress()
 	}
+	s.env.world.injector.mayDelay()
 	return err
 }
+
+// Refuses tells the core.Mailbox of this signal to refuse an item.
+func (s *signal) Refuses() bool { return s.env.world.injector.refuseItem() }

@@ -23,6 +23,8 @@ type sites struct {
 	all     []trace.Site
 	waiting map[*task]int // the index in all of each task's wait
 	stacks  map[[siteFrames]uintptr][]uintptr
+	// nextStack replaces the stack of the next wait: a task that is delayed at its start has no line of its own.
+	nextStack []uintptr
 }
 
 func newSites() *sites {
@@ -44,6 +46,9 @@ func (s *sites) add(t *task, fact string) {
 func (s *sites) park(t *task) {
 	s.waiting[t] = len(s.all)
 	s.add(t, "")
+	if s.nextStack != nil {
+		s.all[len(s.all)-1].Stack, s.nextStack = s.nextStack, nil
+	}
 }
 
 // start records that a new task waits for its first step, at the line of the task that has started it, if any.

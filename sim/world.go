@@ -60,6 +60,9 @@ type World struct {
 	heartbeat   heartbeat
 	codeStacks  *codeStacks // nil unless Config.Stacks
 	sites       *sites      // nil unless all events are kept
+	injector    *injector   // nil without site faults
+	published   []publication
+	taps        []func(Exchange)
 	rareState   rareState
 	warnings    []string
 }

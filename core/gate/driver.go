@@ -102,7 +102,7 @@ func (d *driver) nextEvent() (letter, bool) {
 func (d *driver) step(l letter) (effects job.Effects) {
 	d.changeLog(func() {
 		effects = d.job.Step(d.moment(), l.event)
-		d.view.Store(d.job.View())
+		d.view.Store(core.Publish(d.env, d.job.View()))
 		d.lastPush = d.job.Accounting().Pushes.Last()
 		if d.writer == nil {
 			d.feed.allow(d.lastPush)
@@ -145,7 +145,9 @@ func (d *driver) moment() job.Now {
 	}
 	now.Outage, now.Failure = d.writer.Failure()
 	now.Outage -= d.outagesBefore
-	d.locked(func() { now.Managers, now.Silent, d.steppedAt = d.members.leaders, d.silences(), d.env.Now() })
+	d.locked(func() {
+		now.Managers, now.Silent, d.steppedAt = core.Publish(d.env, d.members.leaders), d.silences(), d.env.Now()
+	})
 	return now
 }
 

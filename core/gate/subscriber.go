@@ -94,7 +94,7 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
 		return nil, s.epoch
 	}
 	batch := log.After(s.sent, limit, h.budgets.pushLimit(h.config.PushBytes))
-	return &batch, s.epoch
+	return core.Publish(h.env, &batch), s.epoch
 }
 
 // send makes the call. A client that takes only a part says so in its response, and gets the rest again.

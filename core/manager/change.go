@@ -3,6 +3,7 @@ package manager
 import (
 	"strings"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
@@ -20,7 +21,7 @@ func (m *Manager) change(s *share, changes []load.Change) {
 	if len(changes) <= len(s.planChanges()) {
 		return
 	}
-	s.changes.Store(&changes)
+	s.changes.Store(core.Publish(m.env, &changes))
 	for _, a := range s.attempts {
 		m.sendPlan(a)
 	}

@@ -135,7 +135,7 @@ func (m *Manager) flush(now core.Instant) {
 		m.relay.urgent = false
 		out.relay.Complete = m.complete()
 	}
-	m.relay.sending = m.relays.Put(out) // it has room, because nothing is being sent
+	m.relay.sending = m.relays.Put(core.Publish(m.env, out)) // it has room, because nothing is being sent
 	m.publish()
 }
 

@@ -66,6 +66,7 @@ func (w *Worker) report(now core.Instant) {
 		w.partial = full
 	}
 	if len(out.attempts) > 0 {
+		core.Publish(w.env, out.report.Entries)
 		w.sending = w.reports.Put(out) // it has room, because nothing is being sent
 	}
 }

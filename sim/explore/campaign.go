@@ -92,6 +92,7 @@ type Report struct {
 	Reached    []Count    // by name
 	Faults     []Fault    // by kind
 	Rare       []Branch   // points at which rare branches may be taken, by name
+	SiteFaults []Branch   // faults at call sites, by name
 	Watermarks []Highest  // by name
 	Eventually []Eventual // conditions that must eventually become true, by name
 	Unknown    []string   // checks that could not decide, each once, by name
@@ -173,6 +174,7 @@ func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
 		Virtual: t.virtual, Reached: counts(t.reached), Faults: byName(t.faults),
 		Eventually: byName(t.eventually), Diverged: t.diverged, Watermarks: highest(t.highest),
 		Rare: byName(t.rare), Unknown: names(t.unjudged), Unjudged: byName(t.unjudged),
+		SiteFaults: byName(t.siteFaults),
 	}
 	failures := t.failures
 	slices.SortFunc(failures, func(a, b failing) int { return a.Index - b.Index })

@@ -77,7 +77,7 @@ func (r Report) And(more Report) Report {
 		faults[f.Kind] = faults[f.Kind].add(f)
 	}
 	r.Reached, r.Faults = counts(reached), byName(faults)
-	r.Rare = sumBranches(r.Rare, more.Rare)
+	r.Rare, r.SiteFaults = sumBranches(r.Rare, more.Rare), sumBranches(r.SiteFaults, more.SiteFaults)
 	eventually := map[string]Eventual{}
 	for _, e := range slices.Concat(r.Eventually, more.Eventually) {
 		eventually[e.Name] = eventually[e.Name].add(e)

@@ -39,6 +39,7 @@ type tally struct {
 	eventually    map[string]Eventual
 	highest       map[string]Highest
 	rare          map[string]Branch
+	siteFaults    map[string]Branch
 	unjudged      map[string]Unjudged
 	failures      []failing
 	diverged      *Divergence
@@ -63,7 +64,7 @@ func newDispatcher(ctx context.Context, c Campaign) *dispatcher {
 		d.tallies = append(d.tallies, &tally{
 			reached: map[string]uint64{}, faults: map[string]Fault{}, eventually: map[string]Eventual{},
 			unjudged: map[string]Unjudged{}, highest: map[string]Highest{},
-			rare: map[string]Branch{},
+			rare: map[string]Branch{}, siteFaults: map[string]Branch{},
 		})
 		if c.Strategy.guided {
 			d.tallies[len(d.tallies)-1].guide = newGuide(c.Kept[s.Name])
@@ -226,6 +227,7 @@ func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool
 		t.eventually[e.Name] = t.eventually[e.Name].add(e)
 	}
 	addBranches(t.rare, o.Rare)
+	addBranches(t.siteFaults, o.SiteFaults)
 	t.updateWatermarks(ran)
 	t.addUnjudged(ran)
 	if diverged != nil && (t.diverged == nil || diverged.Index < t.diverged.Index) {

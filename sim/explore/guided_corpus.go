@@ -65,6 +65,12 @@ func (c *corpus) newsOf(s runCoverage) (n News) {
 			n.States++
 		}
 	}
+	for _, fault := range s.outcome.SiteFaults {
+		if fault.Taken > 0 && !c.reached[fault.Point] {
+			c.reached[fault.Point] = true
+			n.States++
+		}
+	}
 	for _, mark := range s.outcome.Watermarks {
 		if known, ok := c.watermarks[mark.Name]; !ok || mark.Value > known {
 			c.watermarks[mark.Name] = mark.Value

@@ -107,7 +107,7 @@ func (g *guide) freshShare() int {
 func (g *guide) record(ran Ran, chooser choice.Chooser) {
 	o := ran.Outcome
 	s := runCoverage{plan: ran.plan, outcome: Outcome{
-		Failure: o.Failure, Steps: o.Steps, Reached: o.Reached, Watermarks: o.Watermarks,
+		Failure: o.Failure, Steps: o.Steps, Reached: o.Reached, Watermarks: o.Watermarks, SiteFaults: o.SiteFaults,
 	}}
 	if covering, ok := chooser.(Covering); ok {
 		s.orders = covering.Orders().Set()

@@ -71,3 +71,26 @@ func DescribeRare(reports []Report, points []string) string {
 	writeList(&list, "taken", texts)
 	return "rare branches, in runs that took them of those that asked\n" + list.String()
 }
+
+// DescribeSiteFaults lists the call sites that runs of a suite have visited, and at which none was delayed, refused or
+// overtaken. It is empty if no run has had site faults turned on.
+func DescribeSiteFaults(reports []Report) string {
+	var lists [][]Branch
+	for _, r := range reports {
+		lists = append(lists, r.SiteFaults)
+	}
+	all := sumBranches(lists...)
+	if len(all) == 0 {
+		return ""
+	}
+	var missing strings.Builder
+	injected := 0
+	for _, b := range all {
+		if b.Taken > 0 {
+			injected++
+		} else {
+			fmt.Fprintf(&missing, "  never %s\n", b.Point)
+		}
+	}
+	return fmt.Sprintf("faults at call sites: %d different ones were injected\n%s", injected, &missing)
+}

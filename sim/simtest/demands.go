@@ -113,7 +113,8 @@ func (s suite) logDemands(t *testing.T, findings []finding) {
 		return
 	}
 	reports := reportsOf(findings)
-	described := explore.DescribeDemands(reports, s.demands) + explore.DescribeRare(reports, s.options.Rare)
+	described := explore.DescribeDemands(reports, s.demands) + explore.DescribeRare(reports, s.options.Rare) +
+		explore.DescribeSiteFaults(reports)
 	if described != "" {
 		t.Log("\n" + strings.TrimSuffix(described, "\n"))
 	}

@@ -19,7 +19,7 @@ func Table(out io.Writer, r Result) {
 		demands = append(demands, s.Demands)
 	}
 	fmt.Fprint(out, explore.DescribeDemands(r.reports(), demands))
-	fmt.Fprint(out, explore.DescribeRare(r.reports(), r.Rare))
+	fmt.Fprint(out, explore.DescribeRare(r.reports(), r.Rare), explore.DescribeSiteFaults(r.reports()))
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	widest := len(columns[0])
 	for _, s := range r.Scenarios {

@@ -1,4 +1,8 @@
 // Package frames tells the code under test from the simulator in a stack.
+//
+// A Line is one frame of the code under test. A Site identifies a call for the faults that a World injects there. The
+// primitives of package core count as the simulator, so a wait within rpc.Call belongs to the line that calls that.
+// Frames in test files always count as code under test.
 package frames
 
 import (
@@ -11,23 +15,23 @@ import (
 
 const module = "github.com/windtunnel/windtunnel/"
 
-// frameworkFunctions are the prefixes of functions that are never the place at which a program waits.
-var frameworkFunctions = []string{
-	"runtime.", "iter.", "context.", "time.", "sync.", "slices.", "maps.",
-	module + "core.", module + "core/rpc.", module + "core/blocking.", module + "sim.",
-}
-
 // IsFramework reports whether a function belongs to the simulator or to what programs wait with.
 func IsFramework(function, file string) bool {
+	prefixes := []string{
+		"runtime.", "iter.", "context.", "time.", "sync.", "slices.", "maps.",
+		module + "core.", module + "core/rpc.", module + "core/blocking.", module + "sim.",
+		module + "core/role.(*Commands).",
+	}
 	return !strings.HasSuffix(file, "_test.go") &&
-		slices.ContainsFunc(frameworkFunctions, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
+		slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
 }
 
 // Line is a line of source.
 type Line struct {
-	File   string
-	Number int
-	Callee string // the function that the line calls, without its package and receiver
+	File     string
+	Number   int
+	Function string
+	Callee   string // the function that the line calls, without its package and receiver
 }
 
 // String returns the line as "driver.go:12".
@@ -41,7 +45,7 @@ func UnderTest(stack []uintptr, n int) (found []Line) {
 		var frame runtime.Frame
 		frame, more = all.Next()
 		if strings.HasSuffix(frame.File, ".go") && !IsFramework(frame.Function, frame.File) {
-			found = append(found, Line{frame.File, frame.Line, callee})
+			found = append(found, Line{frame.File, frame.Line, frame.Function, callee})
 		}
 		name := strings.ReplaceAll(frame.Function, "[...]", "")
 		callee = name[strings.LastIndexByte(name, '.')+1:]

@@ -1,6 +1,7 @@
 package accounting
 
 import (
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -33,6 +34,7 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
 	}
 	a.collector.Publish(&a.Totals.shared)
+	core.Publish(a.config.Observer, a.Totals.shared.Snapshot())
 	a.config.Note(fact.Merged{Job: a.job})
 	if fresh && a.config.Rare("gate/withholds-first-marks") {
 		return nil // the workers send all of it again

@@ -63,7 +63,7 @@ func (w *Writer) Put(changes []ledger.Change, done func()) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.waiting = append(w.waiting, checkpoint{changes, done})
+	w.waiting = append(w.waiting, checkpoint{core.Publish(w.env, changes), done})
 	w.signal.Notify()
 }
 

@@ -31,16 +31,25 @@ func delays(o explore.Outcome, r race.Race) (all []delay) {
 			all = append(all, delay{c, site, overtakers(o, r, c, site)})
 		}
 	}
-	return all[max(0, len(all)-maxDelays):]
+	// Faults at sites say more than the short stalls that only keep a run on its path.
+	isStall := func(d delay) bool { return !strings.Contains(d.Choice.Key, " site ") }
+	for len(all) > maxDelays {
+		i := max(slices.IndexFunc(all, isStall), 0)
+		all = slices.Delete(all, i, i+1)
+	}
+	return all
 }
 
-// SiteOf returns the wait that a choice has prolonged, if the choice is about scheduling.
+// SiteOf returns the wait that a choice has prolonged, or the call that it has refused. That one has a Fact.
 func SiteOf(o explore.Outcome, c trace.Choice) (trace.Site, bool) {
-	if !strings.HasPrefix(c.Key, "stall ") && !strings.HasPrefix(c.Key, "pick ") {
+	fact := ""
+	if strings.HasPrefix(c.Key, "fault site ") {
+		fact = c.Text
+	} else if !strings.HasPrefix(c.Key, "stall ") && !strings.HasPrefix(c.Key, "pick ") {
 		return trace.Site{}, false
 	}
 	for _, s := range slices.Backward(o.Sites) {
-		if s.World == c.World && s.Lane == c.Lane && s.Fact == "" && s.Step <= c.Step {
+		if s.World == c.World && s.Lane == c.Lane && s.Fact == fact && s.Step <= c.Step {
 			return s, hasLine(s)
 		}
 	}

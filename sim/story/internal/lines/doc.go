@@ -2,6 +2,7 @@
 // still waits for something that has not happened.
 //
 // Shrinking has shown that the delays matter. Which steps and waiting tasks are listed beside them is a heuristic.
+// The source is read when a report is written, and is left out if it no longer fits the binary.
 //
 //simvet:outside it reports on runs that have ended
 package lines

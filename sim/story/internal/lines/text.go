@@ -50,6 +50,11 @@ func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip
 }
 
 func writeDelay(w io.Writer, d delay, passesWithout bool) {
+	if d.Site.Fact != "" {
+		fmt.Fprintf(w, "%s %s at +%v, in\n", d.Site.Lane, d.Site.Fact, d.Choice.At)
+		writeStack(w, "  ", d.Site, delayedDepth)
+		return
+	}
 	fmt.Fprintf(w, "%s is DELAYED at +%v, in\n", d.Site.Lane, d.Choice.At)
 	writeStack(w, "  ", d.Site, delayedDepth)
 	for _, s := range d.Overtakers {

@@ -1,0 +1,87 @@
+package frames
+
+import (
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Site is a call in the code under test, together with its two callers. There is one Site for each.
+type Site struct {
+	Functions []string // with their full names, the innermost first
+	// Name has the operation and the functions without lines, so that it outlasts most edits: "Wait<await<run".
+	Name  string
+	Place string // "run.go:64, from job.go:12"
+	Stack []uintptr
+}
+
+const siteDepth = 3
+
+// stack has room for the frames of a site, and for those of a call through package rpc.
+type stack [12]uintptr
+
+// known saves resolving a stack again, which takes longer than most steps.
+//
+//simvet:allow a cache of facts about the binary, which are the same in every World
+var known struct {
+	sync.RWMutex //simvet:allow leaf lock: nothing waits or yields under it
+	byStack      map[stack]*Site
+	byText       map[string]*Site
+}
+
+// Caller returns the site of the calling goroutine, or nil if it is not in the code under test. The innermost skip
+// frames are those of the caller's own helpers.
+func Caller(skip int) *Site {
+	var pcs stack
+	n := runtime.Callers(2+skip, pcs[:])
+	known.RLock()
+	s, found := known.byStack[pcs]
+	known.RUnlock()
+	if found {
+		return s
+	}
+	s = resolve(slices.Clone(pcs[:n]))
+	known.Lock()
+	defer known.Unlock()
+	if known.byStack == nil {
+		known.byStack, known.byText = map[stack]*Site{}, map[string]*Site{}
+	}
+	if s != nil {
+		text := s.Functions[0] + s.Name + s.Place
+		if known.byText[text] == nil {
+			known.byText[text] = s
+		}
+		s = known.byText[text]
+	}
+	known.byStack[pcs] = s
+	return s
+}
+
+func resolve(pcs []uintptr) *Site {
+	lines := UnderTest(pcs, siteDepth)
+	if len(lines) == 0 {
+		return nil
+	}
+	operation, _ := runtime.CallersFrames(pcs).Next()
+	names, places := []string{declaredName(operation.Function)}, []string{}
+	var functions []string
+	for _, l := range lines {
+		functions = append(functions, l.Function)
+		names, places = append(names, declaredName(l.Function)), append(places, l.String())
+	}
+	return &Site{functions, strings.Join(names, "<"), strings.Join(places, ", from "), pcs}
+}
+
+// declaredName returns the name of a function, or of the one that has a function literal. The rest of a full name
+// depends on what the compiler has inlined.
+func declaredName(function string) string {
+	parts := strings.Split(strings.ReplaceAll(function, "[...]", ""), ".")
+	for _, part := range slices.Backward(parts) {
+		part, _, _ = strings.Cut(part, "-") // the body of a loop over a function
+		if rest := strings.TrimRight(part, "0123456789"); rest != "" && rest != "func" {
+			return part
+		}
+	}
+	return function
+}

@@ -1,0 +1,52 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/sim/internal/inspect"
+)
+
+// keyPublished begins the key of a failure in which a published value has changed. Its type follows.
+const keyPublished = "published value changed: "
+
+// maxPublished bounds the values that a run watches. Each is checked when it makes room for another, or at the end.
+const maxPublished = 64
+
+// publication is a call of core.Publish.
+type publication struct {
+	value  any
+	digest uint64
+	lane   string
+	at     time.Duration
+	site   *frames.Site // nil unless the trace is kept
+}
+
+// Published implements core.Publish.
+func (e *env) Published(value any) {
+	w := e.world
+	if !w.config.CheckPublished || e.dead {
+		return
+	}
+	if len(w.published) == maxPublished {
+		w.published[0].check(w)
+		w.published = w.published[1:]
+	}
+	p := publication{value: value, digest: inspect.Digest(value), lane: e.lane().Name(), at: w.now}
+	if w.Keeping() {
+		p.site = frames.Caller(0)
+	}
+	w.published = append(w.published, p)
+}
+
+func (p publication) check(w *World) {
+	if inspect.Digest(p.value) == p.digest {
+		return
+	}
+	text := fmt.Sprintf("sim: a %T has changed since %s published it at +%v", p.value, p.lane, p.at)
+	if p.site != nil {
+		text += inBrackets(p.site.Place)
+	}
+	w.Fail(fmt.Sprintf("%s%T", keyPublished, p.value), text)
+}

@@ -1,0 +1,262 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+)
+
+// injector injects the SiteFaults of a run. A nil injector injects none, and draws nothing.
+type injector struct {
+	SiteFaults
+	world   *World
+	began   time.Duration
+	end     time.Duration // no fault so far lasts beyond it
+	changes int           // that have happened
+	sites   map[siteKey]*callSite
+	inOrder []*callSite
+	weights []uint32
+}
+
+type siteKey struct {
+	*frames.Site
+	operation siteOperation
+}
+
+// siteOperation is what a task does at a site.
+type siteOperation uint8
+
+const (
+	continues siteOperation = iota // and may be delayed
+	puts
+	sends
+)
+
+// callSite is what a run has done at a site.
+type callSite struct {
+	siteKey
+	stream     *choice.Stream
+	visits     int  // since the last change
+	changes    int  // injector.changes at the last visit
+	isRecovery bool // first visited after a change
+	repeats    bool // the last visit has had a fault
+	injected   bool
+	overtakers []string
+}
+
+func newInjector(w *World, f SiteFaults) *injector {
+	return &injector{
+		SiteFaults: f, world: w, began: w.now, sites: map[siteKey]*callSite{},
+	}
+}
+
+// visit returns the site of the running task's call, or nil if it can have no fault.
+func (n *injector) visit(op siteOperation) *callSite {
+	if n == nil || n.world.current == nil || n.world.current.env.dead {
+		return nil
+	}
+	if n.world.now-n.began >= n.Until {
+		return nil
+	}
+	key := siteKey{frames.Caller(2), op}
+	s, known := n.sites[key]
+	if known || key.Site == nil {
+		return s
+	}
+	if !n.leavesOut(key) {
+		kind := choice.Stall
+		if op != continues {
+			kind = choice.Fault
+		}
+		s = &callSite{siteKey: key, stream: n.world.stream(kind, "site "+key.Name), isRecovery: n.changes > 0}
+		n.inOrder = append(n.inOrder, s)
+	}
+	n.sites[key] = s
+	return s
+}
+
+func (n *injector) leavesOut(key siteKey) bool {
+	for _, function := range key.Functions {
+		isNamed := func(end string) bool { return strings.HasSuffix(function, end) }
+		if key.operation == puts && slices.ContainsFunc(n.NeverFull, isNamed) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.Except, func(text string) bool { return strings.Contains(key.Functions[0], text) })
+}
+
+// oddsAgainst returns how many visits like the next one pass for each that has a fault. A queue that was full or a disk
+// that was slow often is so again. A young task most often carries one operation, which others can overtake; the delay
+// of a server's loop only holds everything up.
+func (s *callSite) oddsAgainst(oneIn int, isYoung bool) int {
+	if s.repeats {
+		return 3
+	}
+	visits := min(s.visits, 100)
+	if isYoung {
+		oneIn, visits = oneIn/3, visits/4
+	}
+	if s.isRecovery {
+		oneIn /= 2
+	}
+	return max(oneIn, 4)*(1+visits*(visits+1)/2) - 1
+}
+
+// youngSteps is for how many steps a task is young.
+const youngSteps = 16
+
+// routineVisits is how many visits of a site still count when the faults begin, and after a change.
+const routineVisits = 3
+
+// draw returns 0 for a visit without a fault, or else the number of one of the faults, from 1.
+func (n *injector) draw(s *callSite, faults int) int {
+	if n.world.now-n.began < n.StartAfter {
+		s.visits = min(s.visits+1, routineVisits)
+		return 0
+	}
+	if s.changes != n.changes {
+		s.changes, s.visits = n.changes, min(s.visits, routineVisits)
+	}
+	odds := s.oddsAgainst(n.OneIn, n.world.current.picks.Draws() < youngSteps)
+	n.weights = append(n.weights[:0], uint32(min(faults*odds, 1<<30)))
+	for range faults {
+		n.weights = append(n.weights, 1)
+	}
+	n.world.touch(choice.Everything)
+	answer := n.world.choose(s.stream, len(n.weights), n.weights)
+	s.visits++
+	s.repeats = answer > 0
+	return answer
+}
+
+// record records a fault that the running task meets.
+func (n *injector) record(s *callSite, answer int, text string) {
+	w, t := n.world, n.world.current
+	s.injected, n.end = true, w.now+n.MaxDelay
+	if w.Keeping() {
+		w.describeChoice(s.stream, answer, w.now, t.lane.Name(), text)
+	}
+	if w.sites != nil && s.operation != continues {
+		w.sites.add(t, text)
+		w.sites.all[len(w.sites.all)-1].Stack = s.Stack
+	}
+	if n.Injected != nil {
+		n.Injected(t.env.node.name)
+	}
+}
+
+// refuseItem reports whether the running task finds a mailbox full.
+func (n *injector) refuseItem() bool {
+	s := n.visit(puts)
+	if s == nil || n.draw(s, 1) == 0 {
+		return false
+	}
+	n.record(s, 1, "finds a mailbox full")
+	return true
+}
+
+// sendFault is what goes wrong in one Send.
+type sendFault uint8
+
+const (
+	noSendFault sendFault = iota
+	fullQueue
+	lateMessage
+	resetAfterArrival
+	resetBeforeArrival
+)
+
+// refuseSend returns the fault of the running task's Send.
+func (n *injector) refuseSend() sendFault {
+	s := n.visit(sends)
+	if s == nil {
+		return noSendFault
+	}
+	answer := n.draw(s, int(resetBeforeArrival))
+	if answer > 0 {
+		n.record(s, answer, [...]string{
+			fullQueue:          "finds the queue of a connection full",
+			lateMessage:        fmt.Sprintf("sends a message that takes %v", n.MaxDelay),
+			resetAfterArrival:  "gets an error although its message arrives",
+			resetBeforeArrival: "loses a message with its connection",
+		}[answer])
+	}
+	return sendFault(answer)
+}
+
+// mayDelay is a point at which the running task may be delayed.
+func (n *injector) mayDelay() {
+	if n != nil {
+		n.mayDelayAt(n.visit(continues))
+	}
+}
+
+// beforeStart returns the function of a task that the running one starts, with a point before it.
+func (n *injector) beforeStart(f func()) func() {
+	s := n.visit(continues)
+	if s == nil {
+		return f
+	}
+	return func() {
+		n.mayDelayAt(s)
+		f()
+	}
+}
+
+// A delayed task continues at once after its change, or after one of the following reactions to that.
+const lags = 3
+
+func (n *injector) mayDelayAt(s *callSite) {
+	if s == nil {
+		return
+	}
+	answer := n.draw(s, lags*(1+len(n.Changes)))
+	if answer == 0 {
+		return
+	}
+	w, t := n.world, n.world.current
+	node, since, isOver := t.env.node, w.now, false
+	release := func() {
+		if !isOver && !t.env.dead {
+			isOver = true
+			node.endDelay(since)
+			w.wake(t, w.event)
+		}
+	}
+	text := fmt.Sprintf("is delayed by %v", n.MaxDelay)
+	if answer > lags {
+		change := n.Changes[(answer-1)/lags-1]
+		lag := [lags]time.Duration{0, n.MaxDelay / 100, n.MaxDelay / 10}[(answer-1)%lags]
+		text = "is delayed until " + change.Name
+		w.after(0, 0, func() {
+			change.Begin(node.name, func() {
+				n.changes++
+				if !isOver && !t.env.dead && !slices.Contains(s.overtakers, change.Name) {
+					s.overtakers = append(s.overtakers, change.Name)
+				}
+				w.after(lag, 0, release)
+			})
+		})
+	}
+	n.record(s, answer, text)
+	w.after(n.MaxDelay, 0, release)
+	node.delays = append(node.delays, since)
+	if w.sites != nil {
+		w.sites.nextStack = s.Stack
+	}
+	for !isOver { // the end of a context under which it has waited may wake it
+		t.park(waitSleep, "", core.Forever, w.event)
+	}
+}
+
+// endDelay ends one of Node.delays.
+func (n *Node) endDelay(since time.Duration) {
+	i := slices.Index(n.delays, since)
+	n.delays = slices.Delete(n.delays, i, i+1)
+	n.delayed += n.world.now - since
+}
