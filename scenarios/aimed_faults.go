@@ -67,6 +67,9 @@ const (
 	stopWorker    aimedKind = "the worker leaves"
 	isolateWorker aimedKind = "the worker is cut off"
 	userActs      aimedKind = "a client acts"
+	userCancels   aimedKind = "a client cancels"
+	userChanges   aimedKind = "a client changes the load"
+	userSubmits   aimedKind = "a client submits a job"
 )
 
 // aimedFault is a fault, for how long it lasts, and how long the cluster may take to recover from it afterwards.
@@ -200,7 +203,13 @@ func (a *aimer) inject(f aimedFault, near place) {
 		}
 		a.hold(f.lasts, a.begin(f, ""), link)
 	case userActs:
-		a.generated.actNow(a.label())
+		a.generated.actNow(a.label(), cancelNow, setRate, pauseLoad)
+	case userCancels:
+		a.generated.actNow(a.label(), cancelNow)
+	case userChanges:
+		a.generated.actNow(a.label(), changeNow)
+	case userSubmits:
+		a.generated.actNow(a.label(), submitJob)
 	default:
 		panic(fmt.Sprintf("scenarios: no fault %q", f.kind))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -44,6 +45,10 @@ type generatedRun struct {
 	unattended bool
 	// faults injects those of the script; it may be nil.
 	faults func(env core.Env)
+	// last is what the first client does after its jobs; it may be nil.
+	last func(env core.Env, c *client.Client)
+	// acting counts the actions of actNow, and the bursts of faults, that have not ended.
+	acting int
 }
 
 // knownJob is a job that some client has submitted.
@@ -64,6 +69,8 @@ const (
 	cancelJob action = "cancel, or not"
 	cancelNow action = "cancel"
 	resubmit  action = "resubmit"
+	changeNow action = "a valid change"
+	submitJob action = "submit"
 	follow    action = "follow"
 	readKept  action = "kept results"
 )
@@ -120,6 +127,9 @@ func (a *generatedClient) play() {
 	if a.audit.Ran(lateWorkerName) {
 		a.Run.Reached("a late worker ran load")
 	}
+	if a.index == 0 && a.last != nil {
+		a.last(a.env, a.client)
+	}
 	a.waitForRemoval(a.env)
 }
 
@@ -134,15 +144,19 @@ func (a *generatedClient) reachRefusal(err error) {
 	}
 }
 
-// actNow has a client cancel or change the job that was submitted last.
-func (g *generatedRun) actNow(label string) {
+// actNow has the client that has submitted the last job take one of some actions on it.
+func (g *generatedRun) actNow(label string, actions ...action) {
 	if len(g.known) == 0 {
 		return
 	}
 	job := g.known[len(g.known)-1]
 	a := g.clients[slices.IndexFunc(g.clients, func(a *generatedClient) bool { return a.index == job.owner })]
-	what := check.Draw(a.Run, label+" is", cancelNow, setRate, pauseLoad)
-	a.Host.Workload(topo.Client(a.index), label, func(core.Env) { a.act(what, job, label) })
+	what := check.Draw(a.Run, label+" is", actions...)
+	g.acting++
+	a.Host.Workload(topo.Client(a.index), label, func(core.Env) {
+		a.act(what, job, label)
+		g.acting--
+	})
 }
 
 // submitDuringFailovers has the first client submit another job whenever a manager or a gate has taken over, or a
@@ -217,12 +231,14 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 		_, err = a.audit.Status(a.env, a.client, job.id)
 	case listJobs:
 		_, err = model.List(ctx, a.client, check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
-	case setRate, pauseLoad:
+	case setRate, pauseLoad, changeNow:
 		err = a.change(what, job, label)
 	case cancelJob, cancelNow:
 		if what == cancelNow || check.Draw(a.Run, label+" cancels", false, true) {
 			_, err = a.audit.Cancel(a.env, a.client, job.id, label)
 		}
+	case submitJob:
+		a.runTogether(a.env, a.client, []protocol.JobSpec{a.jobs.Job(strings.ReplaceAll(label, " ", "-"))})
 	case resubmit:
 		// A key belongs to a team, and after its job's end it may name another one.
 		if job.owner == a.index && a.followed[job.id] && !a.audit.Ended(job.id) && (a.policy == nil || a.index != 1) {
@@ -254,6 +270,11 @@ func (a *generatedClient) change(what action, job knownJob, label string) error 
 		change.Rate = load.PerSecond(check.Draw(a.Run, label+" to", uint64(12), 30, 60, 120))
 	} else {
 		change.Action = check.Draw(a.Run, label+" does", load.Pause, load.Resume)
+	}
+	if what == changeNow {
+		change = check.Draw(a.Run, label+" is valid as", protocol.Change{Action: load.Pause},
+			protocol.Change{Rate: load.PerSecond(12)})
+		change.Job, change.Workflow = job.id, "a"
 	}
 	_, err := a.audit.Model.Change(a.env.Context(), a.client, change)
 	if err == nil {

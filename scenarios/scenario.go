@@ -32,9 +32,10 @@ type Scenario struct {
 	Sometimes               []string            // coverage states that a suite must reach in it
 	Body                    func(s *Stage)
 
-	noSwarm bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
-	needs   savings // what its bugs depend on, so that no run may leave it out
-	saves   savings // what most runs leave out; nothing outside the catalog
+	noSwarm       bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
+	watchesValues bool    // a quarter of the runs check that published values do not change, which is slow
+	needs         savings // what its bugs depend on, so that no run may leave it out
+	saves         savings // what most runs leave out; nothing outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that
@@ -73,6 +74,7 @@ func (sc *Scenario) Play(r *check.Run) {
 	if sc.Usual {
 		config.Rare = ""
 	}
+	config.CheckPublished = sc.watchesValues && check.Draw(r, "published values are checked", false, false, false, true)
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
 	s.drawSavings(sc)

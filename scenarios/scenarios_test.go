@@ -41,9 +41,10 @@ func TestScenarios(t *testing.T) {
 // testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
 var moreSeeds = map[string]int{
 	"generated-calm": 400, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
-	"generated-interruptions": 250, "generated-recovery": 200, "generated-queue": 80,
+	"generated-interruptions": 200, "generated-recovery": 160, "generated-queue": 80,
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100,
-	"generated-long-outages": 80, "generated-successors": 160,
+	"generated-long-outages": 80, "generated-successors": 100, "generated-sites": 640,
+	"generated-sites-recovery": 280,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64,

@@ -87,7 +87,7 @@ func holdsAcrossGates(name string) bool {
 // seesAllGates reports whether an invariant sees the facts of all gates as they are noted.
 func seesAllGates(name string) bool {
 	switch name {
-	case SingleOwner, Reference, StatesEnd, RestoredAsStored:
+	case SingleOwner, Reference, StatesEnd, RestoredAsStored, StoredFirst, SameDeadline:
 		return true
 	}
 	return false

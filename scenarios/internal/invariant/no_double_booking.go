@@ -17,6 +17,7 @@ type noDoubleBooking struct {
 	workers orderedMap[process, []booking]
 	closed  orderedMap[stats.Stream, bool]
 	ended   orderedMap[string, bool]
+	known   orderedMap[keptKey, bool] // jobs whose load a manager knows
 	leaders orderedMap[termOf, process]
 }
 
@@ -61,7 +62,11 @@ func (c *noDoubleBooking) Observe(o check.Observation) error {
 	case fact.StreamClosed:
 		*c.closed.get(f.Stream) = true
 	case fact.State:
-		*c.ended.get(f.Job) = f.To.Terminal()
+		*c.ended.get(f.Job) = *c.ended.get(f.Job) || f.To.Terminal()
+	case fact.Allocated:
+		*c.known.get(keptKey{life(by), f.Job}) = true
+	case fact.EndReached: // a new manager that learns of the end first stops the load, and reserves nothing for it
+		*c.ended.get(f.Job) = *c.ended.get(f.Job) || c.known.find(keptKey{life(by), f.Job}) == nil
 	}
 	return nil
 }

@@ -17,7 +17,8 @@ import (
 //
 // A shard's next attempt is opened only after the previous one was closed. It continues where the plan is by
 // then: it runs what is left, and does not send what is overdue in a burst. An attempt whose worker was not
-// answered for dead + grace never continues, and a worker that is leaving accepts nothing.
+// answered for dead + grace never continues, and a worker that is leaving accepts nothing. No load begins after
+// the end of its job has reached the worker.
 //
 // Every release is checked in the step in which the engine's tap sees it. Without a World, checks that depend on
 // durations are skipped.
@@ -258,7 +259,7 @@ func (c *noStrayLoad) checkTiming(f *released, s *loadOf, who process, at time.D
 	if s.stopped && at > s.since+twoHeartbeats {
 		return fmt.Errorf("%s released %v %v after its stop had reached it", who.node, f.stream, at-s.since)
 	}
-	if job := w.ended.find(f.stream.Job); job != nil && at > job.at+twoHeartbeats {
+	if job := w.ended.find(f.stream.Job); job != nil && (at > job.at+twoHeartbeats || s.taken.at > job.at) {
 		return fmt.Errorf("%s released %v %v after the end of its job had reached it", who.node, f.stream,
 			at-job.at)
 	}

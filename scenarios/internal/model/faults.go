@@ -14,16 +14,17 @@ import (
 
 // faults is what went wrong in a run, as far as the model knows.
 type faults struct {
-	declared bool // the script does nothing to the cluster that the model is not told
-	aimed    bool // and tells it of these as episodes
-	episodes []*episode
-	pressure bool // a manager has an external source of backpressure
-	outages  int  // of the ledger
-	boots    []boot
-	epoch    stats.Time    // of the gate's wall clock when the run began
-	silence  time.Duration // for which a worker may run load without a response, at most
-	delays   []delay
-	down     map[string]bool // nodes, at the last sample
+	declared   bool // the script does nothing to the cluster that the model is not told
+	aimed      bool // and tells it of these as episodes
+	episodes   []*episode
+	pressure   bool // a manager has an external source of backpressure
+	outages    int  // of the ledger
+	boots      []boot
+	epoch      stats.Time    // of the gate's wall clock when the run began
+	silence    time.Duration // for which a worker may run load without a response, at most
+	delays     []delay
+	inEpisodes time.Duration   // the part of all delays that is not in delays: no time counts twice
+	down       map[string]bool // nodes, at the last sample
 
 	// What follows from these at the end of the run.
 	gateRestarted, wallMoved bool
@@ -53,6 +54,7 @@ type delay struct{ at, sum time.Duration }
 // Watch tells the model its World. declared means that the script injects no faults by itself.
 func (m *Model) Watch(world *sim.World, declared bool) {
 	m.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
+	m.terms = map[string]uint64{}
 	world.Every(256, m.sample)
 }
 
@@ -96,6 +98,10 @@ func (m *Model) sample() {
 		d.sum += node.Delayed()
 		m.faults.down[node.Name()] = !node.Up() || m.faults.aimed && !node.HasTasks()
 	}
+	if n := len(m.faults.delays); n > 0 && m.IsRecovering() {
+		m.faults.inEpisodes = d.sum - m.faults.delays[n-1].sum
+	}
+	d.sum -= m.faults.inEpisodes
 	m.faults.delays = append(m.faults.delays, d)
 }
 
@@ -111,7 +117,8 @@ func (m *Model) took(from, to time.Duration) time.Duration {
 	if first > 0 {
 		before = all[first-1].sum
 	}
-	return to - from - max(all[last].sum-before, 0) - m.faults.disturbed(from, to)
+	// A stall that an episode has counted may reach beyond it.
+	return to - from - max(all[last].sum-before, 0) - m.faults.disturbed(from-maxStall, to+maxStall)
 }
 
 // settleFaults decides which kind of run it was.

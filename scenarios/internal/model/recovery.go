@@ -30,8 +30,17 @@ func (m *Model) Disturb(worker string, survives bool) (recovered func()) {
 		return func() {}
 	}
 	e := &episode{from: m.now(), until: never, worker: worker, survives: survives}
+	m.sample()
 	m.locked(func() { m.faults.episodes = append(m.faults.episodes, e) })
-	return func() { m.locked(func() { e.until = m.now() }) }
+	return func() {
+		m.sample()
+		m.locked(func() { e.until = m.now() })
+	}
+}
+
+// IsRecovering reports whether the cluster may not have recovered from some fault yet.
+func (m *Model) IsRecovering() bool {
+	return slices.ContainsFunc(m.faults.episodes, func(e *episode) bool { return e.until == never })
 }
 
 // disturbed returns for how long episodes lasted between two times.

@@ -1,0 +1,234 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// These scenarios script no race. For a moment of each run, the simulator delays and refuses calls at any site of any
+// role, and lets changes of the cluster overtake them. The calm time afterwards shows what has gone wrong.
+
+const (
+	siteDelay  = 1200 * time.Millisecond // longer than the timeout of a call and its retry
+	siteWindow = 2500 * time.Millisecond
+	// maxChanges bounds those that a run causes: the cluster must come to rest.
+	maxChanges = 4
+)
+
+func generatedSites() *Scenario {
+	return &Scenario{
+		ID: "generated-sites", Family: generatedFamily, InWorld: true, Usual: true, watchesValues: true,
+		Line: "any call is refused, or delayed until a leader, a connection or the job has changed: " +
+			"that only costs time, and the cluster is as new afterwards",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.StoredFirst, invariant.SameDeadline},
+		Sometimes:  []string{model.Interrupted, "a manager adopted attempts", "a change was confirmed", wasAsNew},
+		Vary: func(s *Stage) {
+			const ms = time.Millisecond
+			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, gateWithDisk, gateWithDisk,
+				gateWithDisk, gateWithDisk, gateWithDisk, threeOfThem), 20*time.Second)
+			s.Shape.Workers = check.Draw(s.Run, "workers at sites", 1, 1, 2)
+			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
+			s.generated.slowReaders = check.Draw(s.Run, "callbacks are slow", false, false, false, true)
+			switch check.Draw(s.Run, "faults come at", "the start", "the start", "the end", "a change", "a change",
+				"a change") {
+			case "the start":
+				b.begin(500*ms, 0, "")
+			case "the end":
+				s.generated.durations = []time.Duration{time.Second}
+				b.begin(1450*ms, 0, "")
+			default:
+				s.generated.durations = []time.Duration{9 * time.Second, 9 * time.Second, 2 * time.Second}
+				b.begin(check.Draw(s.Run, "the change comes at", 1200*ms, 1200*ms, 540*ms), 0,
+					check.Draw(s.Run, "the change",
+						crashManager, crashManager, crashManager, stopManager, crashGate,
+						userCancels, userChanges, userSubmits))
+			}
+		},
+		Body: playGenerated,
+	}
+}
+
+func generatedSitesRecovery() *Scenario {
+	return &Scenario{
+		ID: "generated-sites-recovery", Family: generatedFamily, InWorld: true, Usual: true, watchesValues: true,
+		Line:       "any call is refused or overtaken while a worker is given up, returns or is replaced",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad},
+		Sometimes:  []string{model.WorkersFailed, "a successor was opened", wasAsNew},
+		Vary: func(s *Stage) {
+			const ms, silence = time.Millisecond, 6 * time.Second // the burst alone must not cut a worker off
+			b := s.newBurst(gateWithDisk, silence)
+			s.Shape.Datacenters, s.Shape.Workers = 1, 2
+			s.generated.durations = []time.Duration{12 * time.Second, 12 * time.Second, 2 * time.Second}
+			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2000 * ms })
+			b.changes = append(b.changes, change{crashWorker, momentOf[fact.WorkerHealth]("a worker restarts")},
+				change{stopWorker, momentOf[fact.Leaving]("a worker leaves")})
+			kind := check.Draw(s.Run, "the change", crashWorker, stopWorker, isolateWorker, isolateWorker, "")
+			switch kind {
+			case "":
+				b.begin(500*ms, 0, kind)
+			case stopWorker:
+				b.begin(time.Second, check.Draw(s.Run, "faults come after", 900*ms, 0), kind)
+			default:
+				b.begin(time.Second, check.Draw(s.Run, "faults come after", silence-300*ms, silence-300*ms, 0), kind)
+			}
+		},
+		Body: playGenerated,
+	}
+}
+
+// change is an aimed fault, and the fact that shows that the cluster has taken it in.
+type change struct {
+	kind  aimedKind
+	shown moment
+}
+
+// burst is the time of a run in which faults are injected at call sites.
+type burst struct {
+	*aimer
+	changes []change
+	silence time.Duration // after which workers stop
+	until   time.Duration
+}
+
+// newBurst draws a small cluster.
+func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
+	g := s.generateRecovering(gates, 500*time.Millisecond, silence)
+	s.Shape.Datacenters, s.Shape.Clients = check.Draw(s.Run, "datacenters at sites", 1, 1, 1, 2), 1
+	g.durations = []time.Duration{8 * time.Second, 8 * time.Second, time.Second}
+	g.pause, g.counts = time.Second, []int{1}
+	if check.Draw(s.Run, "clients may do anything", true, true, true, false) {
+		s.Shape.Certificates, g.policy = false, nil
+		s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.ClientJobs, c.ClientRate = 0, 0 })
+	}
+	if check.Draw(s.Run, "jobs compete", false, false, true) {
+		s.Shape.Cores, g.narrow = 1, (*generate.Jobs).Compete
+	}
+	if check.Draw(s.Run, "the target is slow", false, false, true) {
+		s.Shape.Script.Latency = 800 * time.Millisecond
+	}
+	tries := check.Draw(s.Run, "tries of a push", 3, 1)
+	s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.PushTries = tries })
+	s.keepFor(asNewRetention)
+	s.expectAsNew()
+	return &burst{aimer: &aimer{Stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
+		change{crashManager, momentOf[fact.Leads]("the manager is replaced")},
+		change{crashGate, momentOf[fact.Restored]("the gate is replaced")},
+		change{userCancels, momentOf[fact.EndReached]("the job is cancelled")},
+		change{userChanges, momentOf[fact.PlanChanged]("the plan is changed")},
+		change{userSubmits, momentOf[fact.Planned]("another job is accepted")},
+		check.Draw(s.Run, "the other change", change{cutLink, momentOf[fact.Heartbeat]("a connection is replaced")},
+			change{rejectAll, momentOf[fact.Level]("the level changes")}),
+	)}
+}
+
+func (c change) String() string { return c.shown.name }
+
+// begin causes a first change at a time, unless its kind is empty. The faults at sites begin some time after it.
+func (b *burst) begin(at, after time.Duration, first aimedKind) {
+	at += b.generated.idle
+	b.until = at + after + siteWindow
+	b.generated.acting++
+	b.World.After(b.until, "calm", func() { b.generated.acting-- })
+	b.World.After(b.until+2*siteDelay, "supervisor", b.restartEnded)
+	if b.Shape.Disk != nil && check.Draw(b.Run, "the disk is slow", false, false, false, true) {
+		b.World.After(at+after, "slow disk", b.slowDisk)
+	}
+	if first != "" {
+		b.World.After(at, string(first), func() { b.cause(first, "") })
+	}
+	faults := sim.SiteFaults{
+		StartAfter: at + after, Until: b.until, MaxDelay: siteDelay,
+		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
+		// The scripted engines stand for the target. No lease must run out: invariants would take the facts of a gate's
+		// delayed task for those of its next term.
+		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
+		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
+		Injected: func(string) {
+			b.World.After(siteDelay, "site", b.aimer.begin(aimedFault{recovery: b.recovery() - time.Second}, ""))
+		},
+	}
+	var waiting []func(core.Event) bool
+	b.World.Observe(func(o sim.Observation) {
+		waiting = slices.DeleteFunc(waiting, func(ends func(core.Event) bool) bool { return ends(o.Event) })
+	})
+	for _, c := range b.changes {
+		begin := func(node string, happened func()) {
+			waiting = append(waiting, func(e core.Event) bool {
+				shows := c.shown.matches(e)
+				if shows {
+					happened()
+				}
+				return shows
+			})
+			b.cause(c.kind, node)
+		}
+		faults.Changes = append(faults.Changes, sim.Change{Name: c.shown.name, Begin: begin})
+	}
+	if err := b.World.InjectAtSites(faults); err != nil {
+		b.Run.Fatalf("%v", err)
+	}
+}
+
+// slowDisk has each write of the gate take up to siteDelay, during the burst.
+func (b *burst) slowDisk() {
+	b.audit.Disk.Faults.Latency = siteDelay
+	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
+	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(aimedFault{recovery: b.recovery()}, ""))
+}
+
+// restartEnded restarts servers that have ended by themselves, as a supervisor does. A late registration of a process
+// that has crashed displaces its successor, which then ends with an error.
+func (b *burst) restartEnded() {
+	for _, name := range b.cluster.Displaced() {
+		worker := ""
+		if name[0] == 'w' {
+			worker = name
+		}
+		b.restart(name, false, 0, b.aimer.begin(aimedFault{recovery: b.recovery() + b.silence}, worker))
+	}
+}
+
+// recovery returns how long the cluster may take to recover from an interruption.
+func (b *burst) recovery() time.Duration {
+	if b.Shape.Gates > 0 {
+		return 6 * time.Second // for the lease to end
+	}
+	return 3 * time.Second
+}
+
+// cause causes a change near a node.
+func (b *burst) cause(kind aimedKind, node string) {
+	if b.number == maxChanges {
+		return
+	}
+	isOfClient := kind == userCancels || kind == userChanges || kind == userSubmits
+	if isOfClient && len(b.generated.known) == 0 && b.World.Now() < b.until {
+		b.World.After(20*time.Millisecond, "no job yet", func() { b.cause(kind, node) })
+		return
+	}
+	f := aimedFault{kind: kind, recovery: b.recovery()}
+	switch kind {
+	case isolateWorker:
+		f.lasts = b.silence + check.Draw(b.Run, b.label()+" outlasts the silence by",
+			800*time.Millisecond, 200*time.Millisecond)
+	case crashWorker, stopWorker:
+		f.recovery += b.silence
+	case rejectAll:
+		f.lasts = time.Second
+	default:
+	}
+	b.inject(f, b.workerNear(sim.Observation{Node: node}))
+	b.number++
+}

@@ -1,0 +1,136 @@
+package invariant
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// storedFirst checks that no other node learns what a gate's ledger lacks: a job, a push, an applied entry, an attempt,
+// a cancellation or a leader. A crash at that moment would take it back, so a run needs no crash to show the mistake.
+// Nothing is checked over TCP, where a fact is noted some time after what it reports.
+type storedFirst struct {
+	audit   *Audit
+	unsaved orderedMap[keptKey, unsavedDecisions]
+	stored  map[decision]bool // false while it is only in the memory of a gate
+}
+
+// decision is something that a gate has decided about a job, or about one of its streams.
+type decision struct {
+	what   string
+	stream stats.Stream
+	number uint64
+}
+
+// unsavedDecisions are those of one job at one process of a gate.
+type unsavedDecisions struct {
+	job     string
+	all     []decision
+	writing int // how many of them the checkpoint has that is being written
+}
+
+func ofJob(what, job string, number uint64) decision {
+	return decision{what, stats.Stream{Job: job}, number}
+}
+
+// Name implements check.Invariant.
+func (c *storedFirst) Name() string { return StoredFirst }
+
+// Observe implements check.Invariant.
+func (c *storedFirst) Observe(o check.Observation) error {
+	if c.audit.World == nil || !c.audit.Shape.Durable() {
+		return nil
+	}
+	c.observeGate(life{o.Node, o.Incarnation}, o)
+	switch f := o.Event.(type) {
+	case fact.Followed:
+		return c.learn(o.Node, ofJob("the acceptance", f.Job, 0))
+	case fact.PushIn:
+		return c.learn(o.Node, ofJob("a push", f.Job, f.Number))
+	case fact.LoadAccepted:
+		return c.learn(o.Node, decision{"the opening", f.Stream, 0})
+	case fact.CancelAnswered:
+		if f.Accepted {
+			return c.learn(o.Node, ofJob("the cancellation", f.Job, 0))
+		}
+	case fact.Leads:
+		if stored := c.audit.Model.StoredTerm(f.Datacenter); f.Term > stored {
+			return fmt.Errorf("%s is confirmed as the leader of term %d, and the ledger has term %d",
+				o.Node, f.Term, stored)
+		}
+	}
+	return nil
+}
+
+func (c *storedFirst) observeGate(by life, o check.Observation) {
+	switch f := o.Event.(type) {
+	case fact.Planned:
+		c.decide(by, ofJob("the acceptance", f.Job, 0))
+	case fact.Pushed:
+		c.decide(by, ofJob("a push", f.Job, f.Number))
+	case fact.Opened:
+		c.decide(by, decision{"the opening", f.Stream, 0})
+	case fact.Applied:
+		c.decide(by, decision{"an entry", f.Stream, f.N})
+	case fact.CancelTaken:
+		c.decide(by, ofJob("the cancellation", f.Job, 0))
+	case fact.Stored:
+		u := c.unsaved.get(keptKey{by, f.Job})
+		u.writing = len(u.all)
+	case fact.Saved:
+		c.save(c.unsaved.get(keptKey{by, f.Job}))
+	case fact.Restored: // the last write of an earlier gate may have had its effect
+		for _, u := range c.unsaved.order {
+			if u.job == f.Job {
+				c.save(u)
+			}
+		}
+	}
+}
+
+func (c *storedFirst) decide(by life, d decision) {
+	if !c.stored[d] {
+		u := c.unsaved.get(keptKey{by, d.stream.Job})
+		u.job, u.all, c.stored[d] = d.stream.Job, append(u.all, d), false
+	}
+}
+
+func (c *storedFirst) save(u *unsavedDecisions) {
+	for _, d := range u.all[:u.writing] {
+		c.stored[d] = true
+	}
+	u.all, u.writing = u.all[u.writing:], 0
+}
+
+func (c *storedFirst) learn(node string, d decision) error {
+	if isStored, isKnown := c.stored[d]; isStored || !isKnown {
+		return nil
+	}
+	of := "job " + d.stream.Job
+	if d.stream.Workflow != "" {
+		of = d.stream.String()
+	}
+	if d.number > 0 {
+		of += fmt.Sprintf(", number %d,", d.number)
+	}
+	return fmt.Errorf("%s learns of %s of %s before the ledger has it", node, d.what, of)
+}
+
+func (c *storedFirst) checkFrame(e sim.Exchange, f *frame) error {
+	if e.Received || len(c.stored) == 0 || string(f.method) != protocol.MethodGateMarks {
+		return nil
+	}
+	for _, m := range bodyOf[protocol.Marks](f).Marks {
+		if err := c.learn(m.Worker, decision{"an entry", m.Stream, m.Durable}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// End implements check.Invariant.
+func (c *storedFirst) End() error { return nil }
