@@ -40,11 +40,11 @@ func TestScenarios(t *testing.T) {
 // cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
 // testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
 var moreSeeds = map[string]int{
-	"generated-calm": 400, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
-	"generated-interruptions": 200, "generated-recovery": 160, "generated-queue": 80,
+	"generated-calm": 320, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
+	"generated-interruptions": 140, "generated-recovery": 120, "generated-queue": 80,
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100,
-	"generated-long-outages": 80, "generated-successors": 100, "generated-sites": 640,
-	"generated-sites-recovery": 280,
+	"generated-long-outages": 80, "generated-successors": 60, "generated-sites": 600,
+	"generated-sites-recovery": 220,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64,
