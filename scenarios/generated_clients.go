@@ -39,6 +39,8 @@ type generatedRun struct {
 	pause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
 	slowReaders bool
+	// slowBegin is how long a client takes to add its subscriptions to a new session.
+	slowBegin time.Duration
 	// durations and margins are as in generate.NewJobs.
 	durations, margins []time.Duration
 	// unattended makes the gate cancel jobs that no client follows, and clients leave some alone.
@@ -112,6 +114,12 @@ func (a *generatedClient) play() {
 		}
 		var reader *slowReader
 		session := a.client.FollowWith(job, func(session *client.Session) {
+			if a.slowBegin > 0 {
+				a.sleep(a.env, a.slowBegin)
+			}
+			if session.Books().Status.Job != "" {
+				a.Run.Errorf("the session of job %s has a push before its subscriptions are added", job.Job)
+			}
 			a.audit.Witness(a.client, session, spec)
 			if a.slowReaders {
 				reader = a.readSlowly(a.env, session)

@@ -68,17 +68,21 @@ func generatedSitesRecovery() *Scenario {
 		Sometimes:  []string{model.WorkersFailed, "a successor was opened", wasAsNew},
 		Vary: func(s *Stage) {
 			const ms, silence = time.Millisecond, 6 * time.Second // the burst alone must not cut a worker off
-			b := s.newBurst(gateWithDisk, silence)
+			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem), silence)
 			s.Shape.Datacenters, s.Shape.Workers = 1, 2
 			s.generated.durations = []time.Duration{12 * time.Second, 12 * time.Second, 2 * time.Second}
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2000 * ms })
 			b.changes = append(b.changes, change{crashWorker, momentOf[fact.WorkerHealth]("a worker restarts")},
 				change{stopWorker, momentOf[fact.Leaving]("a worker leaves")})
 			kind := check.Draw(s.Run, "the change", crashWorker, stopWorker, isolateWorker, isolateWorker, "")
-			switch kind {
-			case "":
+			switch {
+			case check.Draw(s.Run, "the load is about to end", false, false, true):
+				s.generated.durations, s.Shape.Script.Latency = []time.Duration{time.Second}, 0
+				b.begin(1450*ms, 0, check.Draw(s.Run, "the change at the end", "", stopWorker, crashGate, rejectAll))
+				b.World.After(s.generated.idle+1650*ms, "the last entries", func() { b.cause(kind, "") })
+			case kind == "":
 				b.begin(500*ms, 0, kind)
-			case stopWorker:
+			case kind == stopWorker:
 				b.begin(time.Second, check.Draw(s.Run, "faults come after", 900*ms, 0), kind)
 			default:
 				b.begin(time.Second, check.Draw(s.Run, "faults come after", silence-300*ms, silence-300*ms, 0), kind)
@@ -120,6 +124,7 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 	}
 	tries := check.Draw(s.Run, "tries of a push", 3, 1)
 	s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.PushTries = tries })
+	g.slowBegin = check.Draw(s.Run, "subscriptions are added after", 0, 0, 0, 50*time.Millisecond)
 	s.keepFor(asNewRetention)
 	s.expectAsNew()
 	return &burst{aimer: &aimer{Stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
@@ -145,9 +150,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 	if b.Shape.Disk != nil && check.Draw(b.Run, "the disk is slow", false, false, false, true) {
 		b.World.After(at+after, "slow disk", b.slowDisk)
 	}
-	if first != "" {
-		b.World.After(at, string(first), func() { b.cause(first, "") })
-	}
+	b.World.After(at, "the first change", func() { b.cause(first, "") })
 	faults := sim.SiteFaults{
 		StartAfter: at + after, Until: b.until, MaxDelay: siteDelay,
 		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
@@ -210,7 +213,7 @@ func (b *burst) recovery() time.Duration {
 
 // cause causes a change near a node.
 func (b *burst) cause(kind aimedKind, node string) {
-	if b.number == maxChanges {
+	if b.number == maxChanges || kind == "" {
 		return
 	}
 	isOfClient := kind == userCancels || kind == userChanges || kind == userSubmits

@@ -28,6 +28,7 @@ type noResidue struct {
 	jobs      orderedMap[string, fact.Planned]
 	kept      orderedMap[keptKey, keeping]
 	left      []*keeping // those that still have to be checked
+	hasTwins  bool       // some worker was displaced
 }
 
 // keptKey identifies what a node keeps: a job, or an attempt on a worker.
@@ -92,9 +93,11 @@ func (c *noResidue) Observe(o check.Observation) error {
 		if k := c.kept.find(keptKey{life{o.Node, o.Incarnation}, "session/" + f.Job}); k != nil {
 			k.done = true
 		}
+	case fact.Displaced:
+		c.hasTwins = true
 	case fact.Leaving:
 		if f.Waits == "" {
-			c.nodeLeft(life{o.Node, o.Incarnation})
+			return c.nodeLeft(life{o.Node, o.Incarnation})
 		}
 	case fact.Unfollowed, fact.NotFinished:
 		c.expectRemoval(o, sessionOf(f), removalTime).forgotten = true
@@ -119,11 +122,16 @@ func (c *noResidue) extend(f fact.Extended) {
 	}
 }
 
-// nodeLeft records that a node has shut down. It keeps nothing any more, without noting that it forgot anything.
-func (c *noResidue) nodeLeft(l life) {
+// nodeLeft records that a node has shut down in order. It keeps nothing any more, without noting that it forgot
+// anything. A worker must have waited until its attempts were over, unless another process has its name.
+func (c *noResidue) nodeLeft(l life) error {
 	for _, k := range c.left {
+		if k.key.life == l && l.node[0] == 'w' && !k.done && !k.forgotten && !c.hasTwins {
+			return fmt.Errorf("%s has nothing to wait for, but still has the measurements of %s", l.node, k.key.what)
+		}
 		k.done = k.done || k.key.life == l
 	}
+	return nil
 }
 
 func sessionOf(event any) string {
