@@ -41,7 +41,7 @@ func TestScenarios(t *testing.T) {
 // testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
 var moreSeeds = map[string]int{
 	"generated-calm": 320, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
-	"generated-interruptions": 140, "generated-recovery": 120, "generated-queue": 80,
+	"generated-interruptions": 140, "generated-recovery": 160, "generated-queue": 80,
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100,
 	"generated-long-outages": 80, "generated-successors": 60, "generated-sites": 600,
 	"generated-sites-recovery": 220,

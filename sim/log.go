@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"strconv"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
@@ -31,6 +32,9 @@ func (h *logHandler) Handle(ctx context.Context, record slog.Record) error {
 	}
 	w := h.env.world
 	w.trace.Log(w.step, w.now, h.env.lane(), w.event, string(bytes.TrimSpace(line.Bytes())))
+	if w.recordsSites() {
+		w.sites.add(w.current, "logs "+strconv.Quote(record.Message))
+	}
 	return nil
 }
 

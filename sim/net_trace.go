@@ -16,6 +16,9 @@ func (n *network) traceSend(p *packet, sender *Node) {
 	if w.trace.Keeping() {
 		w.trace.Describe(p.describe())
 	}
+	if w.recordsSites() {
+		w.sites.add(w.current, eventtext.WithoutDetails(p.describe()))
+	}
 }
 
 // traceDeliver records an arrival, as the cause of what the receiver does next.

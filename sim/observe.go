@@ -34,7 +34,7 @@ func (e *env) note(event core.Event) {
 	if w.trace.Keeping() {
 		w.trace.Describe(string(w.scratch))
 	}
-	if w.sites != nil && w.current != nil && len(w.scratch) > 0 {
+	if w.recordsSites() && len(w.scratch) > 0 {
 		w.sites.add(w.current, string(w.scratch))
 	}
 	if len(w.observers) == 0 {

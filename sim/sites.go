@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Sites returns where tasks have waited and noted facts, in order. Only a run that keeps all events records them.
+// Sites returns where tasks have waited and acted, in order. Only a run that keeps all events records them.
 func (w *World) Sites() []trace.Site {
 	if w.sites == nil {
 		return nil
@@ -15,8 +15,11 @@ func (w *World) Sites() []trace.Site {
 	return slices.Clone(w.sites.all)
 }
 
-// siteFrames bounds the stack of a site. About six of the frames are the World's own.
-const siteFrames = 16
+// recordsSites reports whether a task is running whose actions are recorded.
+func (w *World) recordsSites() bool { return w.sites != nil && w.current != nil }
+
+// siteFrames bounds the stack of a site. Up to half of the frames are those of the World and of package rpc.
+const siteFrames = 20
 
 // sites records the lines of code for the report of a failure.
 type sites struct {
@@ -54,7 +57,9 @@ func (s *sites) park(t *task) {
 // start records that a new task waits for its first step, at the line of the task that has started it, if any.
 func (s *sites) start(t *task) {
 	s.park(t)
-	if t.env.world.current == nil {
+	if starter := t.env.world.current; starter != nil {
+		s.add(starter, "starts "+t.lane.Name())
+	} else {
 		s.all[len(s.all)-1].Stack = nil
 	}
 }

@@ -15,6 +15,8 @@ type Closest struct {
 	// Failing and Passing are the first events in which the two runs visibly differ: what happened, and what
 	// would have happened. One of them is empty if its run had ended.
 	Failing, Passing trace.Event
+	// Sites has the sites of each passing run that was compared, not only of the closest.
+	Sites [][]trace.Site
 }
 
 // maxClosest is the maximum number of runs that Closest makes.
@@ -33,7 +35,10 @@ func (s Shrunk) Closest(body Body) (Closest, bool) {
 		other := body(choice.NewReplayer(s.File.Choices.without(key), nil), true)
 		at, failing, passing := firstVisibleDifference(s.Outcome.Trace, other.Trace)
 		if at > latest {
-			latest, found = at, Closest{Without: key, Failing: failing, Passing: passing}
+			latest, found.Without, found.Failing, found.Passing = at, key, failing, passing
+		}
+		if len(other.Sites) > 0 {
+			found.Sites = append(found.Sites, other.Sites)
 		}
 	}
 	return found, latest >= 0

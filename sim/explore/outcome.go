@@ -29,7 +29,7 @@ type Outcome struct {
 
 	Trace   []trace.Event  // includes log lines
 	Choices []trace.Choice // the non-default ones, as text, in the order asked
-	Sites   []trace.Site   // where tasks waited and noted facts, in order; only of a failed run
+	Sites   []trace.Site   // where tasks waited and acted, in order; only if the trace was kept
 	Judged  []Judged       // in the order judged
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/story/timeline"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -58,11 +59,47 @@ func TestAReportOfAHangNamesWhoWaitsWhere(t *testing.T) {
 	text := story.Story{Outcome: outcome}.Text()
 	require.Regexp(t, `(?m)^shop/send/order17 waits for a signal since \+1s, at
   lines_test.go:\d+  _ = env.NewSignal\(\).Wait.*
-the last facts about it:
+the last facts about it, without routine ones:
+  \+0s .* starts shop/send/order17
   \+1s  shop/send/order17  lines_test.go:\d+  paid order17$`, text)
 	require.Equal(t, 1, strings.Count(text, " since +"), text)
 
 	searched := check.Execute(check.Settings{}, lostWakeUp)
 	require.Empty(t, searched.Sites, "a search does not pay for them")
 	require.Equal(t, searched.Hash, outcome.Hash)
+}
+
+func serveOrder(env core.Env, isReady *bool) (isServed bool) {
+	_ = env.Sleep(env.Context(), 2*time.Millisecond)
+	env.Note(textFact("received"))
+	if !*isReady {
+		giveUp(env)
+	}
+	return *isReady
+}
+
+func giveUp(env core.Env) { env.Log().Warn("gave up") }
+
+func TestAReportNamesTheCodeThatOnlyTheFailingRunReaches(t *testing.T) {
+	body := func(r *check.Run) {
+		w, isReady, isServed := r.World(sim.Config{Stalls: sim.Quiet()}), false, false
+		w.After(check.Draw(r, "ready after", time.Millisecond, time.Second), "ready", func() { isReady = true })
+		w.AddNode("shop", func(env core.Env) { isServed = serveOrder(env, &isReady) })
+		w.After(time.Minute, "deadline", func() {
+			if !isServed {
+				r.Unreachable("orders are served", "one is not")
+			}
+		})
+		w.AddNode("idle", func(env core.Env) { _ = env.Sleep(env.Context(), time.Hour) })
+		w.Run()
+	}
+	scenario, end := check.Repeated("orders", body)
+	defer end()
+	found := searchSites(t, 20, body).Found
+	require.NotEmpty(t, found)
+	_, report := story.Reduce(t.Context(), explore.Shrinking{}, scenario.Body, 1, found[0])
+	require.Regexp(t, `(?m)^code to read first:
+  \+2ms shop/boot: logs "gave up" \(in 0 of 1 passing runs\)
+    giveUp at lines_test.go:\d+, from serveOrder at .*
+\S`, report.Text())
 }

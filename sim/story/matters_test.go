@@ -82,6 +82,8 @@ func TestStorySaysWhenNoChoiceOrNoFaultMatters(t *testing.T) {
 	s.Choices, s.Closest = explore.Choices{}, nil
 	assert.Contains(t, s.Text(), "\nfails under the default schedule: none of 1204 choices matters\n")
 	s.Choices = explore.Choices{"stall g1#0/push 7": 4}
+	assert.Contains(t, s.Text(), "\n1 of 1204 choices matters:\n", "its script has faults")
+	s.Outcome.Trace = nil
 	assert.Contains(t, s.Text(), "\n1 of 1204 choices matters; no fault is needed:\n")
 	s.Choices = explore.Choices{"pick somebody 3": 9}
 	assert.Contains(t, s.Text(), "\n  +0.000s  pick  somebody 3: 9\n", "nobody found words for it")

@@ -88,7 +88,7 @@ func (s Story) Text() string {
 		s.closest(&b)
 		s.moments(&b)
 	}
-	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
+	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips, s.Closest))
 	s.origin(&b)
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
@@ -185,17 +185,19 @@ func (s Story) origin(b *strings.Builder) {
 	b.WriteByte('\n')
 }
 
+func isFault(e trace.Event) bool {
+	verb, _ := eventtext.ParseFault(e.Text)
+	return e.Kind == trace.Fault && verb != eventtext.Ends || // the beginning has the end time
+		e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
+}
+
 // faults lists the faults of the run: those of its schedule, and those of the scenario's own script.
 func (s Story) faults(b *strings.Builder) {
 	all := s.Outcome.Trace
 	if len(all) == 0 {
 		return
 	}
-	shown, total := tail(all, tailFaults, func(e trace.Event) bool {
-		verb, _ := eventtext.ParseFault(e.Text)
-		return e.Kind == trace.Fault && verb != eventtext.Ends || // the beginning has the end time
-			e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
-	})
+	shown, total := tail(all, tailFaults, isFault)
 	if total == 0 {
 		if s.Shrunk == 0 { // otherwise the story has already said so
 			b.WriteString("faults: none\n")

@@ -2,7 +2,7 @@ package trace
 
 import "time"
 
-// Site says where in its code a task waited, or noted a fact. It is not an event: it is neither numbered nor hashed.
+// Site says where in its code a task waited, or acted. It is not an event: it is neither numbered nor hashed.
 type Site struct {
 	World int // which of the run's Worlds it is in, from 0
 	Lane  string
@@ -10,7 +10,7 @@ type Site struct {
 	At    time.Duration
 	Stack []uintptr // as returned by runtime.Callers; shared, and valid only in this process
 
-	Fact string // the text of the fact; empty for a wait
+	Fact string // describes a noted fact, a send, a log line or the start of a task; empty for a wait
 
 	// Resumed and ResumedAt are the step and the time at which a wait ended. They are 0 if it did not.
 	Resumed   uint64

@@ -18,7 +18,7 @@ const module = "github.com/windtunnel/windtunnel/"
 // IsFramework reports whether a function belongs to the simulator or to what programs wait with.
 func IsFramework(function, file string) bool {
 	prefixes := []string{
-		"runtime.", "iter.", "context.", "time.", "sync.", "slices.", "maps.",
+		"runtime.", "iter.", "context.", "time.", "sync.", "slices.", "maps.", "log/slog.",
 		module + "core.", module + "core/rpc.", module + "core/blocking.", module + "sim.",
 		module + "core/role.(*Commands).",
 	}
@@ -36,6 +36,9 @@ type Line struct {
 
 // String returns the line as "driver.go:12".
 func (l Line) String() string { return fmt.Sprintf("%s:%d", filepath.Base(l.File), l.Number) }
+
+// Name returns the name of the line's function, without its package and receiver.
+func (l Line) Name() string { return declaredName(l.Function) }
 
 // UnderTest returns at most n lines of the code under test in a stack of runtime.Callers, the innermost first.
 func UnderTest(stack []uintptr, n int) (found []Line) {

@@ -90,19 +90,26 @@ func overtakers(o explore.Outcome, r race.Race, c trace.Choice, delayed trace.Si
 	}
 	for _, found := range kinds {
 		if len(found) > 0 {
-			return firstOfEachLine(found)
+			return rarest(found, o.Sites, maxOvertakers)
 		}
 	}
 	return nil
 }
 
-func firstOfEachLine(sites []trace.Site) (first []trace.Site) {
-	slices.SortStableFunc(sites, func(a, b trace.Site) int { return cmp.Compare(momentOf(a).Step, momentOf(b).Step) })
+// rarest returns at most n sites of different lines, in order. It prefers those that a run has least often, and so
+// leaves out heartbeats; and then those that come first in sites.
+func rarest(sites, run []trace.Site, n int) (found []trace.Site) {
+	known, visits := paths{}, map[string]int{}
+	for _, s := range run {
+		visits[known.of(s)]++
+	}
+	slices.SortStableFunc(sites, func(a, b trace.Site) int { return visits[known.of(a)] - visits[known.of(b)] })
 	for _, s := range sites {
-		isSame := func(other trace.Site) bool { return slices.Equal(other.Stack, s.Stack) }
-		if len(first) < maxOvertakers && !slices.ContainsFunc(first, isSame) {
-			first = append(first, s)
+		isSame := func(other trace.Site) bool { return known.of(other) == known.of(s) }
+		if len(found) < n && !slices.ContainsFunc(found, isSame) {
+			found = append(found, s)
 		}
 	}
-	return first
+	slices.SortStableFunc(found, func(a, b trace.Site) int { return cmp.Compare(momentOf(a).Step, momentOf(b).Step) })
+	return found
 }

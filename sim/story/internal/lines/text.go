@@ -20,8 +20,8 @@ const (
 )
 
 // Text describes the delays among the choices that shrinking has kept, and the tasks that wait. flips has the results
-// of the run without each choice, as far as they are known.
-func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip) string {
+// of the run without each choice, as far as they are known. closest may be nil.
+func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip, closest *explore.Closest) string {
 	if len(o.Sites) == 0 {
 		return ""
 	}
@@ -30,6 +30,11 @@ func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip
 	for _, d := range delays(o, race.Find(o, kept, nil)) {
 		writeDelay(w, d, flips[d.Choice.Key].Passes)
 	}
+	var passing [][]trace.Site
+	if closest != nil {
+		passing = closest.Sites
+	}
+	writeSuspects(w, suspects(o, passing), len(passing))
 	tasks, facts := waiting(o)
 	for i, s := range tasks {
 		if i == maxWaiting {
@@ -40,7 +45,7 @@ func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip
 		writeStack(w, "  ", s, otherDepth)
 	}
 	if len(facts) > 0 {
-		fmt.Fprintln(w, "the last facts about it:")
+		fmt.Fprintln(w, "the last facts about it, without routine ones:")
 	}
 	for _, s := range facts {
 		fmt.Fprintf(w, "  +%v\t%s\t%s\t%s\n", s.At, s.Lane, Place(s), oneLine(s.Fact))
@@ -67,6 +72,24 @@ func writeDelay(w io.Writer, d delay, passesWithout bool) {
 	}
 	if passesWithout {
 		fmt.Fprintf(w, "  the run passes if %s continues at once\n", d.Site.Lane)
+	}
+}
+
+func writeSuspects(w io.Writer, all []suspect, runs int) {
+	if len(all) > 0 {
+		fmt.Fprintln(w, "code to read first:")
+	}
+	for _, s := range all {
+		reason := "leads to the failure"
+		if s.passing < runs {
+			reason = fmt.Sprintf("in %d of %d passing runs", s.passing, runs)
+		}
+		var calls []string
+		for _, line := range frames.UnderTest(s.Stack, suspectDepth) {
+			calls = append(calls, fmt.Sprintf("%s at %v", line.Name(), line))
+		}
+		fmt.Fprintf(w, "  +%v %s: %s (%s)\n", s.At, s.Lane, oneLine(s.Fact), reason)
+		fmt.Fprintf(w, "    %s\n", strings.Join(calls, ", from "))
 	}
 }
 

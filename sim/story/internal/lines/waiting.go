@@ -18,8 +18,8 @@ const (
 // isHang reports whether a run has failed because time has passed: no task and no assertion has failed it.
 func isHang(f *explore.Failure) bool { return f.Stuck || f.Who == "" && f.Function == "" }
 
-// waiting returns the tasks that still wait at a hang, the longest first, and the last facts about the IDs in the
-// failure's message. If the names of some tasks have such an ID, or are in the message, the others are left out.
+// waiting returns the tasks that still wait at a hang, the longest first, and the last rare facts about the IDs in
+// the failure's message. If the names of some tasks have such an ID, or are in the message, the others are left out.
 func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	if len(o.Sites) == 0 || !isHang(o.Failure) {
 		return nil, nil
@@ -46,5 +46,6 @@ func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	}
 	// A task that waits since its node's start is an idle server, most often.
 	slices.SortStableFunc(tasks, func(a, b trace.Site) int { return cmp.Compare(min(b.At, 1), min(a.At, 1)) })
-	return tasks, facts[max(0, len(facts)-maxFacts):]
+	slices.Reverse(facts)
+	return tasks, rarest(facts, o.Sites, maxFacts)
 }
