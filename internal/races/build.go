@@ -114,7 +114,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 		return err
 	}
 	if len(packages) > 0 { // Other programs read the working folder itself.
-		if s.service.Files, err = workspace.ReadFiles(".", s.spec.Settings.Files); err != nil {
+		if s.files, err = workspace.ReadFiles(".", s.spec.Settings.Files); err != nil {
 			return err
 		}
 	}

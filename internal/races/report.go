@@ -164,5 +164,9 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
 		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
 	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
+	for _, host := range slices.Sorted(slices.Values(s.uncompared)) {
+		text += fmt.Sprintf("not compared: calls of %s that are neither plain HTTP/1 nor SMTP, or exceed %d MiB\n",
+			host, maxCallBytes>>20)
+	}
 	return text, others
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -30,11 +31,12 @@ import (
 type suite struct {
 	spec     journey.Spec
 	specFile string // where the driver reads spec
-	service  nodes.Service
+	files    []nodes.File
 	groups   []journey.Group
 
-	mu       sync.Mutex                 // guards verdicts, since runs are concurrent
-	verdicts map[string]journey.Verdict // what the driver has recorded, by the key of the failure
+	mu         sync.Mutex                 // guards what follows, since runs are concurrent
+	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
+	uncompared []string                   // stand-ins with calls that could not be read
 }
 
 // New returns the suite for the arguments of windtunnel races.
@@ -90,11 +92,14 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	if g, ok := s.group(t.Name); ok {
 		p.Env = append(p.Env, g.Variable())
 	}
-	r, err := t.StartService(ctx, p, o, &s.service)
+	r, err := t.StartService(ctx, p, o, &nodes.Service{Files: s.files, Taps: s.newTaps()})
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range r.Records.All(records.Uncompared) {
+		s.uncompared = appendNew(s.uncompared, []string{e.Name})
+	}
 	if key, v, ok := journey.ReadVerdict(r.Records); ok {
-		s.mu.Lock()
-		defer s.mu.Unlock()
 		s.verdicts[key] = v
 	}
 	return r, err

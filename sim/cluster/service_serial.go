@@ -62,6 +62,11 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	s.c.t.Helper()
 	s.clear()
 	time.Sleep(time.Duration(p.Number) * (time.Minute + time.Second)) // What depends on the minute or second differs.
+
+	if p.Number > 0 && s.isGroup() { // Ports and durations differ between real runs, too.
+		s.c.do(control.Request{Action: control.ShiftPorts, Number: p.Number})
+		p.Latency = 500*time.Microsecond + time.Duration(p.Number)*307*time.Microsecond
+	}
 	run := s.run(p.Kind, p.Quiet, func(responses []equivalence.Response) {
 		if p.Latency > 0 {
 			s.c.Latency(p.Latency, p.Latency)

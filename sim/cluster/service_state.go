@@ -68,6 +68,7 @@ func (r *stateReader) begin(db database, shift bool) equivalence.State {
 	if shift {
 		db.shiftSequences(r)
 	}
+	r.c.forgetCalls()
 	r.before = equivalence.State{}
 	r.before = r.read(nil)
 	// The session stays for the next read, because a new one of PostgreSQL costs a tenth of a run.
@@ -154,6 +155,7 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 			state.Tables[server.Node+" (Redis)"] = r.c.readRedis(server, newNameFilter(ignored))
 		}
 	}
+	r.c.readCalls(&state)
 	state.At = time.Now()
 	return state
 }

@@ -86,6 +86,7 @@ type Request struct {
 	Split    Links         `json:"split,omitzero"`
 	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
 	Shared   *Shared       `json:"shared,omitempty"`
+	Number   int           `json:"number,omitempty"`
 
 	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
 	MayLosePower bool `json:"doomed,omitempty"`
@@ -128,6 +129,7 @@ type Reply struct {
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 
 	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies
+	Streams [][]byte      `json:"streams,omitempty"` // see Calls
 
 	// Database replaces the constant Database for a server that the command has prepared.
 	Database string `json:"database,omitempty"`

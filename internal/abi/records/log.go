@@ -41,6 +41,8 @@ const (
 	Verdict Kind = Held + 17
 	// Resumed says that the database of a journey continues after a pause, during which two requests have waited.
 	Resumed Kind = Held + 18
+	// Uncompared has the name of a stand-in whose calls could not all be read.
+	Uncompared Kind = Held + 19
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -201,7 +201,7 @@ func (c *cluster) route(n *node) {
 		case receiver != nil && f.Kind == shm.FrameCallers:
 			c.guests.noteCallers(f)
 		case receiver != nil:
-			c.replies.transmit(n, receiver, f)
+			c.sendThrough(c.run.taps(), n, receiver, f)
 		case f.Kind == shm.FrameDial: // no machine has the address
 			at := f.At + 2*int64(c.net.MinLatency)
 			c.net.Arrive(n.Endpoint, frame{Kind: shm.FrameRefused, At: at, Conn: f.Conn, Peer: to})

@@ -64,6 +64,11 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 		n.waiting = append(n.waiting, respond)
 		return
 	}
+	for _, tap := range h.c.run.taps() {
+		if tap.Serve(h.c.clock, r, respond) {
+			return
+		}
+	}
 	h.c.record.requested(r)
 	reply, err := h.act(r)
 	if r.Action == control.Calm {

@@ -81,6 +81,9 @@ type serialOrder struct {
 func (c *Check) Concurrent(run Run, ended []int) (Verdict, error) {
 	orders := Permutations(ended)
 	v := c.explain(run, WithoutFailed(orders, func(i int) bool { return !run.Responses[i].comparable() }))
+	if v.Finding == NoOrder {
+		v = c.withoutRefused(run, orders, v)
+	}
 	if v.Finding == Equivalent {
 		v = c.requireEffect(run, ended)
 	}

@@ -350,3 +350,39 @@ func TestRequestsMayTakeEffectInAnotherOrderThanTheyEnd(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Equivalent, verdict.Finding)
 }
+
+func TestARefusedRequestWithoutEffectIsNoWrongData(t *testing.T) {
+	const right, responses, wrong = "right", "only responses differ", "wrong data"
+	for second, want := range map[Response]string{
+		{Rejected, "412"}: right,
+		{Rejected, "422"}: responses,
+		{Responded, `200 {"errors": [{"message": "stale"}]}`}: responses,
+		{Responded, `200 {"success": false}`}:                 responses,
+		{Responded, `200 {"errors": [ ], "error": null}`}:     wrong,
+	} {
+		judge := func(after string) string {
+			check := Check{Requests: []string{"a", "b"}, Serial: counter(func(int, int) Response { return ok })}
+			v, err := check.Concurrent(runOf(0, "n|0", after, ok, second), []int{0, 1})
+			require.NoError(t, err)
+			if v.OnlyResponses() {
+				return responses
+			}
+			return map[Finding]string{Equivalent: right, NoOrder: wrong}[v.Finding]
+		}
+		require.Equal(t, want, judge("n|1"), second.Text)
+		require.Equal(t, wrong, judge("n|0"), "the request that has succeeded is lost")
+	}
+}
+
+func TestANumberThatMovesWithASequenceMayHaveGaps(t *testing.T) {
+	run := func(from, to int64, rows string) Run {
+		r := runOf(0, "", rows)
+		r.Before.Sequences["ids"], r.After.Sequences["ids"] = from, to
+		return r
+	}
+	reference := NewReference(run(0, 2, "a|No5001; b|No5002"))
+	reference.Learn(run(1009, 1011, "a|No6010; b|No6011"), Shifted)
+	require.Equal(t, Equal, reference.Compare(run(0, 3, "a|No5003; b|No5001")).Result)
+	require.Equal(t, Different, reference.Compare(run(0, 3, "a|No5001; b|No5001")).Result)
+	require.Equal(t, Different, reference.Compare(run(0, 3, "a|No5001; b|No2")).Result)
+}

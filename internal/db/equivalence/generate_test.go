@@ -57,6 +57,9 @@ type freshKind string
 var freshKinds = map[freshKind]func(*world) string{
 	"sequence":       func(w *world) string { return fmt.Sprint(w.next("numbers")) },
 	"invoice number": func(w *world) string { return fmt.Sprintf("INV-%05d", w.next("invoices")) },
+	"order number":   func(w *world) string { return fmt.Sprint(70000 + w.next("positions")) },
+	"address":        func(w *world) string { return fmt.Sprint("10.1.2.13:", 32768+w.random.IntN(28000)) },
+	"duration":       func(w *world) string { return fmt.Sprintf("%.6fms", 1+w.random.Float64()) },
 	"transaction ID": func(w *world) string { return fmt.Sprint(w.next("transactions")) },
 	"UUID": func(w *world) string {
 		b := w.bytes()
@@ -78,6 +81,7 @@ var freshKinds = map[freshKind]func(*world) string{
 
 var services = rapid.Custom(func(t *rapid.T) generated {
 	kinds := rapid.SampledFrom(slices.Sorted(maps.Keys(freshKinds)))
+	isUnique := func(k freshKind) bool { return k != "address" && k != "duration" }
 	races := []race{lostIncrement, undoneRotation, doubleClaim, wrongReference}
 	return generated{
 		Race:       rapid.SampledFrom(races).Draw(t, "race"),
@@ -86,7 +90,7 @@ var services = rapid.Custom(func(t *rapid.T) generated {
 		ID:         rapid.SampledFrom([]freshKind{"sequence", "UUID"}).Draw(t, "ID"),
 		ForeignKey: rapid.Bool().Draw(t, "foreign key"),
 		Columns:    rapid.SliceOfN(kinds, 0, 4).Draw(t, "columns"),
-		Secret:     kinds.Draw(t, "secret"),
+		Secret:     kinds.Filter(isUnique).Draw(t, "secret"),
 		AtStart:    rapid.Bool().Draw(t, "at start"),
 		Wrapping:   rapid.SampledFrom([]wrapping{bare, inJSON, inText}).Draw(t, "wrapping"),
 		Responds:   rapid.Bool().Draw(t, "responds"),
@@ -220,7 +224,7 @@ func (w *world) run(schedule []int, kind Repetition) Run {
 		w.now = w.now.Add(61 * time.Second)
 	}
 	run := Run{Started: w.now, Responses: make([]Response, w.Requests)}
-	w.sequences = map[string]int64{"orders_id": 0, "numbers": 0, "invoices": 0, "transactions": 730}
+	w.sequences = map[string]int64{"orders_id": 0, "numbers": 0, "invoices": 0, "positions": 0, "transactions": 730}
 	w.tables = map[string][][]string{
 		"settings": {{"count", "0", "old"}, {"secret", "leaked", "old"}},
 		"seats":    {{"0", "NULL"}, {"1", "NULL"}, {"2", "NULL"}},

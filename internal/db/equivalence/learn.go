@@ -84,7 +84,7 @@ func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
 
 func (l *learner) learnWord(p *pattern, text string) {
 	switch {
-	case p.origin == sequence, p.origin == random:
+	case p.origin == sequence, p.origin == derived, p.origin == random:
 	case p.origin == token:
 		if l.kind == Plain && !areTokens(p.text, text) {
 			p.origin = random
@@ -111,8 +111,7 @@ func (l *learner) followsClock(own, other string) bool {
 // learnID marks the numbers of a word that have moved with a sequence. It does nothing unless they explain the whole
 // difference.
 func (l *learner) learnID(p *pattern, text string) bool {
-	if name, ok := l.sequenceOf(p.text, text); ok {
-		p.origin, p.sequence = sequence, name
+	if l.learnNumber(p, text) {
 		return true
 	}
 	divided := pattern{text: p.text}
@@ -122,31 +121,33 @@ func (l *learner) learnID(p *pattern, text string) bool {
 		return false
 	}
 	for i, part := range divided.parts {
-		if part.text == others[i] {
-			continue
-		}
-		if part.sequence, ok = l.sequenceOf(part.text, others[i]); !ok {
+		if part.text != others[i] && !l.learnNumber(part, others[i]) {
 			return false
 		}
-		part.origin = sequence
 	}
 	*p = divided
 	return true
 }
 
-// sequenceOf returns the sequence from which the reference has drawn one number, and the repetition the other.
-func (l *learner) sequenceOf(own, other string) (name string, ok bool) {
-	a, errA := strconv.ParseInt(own, 10, 64)
+// learnNumber marks a number if both runs have drawn it from one sequence, or if it has moved by the shift of one.
+func (l *learner) learnNumber(p *pattern, other string) bool {
+	a, errA := strconv.ParseInt(p.text, 10, 64)
 	b, errB := strconv.ParseInt(other, 10, 64)
 	if errA != nil || errB != nil {
-		return "", false
+		return false
 	}
+	run, found := l.reference.run, false
 	for _, name := range slices.Sorted(maps.Keys(l.other.After.Sequences)) {
-		if l.reference.run.drew(name, a) && l.other.drew(name, b) && !l.other.drew(name, a) {
-			return name, true
+		shift := l.other.Before.Sequences[name] - run.Before.Sequences[name]
+		switch {
+		case run.drew(name, a) && l.other.drew(name, b) && !l.other.drew(name, a):
+			p.origin, p.sequence = sequence, name
+			return true
+		case shift > 0 && b-a == shift && run.After.Sequences[name] > run.Before.Sequences[name]:
+			p.origin, p.sequence, found = derived, name, true
 		}
 	}
-	return "", false
+	return found
 }
 
 // occurs reports whether the repetition has a cell with a value of the reference. That is then a choice among existing

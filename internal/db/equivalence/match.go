@@ -112,6 +112,8 @@ func (m *matcher) matchText(p *pattern, text string) bool {
 		return p.text == text || m.matchTimes(p, text)
 	case sequence:
 		return m.matchID(p, text)
+	case derived:
+		return m.matchDerived(p, text)
 	case token:
 		if !similarLength(p.text, text) || m.isBack(p.text, text) {
 			return false
@@ -161,6 +163,17 @@ func (m *matcher) matchID(p *pattern, text string) bool {
 		return false
 	}
 	return m.bind(from, to)
+}
+
+// matchDerived reports whether two numbers can be new IDs of their runs plus one constant.
+func (m *matcher) matchDerived(p *pattern, text string) bool {
+	own, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers have this origin.
+	other, err := strconv.ParseInt(text, 10, 64)
+	a, b, space := m.reference.run, m.other, "derived from "+p.sequence
+	return err == nil && !m.isBack(p.text, text) &&
+		other-own > b.Before.Sequences[p.sequence]-a.After.Sequences[p.sequence] &&
+		other-own < b.After.Sequences[p.sequence]-a.Before.Sequences[p.sequence] &&
+		m.bind(name{space, p.text}, name{space, text})
 }
 
 // isBack reports whether the other run has a value from before the requests where the reference has a new one.

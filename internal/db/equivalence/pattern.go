@@ -11,6 +11,7 @@ const (
 	computed origin = iota // Only the same text matches, or a corresponding time.
 	clock                  // a time that is known to move with the clock
 	sequence               // an ID, which is renamed within its sequence
+	derived                // an ID plus a constant, which is renamed among such numbers
 	token                  // a random and unique value, which is renamed
 	random                 // a random value that may repeat by chance; any text matches
 	words                  // parts from splitWords
@@ -60,7 +61,9 @@ func (p *pattern) walk(visit func(*pattern)) {
 	}
 }
 
-func (p *pattern) renamed() bool { return p.origin == sequence || p.origin == token }
+func (p *pattern) renamed() bool {
+	return p.origin == sequence || p.origin == derived || p.origin == token
+}
 
 func (p *pattern) similarity(text string) (score int) {
 	own, others := []string{p.text}, []string{text}

@@ -5,4 +5,6 @@ package equivalence
 type Reporter interface {
 	// Report gets each verdict, with the lines that a failure would have.
 	Report(v Verdict, description string)
+	// StandIns returns the nodes whose calls are compared, and patterns for the HOST/PATH of calls that are not.
+	StandIns() (hosts, ignored []string)
 }

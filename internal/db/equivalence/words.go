@@ -11,12 +11,14 @@ const (
 	timePattern = `\d\d:\d\d(?::\d\d(?:\.\d+)?)?`
 	zonePattern = `(?:Z| ?[+-]\d\d(?::?\d\d)?)`
 	uuidPattern = `[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`
+	// addressPattern keeps the digits around the colon from being taken for a time.
+	addressPattern = `\d+(?:\.\d+){3}:\d+`
 )
 
 var (
 	// wholeWord matches what is one word wherever it stands.
 	wholeWord = regexp.MustCompile(uuidPattern + `|` + datePattern + `(?:[T ]` + timePattern + zonePattern + `?)?|` +
-		timePattern)
+		addressPattern + `|` + timePattern)
 	// plainWord includes the punctuation of base64 and bcrypt, so that a random token is always one word.
 	plainWord  = regexp.MustCompile(`[\pL\pN_+/.-]+`)
 	spaces     = regexp.MustCompile(`\s+`)

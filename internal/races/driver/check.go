@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/standin"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/cluster"
@@ -69,6 +70,17 @@ func (t *groupTest) start(c *cluster.Cluster) *service {
 	return t.service
 }
 
+// StandIns implements equivalence.Reporter. After a fault, a correct service may have to repeat a call.
+func (t *groupTest) StandIns() (hosts, ignored []string) {
+	settings := t.spec.Settings
+	hosts = slices.DeleteFunc(settings.Hosts(), func(host string) bool {
+		return t.group.Retries() || slices.Contains(settings.Ignore, host)
+	})
+	return hosts, slices.DeleteFunc(slices.Clone(settings.Ignore), func(s string) bool {
+		return !settings.NamesCalls(s)
+	})
+}
+
 // Report implements equivalence.Reporter.
 func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	rank, isFinding := rankOf(v)
@@ -123,14 +135,21 @@ func rankOf(v equivalence.Verdict) (_ journey.Rank, isFinding bool) {
 }
 
 // dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,
-// since it may have keys that differ from run to run.
+// since it may have keys that differ from run to run. Calls count only if all else is right, so that the key of a
+// stored finding does not depend on whether they are compared.
 func dataPlaces(mismatches []equivalence.Mismatch) (places []string) {
+	var calls []string
 	for _, m := range mismatches {
 		for _, d := range m.Differences {
-			if column, _, _ := strings.Cut(d.Column, "."); d.Table != "" {
+			if column, _, _ := strings.Cut(d.Column, "."); strings.HasSuffix(d.Table, standin.TableSuffix) {
+				calls = append(calls, d.Table)
+			} else if d.Table != "" {
 				places = append(places, strings.TrimSuffix(d.Table+"."+column, "."))
 			}
 		}
+	}
+	if places == nil {
+		return calls
 	}
 	return places
 }

@@ -16,11 +16,15 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
 func main() {
+	if _, isNode := control.AssignedFunction(); isNode { // The driver starts no other function.
+		respondOK()
+	}
 	var spec journey.Spec
 	var group *journey.Group
 	text, err := os.ReadFile(os.Getenv(journey.SpecVariable))

@@ -2,7 +2,10 @@ package main
 
 import (
 	"fmt"
+	"io"
+	"log"
 	"net"
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
@@ -32,7 +35,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 	for _, name := range settings.Ignore {
 		if key, isKey := strings.CutPrefix(name, journey.RedisPrefix); isKey {
 			keys = append(keys, key)
-		} else {
+		} else if !settings.NamesCalls(name) {
 			tables = append(tables, name)
 		}
 	}
@@ -63,8 +66,11 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		return node
 	}
 	for _, node := range settings.Nodes {
-		host, program, _ := strings.Cut(node, "=")
-		start(host, program)
+		if host, program, ok := strings.Cut(node, "="); ok {
+			start(host, program)
+		} else {
+			c.StartFunc(host, respondOK)
+		}
 	}
 	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
 	for i := range settings.Instances {
@@ -80,6 +86,15 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		s.routes = append(s.routes, address+":"+ip)
 	}
 	return s
+}
+
+// respondOK is the stand-in that has no program.
+func respondOK() {
+	log.Fatal(http.ListenAndServe(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body) // A client that has left needs no response.
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, "{}")
+	})))
 }
 
 // awaitListener returns the IP address of a node when that accepts connections on the port of an address.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,10 +24,10 @@ type Settings struct {
 	Program string   `json:"program"` // Program is the folder of a main package, or an installed program.
 	Args    []string `json:"args,omitempty"`
 	Files   []string `json:"files,omitempty"` // what a Go service sees in place of the working folder
-	// Nodes has programs that the service calls, each as HOST=FOLDER.
+	// Nodes has programs that the service calls, each as HOST=FOLDER. A HOST alone responds with 200.
 	Nodes     []string `json:"nodes,omitempty"`
 	Instances int      `json:"instances"`
-	// Ignore has tables, columns and keys that are not compared. A key of Redis has RedisPrefix in front.
+	// Ignore has tables, columns, calls and keys that are not compared. A key of Redis has RedisPrefix in front.
 	Ignore    []string      `json:"ignore,omitempty"`
 	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
 	Responses bool          `json:"responses,omitempty"` // Responses says that a difference in them alone fails.
@@ -53,10 +54,10 @@ func (s Settings) Validate() error {
 	}
 	hosts := map[string]bool{}
 	for _, node := range s.Nodes {
-		host, folder, _ := strings.Cut(node, "=")
-		if !nodeHost.MatchString(host) || folder == "" || hosts[host] {
-			return fmt.Errorf("--node is %q, must be a host of its own that ends in .test and a Go package or "+
-				"a script, as in payments.test=./cmd/fakepay", node)
+		host, folder, hasProgram := strings.Cut(node, "=")
+		if !nodeHost.MatchString(host) || hasProgram && folder == "" || hosts[host] {
+			return fmt.Errorf("--node is %q, must be a host of its own that ends in .test, alone or with a Go "+
+				"package or a script, as in payments.test=./cmd/fakepay", node)
 		}
 		hosts[host] = true
 	}
@@ -69,10 +70,26 @@ var nodeHost = regexp.MustCompile(`^[a-z0-9-]{1,58}\.test$`)
 func (s Settings) Programs() []string {
 	folders := []string{s.Program}
 	for _, node := range s.Nodes {
-		_, folder, _ := strings.Cut(node, "=")
-		folders = append(folders, folder)
+		if _, folder, ok := strings.Cut(node, "="); ok {
+			folders = append(folders, folder)
+		}
 	}
 	return folders
+}
+
+// Hosts returns those of the nodes.
+func (s Settings) Hosts() (hosts []string) {
+	for _, node := range s.Nodes {
+		host, _, _ := strings.Cut(node, "=")
+		hosts = append(hosts, host)
+	}
+	return hosts
+}
+
+// NamesCalls reports whether an element of Ignore is the host of a node, alone or with a path.
+func (s Settings) NamesCalls(ignored string) bool {
+	host, _, _ := strings.Cut(ignored, "/")
+	return slices.Contains(s.Hosts(), host)
 }
 
 // Flags returns the flags that give these settings, without the file and the service.

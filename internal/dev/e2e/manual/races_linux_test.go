@@ -114,3 +114,17 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	require.Contains(t, printed, "SELECT used FROM vouchers")
 	require.Contains(t, printed, " of 2 runs", "the first run finds it, and does not end the search")
 }
+
+func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
+	need.Postgres(t)
+	s := copyShop(t)
+	folder := filepath.Join(s.folder, "library")
+	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/library")))
+	command := exec.Command(s.windtunnel, "races", "journey.yaml", "--with=postgres", "--setup=psql -q -f schema.sql",
+		"--node=post.test", "--seed=1", "--seeds=2", "--for=1h", "--shrink=0", "--", ".")
+	command.Dir = folder
+	printed, _ := command.CombinedOutput() // The report says more than the exit code.
+	require.Contains(t, string(printed), "remind,remind: wrong data in post.test (calls)")
+	require.Equal(t, 1, strings.Count(string(printed), "--- FAIL"), "%s", printed)
+	require.NotContains(t, string(printed), "check nothing")
+}

@@ -1,0 +1,44 @@
+package nodes
+
+import (
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+)
+
+// A Tap stands between the nodes of a Service and the network. It belongs to one run.
+type Tap interface {
+	// Take gets each frame that a node sends to another. It passes it on by calling send, now or in a later event.
+	Take(p Packet, send func(network.Frame))
+	// Serve reports whether a request of the test is for the tap. If so, it responds now or later.
+	Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool
+}
+
+// Packet is a frame with the names of its nodes.
+type Packet struct {
+	network.Frame
+	Sender, Receiver string
+	Database         *dbwire.Database // that of the receiver; it has no Kind for other programs
+}
+
+func (r *Run) taps() []Tap {
+	if r.Local == nil || r.Local.Service == nil {
+		return nil
+	}
+	return r.Local.Service.Taps
+}
+
+// sendThrough passes a frame through taps, and then to the faults and the network.
+func (c *cluster) sendThrough(taps []Tap, from, to *node, f frame) {
+	if len(taps) == 0 {
+		c.replies.transmit(from, to, f)
+		return
+	}
+	taps[0].Take(Packet{f, from.Name, to.Name, to.database()}, func(passed frame) {
+		if passed.At != f.At {
+			from.noteDeparture(passed, f.At)
+		}
+		c.sendThrough(taps[1:], from, to, passed)
+	})
+}

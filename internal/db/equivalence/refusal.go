@@ -1,0 +1,53 @@
+package equivalence
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// refuses reports whether a response says that its request was not carried out: by a status from 400 to 499, or in its
+// body, as GraphQL and JSON-RPC do.
+func (r Response) refuses() bool {
+	var body struct{ Error, Errors, OK, Success json.RawMessage }
+	_, text, _ := strings.Cut(r.Text, " ")
+	if r.Outcome != Responded || json.Unmarshal([]byte(text), &body) != nil {
+		return r.Outcome == Rejected
+	}
+	isSet := func(value json.RawMessage) bool {
+		empty := []string{"", "null", "false", "0", `""`, "[]", "{}"}
+		return !slices.Contains(empty, strings.Join(strings.Fields(string(value)), ""))
+	}
+	return isSet(body.Error) || isSet(body.Errors) || string(body.OK) == "false" || string(body.Success) == "false"
+}
+
+// isConflict reports whether a refusal has a status that blames another request: Precondition Failed, or Locked.
+func (r Response) isConflict() bool {
+	return strings.HasPrefix(r.Text, "412") || strings.HasPrefix(r.Text, "423")
+}
+
+// withoutRefused revises the verdict NoOrder if the run equals an order without some of the refused requests. The data
+// is right then. A refusal that is no conflict, such as a passing 404, remains as a response that differs.
+func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {
+	mayLack := func(i int) bool { return !run.Responses[i].comparable() || run.Responses[i].refuses() }
+	for _, order := range slices.Backward(WithoutFailed(orders, mayLack)) {
+		rest, m := run, Mismatch{Order: order}
+		rest.Responses = slices.Clone(run.Responses)
+		for i, r := range run.Responses {
+			if r.comparable() && !slices.Contains(order, i) {
+				rest.Responses[i].Outcome = Declined
+				if !r.isConflict() {
+					m.Differences = append(m.Differences, Difference{Request: i + 1, Actual: r.Text, Expected: "none"})
+				}
+			}
+		}
+		switch {
+		case slices.Equal(rest.Responses, run.Responses) || !c.matches(rest, c.serial(order), 1):
+		case m.Differences == nil:
+			return Verdict{}
+		case !v.OnlyResponses():
+			v.Mismatches = slices.Insert(v.Mismatches, 0, m)
+		}
+	}
+	return v
+}

@@ -1,0 +1,5 @@
+name: library
+target: http://localhost:8080
+workflows:
+  - {name: remind, http: {method: POST, url: /remind}}
+  - {name: visit, http: {method: POST, url: /visit}}

@@ -1,0 +1,46 @@
+// Command library has a route for each kind of verdict of windtunnel races. It runs in a copy of examples/shop.
+package main
+
+import (
+	"context"
+	"log"
+	"net/http"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+var db = must(pgxpool.New(context.Background(), "postgres://postgres@localhost/postgres"))
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// rows returns the number of rows that a statement finds or changes.
+func rows(sql string, args ...any) int64 {
+	return must(db.Exec(context.Background(), sql, args...)).RowsAffected()
+}
+
+func route(name string, handle func(*http.Request)) {
+	http.HandleFunc("POST /"+name, func(_ http.ResponseWriter, r *http.Request) { handle(r) })
+}
+
+func main() {
+	route("remind", func(*http.Request) { // Only the stand-in sees its race.
+		if rows("SELECT FROM books WHERE NOT reminded") > 0 {
+			must(http.Post("http://post.test/letters", "", nil)).Body.Close()
+			time.Sleep(10 * time.Millisecond)
+			rows("UPDATE books SET reminded = true")
+		}
+	})
+	route("visit", func(r *http.Request) { // It is correct, and stores what differs in each real run.
+		began := time.Now()
+		rows("SELECT FROM books")
+		rows("INSERT INTO visits VALUES ($1, inet_client_port(), $2, $3)",
+			r.RemoteAddr, time.Since(began).String(), time.Now().String())
+	})
+	log.Fatal(http.ListenAndServe(":8080", nil))
+}

@@ -1,0 +1,81 @@
+package races
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+)
+
+// maxCallBytes bounds what is kept of the calls of one stand-in.
+const maxCallBytes = 2 << 20
+
+// callRecorder is a nodes.Tap that keeps what a stand-in receives from its clients.
+type callRecorder struct {
+	host    string
+	dialed  map[uint64]bool // the connections that the stand-in has opened itself
+	conns   []uint64
+	streams [][]byte // for each of conns
+	bytes   int
+}
+
+func (c *callRecorder) Take(p nodes.Packet, send func(network.Frame)) {
+	send(p.Frame)
+	if p.Kind == shm.FrameDial && p.Sender == c.host {
+		c.dialed[p.Conn] = true
+	}
+	if p.Kind != shm.FrameData || p.Receiver != c.host || c.dialed[p.Conn] || c.bytes > maxCallBytes {
+		return
+	}
+	i := slices.Index(c.conns, p.Conn)
+	if i < 0 {
+		i, c.conns, c.streams = len(c.conns), append(c.conns, p.Conn), append(c.streams, nil)
+	}
+	c.streams[i], c.bytes = append(c.streams[i], p.Data...), c.bytes+len(p.Data)
+}
+
+func (c *callRecorder) Serve(_ *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
+	switch {
+	case r.Node != c.host || r.Action != control.Calls && r.Action != control.ForgetCalls:
+		return false
+	case r.Action == control.ForgetCalls:
+		c.conns, c.streams, c.bytes = nil, nil, 0
+		respond(control.Reply{})
+	case c.bytes > maxCallBytes:
+		respond(control.Reply{Absent: true})
+	default:
+		respond(control.Reply{Streams: c.streams})
+	}
+	return true
+}
+
+// portShifter is a nodes.Tap that changes the ports of clients, as a NAT does.
+type portShifter struct{ number uint64 }
+
+func (s *portShifter) Take(p nodes.Packet, send func(network.Frame)) {
+	const first, count, step = 1 << 15, 1 << 15, 1111
+	if p.Kind == shm.FrameDial && s.number > 0 {
+		p.From = first + (p.From+s.number*step)%count
+	}
+	send(p.Frame)
+}
+
+func (s *portShifter) Serve(_ *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
+	if r.Action == control.ShiftPorts {
+		s.number = uint64(r.Number)
+		respond(control.Reply{})
+	}
+	return r.Action == control.ShiftPorts
+}
+
+// newTaps returns those that every run has.
+func (s *suite) newTaps() []nodes.Tap {
+	taps := []nodes.Tap{&portShifter{}}
+	for _, host := range s.spec.Settings.Hosts() {
+		taps = append(taps, &callRecorder{host: host, dialed: map[uint64]bool{}})
+	}
+	return taps
+}
