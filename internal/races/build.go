@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
 	"github.com/windtunnel/windtunnel/internal/races/workspace"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -48,7 +49,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	var groups []journey.Group
 	var steps, writers, similar, unlikely int
 	for _, j := range s.spec.Journeys {
-		effects, err := observe(ctx, b, j)
+		effects, err := s.observe(ctx, b, j)
 		if err != nil {
 			return fmt.Errorf("the journey %q does not work when it is sent step by step: %w", j.Name, err)
 		}
@@ -96,8 +97,14 @@ func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) er
 		return err
 	}
 	s.groups = []journey.Group{recorded.Group}
-	_, err = s.spec.Journeys.Script(recorded.Group)
-	return err
+	script, err := s.spec.Journeys.Script(recorded.Group)
+	if err != nil || !orders.IsOrder(file.Choices) { // Only random runs can verify what only they have found.
+		return err
+	}
+	s.spec.Settings.Orders = journey.DefaultOrders
+	// This learns the statements of the idle service. The group may work although a later step of its journey fails.
+	_, _ = s.observe(ctx, b, s.spec.Journeys.Named(script.Journeys[len(script.Journeys)-1].Name))
+	return nil
 }
 
 // buildService reads the journeys, and builds the driver and the service. The driver is the only package of the search.
@@ -192,7 +199,7 @@ func (s *suite) withKeptGroups(b *search.Build, groups []journey.Group) []journe
 const maxJourneyTime = 10 * time.Minute
 
 // observe sends a journey once, and returns what each step has done.
-func observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey.Effect, error) {
+func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey.Effect, error) {
 	test := b.Test(b.Packages[0], j.Steps[0].ID)
 	test.Timeout, test.Args = maxJourneyTime, nil
 	r, err := test.Run(ctx, run.Options{Describe: true})
@@ -220,10 +227,12 @@ func observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
 	if probe, ok := r.Records.First(records.Resumed); ok && waitingConnections(r.Guests, probe.At) == 1 {
+		s.oneAtATime = true
 		fmt.Fprintf(b.Config().Out, "warning: the service handles the requests of %q one at a time, so they cannot "+
 			"race here; it may have one worker, one connection or a lock: start it with more workers, "+
 			"or use --instances 2\n", probe.Name)
 	}
+	s.idle = append(s.idle, journey.Idle(marks, statements)...)
 	return journey.Effects(marks, statements), nil
 }
 

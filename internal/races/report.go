@@ -33,7 +33,8 @@ func (s *suite) Describe(f *explain.Finding) error {
 		what += fmt.Sprintf(" (%s)", f.Statements.Anomaly)
 	}
 	f.Title, f.NotTried = g.Title()+": "+what, ""
-	if f.Remark != "" && f.Statements != nil { // The delays of a run that is not shrunk begin with the service's start.
+	// The delays of a run that is not shrunk begin with the service's start. Without delays, the statements say it all.
+	if (f.Remark != "" || len(f.Delays) == 0) && f.Statements != nil {
 		f.Steps, f.PassingSteps = nil, nil
 	}
 	if f.File == "" || g.Retries() { // curl cannot inject a fault.
@@ -168,5 +169,5 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 		text += fmt.Sprintf("not compared: calls of %s that are neither plain HTTP/1 nor SMTP, or exceed %d MiB\n",
 			host, maxCallBytes>>20)
 	}
-	return text, others
+	return text + s.describeOrders(), others
 }

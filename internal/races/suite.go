@@ -1,8 +1,8 @@
 // Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
 // journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
 //
-// A group is a few steps of a journey that are sent at once. It passes if its data is that of some serial order. The
-// search samples the schedules of a group, so a pass does not prove that it has no race.
+// A group is a few steps of a journey that are sent at once. It passes if its data is that of some serial order. It
+// runs in each distinct order of its statements (packages orders, sequencer and footprint), and under random delays.
 //
 //simvet:outside it builds and runs programs
 package races
@@ -19,10 +19,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
+	"github.com/windtunnel/windtunnel/internal/races/sequencer"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -33,6 +37,10 @@ type suite struct {
 	specFile string // where the driver reads spec
 	files    []nodes.File
 	groups   []journey.Group
+	idle     []dbwire.Statement // what the service sends without any request
+	// oneAtATime says that the service seems to have a single worker.
+	oneAtATime   bool
+	enumerations []*enumeration
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
@@ -83,16 +91,34 @@ func (s *suite) List(_ context.Context, _ run.Test, pattern string) (names []str
 func (s *suite) Rules(test string) run.Rules {
 	g, _ := s.group(test)
 	recorded := journey.Recorded{Settings: s.spec.Settings, Group: g}
-	return run.Rules{Settings: []explore.Setting{recorded.Setting()}, UsualConditions: true, JudgedAtEnd: true}
+	return run.Rules{
+		Settings: []explore.Setting{recorded.Setting()}, UsualConditions: true, JudgedAtEnd: true,
+		OneBaseline: s.hasOrders(g),
+	}
 }
 
-// Start implements run.Harness. It runs the driver, and keeps its verdict.
+// Start implements run.Harness.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
+	return s.start(ctx, t, p, o, orders.Replay(o.Chooser), equivalence.OneOrder)
+}
+
+// start runs the driver, and keeps its verdict. Without a director, the statements are not ordered.
+func (s *suite) start(
+	ctx context.Context, t run.Test, p overlay.Run, o run.Options, director orders.Director, how equivalence.Ordering,
+) (run.Result, error) {
 	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
-	if g, ok := s.group(t.Name); ok {
+	g, isGroup := s.group(t.Name)
+	if isGroup {
 		p.Env = append(p.Env, g.Variable())
 	}
-	r, err := t.StartService(ctx, p, o, &nodes.Service{Files: s.files, Taps: s.newTaps()})
+	taps := s.newTaps()
+	if director != nil {
+		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
+		taps = append(taps, sequencer.New(sequencer.Config{
+			Director: director, Requests: len(g.Steps), StandIns: s.spec.Settings.ComparedHosts(), Idle: s.idle,
+		}))
+	}
+	r, err := t.StartService(ctx, p, o, &nodes.Service{Files: s.files, Taps: taps})
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
 	s.mu.Lock()
 	defer s.mu.Unlock()

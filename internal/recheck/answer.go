@@ -16,6 +16,7 @@ type Answer struct {
 	Times   int                  // Times is the number of new runs with that failure.
 	Clean   int                  // Clean is the number of new runs without a failure.
 	Failed  int                  // Failed is the number of runs with one of the other failures.
+	Orders  int                  // Orders is the number of orders of a group, if all of them were run.
 	Doubts  Doubts
 	Problem error // Problem is why the test has no verdict: for example, it is missing or skips itself.
 
@@ -31,6 +32,7 @@ func (a Answer) plus(more Answer) Answer {
 		a.Found, a.path = more.Found, more.path
 	}
 	a.Times, a.Clean, a.Failed = a.Times+more.Times, a.Clean+more.Clean, a.Failed+more.Failed
+	a.Orders = max(a.Orders, more.Orders)
 	a.Doubts, a.Problem = a.Doubts.Plus(more.Doubts), cmp.Or(a.Problem, more.Problem)
 	return a
 }
@@ -73,6 +75,8 @@ func (a Answer) Verdict() (Verdict, string) {
 		return Fails, "fails"
 	case a.Problem != nil:
 		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
+	case a.Orders > 0 && a.Doubts.None():
+		return Passes, "passes in all orders"
 	case a.Clean+a.Failed == 0:
 		return CannotTell, "the test has had no run"
 	case a.Clean <= a.Failed:

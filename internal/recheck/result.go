@@ -27,7 +27,7 @@ const (
 // Result is what a verification has found out.
 type Result struct {
 	Status     Status  `json:"verdict"`
-	Confidence float64 `json:"confidence,omitempty"` // in percent, and set only for Fixed
+	Confidence float64 `json:"confidence,omitempty"` // in percent, and set only if random runs show Fixed
 	Reason     string  `json:"reason"`
 	Advice     string  `json:"advice,omitempty"`
 	// Failures has the recorded failure as it is now, or else the others.
@@ -37,6 +37,7 @@ type Result struct {
 	Before evidence.Rate `json:"before,omitzero"`
 	Runs   int           `json:"runs"`                  // Runs counts the new runs.
 	Needed int           `json:"runs_needed,omitempty"` // That many must pass. It is 0 if the rate is not known.
+	Orders int           `json:"orders,omitempty"`      // see Answer
 	Seed   uint64        `json:"base_seed"`
 }
 
@@ -85,6 +86,9 @@ func (o observed) result() Result {
 		if len(all.Doubts.Removed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
+	case all.Orders > 0:
+		r.Status, r.Orders, r.Needed = Fixed, all.Orders, 0
+		r.Reason = fmt.Sprintf("all %d distinct orders of the statements pass; %s", all.Orders, passed)
 	case !o.before.IsKnown():
 		r.Reason = passed + ", but the file does not say how often the failure has happened"
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
@@ -132,7 +136,7 @@ func (r Result) String() string {
 	const maxMessageLines = 6
 	var b strings.Builder
 	b.WriteString(string(r.Status))
-	if r.Status == Fixed {
+	if r.Status == Fixed && r.Orders == 0 {
 		fmt.Fprintf(&b, ", with %g%% confidence", r.Confidence)
 	}
 	fmt.Fprintf(&b, "\n  %s\n", strings.ReplaceAll(r.Reason, "; ", "\n  "))

@@ -138,6 +138,9 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 	a.Clean = max(0, result.Runs()-a.Failed-a.Times)
 	for _, test := range result.Tests {
 		a.Clean = max(0, a.Clean-test.Throttled)
+		if test.Orders.All {
+			a.Orders = test.Orders.Count
+		}
 		switch {
 		case test.Status == search.WasSkipped:
 			failed = fmt.Errorf("%s skips itself: %s", test.Name(), strings.TrimPrefix(test.Reason, "skipped: "))

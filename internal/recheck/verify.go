@@ -97,7 +97,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 		began := time.Now()
 		// After the first search, a longer one would not remove a doubt.
 		e.search = v.searchUntil(ctx, s, v.Seed, needed, true, func(a Answer) bool {
-			return a.Found != nil || !e.replay.plus(a).Doubts.None()
+			return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Doubts.None()
 		})
 		e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
 	}

@@ -39,10 +39,14 @@ func (s *serviceCheck) isExcused(runner serialRunner, request int, order []int) 
 		minLongDelay   = 50 * time.Millisecond  // The other request may then wait too long for a lock.
 	)
 	took, delayed, text := s.timing.took[request], s.timing.delayed, s.timing.responses[request].Text
+	undelayed, tooSlow := s.baseline && delayed == 0, took > maxShortDelays+2*delayed
+	if s.order != nil { // A request waits for the steps of the others, however long they take.
+		undelayed, tooSlow = false, tooSlow && s.order.Conflict && !timeoutWords.MatchString(text)
+	}
 	switch {
-	case s.faulted, s.timing.isLimited(request) && took <= maxShortDelays+2*delayed:
+	case s.faulted, s.timing.isLimited(request) && !tooSlow:
 		return true, nil
-	case s.baseline && delayed == 0, took > maxShortDelays+2*delayed, conflictWords.MatchString(text):
+	case undelayed, tooSlow, conflictWords.MatchString(text):
 		return false, nil
 	case delayed >= minLongDelay, timeoutWords.MatchString(text):
 		return true, nil

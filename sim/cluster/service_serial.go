@@ -42,7 +42,11 @@ func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
 			runs[fmt.Sprint(order)]++
 			return runner(plan)
 		},
-		IsExcused: func(request int, order []int) (bool, error) { return s.isExcused(runner, request, order) },
+		IsExcused: func(request int, order []int) (bool, error) {
+			excused, err := s.isExcused(runner, request, order)
+			s.excused = s.excused || excused
+			return excused, err
+		},
 	}
 }
 

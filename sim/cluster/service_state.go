@@ -22,6 +22,9 @@ type database interface {
 	// isUnchanged reports whether it is sure that no transaction has written since a state was read.
 	isUnchanged(r *stateReader, earlier *equivalence.State) bool
 	readTables(r *stateReader, state *equivalence.State)
+	selectDefinitions() string
+	// prepareRestore sets up the session for savedData, and returns the tables and sequences.
+	prepareRestore(r *stateReader) []savedPart
 }
 
 // A session is a connection to a database.
@@ -46,6 +49,8 @@ type stateReader struct {
 	// unread has the large tables that no request has changed so far. The first read of a state finds them.
 	unread   []string
 	measured bool
+	// keepsSession says that the session has savedData, and so stays open.
+	keepsSession bool
 
 	// The other fields belong to the current cluster.
 	db      database
@@ -97,7 +102,13 @@ func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, 
 	const maxPeriods = 5
 	r.c.t.Helper()
 	r.connect()
-	defer func() { r.session.Close() }()
+	defer func() {
+		if r.keepsSession {
+			r.c.service.idle = r.session
+		} else {
+			r.session.Close()
+		}
+	}()
 	state = r.read(nil)
 	for range maxPeriods {
 		earlier := state

@@ -88,6 +88,9 @@ type Request struct {
 	Shared   *Shared       `json:"shared,omitempty"`
 	Number   int           `json:"number,omitempty"`
 
+	Catalog   *Catalog  `json:"catalog,omitempty"`
+	Judgement Judgement `json:"judgement,omitzero"`
+
 	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
 	MayLosePower bool `json:"doomed,omitempty"`
 }
@@ -130,6 +133,7 @@ type Reply struct {
 
 	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies
 	Streams [][]byte      `json:"streams,omitempty"` // see Calls
+	Order   Order         `json:"order,omitzero"`    // see EndOrder
 
 	// Database replaces the constant Database for a server that the command has prepared.
 	Database string `json:"database,omitempty"`

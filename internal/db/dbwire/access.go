@@ -20,6 +20,7 @@ type Access struct {
 	Changes    []string // the columns that it updates
 	Overwrites []string // those that it sets to a constant
 	Mentions   []string // all its names, and "*"
+	Names      []string // all tokens of SQL but its constants
 }
 
 // Conflicts reports whether two statements may touch the same row, and one of them writes it.
@@ -71,6 +72,9 @@ func AccessOf(text sqltext.Tokens) Access {
 	for i, t := range text {
 		before := text.At(i - 1).Name()
 		table, end := tableAt(text, i+1)
+		if !t.Constant || strings.HasPrefix(t.Text, `"`) { // With ANSI_QUOTES, that is a name in MySQL, too.
+			a.Names = append(a.Names, t.Text)
+		}
 		switch name := t.Name(); {
 		case t.Constant:
 		case name == "update" && text.At(i-2).Name() == "duplicate": // MySQL has ON DUPLICATE KEY UPDATE.

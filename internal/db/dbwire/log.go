@@ -33,14 +33,16 @@ func (s *Statement) DescribeRows(first []string) string {
 	return strings.Join(first, " ")
 }
 
-// Cause is an error that anomalies consist of. Other errors have the zero value.
+// Cause is an error that anomalies consist of, or that needs special care. Other errors have the zero value.
 type Cause int
 
 // The causes.
 const (
 	Deadlocked Cause = iota + 1
 	NotUnique
-	NoParent // of a foreign key
+	NoParent  // of a foreign key
+	NoScript  // Redis lacks the source for a hash.
+	Undecoded // The statement stands for all those of a connection that cannot be read.
 )
 
 // The default isolation levels of PostgreSQL and of MySQL.
@@ -82,6 +84,8 @@ type Log struct {
 	Isolation    string // the default level of new sessions; empty if it is not known
 	Transactions []*Transaction
 	Scripts      map[string]string // stored by clients, by their hashes
+	// Observe is called with each statement when it is added to the open transaction of a connection. It may be nil.
+	Observe func(*Connection, *Statement)
 
 	decoders map[uint64]Decoder
 	// greetings has what the server has sent before the first request of each connection.
@@ -139,4 +143,7 @@ func (s *Connection) Add(statement *Statement) {
 		s.Log.Transactions = append(s.Log.Transactions, s.Open)
 	}
 	s.Open.Statements = append(s.Open.Statements, statement)
+	if s.Log.Observe != nil {
+		s.Log.Observe(s, statement)
+	}
 }

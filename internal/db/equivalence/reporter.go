@@ -1,5 +1,7 @@
 package equivalence
 
+import "github.com/windtunnel/windtunnel/internal/abi/control"
+
 // Reporter is a test that decides by itself what a verdict means for it. The checks of package sim/cluster call Report
 // in place of failing the test. The groups of `windtunnel races` are such tests.
 type Reporter interface {
@@ -7,4 +9,17 @@ type Reporter interface {
 	Report(v Verdict, description string)
 	// StandIns returns the nodes whose calls are compared, and patterns for the HOST/PATH of calls that are not.
 	StandIns() (hosts, ignored []string)
+	Ordering() Ordering
+	// Judge takes the place of Report for each of ManyOrders.
+	Judge(v Verdict) control.Judgement
 }
+
+// Ordering says who decides the order of the statements in a run.
+type Ordering string
+
+// The orderings.
+const (
+	Unordered  Ordering = ""     // random delays
+	OneOrder   Ordering = "one"  // the host
+	ManyOrders Ordering = "many" // the host, again and again from the same data
+)

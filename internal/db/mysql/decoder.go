@@ -110,7 +110,9 @@ func (d *decoder) logIn(body payload, at time.Duration) {
 // giveUp logs why the statements of the connection cannot be read.
 func (d *decoder) giveUp(cause string, at time.Duration) {
 	text := "(a connection with " + cause + ")"
-	d.Add(&dbwire.Statement{Text: text, Result: "its statements are not shown", At: at, Done: at})
+	d.Add(&dbwire.Statement{
+		Text: text, Result: "its statements are not shown", Cause: dbwire.Undecoded, At: at, Done: at,
+	})
 	d.stage = unreadable
 }
 

@@ -214,6 +214,9 @@ func (d *decoder) Reply(data []byte, at time.Duration) {
 		command, s := d.pending[0], d.pending[0].statement
 		d.pending = d.pending[1:]
 		s.Done, s.Result, s.Failed, s.Rows = at, v.String(), v.kind == respError || v.kind == respBlobError, 1
+		if s.Failed && strings.HasPrefix(v.text, "NOSCRIPT") {
+			s.Cause = dbwire.NoScript
+		}
 		if command.ends != nil {
 			aborted := command.name == "DISCARD" || command.name == "EXEC" && v.kind == respNull
 			command.ends.Committed = !s.Failed && !aborted

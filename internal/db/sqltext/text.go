@@ -23,9 +23,14 @@ func (t Token) Name() string { return strings.ToLower(strings.Trim(t.Text, "\"`"
 // Tokens is a statement without its comments.
 type Tokens []Token
 
+// Ellipsis is the last token of a statement that is cut off.
+const Ellipsis = "…"
+
 // Tokens splits the first 8 KiB of a statement, and puts the parameters in their places.
 func (d *Dialect) Tokens(sql string, parameters []string) (all Tokens) {
-	sql = strings.ToValidUTF8(sql[:min(len(sql), 8<<10)], "?")
+	const maxBytes = 8 << 10
+	isCut := len(sql) > maxBytes
+	sql = strings.ToValidUTF8(sql[:min(len(sql), maxBytes)], "?")
 	for spaced, questionMarks := false, 0; sql != ""; {
 		kind, size := d.Scan(sql)
 		number := 0
@@ -46,6 +51,9 @@ func (d *Dialect) Tokens(sql string, parameters []string) (all Tokens) {
 			t.Text, t.Constant = parameters[number-1], true
 		}
 		all, sql, spaced = append(all, t), sql[size:], false
+	}
+	if isCut {
+		all = append(all, Token{Text: Ellipsis})
 	}
 	return all
 }

@@ -89,6 +89,9 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
 	}
+	if first.Failure == nil && t.harness().Rules(t.Name).OneBaseline {
+		return b.measured(first)
+	}
 	t.Cluster = first.OwnCluster
 	second, err := t.Run(ctx, Options{})
 	b.Took = second.Took // the first run may have built programs
@@ -104,7 +107,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	}
 	if passed, ok := t.findPassing(ctx, first, limit); ok {
 		b = b.measured(passed)
-		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first), false, false, nil
+		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
 		return b
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
@@ -130,7 +133,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	case r.TimedOut:
 		return b.obstructed(TooSlow, tooSlow(t.Timeout))
 	case f != nil && (r.OwnCluster || f.Invariant || verdict.SymptomOf(f) == verdict.DataRace):
-		b.Found = t.found(r)
+		b.Found = t.found(r, explore.Choices{})
 	case f != nil:
 	case !r.Ran:
 		return b.obstructed(NoRun, "there is no such test")
@@ -162,10 +165,19 @@ func (b Baseline) measured(r Result) Baseline {
 	return b
 }
 
-// found returns a run without any choice as a failure of the search.
-func (t Test) found(r Result) *explore.Found {
+// Try runs the test with some choices, and returns its failure, or nil.
+func (t Test) Try(ctx context.Context, choices explore.Choices) *explore.Found {
+	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)})
+	if err != nil || r.Failure == nil || r.TimedOut {
+		return nil
+	}
+	return t.found(r, choices)
+}
+
+// found returns a run that no seed has made as a failure of the search.
+func (t Test) found(r Result, choices explore.Choices) *explore.Found {
 	outcome := t.outcome(r, false)
-	file := explore.NewFile(t.ScenarioName(), explore.Random.Name, 0, outcome, explore.Choices{})
+	file := explore.NewFile(t.ScenarioName(), explore.Random.Name, 0, outcome, choices)
 	return &explore.Found{Times: 1, Outcome: outcome, File: file}
 }
 

@@ -68,6 +68,7 @@ type Rules struct {
 	Settings        []explore.Setting // what its failure files need to run it again
 	UsualConditions bool              // runs have neither another time of day nor short reads
 	JudgedAtEnd     bool              // a run that breaks an invariant still has its full length
+	OneBaseline     bool              // runs are costly, so only the search finds out whether they repeat
 }
 
 // GoTest is the Harness of a binary that go test has built.

@@ -20,9 +20,13 @@ func (r Result) Coverage() Coverage {
 			c.Skipped++
 		case s.Reason != "":
 			c.Not++
+		case s.Orders.NeverMet:
+			c.Hardly++
+		case s.Orders.All:
+			c.Searched++
 		case runs >= enoughRuns, s.Alone: // a single schedule is known when the test has been examined
 			c.Searched++
-		case runs == 0:
+		case runs+s.Orders.Count == 0:
 			c.Not++
 		default:
 			c.Hardly++

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -24,8 +23,12 @@ type replayer struct {
 }
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
-func replayFile(ctx context.Context, test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
-	replayed, err := kept.Replay(ctx, test.Scenario(ctx).Body, similar)
+func replayFile(env *env, test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
+	const maxSimilarOrders = 3 // A search, or verify, runs all orders in the time of a few starts.
+	if env.Suite.IsEnumerated(kept.File.Choices) {
+		similar = maxSimilarOrders
+	}
+	replayed, err := kept.Replay(env.ctx, test.Scenario(env.ctx).Body, similar)
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
@@ -65,7 +68,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	stored := run.StoredIn(kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
-	replayed, err := replayFile(p.env.ctx, test, kept, maxSimilarTests/5)
+	replayed, err := replayFile(p.env, test, kept, maxSimilarTests/5)
 	if err != nil {
 		if p.env.ctx.Err() == nil {
 			p.env.problem(err)

@@ -179,10 +179,12 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 		return f
 	}
 	var e explain.Explanation
-	var reduced bool
+	reduced := r.env.Suite.IsEnumerated(found.File.Choices)
 	explainer := r.build.explainer()
 	explainer.Share = max(limit, 1)
-	if r.env.Shrink > 0 && limit > -reuseGrace {
+	if reduced {
+		e = r.unreduced(test, found.Found)
+	} else if r.env.Shrink > 0 && limit > -reuseGrace {
 		e, reduced = explainer.Reuse(r.env.ctx, test, found.Found, r.delays)
 	}
 	limit = min(limit, r.env.Shrink)

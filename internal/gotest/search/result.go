@@ -59,6 +59,8 @@ type Searchable struct {
 	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
 	// Throttled counts those of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled_runs,omitempty"`
+	// Orders is the systematic search of a group of windtunnel races. Runs does not include them.
+	Orders Orders `json:"orders,omitzero"`
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Faults has those of a cluster, by kind.
@@ -103,7 +105,7 @@ func (r Result) setStatuses() {
 			r.Tests[i].Status = HasFailed
 		case s.Skipped:
 			r.Tests[i].Status = WasSkipped
-		case s.Reason != "" || s.Runs+s.Earlier == 0 && !s.Alone:
+		case s.Reason != "" || s.Runs+s.Earlier+s.Orders.Count == 0 && !s.Alone:
 			r.Tests[i].Status = CouldNotRun
 		default:
 			r.Tests[i].Status = WasSearched
@@ -128,7 +130,7 @@ func (r Result) Runs() (runs int) {
 // Searched returns the number of tests that had runs.
 func (r Result) Searched() (searched int) {
 	for _, t := range r.Tests {
-		if t.Runs > 0 {
+		if t.Runs+t.Orders.Count > 0 {
 			searched++
 		}
 	}

@@ -21,9 +21,11 @@ type roster struct {
 	env   *env
 	build *Build
 
-	tests        map[string]run.Test     // those that can be searched, by scenario
-	examined     map[string]run.Baseline // their baselines
-	reports      []Report                // their searches
+	tests        map[string]run.Test        // those that can be searched, by scenario
+	examined     map[string]run.Baseline    // their baselines
+	orders       map[string]Orders          // how far their enumerations have come
+	enumerated   map[string][]explore.Found // what these have found
+	reports      []Report                   // their searches
 	tally        assertions.Tally
 	accounted    []Searchable // the tests whose outcome is known
 	excluded     int          // see maxExcluded
@@ -94,7 +96,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			r.reports = append(r.reports, Report{Report: explore.Report{Scenario: name}})
 			continue
 		}
-		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before})
+		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before, Orders{}})
 	}
 	return searched
 }
@@ -263,13 +265,18 @@ func (r *roster) unexamined(c *candidate) {
 	r.accounted = append(r.accounted, test)
 }
 
-// account adds how much a test was searched to the result. The report gets the failure of its baseline, if it has one.
+// account adds how much a test was searched to the result. The report gets the failures of its baseline and
+// its enumeration, which replace those of random runs.
 func (r *roster) account(report *Report) {
 	baseline := r.examined[report.Scenario]
-	if found := baseline.Found; found != nil {
+	unseeded := r.enumerated[report.Scenario]
+	if baseline.Found != nil {
+		unseeded = append([]explore.Found{*baseline.Found}, unseeded...)
+	}
+	for _, found := range unseeded {
 		report.Runs++
 		same := func(f explore.Found) bool { return f.Outcome.Failure.Same(found.Outcome.Failure) }
-		first := *found
+		first := found
 		if at := slices.IndexFunc(report.Found, same); at >= 0 {
 			first.Times += report.Found[at].Times
 		}
@@ -277,7 +284,7 @@ func (r *roster) account(report *Report) {
 	}
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
-	searched.Throttled = report.Progress.Throttled
+	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
 	searched.Faults = shards.CountsOf(explore.Outcome{Faults: report.Faults}).Faults
 	switch {
 	case r.env.ctx.Err() != nil:
@@ -287,7 +294,7 @@ func (r *roster) account(report *Report) {
 	case report.Refused != nil:
 		searched.Reason = "under some schedules, " + report.Refused.Error()
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
-	case report.Runs+searched.Earlier == 0 && !searched.Alone:
+	case report.Runs+searched.Earlier+searched.Orders.Count == 0 && !searched.Alone:
 		searched.Reason = noTime
 	default:
 		for _, unknown := range report.Unknown {

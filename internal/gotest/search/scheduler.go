@@ -72,7 +72,9 @@ func (s *scheduler) searchTests(all []run.Test) error {
 			limit = max(limit, s.env.For/4)
 		}
 		limit = limit * time.Duration(len(searched)) / time.Duration(max(len(searched)+untried, 1))
-		if err := s.search(searched, max(limit, time.Millisecond)); err != nil {
+		until := time.Now().Add(limit)
+		s.enumerate(searched, limit*3/4)
+		if err := s.search(searched, max(time.Until(until), time.Millisecond)); err != nil {
 			return err
 		}
 	}

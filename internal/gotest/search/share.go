@@ -34,8 +34,10 @@ func (p Progress) newness() float64 {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone     bool          // it has one schedule
-	sensitive bool          // see Searched
+	alone     bool // it has one schedule
+	sensitive bool // see Searched
+	capped    bool // all its orders were run, so it gets no more runs than most
+	most      int
 	quiet     bool          // its runs no longer have anything new
 	took      time.Duration // A run without delays takes this long.
 	begun     int           // runs that this search has begun
@@ -48,7 +50,7 @@ func (c contender) finished() bool {
 	if c.sensitive {
 		needed = sensitiveRuns
 	}
-	return c.quiet || c.alone && max(c.Runs, c.begun) >= needed
+	return c.quiet || c.capped && c.begun >= c.most || c.alone && max(c.Runs, c.begun) >= needed
 }
 
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.

@@ -25,6 +25,10 @@ type Suite interface {
 	Open(ctx context.Context, b *Build, file explore.File) error
 	// Arguments returns those of the command that searches packages, with flags that each have a space in front.
 	Arguments(packages, flags string) string
+	// Enumerate returns the systematic search of an examined test, or nil if it has none.
+	Enumerate(t run.Test) Enumeration
+	// IsEnumerated reports whether such a search has made the choices of a run. They need no shrinking.
+	IsEnumerated(choices explore.Choices) bool
 	// Describe adds what only the suite knows to a finding.
 	Describe(f *explain.Finding) error
 	// Merge orders findings for the report, and separates those that another one explains.
@@ -93,6 +97,12 @@ func (GoTests) Open(_ context.Context, b *Build, file explore.File) error {
 
 // Arguments implements Suite.
 func (GoTests) Arguments(packages, flags string) string { return strings.TrimSpace(packages + flags) }
+
+// Enumerate implements Suite.
+func (GoTests) Enumerate(run.Test) Enumeration { return nil }
+
+// IsEnumerated implements Suite.
+func (GoTests) IsEnumerated(explore.Choices) bool { return false }
 
 // Describe implements Suite.
 func (GoTests) Describe(*explain.Finding) error { return nil }

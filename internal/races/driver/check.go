@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
+
+var ordering = equivalence.Ordering(os.Getenv(journey.OrderingVariable))
 
 // groupTest is the test of a group. It implements equivalence.Reporter.
 type groupTest struct {
@@ -73,9 +76,9 @@ func (t *groupTest) start(c *cluster.Cluster) *service {
 // StandIns implements equivalence.Reporter. After a fault, a correct service may have to repeat a call.
 func (t *groupTest) StandIns() (hosts, ignored []string) {
 	settings := t.spec.Settings
-	hosts = slices.DeleteFunc(settings.Hosts(), func(host string) bool {
-		return t.group.Retries() || slices.Contains(settings.Ignore, host)
-	})
+	if !t.group.Retries() {
+		hosts = settings.ComparedHosts()
+	}
 	return hosts, slices.DeleteFunc(slices.Clone(settings.Ignore), func(s string) bool {
 		return !settings.NamesCalls(s)
 	})
@@ -94,13 +97,35 @@ func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
 		count(t.group.Key(rank))
 	default:
-		found := journey.Verdict{Rank: rank}
-		if rank == journey.WrongData {
-			found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
-		}
-		found.Send(t.group, strings.TrimSpace(description))
+		findingOf(rank, v).Send(t.group, strings.TrimSpace(description))
 		t.FailNow()
 	}
+}
+
+// Ordering implements equivalence.Reporter.
+func (*groupTest) Ordering() equivalence.Ordering { return ordering }
+
+// Judge implements equivalence.Reporter.
+func (t *groupTest) Judge(v equivalence.Verdict) control.Judgement {
+	rank, isFinding := rankOf(v)
+	switch {
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.NoEffect && t.mayCancelOut():
+		return control.Judgement{Equal: true, Unchecked: v.Throttled}
+	case !isFinding:
+		return control.Judgement{Unchecked: true}
+	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
+		count(t.group.Key(rank))
+		return control.Judgement{}
+	}
+	return control.Judgement{Key: t.group.Key(rank, findingOf(rank, v).Places...)}
+}
+
+func findingOf(rank journey.Rank, v equivalence.Verdict) journey.Verdict {
+	found := journey.Verdict{Rank: rank}
+	if rank == journey.WrongData {
+		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
+	}
+	return found
 }
 
 // mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them

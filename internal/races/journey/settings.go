@@ -16,7 +16,11 @@ import (
 const (
 	MaxInstances = 4
 	MaxCopies    = 4
+	MaxOrders    = 10_000
 )
+
+// DefaultOrders is the default of Settings.Orders.
+const DefaultOrders = 500
 
 // Settings has the arguments of windtunnel races that decide what a group does. Failure files keep them.
 type Settings struct {
@@ -32,7 +36,8 @@ type Settings struct {
 	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
 	Responses bool          `json:"responses,omitempty"` // Responses says that a difference in them alone fails.
 
-	// These decide only which groups there are.
+	// These decide only which groups and runs there are.
+	Orders     int      `json:"-"` // A group gets at most so many orders of its statements.
 	Copies     int      `json:"-"` // A step is sent so many times at once.
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
 }
@@ -49,6 +54,8 @@ func (s Settings) Validate() error {
 		return fmt.Errorf("--instances is %d, must be 1 to %d", s.Instances, MaxInstances)
 	case s.Copies < 2 || s.Copies > MaxCopies:
 		return fmt.Errorf("--copies is %d, must be 2 to %d", s.Copies, MaxCopies)
+	case s.Orders < 0 || s.Orders > MaxOrders:
+		return fmt.Errorf("--orders is %d, must be 0 to %d", s.Orders, MaxOrders)
 	case s.Quiet < 0 || s.Quiet > 24*time.Hour:
 		return fmt.Errorf("--quiet-period is %v, must be 0 to 24h", s.Quiet)
 	}
@@ -86,6 +93,11 @@ func (s Settings) Hosts() (hosts []string) {
 	return hosts
 }
 
+// ComparedHosts returns the hosts that are not ignored as a whole.
+func (s Settings) ComparedHosts() []string {
+	return slices.DeleteFunc(s.Hosts(), func(host string) bool { return slices.Contains(s.Ignore, host) })
+}
+
 // NamesCalls reports whether an element of Ignore is the host of a node, alone or with a path.
 func (s Settings) NamesCalls(ignored string) bool {
 	host, _, _ := strings.Cut(ignored, "/")
@@ -108,6 +120,9 @@ func (s Settings) Flags() (flags []string) {
 	}
 	if s.Copies != 2 {
 		add("copies", fmt.Sprint(s.Copies))
+	}
+	if s.Orders != DefaultOrders {
+		add("orders", fmt.Sprint(s.Orders))
 	}
 	if s.Quiet != 0 {
 		add("quiet-period", s.Quiet.String())

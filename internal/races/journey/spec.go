@@ -16,6 +16,9 @@ const SpecVariable = "WINDTUNNEL_JOURNEY"
 // test is the ID of its first step.
 const GroupVariable = "WINDTUNNEL_GROUP"
 
+// OrderingVariable is the environment variable with the equivalence.Ordering of the driver's group.
+const OrderingVariable = "WINDTUNNEL_ORDERING"
+
 // Spec has what the tests of the driver share.
 type Spec struct {
 	Settings Settings
@@ -42,21 +45,27 @@ type Mark struct {
 // FirstStepMark is the index of the mark that ends the first step.
 const FirstStepMark = 3
 
+// Idle returns the statements that the service has sent without any request.
+func Idle(marks []Mark, statements []dbwire.Statement) []dbwire.Statement {
+	return between(marks[0], marks[1], statements)
+}
+
+func between(from, until Mark, statements []dbwire.Statement) []dbwire.Statement {
+	return slices.DeleteFunc(slices.Clone(statements), func(s dbwire.Statement) bool {
+		return s.At <= from.At || s.At > until.At || s.Failed
+	})
+}
+
 // Effects assigns the statements of the service to the steps of a journey. It leaves out those that the service also
 // sends while it is idle, such as the polling of a queue.
 func Effects(marks []Mark, statements []dbwire.Statement) []Effect {
-	between := func(from, until Mark) []dbwire.Statement {
-		return slices.DeleteFunc(slices.Clone(statements), func(s dbwire.Statement) bool {
-			return s.At <= from.At || s.At > until.At || s.Failed
-		})
-	}
 	background := map[string]bool{}
-	for _, s := range between(marks[0], marks[1]) {
+	for _, s := range Idle(marks, statements) {
 		background[Shape(s.Text)] = true
 	}
 	var effects []Effect
 	for i := FirstStepMark; i < len(marks); i++ {
-		own := slices.DeleteFunc(between(marks[i-1], marks[i]), func(s dbwire.Statement) bool {
+		own := slices.DeleteFunc(between(marks[i-1], marks[i], statements), func(s dbwire.Statement) bool {
 			return background[Shape(s.Text)]
 		})
 		effects = append(effects, Effect{own, marks[i].Wrote, marks[i].NewCookie})

@@ -107,12 +107,14 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 		return string(printed)
 	}
 	require.Contains(t, races(3, "--env=LOCK=", "--env=LIMIT=1"), "turn off the rate limiter")
-	require.Contains(t, races(3, "--env=LOCK=", "--env=ONE_WORKER=1", "--run=none"), `"redeem" one at a time`)
-	printed := races(1, "--env=LOCK=")
+	printed := races(4, "--env=LOCK=", "--env=ONE_WORKER=1", "--min-searched=100")
+	require.Contains(t, printed, `"redeem" one at a time`)
+	require.Contains(t, printed, "because only one request at a time reaches the databases")
+	printed = races(1, "--env=LOCK=")
 	require.NotContains(t, printed, "one at a time")
 	require.Contains(t, printed, `"redeem" twice: wrong data`)
 	require.Contains(t, printed, "SELECT used FROM vouchers")
-	require.Contains(t, printed, " of 2 runs", "the first run finds it, and does not end the search")
+	require.Contains(t, printed, " of 3 runs", "the first run and an order find it, and do not end the search")
 }
 
 func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
@@ -120,11 +122,26 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	s := copyShop(t)
 	folder := filepath.Join(s.folder, "library")
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/library")))
-	command := exec.Command(s.windtunnel, "races", "journey.yaml", "--with=postgres", "--setup=psql -q -f schema.sql",
-		"--node=post.test", "--seed=1", "--seeds=2", "--for=1h", "--shrink=0", "--", ".")
-	command.Dir = folder
-	printed, _ := command.CombinedOutput() // The report says more than the exit code.
-	require.Contains(t, string(printed), "remind,remind: wrong data in post.test (calls)")
-	require.Equal(t, 1, strings.Count(string(printed), "--- FAIL"), "%s", printed)
-	require.NotContains(t, string(printed), "check nothing")
+	windtunnel := func(wantCode int, name string, args ...string) string {
+		servers := []string{name, "--with=postgres", "--setup=psql -q -f schema.sql", "--seed=1", "--for=1h"}
+		command := exec.Command(s.windtunnel, append(servers, args...)...)
+		command.Dir = folder
+		printed, _ := command.CombinedOutput() // The exit code is checked.
+		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s", printed)
+		return string(printed)
+	}
+	printed := windtunnel(1, "races", "journey.yaml", "--node=post.test", "--seeds=1", "--shrink=0", "--", ".")
+	require.Contains(t, printed, "remind,remind: wrong data in post.test (calls)")
+	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
+	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
+	require.Contains(t, printed, "because the service keeps state outside its databases\n  join,join\n")
+
+	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*lend*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1, printed)
+	source, err := os.ReadFile(filepath.Join(folder, "main.go"))
+	require.NoError(t, err)
+	fixed := strings.Replace(string(source), "FROM available", "FROM available FOR UPDATE", 1)
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "main.go"), []byte(fixed), 0o600))
+	require.Contains(t, windtunnel(0, "verify", files[0]), "fixed\n  all 6 distinct orders")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -42,5 +43,14 @@ func main() {
 		rows("INSERT INTO visits VALUES ($1, inet_client_port(), $2, $3)",
 			r.RemoteAddr, time.Since(began).String(), time.Now().String())
 	})
+	route("lend", func(r *http.Request) { // Neither statement names the table of its race.
+		tx := must(db.Begin(r.Context()))
+		if must(tx.Exec(r.Context(), "SELECT FROM available")).RowsAffected() > 0 {
+			must(tx.Exec(r.Context(), "INSERT INTO loans DEFAULT VALUES"))
+		}
+		must(0, tx.Commit(r.Context()))
+	})
+	var members atomic.Int64
+	route("join", func(*http.Request) { rows("INSERT INTO cards VALUES ($1)", members.Add(1)) })
 	log.Fatal(http.ListenAndServe(":8080", nil))
 }

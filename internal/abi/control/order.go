@@ -1,0 +1,53 @@
+package control
+
+import "time"
+
+// The actions by which the driver of windtunnel races lets the host order the statements of a service.
+const (
+	SetCatalog Action = "set catalog" // Request.Catalog, once for each start of the service
+	BeginOrder Action = "begin order" // Reply.Absent means that this cluster gets no further order.
+	AwaitTurn  Action = "await turn"  // The reply comes when the request with Request.Number is to be sent.
+	Responded  Action = "responded"   // The request with Request.Number has ended.
+	EndOrder   Action = "end order"   // Reply.Order comes when the service has nothing left to do.
+	JudgeOrder Action = "judge order" // Request.Judgement is about the latest order.
+)
+
+// Catalog is what an SQL server says about the names that statements may use.
+type Catalog struct {
+	Isolation   string // the default level, such as "read committed"; empty if it is not known
+	Definitions []Definition
+}
+
+// Definition says what else a statement touches if it uses a name in some way.
+type Definition struct {
+	Name   string
+	Use    Use
+	Source string // SQL, of which only the words count
+}
+
+// Use says when a Definition applies.
+type Use string
+
+// The uses.
+const (
+	IsTable  Use = "table"  // The name has rows of its own.
+	IsView   Use = "view"   // What is done to the name is done to the tables of the source.
+	OnUse    Use = "use"    // a function or a policy
+	OnWrite  Use = "write"  // a trigger, a default, or the check of a foreign key
+	OnUpdate Use = "update" // the action of a foreign key
+	OnDelete Use = "delete"
+)
+
+// Order is what the host has seen of an order that has ended.
+type Order struct {
+	Slept    time.Duration // for how long replies were held because another request was sleeping
+	Conflict bool          // a statement has had a deadlock, or has violated a key
+	Settles  bool          // the data must be at rest before it is read
+}
+
+// Judgement is the result of comparing an order with the serial runs.
+type Judgement struct {
+	Equal     bool   // the data and the responses are those of a serial run
+	Key       string // the key of its finding, or empty
+	Unchecked bool   // it has neither passed nor failed
+}

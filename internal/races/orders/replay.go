@@ -1,0 +1,71 @@
+package orders
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// A failure file has an order as choices: one that turns the ordering on, and one for each preemption. A preemption is
+// named after the statement before it, so it still applies when a request gets statements for other tables.
+
+// enabling returns the question whether a run is ordered. Its answer is the version of this encoding.
+func enabling() choice.Choice {
+	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order"), Alternatives: 2}
+}
+
+// IsOrder reports whether the choices of a run are those of an order.
+func IsOrder(choices map[string]int) bool { return choices[enabling().Key()] != 0 }
+
+// questions counts those of one order by their labels.
+type questions map[string]uint64
+
+// after returns the question which request follows some steps. The answer is its number from 1, or 0 for no preemption.
+func (q questions) after(steps []Step) choice.Choice {
+	label, weights := "order/first", []uint32{12, 1, 1, 1, 1}
+	if n := len(steps); n > 0 {
+		label = fmt.Sprintf("order/request %d (%s)", steps[n-1].Request+1, steps[n-1].Label)
+	}
+	q[label]++
+	return choice.Choice{
+		Kind: choice.Config, Stream: choice.NewStream(choice.Config, label), N: q[label] - 1,
+		Alternatives: len(weights), Weights: weights,
+	}
+}
+
+func choicesOf(steps []Step) map[string]int {
+	choices, asked := map[string]int{enabling().Key(): 1}, questions{}
+	for i, step := range steps {
+		if question := asked.after(steps[:i]); step.Request != serial(steps[:i], step.Enabled) {
+			choices[question.Key()] = step.Request + 1
+		}
+	}
+	return choices
+}
+
+// Replay returns the director for the order that a chooser has recorded. It is nil if there is none: a random run is
+// never ordered.
+func Replay(chooser choice.Chooser) Director {
+	if schedule, _, _ := choice.ScheduleOf(chooser); !IsOrder(schedule.Answers) || chooser.Choose(enabling()) == 0 {
+		return nil
+	}
+	return replay{chooser}
+}
+
+type replay struct{ chooser choice.Chooser }
+
+func (replay) Started()                       {}
+func (replay) Judge(Trace, control.Judgement) {}
+
+func (r replay) Next(time.Duration) (Picker, bool) {
+	asked := questions{}
+	return func(steps []Step, enabled []int) int {
+		if request := r.chooser.Choose(asked.after(steps)) - 1; slices.Contains(enabled, request) {
+			return request
+		}
+		return serial(steps, enabled)
+	}, true
+}

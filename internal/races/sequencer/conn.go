@@ -1,0 +1,222 @@
+package sequencer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/standin"
+	"github.com/windtunnel/windtunnel/internal/races/footprint"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
+)
+
+// conn is a connection of the service to a database or a stand-in.
+type conn struct {
+	q      *Sequencer
+	id     uint64
+	server string
+	log    *dbwire.Log // nil for a stand-in
+
+	decoder  *dbwire.Connection
+	open     *dbwire.Transaction // nil outside of a transaction of SQL
+	tx       footprint.Transaction
+	awaited  *dbwire.Statement // the latest statement, until it has its reply
+	exchange *exchange         // nil while replies pass
+}
+
+// defaultIsolation stands for that of the catalog, which is read after the service has connected.
+const defaultIsolation = "default"
+
+var requestLine = regexp.MustCompile(`^([A-Z]+) \S+ HTTP/1`)
+
+// Take implements nodes.Tap.
+func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
+	switch c := q.conns[p.Conn]; {
+	case p.Kind == shm.FrameDial:
+		q.noteDial(p)
+	case c == nil, p.IsDatagram(), p.Kind == shm.FrameTaken:
+	case p.Sender == c.server:
+		if p.Kind == shm.FrameData {
+			c.noteReply(p.Frame)
+		}
+		if x := c.exchange; x != nil && x.replied {
+			x.held, x.send = append(x.held, p.Frame), append(x.send, send)
+			return
+		}
+	case p.Kind == shm.FrameData:
+		c.noteRequest(p.Frame)
+	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
+		c.noteClose(p.At)
+		delete(q.conns, p.Conn)
+	}
+	send(p.Frame)
+}
+
+func (q *Sequencer) noteDial(p nodes.Packet) {
+	isDatabase := p.Database.Kind != ""
+	if p.Sender == nodes.TestName || !isDatabase && !slices.Contains(q.config.StandIns, p.Receiver) {
+		return
+	}
+	if isDatabase && q.logs[p.Receiver] == nil {
+		q.logs[p.Receiver] = &dbwire.Log{Database: p.Database, Isolation: defaultIsolation}
+	}
+	q.dials++
+	q.conns[p.Conn] = &conn{q: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
+}
+
+// observedLog returns the log, which then passes its next statements to this connection.
+func (c *conn) observedLog(at int64) *dbwire.Log {
+	c.log.Transactions = nil
+	c.log.Observe = func(decoder *dbwire.Connection, s *dbwire.Statement) {
+		c.q.undecoded = c.q.undecoded || s.Cause == dbwire.Undecoded
+		if c.q.catalog != nil {
+			c.decoder = decoder
+			c.noteStatement(s, at)
+		}
+	}
+	return c.log
+}
+
+func (c *conn) noteRequest(f network.Frame) {
+	if x := c.exchange; x != nil && x.step < len(c.q.order.Steps)-1 {
+		c.q.order.abandon(x, orders.Multiplexed, f.At)
+	}
+	if c.log != nil {
+		c.observedLog(f.At).Request(c.id, "", f.Data, time.Duration(f.At))
+	} else if line := requestLine.FindSubmatch(f.Data); line != nil && c.q.catalog != nil {
+		mode := footprint.Write
+		if standin.IsSafe(string(line[1])) {
+			mode = footprint.Read
+		}
+		c.touch(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
+	}
+}
+
+func shapeOf(s *dbwire.Statement) string {
+	if s.Names == nil {
+		return journey.Shape(s.Text)
+	}
+	return strings.Join(s.Names, " ")
+}
+
+// noteStatement takes a statement on which the server begins to work.
+func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
+	var e footprint.Effect
+	if c.log.Database.SQL {
+		c.followTransaction(at)
+		e = c.q.catalog.Of(s)
+	} else {
+		e = footprint.OfCommand(c.server, s)
+	}
+	if c.q.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
+		c.q.periodic = c.q.periodic.Plus(e.Footprint)
+		if c.q.isOrdering() && e.Writes() {
+			c.q.order.Ambiguous = true
+		}
+		return
+	}
+	touched := e.Footprint
+	if c.open != nil {
+		touched = c.tx.Run(e, strings.Replace(c.open.Isolation, defaultIsolation, c.q.isolation, 1))
+	}
+	isPipelined := c.exchange != nil && c.open != nil && len(touched) > 0
+	c.awaited = s
+	c.touch(e.Verb, touched, at)
+	if c.exchange == nil {
+		return
+	}
+	c.exchange.compound = c.exchange.compound || e.Compound
+	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
+	switch {
+	case isPipelined:
+		c.q.order.step().Caveat = orders.Parallel
+	case e.Lease:
+		c.q.order.step().Caveat = orders.Timed
+	}
+}
+
+// followTransaction notices when a transaction has ended, and when one has begun.
+func (c *conn) followTransaction(at int64) {
+	if c.decoder.Open == c.open {
+		return
+	}
+	c.touch("commit", c.tx.Held(), at)
+	if c.exchange != nil && c.exchange.compound { // In a longer transaction, others can run before the commit.
+		c.q.order.step().Caveat = orders.Compound
+	}
+	c.open, c.tx = c.decoder.Open, footprint.Transaction{}
+}
+
+func (c *conn) noteReply(f network.Frame) {
+	if c.log != nil {
+		c.observedLog(f.At).Reply(c.id, f.Data, time.Duration(f.At))
+	}
+	if c.open != nil {
+		c.followTransaction(f.At)
+	}
+	if s := c.awaited; s != nil && s.Done != 0 {
+		c.awaited = nil
+		c.touch("snapshot", c.tx.Continue(), f.At)
+		if s.Failed {
+			c.noteFailure(s, f.At)
+		}
+	}
+	if c.exchange != nil {
+		c.q.order.noteReply(c.exchange, c.awaited == nil, f.At)
+	}
+}
+
+func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
+	c.touch("error", c.tx.Held(), at)
+	switch {
+	case c.exchange == nil:
+	case s.Cause == dbwire.NoScript: // The client sends the source next, but only in the first order.
+		c.exchange.release(at)
+	case s.Cause != 0:
+		c.q.order.seen.Conflict = true
+	}
+}
+
+// noteClose follows a client that closes the connection. The server then releases its locks.
+func (c *conn) noteClose(at int64) {
+	if c.exchange != nil {
+		c.q.order.abandon(c.exchange, orders.Timed, at)
+	}
+	if c.q.isOrdering() && len(c.tx.Held()) > 0 {
+		c.q.order.touch(c.tx.Held(), at)
+	}
+}
+
+// touch adds a footprint to the current step, and has the next reply held.
+func (c *conn) touch(verb string, f footprint.Footprint, at int64) {
+	switch {
+	case len(f) == 0:
+	case !c.q.isOrdering():
+		c.q.late = c.q.late.Plus(f)
+	default:
+		o := c.q.order
+		if c.exchange == nil {
+			o.step().Label = cmp.Or(o.step().Label, verb+" "+f.String())
+			c.exchange = o.newExchange(c, at)
+		}
+		c.exchange.footprint, c.q.ordered = c.exchange.footprint.Plus(f), c.q.ordered.Plus(f)
+		o.touch(f, at)
+	}
+}
+
+// mayBeBlocked reports whether the locks of another connection explain that a statement has no reply.
+func (c *conn) mayBeBlocked() bool {
+	for _, other := range c.q.conns {
+		if other != c && other.server == c.server && c.exchange.footprint.MayWaitFor(other.tx.Held()) {
+			return true
+		}
+	}
+	return false
+}

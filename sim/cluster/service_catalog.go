@@ -1,0 +1,49 @@
+package cluster
+
+// The first result of these queries is control.Catalog.Isolation, and each further row is a control.Definition. The
+// source "execute" stands for SQL that is not known.
+
+func (*Postgres) selectDefinitions() string {
+	return `SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
+			ELSE current_setting('default_transaction_isolation') END;
+		SELECT relname, 'table', '' FROM pg_class WHERE oid >= '16384' AND relkind IN ('r', 'p', 'm', 'f');
+		SELECT relname, 'view', pg_get_viewdef(oid) FROM pg_class WHERE oid >= '16384' AND relkind = 'v';
+		SELECT proname, 'use', CASE WHEN prosrc <> '' AND lanname IN ('sql', 'plpgsql') THEN prosrc ELSE 'execute' END
+			FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+			WHERE p.oid >= '16384' AND lanname NOT IN ('c', 'internal');
+		SELECT relname, use, source FROM pg_class JOIN (
+			SELECT tgrelid, 'write', tgfoid::regproc::text FROM pg_trigger WHERE NOT tgisinternal
+			UNION ALL SELECT ev_class, 'write', 'execute' FROM pg_rewrite WHERE ev_type <> '1'
+			UNION ALL SELECT inhrelid, 'view', inhparent::regclass::text FROM pg_inherits
+			UNION ALL SELECT inhparent, 'view', inhrelid::regclass::text FROM pg_inherits
+			UNION ALL SELECT polrelid, 'use', concat(pg_get_expr(polqual, polrelid), ' ',
+				pg_get_expr(polwithcheck, polrelid)) FROM pg_policy
+			UNION ALL SELECT adrelid, 'write', replace(pg_get_expr(adbin, adrelid), 'nextval', '') FROM pg_attrdef
+			UNION ALL SELECT conrelid, 'write', pg_get_expr(conbin, conrelid) FROM pg_constraint
+				WHERE contype = 'c' AND conrelid >= '16384'
+			UNION ALL SELECT conrelid, 'write', confrelid::regclass::text FROM pg_constraint WHERE contype = 'f'
+			UNION ALL SELECT confrelid, 'update', concat(CASE WHEN confupdtype NOT IN ('a', 'r') THEN 'update ' END,
+				conrelid::regclass) FROM pg_constraint WHERE contype = 'f'
+			UNION ALL SELECT confrelid, 'delete', concat(CASE WHEN confdeltype NOT IN ('a', 'r') THEN 'update delete '
+				END, conrelid::regclass) FROM pg_constraint WHERE contype = 'f'
+		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`
+}
+
+// A table of another engine than InnoDB has no transactions.
+func (*MySQL) selectDefinitions() string {
+	return `/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
+		SELECT LOWER(REPLACE(@level, '-', ' '));
+		SELECT table_name, 'table', '' FROM information_schema.tables WHERE` + userDatabases + `;
+		SELECT table_name, IF(table_type = 'SEQUENCE', 'use', 'write'), 'execute' FROM information_schema.tables
+			WHERE (engine <> 'InnoDB' OR table_type = 'SEQUENCE') AND` + userDatabases + `;
+		SELECT table_name, 'view', view_definition FROM information_schema.views WHERE` + userDatabases + `;
+		SELECT routine_name, 'use', IFNULL(routine_definition, 'execute') FROM information_schema.routines
+			WHERE routine_schema NOT IN ('mysql', 'sys');
+		SELECT event_object_table, 'write', action_statement FROM information_schema.triggers
+			WHERE event_object_schema NOT IN ('mysql', 'sys');
+		SELECT table_name, 'write', referenced_table_name FROM information_schema.referential_constraints;
+		SELECT referenced_table_name, 'update', CONCAT(IF(update_rule IN ('RESTRICT', 'NO ACTION'), '', 'update '),
+			table_name) FROM information_schema.referential_constraints;
+		SELECT referenced_table_name, 'delete', CONCAT(IF(delete_rule IN ('RESTRICT', 'NO ACTION'), '',
+			'update delete '), table_name) FROM information_schema.referential_constraints`
+}

@@ -1,0 +1,170 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// savedData puts the tables, sequences and keys of a cluster back as they were, also those that are not compared. Its
+// copies are temporary tables of the reader's session.
+type savedData struct {
+	*stateReader
+	parts     []savedPart
+	checksums [][]string // for each part
+	keys      [][]string // the result of saveKeys for each Redis
+}
+
+// savedPart has the SQL for a table or a sequence.
+type savedPart struct {
+	name     string
+	checksum string // selects one row, which for a table begins with the number of its rows
+	reset    string // empties a table, or sets a sequence
+	// These copy the rows of a table, and insert them again. They are empty for a sequence.
+	save, fill string
+}
+
+const (
+	saveKeys = `local all, db = {}, 0
+while not redis.pcall('SELECT', db).err do
+	for _, key in ipairs(redis.call('KEYS', '*')) do
+		all[#all + 1] = {db, key, redis.call('PTTL', key) + 1, redis.call('DUMP', key)}
+	end
+	db = db + 1
+end
+return all`
+	restoreKeys = `redis.call('FLUSHALL')
+for i = 1, #ARGV, 4 do
+	redis.call('SELECT', ARGV[i])
+	redis.call('RESTORE', ARGV[i + 1], ARGV[i + 2], ARGV[i + 3])
+end
+return 0`
+)
+
+// save copies the current data. It leaves out the tables that are only counted: if one changes, the check begins again.
+func (r *stateReader) save() *savedData {
+	d := &savedData{stateReader: r}
+	d.parts = slices.DeleteFunc(r.db.prepareRestore(r), func(p savedPart) bool {
+		return slices.Contains(r.unread, p.name)
+	})
+	d.checksums = d.readChecksums("")
+	for i, p := range d.parts {
+		if p.save != "" && d.checksums[i][0] != "0" {
+			r.query(p.save)
+			d.parts[i].reset += ";" + p.fill
+		}
+	}
+	for _, server := range r.c.service.redis {
+		d.keys = append(d.keys, d.eval(server, saveKeys, nil))
+	}
+	return d
+}
+
+// readChecksums runs some statements first, each of which ends with a semicolon.
+func (d *savedData) readChecksums(first string) (checksums [][]string) {
+	var sql strings.Builder
+	for _, p := range d.parts {
+		sql.WriteString(";" + p.checksum)
+	}
+	results := d.query(first + "SELECT 1" + sql.String())
+	for _, result := range results[len(results)-len(d.parts):] {
+		checksums = append(checksums, result.Values[0])
+	}
+	return checksums
+}
+
+// restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
+func (d *savedData) restore() {
+	const maxRounds = 4
+	for i, server := range d.c.service.redis {
+		d.eval(server, restoreKeys, d.keys[i])
+	}
+	d.c.forgetCalls()
+	sql, name := "", ""
+	for range maxRounds {
+		checksums := d.readChecksums(sql)
+		sql = ""
+		for i, p := range d.parts {
+			if !slices.Equal(checksums[i], d.checksums[i]) {
+				sql, name = sql+p.reset+";", p.name
+			}
+		}
+		if sql == "" {
+			return
+		}
+	}
+	d.c.t.Fatalf("%s cannot be restored", name)
+}
+
+func (d *savedData) eval(server control.Request, script string, args []string) []string {
+	address := (&Redis{&Node{d.c, server.Node}}).Address()
+	reply, err := askRedis(address, server.Args, append([]string{"EVAL", script, "0"}, args...)...)
+	if err != nil {
+		d.c.t.Fatalf("the keys of %s cannot be restored: %v", server.Node, err)
+	}
+	return reply
+}
+
+// A replica fires no triggers, and checks no foreign keys.
+const preparePostgresRestore = `SET session_replication_role = replica; SET lock_timeout = '5s';
+	CREATE TEMP TABLE windtunnel_saved (part int, content text);
+	SELECT oid::regclass, reltype::regtype, (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
+		WHERE attrelid = c.oid AND attnum > '0' AND NOT attisdropped AND attgenerated = '')
+		FROM pg_class c WHERE oid >= '16384' AND relkind = 'r' AND relpersistence <> 't' ORDER BY c.oid;
+	SELECT oid::regclass, oid FROM pg_class WHERE relkind = 'S' AND relpersistence <> 't' ORDER BY 2`
+
+func (*Postgres) prepareRestore(r *stateReader) (parts []savedPart) {
+	results := r.query(preparePostgresRestore)
+	for i, row := range results[0].Values {
+		name, rowType, columns := row[0], row[1], row[2]
+		parts = append(parts, savedPart{
+			name: name, reset: "DELETE FROM ONLY " + name,
+			checksum: "SELECT count(*), sum(hashtext(ROW(t.*)::text)) FROM ONLY " + name + " t",
+			save:     fmt.Sprintf("INSERT INTO windtunnel_saved SELECT %d, ROW(t.*)::text FROM ONLY %s t", i, name),
+			fill: fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM "+
+				"unnest(ARRAY(SELECT content::%s FROM windtunnel_saved WHERE part = %d))", name, columns, rowType, i),
+		})
+	}
+	for _, row := range results[1].Values {
+		p := savedPart{name: row[0], checksum: "SELECT last_value, is_called FROM " + row[0]}
+		values := r.query(p.checksum)[0].Values[0]
+		p.reset = fmt.Sprintf("SELECT setval(%s, %s, '%s')", row[1], values[0], values[1])
+		parts = append(parts, p)
+	}
+	return parts
+}
+
+const prepareMySQLRestore = `SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', lock_wait_timeout = 5,
+		innodb_lock_wait_timeout = 5;
+	SELECT table_schema, table_name, column_name, QUOTE(table_schema), QUOTE(table_name) FROM information_schema.columns
+		WHERE IFNULL(generation_expression, '') = '' AND` + userDatabases + ` ORDER BY ordinal_position`
+
+// The sequences of MariaDB keep advancing, which the renaming of IDs allows for.
+func (m *MySQL) prepareRestore(r *stateReader) (parts []savedPart) {
+	catalog, columns, conditions := m.readCatalog(r), map[string][]string{}, map[string]string{}
+	for _, row := range r.query(prepareMySQLRestore)[0].Values {
+		source := backquote(row[0]) + "." + backquote(row[1])
+		columns[source] = append(columns[source], backquote(row[2]))
+		conditions[source] = "table_schema = " + row[3] + " AND table_name = " + row[4]
+	}
+	for i, t := range catalog.tables {
+		source := catalog.sources[t.name]
+		list := strings.Join(columns[source], ", ")
+		parts = append(parts, savedPart{
+			name: t.name, checksum: measureMySQL(t, source), reset: "DELETE FROM " + source,
+			save: fmt.Sprintf("CREATE TEMPORARY TABLE windtunnel_saved%d SELECT %s FROM %s", i, list, source),
+			fill: fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM windtunnel_saved%d", source, list, i),
+		})
+	}
+	for _, counter := range catalog.counters {
+		if source := catalog.sources[counter.name]; !counter.isSequence {
+			parts = append(parts, savedPart{
+				name: counter.name, reset: fmt.Sprintf("ALTER TABLE %s AUTO_INCREMENT = %d", source, counter.latest+1),
+				checksum: "SELECT IFNULL(auto_increment, 1) FROM information_schema.tables WHERE " + conditions[source],
+			})
+		}
+	}
+	return parts
+}
