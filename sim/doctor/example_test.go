@@ -14,10 +14,14 @@ import (
 
 // In a test, use the flag -sim.doctor of package simtest instead.
 func ExampleDiagnose() {
+	guests := map[string]bool{}
+	for i := range 20 { // A small map often has the same order in several runs.
+		guests[fmt.Sprint("guest", i)] = true
+	}
 	greet := func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("n1", func(core.Env) {}), "greets", func(env core.Env) {
-			for name := range map[string]bool{"ann": true, "bob": true, "cat": true, "dan": true} {
+			for name := range guests {
 				env.Go(name, func() {})
 			}
 		})
@@ -32,5 +36,5 @@ func ExampleDiagnose() {
 		Args: []string{"-test.run=^ExampleDiagnose$"},
 	})
 	fmt.Println(err, diagnosis.Cause, diagnosis.Place)
-	// Output: <nil> map order sim/doctor/example_test.go:20
+	// Output: <nil> map order sim/doctor/example_test.go:24
 }
