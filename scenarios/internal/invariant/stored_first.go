@@ -74,6 +74,10 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 		c.decide(by, ofJob("a push", f.Job, f.Number))
 	case fact.Opened:
 		c.decide(by, decision{"the opening", f.Stream, 0})
+	case fact.State:
+		if f.To.Terminal() {
+			c.decide(by, ofJob("the end", f.Job, 0))
+		}
 	case fact.Applied:
 		c.decide(by, decision{"an entry", f.Stream, f.N})
 	case fact.CancelTaken:
@@ -120,12 +124,21 @@ func (c *storedFirst) learn(node string, d decision) error {
 	return fmt.Errorf("%s learns of %s of %s before the ledger has it", node, d.what, of)
 }
 
+// learnMark checks an acknowledgement of entries. A job whose end is stored may expire before its next checkpoint, and
+// its late entries are then acknowledged with its removal.
+func (c *storedFirst) learnMark(worker string, stream stats.Stream, entry uint64) error {
+	if c.stored[ofJob("the end", stream.Job, 0)] {
+		return nil
+	}
+	return c.learn(worker, decision{"an entry", stream, entry})
+}
+
 func (c *storedFirst) checkFrame(e sim.Exchange, f *frame) error {
 	if e.Received || len(c.stored) == 0 || string(f.method) != protocol.MethodGateMarks {
 		return nil
 	}
 	for _, m := range bodyOf[protocol.Marks](f).Marks {
-		if err := c.learn(m.Worker, decision{"an entry", m.Stream, m.Durable}); err != nil {
+		if err := c.learnMark(m.Worker, m.Stream, m.Durable); err != nil {
 			return err
 		}
 	}

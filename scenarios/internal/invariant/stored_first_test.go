@@ -1,0 +1,30 @@
+package invariant
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
+	stream := stats.Stream{Job: "j1", Workflow: "a"}
+	applies, ends := fact.Applied{Stream: stream, N: 1}, fact.State{Job: "j1", To: protocol.JobCompleted}
+	writes, written := fact.Stored{Job: "j1"}, fact.Saved{Job: "j1"}
+	markAfter := func(facts ...core.Event) error {
+		c := storedFirst{stored: map[decision]bool{}}
+		for _, f := range facts {
+			c.observeGate(life{}, check.Observation{Event: f})
+		}
+		return c.learnMark("w1", stream, 1)
+	}
+	require.NoError(t, markAfter(applies, writes, written))
+	require.NoError(t, markAfter(ends, writes, applies, written))
+	require.ErrorContains(t, markAfter(writes, applies, written), "before the ledger has it")
+	require.ErrorContains(t, markAfter(applies, ends, writes), "before the ledger has it")
+}
