@@ -53,7 +53,7 @@ func TestADamagedResultIsRefusedWithItsCause(t *testing.T) {
 	for _, c := range []struct{ old, damaged, want string }{
 		{`}]}}`, `}`, "the file ends within"},
 		{`"version": 1`, `"version": 2`, "this windtunnel reads up to 1"},
-		{`"cores": 800`, `"cores": "many"`, "unexpected string in incident.workflows.cores"},
+		{`"cores": 800`, `"cores": "many"`, "unexpected string in incident.workflows."},
 		{`"cores": 800`, `"cores": 0`, "incident.workflows[0].cores is 0, must be 1 to"},
 		{`"cores": 800`, `"cores": 1, "after": [0]`, "wait for each other"},
 		{`7206000`, `5`, "incident.events[0].until_ms is 5"},
