@@ -66,6 +66,7 @@ const (
 	FlagFirstModel              // see overlay.Run.FirstModel
 	FlagSecondModel             // see overlay.Run.SecondModel
 	FlagOperations              // log operations
+	FlagThirdModel              // see overlay.Run.ThirdModel
 )
 
 // Results is what the process writes while it runs.

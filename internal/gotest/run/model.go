@@ -10,6 +10,7 @@ const (
 	currentModel model = iota
 	firstModel         // see overlay.Run.FirstModel
 	secondModel        // see overlay.Run.SecondModel
+	thirdModel         // see overlay.Run.ThirdModel
 )
 
 const modelSetting = "machine model"
@@ -21,9 +22,14 @@ func modelOf(file explore.File) model {
 		return firstModel
 	case "2":
 		return secondModel
+	case "3":
+		return thirdModel
 	}
 	return currentModel
 }
+
+// precedesThird reports whether runs had no conditions yet, and keys were derived from the output of tests.
+func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
 
 // settings returns what the failure file of a run says about its model.
 func (m model) settings() []explore.Setting {
@@ -32,6 +38,8 @@ func (m model) settings() []explore.Setting {
 		return nil
 	case secondModel:
 		return []explore.Setting{{Name: modelSetting, Value: "2"}}
+	case thirdModel:
+		return []explore.Setting{{Name: modelSetting, Value: "3"}}
 	}
-	return []explore.Setting{{Name: modelSetting, Value: "3"}}
+	return []explore.Setting{{Name: modelSetting, Value: "4"}}
 }

@@ -12,14 +12,14 @@ import (
 )
 
 func TestFailureFilesKeepTheirModel(t *testing.T) {
-	for _, m := range []model{currentModel, firstModel, secondModel} {
+	for _, m := range []model{currentModel, firstModel, secondModel, thirdModel} {
 		test := Test{Profile: Profile{model: m}}
 		p := test.process(Options{Chooser: choice.NewSeeded(1)})
 		require.Equal(t, [2]bool{m == firstModel, m == secondModel}, [2]bool{p.FirstModel, p.SecondModel})
 		outcome := test.outcome(Result{Verdict: verdict.Verdict{Failure: &explore.Failure{}}}, false)
 		file := explore.NewFile("a", "random", 1, outcome, nil)
 		require.Equal(t, m, modelOf(file))
-		require.Equal(t, m != currentModel, HasGuessedKey(file))
+		require.Equal(t, m == firstModel || m == secondModel, HasGuessedKey(file))
 	}
 }
 

@@ -64,5 +64,5 @@ func (t Test) FormerKeys(
 // HasGuessedKey reports whether a failure file is of a version that derived keys from the output of tests. The same
 // failure may have another key now.
 func HasGuessedKey(file explore.File) bool {
-	return modelOf(file) != currentModel && !file.Failure.Invariant
+	return modelOf(file).precedesThird() && !file.Failure.Invariant
 }

@@ -236,6 +236,9 @@ func seededFirstModel() bool { return seeded.run.Flags&shm.FlagFirstModel != 0 }
 //go:linkname seededSecondModel
 func seededSecondModel() bool { return seeded.run.Flags&shm.FlagSecondModel != 0 }
 
+// seededThirdModel reports whether it was recorded under the third model, or an older one.
+func seededThirdModel() bool { return seeded.run.Flags&shm.FlagThirdModel != 0 }
+
 // seededAllowsOutside reports whether the program may reach other processes. It asks when it is about to do so.
 //
 //go:linkname seededAllowsOutside
