@@ -29,6 +29,11 @@ func atomics(text []byte) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
+// innerAtomics gives the implementation of sync.Map the atomic types of _std/internal/sync, which are no points.
+func innerAtomics(text []byte) ([]byte, error) {
+	return bytes.ReplaceAll(text, []byte("atomic."), []byte("seeded")), nil
+}
+
 // atomicPoint returns the statement that is the point of an operation on a variable, which is a pointer.
 func atomicPoint(operation, variable string) string {
 	hook := "seededWrites"

@@ -168,6 +168,9 @@ func patched(library fs.FS, release int) (map[string][]byte, error) {
 	if err := change("sync/atomic/type.go", atomics); err != nil {
 		return nil, err
 	}
+	if err := change("internal/sync/hashtriemap.go", innerAtomics); err != nil {
+		return nil, err
+	}
 	functions, err := atomicFunctions(library)
 	if err != nil {
 		return nil, err

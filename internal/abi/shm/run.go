@@ -121,6 +121,7 @@ type Point struct {
 	Delay
 	At      uint64 // ns of virtual time
 	Length  uint64 // for a delay of the kind Deadline, the ns until its timer is due
+	Holds   uint64 // see overlay.Taken.Holds
 	TextLen uint64
 	Text    [MaxText]byte // the goroutine's function, then a line for each frame of its stack
 }

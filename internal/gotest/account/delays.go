@@ -108,7 +108,7 @@ func DelayedAfter(d overlay.Taken, operation string) bool {
 	calls := func(function string) bool {
 		return slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == function })
 	}
-	unlocks := calls("sync.(*Mutex).Unlock")
+	unlocks := calls("sync.(*Mutex).Unlock") && !d.Holds
 	return unlocks && strings.HasSuffix(operation, "Mutex).Unlock") || calls("net.memorySent") ||
 		calls("context.(*cancelCtx).cancel") && (unlocks || calls("context.removeChild"))
 }

@@ -26,7 +26,7 @@ func seededTake(gp *g, b *synctestBubble, point uint32, kind uint64) {
 func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, pc, sp uintptr) {
 	t.Delay = shm.Delay{Goroutine: uint64(gp.seeded.id), Point: uint64(point), Kind: kind}
 	t.At = uint64(b.now - b.seeded.began)
-	t.TextLen = 0
+	t.Holds, t.TextLen = 0, 0
 	if seeded.run.Flags&shm.FlagDescribe != 0 {
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		systemstack(func() { t.describe(gp, point, pc, sp) })

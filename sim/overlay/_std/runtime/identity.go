@@ -19,6 +19,7 @@ type seededG struct {
 	nested   bool   // see seededNested; also those that it starts
 	inClient bool   // its latest operation was within a call of a Docker client
 	ofClient bool   // see seededServesClient
+	unlocks  bool   // it is in seededUnlocked
 
 	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
 	// rank, seededYielded, or the virtual time until which timers fire first.

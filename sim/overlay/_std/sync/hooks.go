@@ -19,4 +19,10 @@ func seededSignals(object uintptr)
 //go:linkname seededAwaits runtime.seededAwaits
 func seededAwaits(object uintptr)
 
+//go:linkname seededUnlocked runtime.seededUnlocked
+func seededUnlocked(mutex uintptr)
+
+//go:linkname seededTries runtime.seededTries
+func seededTries(mutex uintptr) (held bool)
+
 func (m *Mutex) seededAddress() uintptr { return uintptr(unsafe.Pointer(m)) }

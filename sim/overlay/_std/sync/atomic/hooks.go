@@ -2,12 +2,26 @@
 
 package atomic
 
-import (
-	_ "unsafe"
-)
+import "unsafe"
 
 //go:linkname seededWrites runtime.seededWrites
 func seededWrites(object uintptr)
 
 //go:linkname seededReads runtime.seededReads
 func seededReads(object uintptr)
+
+//go:linkname seededAddedPoint runtime.seededAddedPoint
+func seededAddedPoint(object uintptr, writes bool)
+
+// SeededValue is a Value whose operations are no points.
+type SeededValue Value
+
+func (v *Value) Load() (val any) {
+	seededAddedPoint(uintptr(unsafe.Pointer(v)), false)
+	return (*SeededValue)(v).Load()
+}
+
+func (v *Value) Store(val any) {
+	seededAddedPoint(uintptr(unsafe.Pointer(v)), true)
+	(*SeededValue)(v).Store(val)
+}

@@ -1,0 +1,53 @@
+// Added to package internal/sync by windtunnel: the atomic types within a sync.Map.
+//
+// Their operations are no points, because their number depends on the hashes of the keys. Package reflect and others
+// have types as keys, whose addresses differ from build to build.
+
+package sync
+
+import (
+	"sync/atomic"
+	"unsafe"
+)
+
+//go:linkname seededAddedPoint runtime.seededAddedPoint
+func seededAddedPoint(object uintptr, writes bool)
+
+//go:linkname seededFormerPoint runtime.seededFormerPoint
+func seededFormerPoint(object uintptr, writes bool)
+
+type seededPointer[T any] struct{ v unsafe.Pointer }
+
+func (x *seededPointer[T]) Load() *T {
+	seededFormerPoint(uintptr(unsafe.Pointer(x)), false)
+	return (*T)(atomic.LoadPointer(&x.v))
+}
+
+func (x *seededPointer[T]) Store(value *T) {
+	seededFormerPoint(uintptr(unsafe.Pointer(x)), true)
+	atomic.StorePointer(&x.v, unsafe.Pointer(value))
+}
+
+type seededUint32 struct{ v uint32 }
+
+func (x *seededUint32) Load() uint32 {
+	seededFormerPoint(uintptr(unsafe.Pointer(x)), false)
+	return atomic.LoadUint32(&x.v)
+}
+
+func (x *seededUint32) Store(value uint32) {
+	seededFormerPoint(uintptr(unsafe.Pointer(x)), true)
+	atomic.StoreUint32(&x.v, value)
+}
+
+type seededBool struct{ v seededUint32 }
+
+func (x *seededBool) Load() bool { return x.v.Load() != 0 }
+
+func (x *seededBool) Store(value bool) {
+	if value {
+		x.v.Store(1)
+	} else {
+		x.v.Store(0)
+	}
+}
