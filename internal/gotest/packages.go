@@ -25,6 +25,7 @@ type Package struct {
 	Problem string // Problem says why its tests cannot be searched, if they cannot.
 
 	ModulePath  string // ModulePath is the name of its module.
+	Go          string // Go is the release that builds it.
 	Library     string // Library is the folder of the standard library.
 	ModuleCache string // The go command keeps modules in this folder. Nothing can be written there.
 	Cached      bool   // the package is in the module cache
@@ -70,6 +71,7 @@ func Packages(
 		p := Package{
 			Path: listed.ImportPath, Folder: listed.Dir, Module: listed.Module.Dir,
 			ModulePath:  listed.Module.Path,
+			Go:          o.Toolchain.Version,
 			Library:     filepath.Join(o.Toolchain.Root, "src"),
 			ModuleCache: o.Toolchain.Modules,
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),

@@ -135,6 +135,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 		Path: search.GroupPrefix + s.spec.Settings.Name(), Folder: search.WorkingFolder(),
 		Module: gotest.ModuleOf(program, modules), Binary: filepath.Join(b.Folder, "driver"),
 		Library: filepath.Join(b.Overlay.Toolchain.Root, "src"), ModuleCache: b.Overlay.Toolchain.Modules,
+		Go: b.Overlay.Toolchain.Version,
 	}}
 	if err := b.Instrument(); err != nil {
 		return err

@@ -76,6 +76,9 @@ func NewFile(scenario, strategy string, seed uint64, o Outcome, choices Choices)
 		Choices: choices,
 	}
 	file.Go, file.Arch, file.Commit = build()
+	if o.Go != "" {
+		file.Go = o.Go
+	}
 	for _, setting := range o.Config {
 		if file.Config == nil {
 			file.Config = map[string]string{}

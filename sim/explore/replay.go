@@ -21,13 +21,17 @@ type Answer struct {
 	// Nearby describes the schedule that failed, if the verdict is Nearby.
 	Nearby string
 	Tried  int // number of similar schedules that were tried
+	// Platform has a sentence for each difference from the file in the processor, the release of Go, or a server.
+	Platform []string
 
 	unfit []draw // The file lacks their settings, or has other values.
 }
 
-// Followed reports whether the replay has made all recorded choices, with the recorded settings. If not, the file is of
-// an earlier version or no longer fits the code, and the verdict Gone does not show that its failure was fixed.
-func (a Answer) Followed() bool { return len(a.NeverAsked)+len(a.OutOfRange)+len(a.unfit) == 0 }
+// Followed reports whether the replay has made all recorded choices, with the recorded settings and on the recorded
+// platform. If not, the verdict Gone does not show that the failure was fixed.
+func (a Answer) Followed() bool {
+	return len(a.NeverAsked)+len(a.OutOfRange)+len(a.unfit)+len(a.Platform) == 0
+}
 
 // Verdict says how a replay compares with the recorded run.
 type Verdict uint8
@@ -65,6 +69,7 @@ func Replay(f File, body Body) (Answer, error) {
 	answer := Answer{
 		Outcome: outcome, Asked: recorder.Asked(), Choices: recorder.Answers(),
 		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(), unfit: draws.unfit(outcome.Config),
+		Platform: platformChanges(f, outcome),
 	}
 	switch {
 	case outcome.Failure == nil:

@@ -19,6 +19,9 @@ func (a Answer) Explain(f File) string {
 	case a.Tried > 0:
 		fmt.Fprintf(&b, ", and so it is with %d schedules next to it", a.Tried)
 	}
+	for _, change := range a.Platform {
+		b.WriteString("\n  " + change)
+	}
 	writeKeys(&b, a.NeverAsked, f, "were never asked")
 	writeKeys(&b, a.OutOfRange, f, "now have fewer alternatives")
 	if len(a.unfit) > 0 {
@@ -33,6 +36,9 @@ func (a Answer) Explain(f File) string {
 
 // Summary returns the verdict in a few words. It says "gone" only if the run has followed the file.
 func (a Answer) Summary() string {
+	if a.Verdict == Gone && len(a.Platform) > 0 {
+		return "cannot tell: the file is from another processor, Go or server"
+	}
 	if a.Verdict == Gone && !a.Followed() {
 		return "cannot tell: the file is of an earlier version, or no longer fits the code"
 	}

@@ -223,6 +223,8 @@ func (r *Recorder) Replayed(replay findings.Replayed) {
 	case replay.Verdict != explore.Gone && replay.Verdict != explore.OtherFailure:
 	case replay.Followed():
 		r.update(func(record *Record) { record.Passed = append(record.Passed, file) })
+	case len(replay.Platform) > 0:
+		r.Stale(file, replay.Platform[0])
 	default:
 		r.Stale(file, "its failure file is of an earlier version, or no longer fits the code")
 	}

@@ -25,11 +25,12 @@ func TestFailureFilesKeepTheirModel(t *testing.T) {
 
 func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {
 	guests := []overlay.Guest{{Node: "cache", Program: "Redis", Version: "7.0.15"}}
-	now := explore.Outcome{Config: serverSettings(guests)}
-	require.Empty(t, ChangedServers(explore.File{Config: map[string]string{"server cache": "Redis 7.0.15"}}, now))
+	now := explore.Outcome{Go: "go1.26.0", Config: serverSettings(guests)}
+	file := explore.File{TraceHash: "0000000000000000", Config: map[string]string{"server cache": "Valkey 9.1.0"}}
+	answer, err := explore.Replay(file, func(choice.Chooser, bool) explore.Outcome { return now })
+	require.NoError(t, err)
 	require.Equal(t,
-		"node cache runs Redis 7.0.15, but the failure was recorded with \"Valkey 9.1.0\": the replay may differ\n",
-		ChangedServers(explore.File{Config: map[string]string{"server cache": "Valkey 9.1.0"}}, now))
+		[]string{`node cache runs Redis 7.0.15, but the failure was recorded with "Valkey 9.1.0"`}, answer.Platform)
 }
 
 func TestFaultsAreCountedByKind(t *testing.T) {

@@ -1,9 +1,7 @@
 package run
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -28,17 +26,4 @@ func serverSettings(guests []overlay.Guest) (settings []explore.Setting) {
 		settings = append(settings, guestModel)
 	}
 	return settings
-}
-
-// ChangedServers returns a line for each installed server of a replay that is not the one in the failure file.
-func ChangedServers(file explore.File, replay explore.Outcome) string {
-	var lines strings.Builder
-	for _, now := range replay.Config {
-		node, isServer := strings.CutPrefix(now.Name, serverSetting)
-		if then := file.Config[now.Name]; isServer && then != "" && then != now.Value {
-			fmt.Fprintf(&lines, "node %s runs %s, but the failure was recorded with %q: the replay may differ\n",
-				node, now.Value, then)
-		}
-	}
-	return lines.String()
 }

@@ -76,6 +76,10 @@ func (t Config) describePass(r findings.Replayed) string {
 	if r.Followed() {
 		return "it passes now"
 	}
+	if len(r.Platform) > 0 {
+		return "it passes here, but the bug may still exist\n  " + strings.Join(r.Platform, "\n  ") +
+			"\n  to find out: " + t.verifyCommand(r.Path)
+	}
 	return "it passes now, but the file no longer fits the code, so the bug may still exist\n" +
 		"  to find out: " + t.verifyCommand(r.Path)
 }

@@ -96,7 +96,6 @@ func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string
 	f := findingOf(test, cause, nil)
 	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", repeat
 	if !cause.Blocked {
-		found.File.Go = r.build.Overlay.Toolchain.Version
 		path, err := found.File.Write(r.env.Folder)
 		if err != nil {
 			r.env.Warn(err)

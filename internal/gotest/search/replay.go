@@ -75,7 +75,6 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		}
 		return
 	}
-	p.env.printf("%s", run.ChangedServers(kept.File, replayed.Outcome))
 	recurs := p.recognize(test, scenario, stored, replayed)
 	cause := replayed.Outcome.Failure
 	failure := knownFailure{passes: cause == nil || accepted != "" && !recurs}

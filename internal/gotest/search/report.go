@@ -213,7 +213,6 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
 	describe(&f, e.Account, e.File.Choices)
-	e.File.Go = r.build.Overlay.Toolchain.Version // Another Go may have built this command.
 	written := findings.Failure{File: withEvidence(test.Name, e, f)}
 	folder := cmp.Or(r.env.Folder, test.Package.FailureFolder(WorkingFolder()))
 	if err := written.Write(folder, r.env.replayCommand); err != nil {

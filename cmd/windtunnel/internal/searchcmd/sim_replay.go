@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -66,7 +65,7 @@ func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explo
 	if _, _, isTest := search.TestOf(file.Scenario); isTest && answer.Unjudged() && c.Ctx.Err() == nil {
 		return exitcode.With(exitcode.NotStarted, fmt.Errorf("the test cannot run: %s", answer.Outcome.Unknown[0]))
 	}
-	c.Printf("%s\n%s", answer.Explain(file), run.ChangedServers(file, answer.Outcome))
+	c.Printf("%s\n", answer.Explain(file))
 	if c.Ctx.Err() != nil {
 		return exitcode.With(exitcode.Cancelled, nil)
 	}
