@@ -7,7 +7,8 @@
 // [Guide] keeps the mutations of all runs, and tries the rare and untried ones first. A mutated run repeats its parent
 // up to the change, so bugs that need several delays or faults are reached step by step. Other runs are blind: a seed
 // draws their delays and faults. Races within dependencies, and delays that last until a timer fires, have their own
-// shares of the runs. docs/internals/planner.md describes the algorithm, and weights.go explains each weight.
+// shares of the runs, and so have the bursts of a big test, which reverse many races at once.
+// docs/internals/planner.md describes the algorithm, and weights.go explains each weight.
 //
 // The plans of runs that had a new feature form the [Corpus], from which a later search starts.
 //

@@ -17,6 +17,7 @@ const (
 	longArm                  // adds a delay above overlay.MaxStall
 	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
 	dependencyArm            // adds a delay within a dependency, or continues a run that has one
+	burstArm                 // adds many delays at once, in a big test
 	arms                     // the number of arms
 	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
 	corpusArm                // An entry of the corpus runs again.
@@ -28,6 +29,10 @@ type Options struct {
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
 	OnlyBlind  bool // no run is mutated; features are counted all the same
 	Corpus     []Entry
+	// Bursts allows runs with many aimed delays if the test is big. They prefer the sites in Folder, which is that of
+	// the test's package, to the others below Module.
+	Bursts         bool
+	Module, Folder string
 }
 
 const (
@@ -57,6 +62,7 @@ type Guide struct {
 	kept     []Entry
 	novelty  Novelty
 
+	bursts    bursts
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
 	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated
@@ -77,6 +83,7 @@ func New(o Options) *Guide {
 	g := &Guide{
 		options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{},
 		baseline: map[Feature]int{}, orders: map[uint64]bool{}, tolerance: 1,
+		bursts: bursts{usual: map[uint64]bool{}, tries: map[Feature]int{}},
 	}
 	if !o.OnlyBlind {
 		g.stored = slices.DeleteFunc(slices.Clone(o.Corpus), func(e Entry) bool {
@@ -116,7 +123,7 @@ func (g *Guide) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
-	if !r.plan.Blind() {
+	if !r.plan.Blind() && r.arm != burstArm {
 		g.made[r.plan.runID()] = true
 	}
 	return index, r.plan
@@ -173,6 +180,9 @@ func (g *Guide) plan(index int, seed uint64) *run {
 		shortest, longest = overlay.MaxStall+1, overlay.MaxLongStall
 	}
 	random, pool := rand.New(rand.NewPCG(seed, 0)), &g.pools[a]
+	if a == burstArm {
+		return &run{plan: g.bursts.next(random), arm: a}
+	}
 	for range maxRedraws {
 		c := pool.pick(random)
 		p := pool.try(c, random, shortest, longest)
@@ -194,7 +204,7 @@ func (g *Guide) armWeight(a arm) float64 {
 	}
 	weight *= initialReward + g.reward[a]
 	switch {
-	case a == blindArm:
+	case a == blindArm, a == burstArm && g.bursts.available():
 		return weight
 	case len(g.pools[a].candidates) == 0:
 		return 0
@@ -207,7 +217,7 @@ func (g *Guide) armWeight(a arm) float64 {
 // nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
 // they do not postpone the aimed runs of the module's own code.
 func (g *Guide) nextArm() arm {
-	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm); a != blindArm {
+	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm); a != blindArm {
 		return a
 	}
 	return g.blindTurns.next(g.armWeight, blindArm, dependencyArm, deadlineArm)

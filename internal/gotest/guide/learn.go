@@ -5,18 +5,12 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 // learn takes the features and the mutations of the run g.learned.
 func (g *Guide) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
-	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]
-	if r.plan.Quiet && o.order != 0 {
-		g.orders[o.order] = true
+	if g.options.Bursts {
+		g.bursts.locate(o.stacks, g.options)
+		g.bursts.learn(r.plan, o.races)
 	}
-	for _, m := range o.mutations {
-		if repeated {
-			m.weight *= repeatedWeight
-		}
-		if cost == 0 {
-			g.baseline[m.feature] = max(g.baseline[m.feature], m.times)
-		}
-		g.consider(m, r, context)
+	if r.arm != burstArm {
+		g.addCandidates(r)
 	}
 	var fresh []Feature // features that are new, or were reached by a simpler plan than before
 	novel := 0
@@ -36,11 +30,29 @@ func (g *Guide) learn(r *run) {
 	if r.arm == deadlineArm {
 		g.tolerance = movingAverage(g.tolerance, o.held)
 	}
-	if len(fresh) > 0 && !g.options.OnlyBlind {
+	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm != burstArm {
 		g.kept = append(g.kept, Entry{r.plan, fresh[:min(len(fresh), maxFeatures)]})
 		if len(g.kept) > 4*maxEntries {
 			g.kept = minimize(g.kept)
 		}
+	}
+}
+
+// addCandidates offers the mutations of a run to the arms that add one change at a time.
+func (g *Guide) addCandidates(r *run) {
+	o, cost := r.observed, r.plan.cost()
+	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]
+	if r.plan.Quiet && o.order != 0 {
+		g.orders[o.order] = true
+	}
+	for _, m := range o.mutations {
+		if repeated {
+			m.weight *= repeatedWeight
+		}
+		if cost == 0 {
+			g.baseline[m.feature] = max(g.baseline[m.feature], m.times)
+		}
+		g.consider(m, r, context)
 	}
 }
 

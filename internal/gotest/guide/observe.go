@@ -28,8 +28,10 @@ func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64
 type Observation struct {
 	features  []Feature
 	mutations []mutation
-	order     uint64 // in which its goroutines ran; 0: not known
-	held      bool   // a goroutine was delayed until a timer fired
+	races     []mutation                  // that a burst can reverse
+	order     uint64                      // in which its goroutines ran; 0: not known
+	held      bool                        // a goroutine was delayed until a timer fired
+	stacks    map[Feature][]overlay.Frame // of its sites, if its plan needs events
 }
 
 // A mutation is a way to continue a run differently.
@@ -49,12 +51,19 @@ type mutation struct {
 	kind       int // of the fault, as a position in trigger.Kinds
 
 	inDependency bool // its sites are lines of dependencies
+	handoff      bool // one of its accesses waits for the other, such as a receive for a close
 }
 
 // A place is a point at which a goroutine can be delayed.
 type place struct {
 	goroutine, point uint32
 	least            overlay.Kind // the shortest delay by which the other goroutine overtakes it
+	from, to         int32        // the positions of the two accesses among the visits
+}
+
+// sameDelay reports whether two places stand for one delay.
+func (p place) sameDelay(other place) bool {
+	return p.goroutine == other.goroutine && p.point == other.point && p.least == other.least
 }
 
 // Observe finds the features of a run, and its mutations. A run that has failed has no mutations: most would only fail
@@ -69,6 +78,10 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 		return o
 	}
 	o.mutations, o.order = findRaces(p, r, moduleSite), r.Order
+	o.races = burstRaces(p, r, o.mutations)
+	if p.described {
+		o.stacks = stacksOf(r)
+	}
 	if p.InDependency || p.cost() == 0 { // Other runs do not pay for a second analysis.
 		for _, m := range findRaces(p, r, dependencySite) {
 			m.inDependency = true

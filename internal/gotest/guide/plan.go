@@ -20,7 +20,13 @@ type Plan struct {
 	Aims   []nodes.Aim `json:"aims,omitempty"`   // in that order, too
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
+
+	generation int // of a burst, from 1; 0 for other plans. No corpus has bursts.
+	described  bool
 }
+
+// NeedsEvents reports whether the run must be described, so that the guide learns the packages of its sites.
+func (p Plan) NeedsEvents() bool { return p.described }
 
 // Delay is an overlay.Delay, as a corpus stores it.
 type Delay struct {
@@ -41,6 +47,8 @@ func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 }
 func (p Plan) cost() int {
 	const class = maxDepth + 1
 	switch {
+	case p.generation > 0:
+		return 3 * class
 	case p.InDependency || p.hasDeadline(): // What these have seen is new to the other arms.
 		return 2*class + p.depth()
 	case !p.Quiet:

@@ -37,7 +37,7 @@ func (c *clock) join(other *clock) {
 // goroutine is what is known of one, up to a visit.
 type goroutine struct {
 	clock   clock
-	slot    int          // 0: it has visited no site yet
+	slot    int          // 0: it has visited no site yet, or has lost its slot
 	awaited uint64       // the object for which it has waited last
 	stall   overlay.Kind // the longest of its delays in this run
 	call    access       // the first point of its latest call of a library
@@ -54,9 +54,11 @@ type access struct {
 type races struct {
 	goroutines map[uint32]*goroutine
 	slots      int
-	signals    map[uint64]*clock   // by object
-	recent     map[uint64][]access // by object
-	visits     map[uint32]int      // by site
+	recycles   bool                   // see assignSlot
+	owners     [clockSlots]*goroutine // of the slots, if they are recycled
+	signals    map[uint64]*clock      // by object
+	recent     map[uint64][]access    // by object
+	visits     map[uint32]int         // by site
 
 	latest  Delay // of the plan
 	resumed int32 // the position at which that one has ended; 0: it has not
@@ -87,8 +89,9 @@ func findRaces(p Plan, r overlay.Result, see view) []mutation {
 	s := races{
 		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
 		visits: map[uint32]int{}, byFeature: map[Feature]int{}, mayHold: p.Quiet && !p.hasDeadline(),
+		recycles: p.generation > 0,
 	}
-	if len(p.Delays) > 0 {
+	if len(p.Delays) > 0 && p.generation == 0 {
 		s.latest = p.Delays[len(p.Delays)-1]
 	}
 	for _, d := range r.Delays {
@@ -166,11 +169,27 @@ func (s *races) noteWaking(call access, position int32) {
 	}
 }
 
+// assignSlot gives a goroutine its slot in the clocks. A big test has hundreds of goroutines, of which most have ended.
+// So in a burst, a goroutine takes over the slot that has been idle longest, and shares none with an active one.
+func (s *races) assignSlot(g *goroutine) {
+	g.slot = 1 + s.slots%(clockSlots-1)
+	s.slots++
+	if !s.recycles {
+		return
+	}
+	if s.owners[g.slot] != nil {
+		idle := slices.MinFunc(s.owners[1:], func(a, b *goroutine) int {
+			return cmp.Compare(a.call.position, b.call.position)
+		})
+		g.slot, idle.slot = idle.slot, 0
+	}
+	s.owners[g.slot] = g
+}
+
 // visitSite compares a visit in the module's code with the earlier ones of its object.
 func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	if g.slot == 0 {
-		g.slot = 1 + s.slots%(clockSlots-1)
-		s.slots++
+		s.assignSlot(g)
 	}
 	if s.resumed == 0 && v.Goroutine == s.latest.Goroutine && v.Point == s.latest.Point {
 		s.resumed = position
@@ -236,6 +255,11 @@ func conflict(first, second shm.Access) bool {
 	return !commute && second != shm.Releases
 }
 
+// isHandoff reports whether one of two accesses waits for the other.
+func isHandoff(a, b shm.Access) bool {
+	return a == shm.Signals && b == shm.Awaits || a == shm.Awaits && b == shm.Signals
+}
+
 // race notes two accesses that could have had the other order. g is the goroutine of the second.
 func (s *races) race(first, second *access, g *goroutine) {
 	least := max(overlay.Yield, g.stall) // of two delayed goroutines, the one with the shorter delay continues first
@@ -265,10 +289,11 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 		s.found = append(s.found, mutation{
 			feature: f, arm: a, weight: accessWeight(*first, least, a),
 			longWeight: accessWeight(*first, least, longArm) * unawaitedWeight,
+			handoff:    isHandoff(first.Access, second.Access),
 		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
 	}
-	m, p := &s.found[at], place{first.Goroutine, first.Point, least}
+	m, p := &s.found[at], place{first.Goroutine, first.Point, least, first.position, second.position}
 	involved := first.Goroutine == s.latest.Goroutine || second.Goroutine == s.latest.Goroutine
 	follows := s.resumed > 0 && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
 	near := proximity(second.position - s.resumed)
@@ -276,7 +301,7 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 		m.follows, m.proximity, m.places, m.seen = true, near, nil, 0
 	}
 	m.times++
-	if follows != m.follows || follows && near < m.proximity/4 || slices.Contains(m.places, p) {
+	if follows != m.follows || follows && near < m.proximity/4 || slices.ContainsFunc(m.places, p.sameDelay) {
 		return
 	}
 	m.seen++

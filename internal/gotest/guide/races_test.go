@@ -27,14 +27,14 @@ func TestRacesAreConflictsWithoutACause(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		visits []shm.Visit
-		want   []place
+		want   []Delay
 	}{
-		"two writes":       {[]shm.Visit{write(1), write(2)}, []place{{1, 1, overlay.Yield}}},
+		"two writes":       {[]shm.Visit{write(1), write(2)}, []Delay{{1, 1, overlay.Yield}}},
 		"one goroutine":    {[]shm.Visit{write(1), touch(1, 2, shm.Writes, 7)}, nil},
 		"two objects":      {[]shm.Visit{write(1), touch(2, 1, shm.Writes, 8)}, nil},
 		"two reads":        {[]shm.Visit{touch(1, 1, shm.Reads, 7), touch(2, 1, shm.Reads, 7)}, nil},
 		"woken by a chain": {[]shm.Visit{write(1), wake(3, 1), wake(2, 3), write(2)}, nil},
-		"woken before":     {[]shm.Visit{wake(2, 1), write(1), write(2)}, []place{{1, 1, overlay.Yield}}},
+		"woken before":     {[]shm.Visit{wake(2, 1), write(1), write(2)}, []Delay{{1, 1, overlay.Yield}}},
 		"waited for": {
 			[]shm.Visit{
 				write(1), {Goroutine: 1, Access: shm.Signals, Object: 9}, touch(2, 1, shm.Awaits, 9),
@@ -42,17 +42,17 @@ func TestRacesAreConflictsWithoutACause(t *testing.T) {
 			}, nil,
 		},
 		"after a timer of 1 ms": {
-			[]shm.Visit{write(1), wake(2, 0), late(write(2), time.Millisecond)}, []place{{1, 1, overlay.MinStall + 4}},
+			[]shm.Visit{write(1), wake(2, 0), late(write(2), time.Millisecond)}, []Delay{{1, 1, overlay.MinStall + 4}},
 		},
 		"after a timer of a minute": {[]shm.Visit{write(1), wake(2, 0), late(write(2), time.Minute)}, nil},
 		"within a library, which is delayed before it is called": {
-			[]shm.Visit{inLibrary(3, 6), inLibrary(4, 7), write(2)}, []place{{1, 3, overlay.Yield}},
+			[]shm.Visit{inLibrary(3, 6), inLibrary(4, 7), write(2)}, []Delay{{1, 3, overlay.Yield}},
 		},
 	} {
-		var got []place
+		var got []Delay
 		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}, moduleSite) {
 			if m.arm != siteArm {
-				got = append(got, m.places...)
+				got = append(got, delaysOf(m)...)
 			}
 		}
 		require.Equal(t, c.want, got, name)
@@ -71,16 +71,16 @@ func TestDependencyRacesAtItsOwnLines(t *testing.T) {
 	r := overlay.Result{Visits: []shm.Visit{
 		inDependency(1, 3, 5, 6), inDependency(1, 4, 5, 7), inDependency(2, 1, 0, 7),
 	}}
-	pairs := func(see view) (places []place) {
+	pairs := func(see view) (places []Delay) {
 		for _, m := range findRaces(Plan{}, r, see) {
 			if m.arm == pairArm {
-				places = append(places, m.places...)
+				places = append(places, delaysOf(m)...)
 			}
 		}
 		return places
 	}
 	require.Empty(t, pairs(moduleSite))
-	require.Equal(t, []place{{1, 4, overlay.Yield}}, pairs(dependencySite))
+	require.Equal(t, []Delay{{1, 4, overlay.Yield}}, pairs(dependencySite))
 }
 
 func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
@@ -88,16 +88,24 @@ func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
 		touch(1, 1, shm.Writes, 7), touch(1, 2, shm.Writes, 7), touch(1, 3, shm.Writes, 7), touch(1, 4, shm.Writes, 7),
 	}}
 	r.Visits[1].Timer, r.Visits[2].Timer = 9, 9
-	weights := func(p Plan) map[place]float64 {
-		weights := map[place]float64{}
+	weights := func(p Plan) map[Delay]float64 {
+		weights := map[Delay]float64{}
 		for _, m := range findRaces(p, r, moduleSite) {
 			if m.arm == deadlineArm {
-				weights[m.places[0]] = m.weight
+				weights[delaysOf(m)[0]] = m.weight
 			}
 		}
 		return weights
 	}
-	require.Equal(t, map[place]float64{{1, 2, overlay.Deadline}: firstStepWeight, {1, 3, overlay.Deadline}: 1},
+	require.Equal(t, map[Delay]float64{{1, 2, overlay.Deadline}: firstStepWeight, {1, 3, overlay.Deadline}: 1},
 		weights(Plan{Quiet: true}))
 	require.Empty(t, weights(Plan{Quiet: true, Delays: []Delay{{1, 1, overlay.Deadline}}}), "a run has only one")
+}
+
+// delaysOf returns the shortest delay for each place of a mutation.
+func delaysOf(m mutation) (delays []Delay) {
+	for _, p := range m.places {
+		delays = append(delays, Delay{p.goroutine, p.point, p.least})
+	}
+	return delays
 }

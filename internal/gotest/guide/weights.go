@@ -18,6 +18,7 @@ var armWeights = [arms]float64{
 	pairArm:  4, // Most bugs of one process are races in the module's own code.
 	aimArm:   2, // Only clusters have these.
 	longArm:  2, // The user has asked for these.
+	burstArm: 4, // Only big tests have these.
 
 	// These two compete only with blindArm, for its runs.
 	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
@@ -58,6 +59,8 @@ const (
 	distantWeight = 1.0 / 3
 	// unawaitedWeight applies to a long delay at a site that wakes no goroutine, so that no timeout may depend on it.
 	unawaitedWeight = 1.0 / 6
+	// otherPackageWeight applies in a burst to a race outside of the package under test, which has tests of its own.
+	otherPackageWeight = 0.25
 	// firstStepWeight applies to a deadline that passes before the goroutine's first step, and so not between two.
 	firstStepWeight = 0.25
 )
