@@ -100,6 +100,7 @@ static bool forget(int fd) {
 void flush_closes(void) { submit(NULL, (struct request){.kind = FLUSH}); }
 
 long close_descriptor(int fd) {
+	close_timers(fd, fd);
 	if (is_own(fd)) return -EBADF;
 	if (descriptor(fd)->kind == UNKNOWN) return KERNEL(close, fd);
 	long result = KERNEL(close, fd);
@@ -111,6 +112,7 @@ long close_descriptor(int fd) {
 long close_descriptors(unsigned first, unsigned last, int flags) {
 	const unsigned below = OWN_FDS - 1, above = OWN_FDS + OWN_COUNT;
 	if (first > last || flags & ~(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE)) return -EINVAL;
+	if (!flags) close_timers(first, last);
 	long error = 0;
 	if (first <= below) error = KERNEL(close_range, first, last < below ? last : below, flags);
 	if (!error && last >= above) error = KERNEL(close_range, first > above ? first : above, last, flags);
@@ -135,6 +137,7 @@ long duplicate_descriptor(struct call *c) { return copy_entry(c->a[0], pass(c));
 long replace_descriptor(struct call *c) {
 	int from = c->a[0], to = c->a[1];
 	if (is_own(to)) return refuse_call(EBADF, "dup2 to a descriptor of the simulation", to, -1);
+	if (from != to) close_timers(to, to);
 	descriptor(to); // identifies it while it is still open
 	long result = pass(c);
 	if (result < 0 || from == to) return result;

@@ -124,8 +124,6 @@ long real_path_of(int fd, char into[PATH_MAX]);
 const char *guest_name(const char *real, enum layer *layer);
 const char *rest_below(const char *path, const char *folder);
 
-// layers.c
-
 // The folder of the test is read through a descriptor, because the user of guests may not enter the folders above it.
 #define TEST_FOLDER "/proc/self/fd/1007"
 _Static_assert(OWN(TEST_FOLDER_FD) == 1007, "TEST_FOLDER names it");
@@ -176,15 +174,8 @@ long read_link(int base, const char *text, char *into, int size);
 // file_list.c
 long list_folder(int fd, char *into, unsigned size);
 
-// file_attributes.c
-long attribute_call(struct call *c);
-
 // file_data.c
 void record_size(const struct stat *status);
-long data_call(struct call *c);
-
-// file_sync.c
-long sync_call(struct call *c);
 
 // file_control.c
 void set_emulated(int fd, int flags);
@@ -192,7 +183,6 @@ long lock_file(struct call *c);
 
 // user.c
 long open_accounts(const char *name, int flags); // NOT_MINE for other files than /etc/passwd and /etc/group
-long user_call(struct call *c);
 
 #pragma GCC visibility pop
 #endif

@@ -1,24 +1,8 @@
 // Calls that change the permissions, the owner, the time or the extended attributes of a file.
-#include "disk.h"
+#include "calls.h"
 
 #include <sys/time.h>
 #include <utime.h>
-
-#ifndef SYS_fchmodat2
-#define SYS_fchmodat2 452 // on all architectures
-#endif
-
-// A target is what a call is about, as the arguments of fstatat name it.
-struct target {
-	int base;
-	const char *text;
-	int flags;
-};
-
-static struct target by_name(long text) { return (struct target){AT_FDCWD, (char *)text, 0}; }
-static struct target by_link(long text) { return (struct target){AT_FDCWD, (char *)text, AT_SYMLINK_NOFOLLOW}; }
-static struct target by_descriptor(int fd) { return (struct target){fd < 0 ? -1 : fd, "", AT_EMPTY_PATH}; }
-static struct target at(int base, long text, int flags) { return (struct target){base, (char *)text, flags}; }
 
 static long find(struct target t) { return find_target(&first_path, t.base, t.text, t.flags); }
 
@@ -36,7 +20,7 @@ static void record_mode_and_time(struct path *p) {
 	record(r, "", "", NULL);
 }
 
-static long change_mode(struct target t, int mode) {
+long change_mode(struct target t, int mode) {
 	struct path *p = &first_path;
 	long error = find(t);
 	if (error || !is_kept(p)) return error;
@@ -47,7 +31,7 @@ static long change_mode(struct target t, int mode) {
 	return end_change(error);
 }
 
-static long change_owner(struct target t, int user, int group) {
+long change_owner(struct target t, int user, int group) {
 	bool stays = (user == -1 || user == GUEST_USER) && (group == -1 || group == GUEST_USER);
 	long error = find(t) ?: stays ? 0 : -EPERM;
 	if (!error && is_kept(&first_path)) touch_status(&first_path.status);
@@ -59,7 +43,7 @@ static bool is_valid(struct timespec t) {
 }
 
 // change_time sets the time of modification, which is also shown as that of the latest access.
-static long change_time(struct target t, const struct timespec given[2]) {
+long change_time(struct target t, const struct timespec given[2]) {
 	struct path *p = &first_path;
 	long error = find(t);
 	if (!error && given && !(is_valid(given[0]) && is_valid(given[1]))) error = -EINVAL;
@@ -82,20 +66,18 @@ static long change_time(struct target t, const struct timespec given[2]) {
 	return end_change(0);
 }
 
-#ifdef SYS_utimes
-static long change_time_in_microseconds(struct target t, const struct timeval given[2]) {
+long change_time_in_microseconds(struct target t, const struct timeval given[2]) {
 	if (!given) return change_time(t, NULL);
 	struct timespec times[2] = {{given[0].tv_sec, given[0].tv_usec * 1000}, {given[1].tv_sec, given[1].tv_usec * 1000}};
 	return change_time(t, times);
 }
 
-static long change_time_in_seconds(struct target t, const struct utimbuf *given) {
+long change_time_in_seconds(struct target t, const struct utimbuf *given) {
 	return change_time(t, given ? (struct timespec[2]){{given->actime, 0}, {given->modtime, 0}} : NULL);
 }
-#endif
 
 // change_extended is setxattr, or removexattr. a has the arguments of the call.
-static long change_extended(struct target t, const long *a, bool sets) {
+long change_extended(struct target t, const long *a, bool sets) {
 	struct path *p = &first_path;
 	long error = find(t) ?: is_kept(p) ? copy_to_disk(p) : -EOPNOTSUPP;
 	if (error) return error;
@@ -110,44 +92,10 @@ static long change_extended(struct target t, const long *a, bool sets) {
 }
 
 // read_extended is getxattr, or listxattr. Only files on the disk have attributes.
-static long read_extended(struct target t, const long *a, bool lists) {
+long read_extended(struct target t, const long *a, bool lists) {
 	struct path *p = &first_path;
 	long error = find(t);
 	if (error || p->layer != IN_DISK) return error ?: lists ? 0 : -ENODATA;
 	long number = follows(p) ? (lists ? SYS_listxattr : SYS_getxattr) : (lists ? SYS_llistxattr : SYS_lgetxattr);
 	return kernel(number, (long)on_machine(p), a[1], a[2], a[3], 0, 0);
-}
-
-long attribute_call(struct call *c) {
-	const long *a = c->a;
-	switch (c->number) {
-#ifdef SYS_open
-	case SYS_chmod: return change_mode(by_name(a[0]), a[1]);
-	case SYS_chown: return change_owner(by_name(a[0]), a[1], a[2]);
-	case SYS_lchown: return change_owner(by_link(a[0]), a[1], a[2]);
-	case SYS_utime: return change_time_in_seconds(by_name(a[0]), (void *)a[1]);
-	case SYS_utimes: return change_time_in_microseconds(by_name(a[0]), (void *)a[1]);
-	case SYS_futimesat:
-		return change_time_in_microseconds(a[1] ? at(a[0], a[1], 0) : by_descriptor(a[0]), (void *)a[2]);
-#endif
-	case SYS_fchmod: return change_mode(by_descriptor(a[0]), a[1]);
-	case SYS_fchmodat: return change_mode(at(a[0], a[1], 0), a[2]);
-	case SYS_fchmodat2: return change_mode(at(a[0], a[1], a[3]), a[2]);
-	case SYS_fchown: return change_owner(by_descriptor(a[0]), a[1], a[2]);
-	case SYS_fchownat: return change_owner(at(a[0], a[1], a[4]), a[2], a[3]);
-	case SYS_utimensat: return change_time(a[1] ? at(a[0], a[1], a[3]) : by_descriptor(a[0]), (void *)a[2]);
-	case SYS_setxattr: return change_extended(by_name(a[0]), a, true);
-	case SYS_lsetxattr: return change_extended(by_link(a[0]), a, true);
-	case SYS_fsetxattr: return change_extended(by_descriptor(a[0]), a, true);
-	case SYS_removexattr: return change_extended(by_name(a[0]), a, false);
-	case SYS_lremovexattr: return change_extended(by_link(a[0]), a, false);
-	case SYS_fremovexattr: return change_extended(by_descriptor(a[0]), a, false);
-	case SYS_getxattr: return read_extended(by_name(a[0]), a, false);
-	case SYS_lgetxattr: return read_extended(by_link(a[0]), a, false);
-	case SYS_fgetxattr: return read_extended(by_descriptor(a[0]), a, false);
-	case SYS_listxattr: return read_extended(by_name(a[0]), a, true);
-	case SYS_llistxattr: return read_extended(by_link(a[0]), a, true);
-	case SYS_flistxattr: return read_extended(by_descriptor(a[0]), a, true);
-	}
-	return NOT_MINE;
 }

@@ -1,11 +1,11 @@
 // Calls that read or change the content of a file.
-#include "disk.h"
+#include "calls.h"
 
 #include <linux/falloc.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum { MAX_RECORD_DATA = 1 << 20, AT_POSITION = -1 };
+enum { MAX_RECORD_DATA = 1 << 20 };
 
 static bool is_file(int fd) { return descriptor(fd)->kind == PLAIN || descriptor(fd)->kind == ON_DISK; }
 
@@ -23,7 +23,7 @@ static long read_random(const struct iovec *parts, int count) {
 	return total;
 }
 
-static long read_file(struct call *c, const struct iovec *parts, int count) {
+long read_file(struct call *c, const struct iovec *parts, int count) {
 	if (descriptor(c->a[0])->kind == RANDOM) return read_random(parts, count);
 	if (!(disk->failing || disk->slow) || !is_disk_file(file_of(c->a[0]))) return pass(c);
 	long result = disk_fails() ? -EIO : pass(c);
@@ -96,7 +96,7 @@ static long print(struct call *c) {
 	return result;
 }
 
-static long write_file(struct call *c, const struct iovec *parts, int count, off_t offset, int flags) {
+long write_file(struct call *c, const struct iovec *parts, int count, off_t offset, int flags) {
 	struct write w = {.fd = c->a[0], .offset = offset, .flags = flags};
 	if (!is_disk_file(file_of(w.fd))) return print(c);
 	if (file_of(w.fd)->is_log) await_commit();
@@ -112,14 +112,14 @@ static long write_file(struct call *c, const struct iovec *parts, int count, off
 	return end_change(written);
 }
 
-static long write_with_flags(struct call *c) {
+long write_with_flags(struct call *c) {
 	struct call unsynced = *c;
 	unsynced.a[5] &= ~(RWF_SYNC | RWF_DSYNC);
 	return write_file(&unsynced, (struct iovec *)c->a[1], c->a[2], c->a[3], c->a[5]);
 }
 
 // copy_data is a call by which the kernel copies from one file to another. The host reads the result.
-static long copy_data(struct call *c, int from, int to, const off_t *offset, size_t size) {
+long copy_data(struct call *c, int from, int to, const off_t *offset, size_t size) {
 	struct write w = {.fd = to, .offset = offset ? *offset : AT_POSITION, .size = size};
 	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then read and write
 	if (!is_disk_file(file_of(to))) return print(c);
@@ -134,7 +134,7 @@ static long copy_data(struct call *c, int from, int to, const off_t *offset, siz
 }
 
 // copy_range does not depend on which layers the machine has on one file system.
-static long copy_range(struct call *c) {
+long copy_range(struct call *c) {
 	int from = c->a[0], to = c->a[2];
 	bool has_both = file_of(from)->layer == IN_DISK && file_of(to)->layer == IN_DISK;
 	if (!has_both && file_of(from)->is_regular && file_of(to)->is_regular) return -EXDEV;
@@ -147,7 +147,7 @@ void record_size(const struct stat *status) {
 	record((struct record){.kind = RESIZED, .file = status->st_ino, .length = status->st_size}, "", "", NULL);
 }
 
-static long resize_file(struct call *c) {
+long resize_file(struct call *c) {
 	struct stat status;
 	if (!is_disk_file(file_of(c->a[0]))) return pass(c);
 	begin_operation("a change of the size of ", c->a[0]);
@@ -156,7 +156,7 @@ static long resize_file(struct call *c) {
 	return end_change(error);
 }
 
-static long resize_path(const char *text, off_t size) {
+long resize_path(const char *text, off_t size) {
 	struct path *p = &first_path;
 	if (size < 0) return -EINVAL;
 	long error = find_existing(p, AT_FDCWD, text, FOLLOW);
@@ -169,7 +169,7 @@ static long resize_path(const char *text, off_t size) {
 }
 
 // allocate is fallocate, with the modes that do not move data.
-static long allocate(struct call *c) {
+long allocate(struct call *c) {
 	enum { ZEROES = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE };
 	int fd = c->a[0], mode = c->a[1];
 	struct stat status;
@@ -184,36 +184,10 @@ static long allocate(struct call *c) {
 }
 
 // seek shows no holes, since each file system has others.
-static long seek(struct call *c) {
+long seek(struct call *c) {
 	int fd = c->a[0], whence = c->a[2];
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || !file_of(fd)->is_regular) return pass(c);
 	off_t size = size_of(fd);
 	if (c->a[1] < 0 || c->a[1] >= size) return -ENXIO;
 	return KERNEL(lseek, fd, whence == SEEK_DATA ? c->a[1] : size, SEEK_SET);
-}
-
-long data_call(struct call *c) {
-	const long *a = c->a;
-	struct iovec one = {(void *)a[1], a[2]}, *several = (struct iovec *)a[1];
-	switch (c->number) {
-	case SYS_read:
-	case SYS_pread64: return read_file(c, &one, 1);
-	case SYS_readv:
-	case SYS_preadv:
-	case SYS_preadv2: return read_file(c, several, a[2]);
-	case SYS_write: return write_file(c, &one, 1, AT_POSITION, 0);
-	case SYS_writev: return write_file(c, several, a[2], AT_POSITION, 0);
-	case SYS_pwrite64: return write_file(c, &one, 1, a[3], 0);
-	case SYS_pwritev: return write_file(c, several, a[2], a[3], 0);
-	case SYS_pwritev2: return write_with_flags(c);
-	case SYS_sendfile: return copy_data(c, a[1], a[0], NULL, a[3]);
-	case SYS_copy_file_range: return copy_range(c);
-	case SYS_ftruncate: return resize_file(c);
-	case SYS_truncate: return resize_path((char *)a[0], a[1]);
-	case SYS_fallocate: return allocate(c);
-	case SYS_lseek: return seek(c);
-	case SYS_fadvise64:
-	case SYS_readahead: return 0;
-	}
-	return NOT_MINE;
 }

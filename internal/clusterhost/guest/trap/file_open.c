@@ -62,7 +62,7 @@ static long open_again(struct path *p, int flags) {
 	if (S_ISREG(p->status.st_mode) && p->status.st_nlink == 0) // a file in memory
 		return opened(KERNEL(openat, AT_FDCWD, p->lower, flags & ~O_CREAT), IN_DESCRIPTOR);
 	struct call duplicate = {SYS_fcntl, {p->fd, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD}, NULL};
-	return socket_call(&duplicate);
+	return control_descriptor(&duplicate);
 }
 
 // has_had_writer reports whether a process has opened a named pipe for writing, given its end that does not block.

@@ -1,6 +1,6 @@
 // Syncs, and files that a guest changes through its memory. The host finds such changes by reading the file: when it is
 // synced, and when the power fails.
-#include "disk.h"
+#include "calls.h"
 
 #include <sys/mman.h>
 
@@ -35,7 +35,7 @@ static long sync_part(const struct shown_file *file, int fd, uint64_t offset, ui
 	return finish_sync(r);
 }
 
-static long sync_file(int fd, int mode) {
+long sync_file(int fd, int mode) {
 	const struct open_file *f = file_of(fd);
 	if (f->layer == IN_DISK) return sync_part(f->shown, fd, 0, WHOLE_FILE, mode);
 	struct stat status;
@@ -46,7 +46,7 @@ static long sync_file(int fd, int mode) {
 	return sync_part(shown_file_of(&p->status), fd, 0, WHOLE_FILE, mode);
 }
 
-static long sync_disk(void) {
+long sync_disk(void) {
 	struct record r = {.kind = ALL_SYNCED, .number = begin_sync("a sync of all files", NO_FILE)};
 	for (uint32_t i = 0; guest_disk->has_maps && i < guest_disk->used_files; i++) {
 		const struct shown_file *file = &guest_disk->files[i];
@@ -55,21 +55,21 @@ static long sync_disk(void) {
 	return finish_sync(r);
 }
 
-// map_file is mmap, for a mapping that is or may become a way to change a file on the disk.
-static long map_file(struct call *c) {
+// prepare_mapping precedes mmap. It notes a mapping that is or may become a way to change a file on the disk.
+long prepare_mapping(struct call *c) {
 	int protection = c->a[2], flags = c->a[3], fd = c->a[4];
-	if (flags & MAP_ANONYMOUS || !(flags & MAP_SHARED)) return NOT_MINE;
+	if (flags & MAP_ANONYMOUS || !(flags & MAP_SHARED)) return 0;
 	if (flags & MAP_SYNC) return -EOPNOTSUPP; // the disk is no persistent memory
 	const struct open_file *f = file_of(fd);
 	struct stat status;
-	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return NOT_MINE;
+	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return 0;
 	if (protection & PROT_WRITE) touch(f->shown);
 	else f->shown->modified = modified_time(&status, IN_DISK);
 	f->shown->has_time = true; // the kernel gives it the real time at each first write to a page
 	if (!f->shown->is_mapped) record((struct record){.kind = CHANGED, .file = f->shown->inode}, "", "", NULL);
 	f->shown->is_mapped = true;
 	guest_disk->has_maps = true;
-	return NOT_MINE;
+	return 0;
 }
 
 // A line of /proc/self/maps. The kernel's list is right after each munmap, mremap and fork.
@@ -125,7 +125,7 @@ static const struct shown_file *mapped_file(uint64_t inode) {
 	return NULL;
 }
 
-static long sync_memory(uint64_t address, uint64_t length, int flags) {
+long sync_memory(uint64_t address, uint64_t length, int flags) {
 	if (flags & MS_SYNC && flags & MS_ASYNC) return -EINVAL;
 	long error = KERNEL(msync, address, length, flags & ~MS_SYNC); // it only checks the arguments
 	if (!(flags & MS_SYNC) || !guest_disk->has_maps) return error;
@@ -139,20 +139,4 @@ static long sync_memory(uint64_t address, uint64_t length, int flags) {
 	return error;
 }
 
-static long check_descriptor(int fd) { return KERNEL(fcntl, fd, F_GETFD) < 0 ? -EBADF : 0; }
-
-long sync_call(struct call *c) {
-	const long *a = c->a;
-	switch (c->number) {
-	case SYS_fsync: return sync_file(a[0], SYNC_ALL);
-	case SYS_fdatasync: return sync_file(a[0], SYNC_DATA);
-	case SYS_syncfs: return check_descriptor(a[0]) ?: sync_disk();
-	case SYS_sync:
-		sync_disk(); // it reports no error
-		return 0;
-	case SYS_sync_file_range: return check_descriptor(a[0]); // it promises nothing
-	case SYS_mmap: return map_file(c);
-	case SYS_msync: return sync_memory(a[0], a[1], a[2]);
-	}
-	return NOT_MINE;
-}
+long check_descriptor(int fd) { return KERNEL(fcntl, fd, F_GETFD) < 0 ? -EBADF : 0; }

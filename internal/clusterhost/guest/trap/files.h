@@ -13,7 +13,6 @@ struct open_file {
 };
 
 void start_disk(void);
-long file_call(struct call *c);
 
 // control_file is fcntl, for the flags and the locks of a file.
 long control_file(struct call *c);

@@ -1,5 +1,5 @@
 // Futexes, on which all locks, conditions and semaphores of threads rest; see futex(2).
-#include "trap.h"
+#include "calls.h"
 
 #include <linux/futex.h>
 
@@ -57,8 +57,7 @@ static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint3
 	return result;
 }
 
-long futex_call(struct call *c) {
-	if (c->number != SYS_futex) return NOT_MINE;
+long control_futex(struct call *c) {
 	int operation = (int)c->a[1] & FUTEX_CMD_MASK;
 	int clock = c->a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 	bool private = c->a[1] & FUTEX_PRIVATE_FLAG;

@@ -1,6 +1,6 @@
 // Memory is real. Segments of System V would outlive a guest that is killed, so they are shared mappings, which only
 // the process that has created them and its children know.
-#include "trap.h"
+#include "calls.h"
 
 #include <sys/mman.h>
 #include <sys/shm.h>
@@ -15,7 +15,7 @@ static struct segment *segment_of(int id) {
 	return id >= 0 && id < (int)COUNT(segments) && segments[id].address ? &segments[id] : NULL;
 }
 
-static long get_segment(key_t key, size_t size, int flags) {
+long get_segment(key_t key, size_t size, int flags) {
 	int unused = -1;
 	for (int id = COUNT(segments) - 1; id >= 0; id--) {
 		if (!segment_of(id)) unused = id;
@@ -30,7 +30,7 @@ static long get_segment(key_t key, size_t size, int flags) {
 }
 
 // control_segment keeps the mapping of a segment that is removed, because it may still be attached.
-static long control_segment(int id, int command, struct shmid_ds *status) {
+long control_segment(int id, int command, struct shmid_ds *status) {
 	struct segment *s = segment_of(id);
 	if (!s) return -EINVAL;
 	if (command == IPC_RMID) *s = (struct segment){0};
@@ -39,31 +39,21 @@ static long control_segment(int id, int command, struct shmid_ds *status) {
 	return 0;
 }
 
-long memory_call(struct call *c) {
+long attach_segment(int id, long address) {
+	if (address) return refuse_call(EINVAL, "shmat at a given address", -1, -1);
+	return segment_of(id) ? segment_of(id)->address : -EINVAL;
+}
+
+// advise_memory frees pages at once that are only offered. The kernel would decide when it takes them.
+long advise_memory(struct call *c) {
+	if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
+	return pass(c);
+}
+
+// get_residence is mincore. All pages seem to be in memory.
+long get_residence(struct call *c) {
 	enum { PAGE = 4096 };
-	long error;
-	switch (c->number) {
-	case SYS_mmap: case SYS_munmap: case SYS_mprotect: case SYS_mremap: case SYS_brk:
-		return pass(c);
-	case SYS_madvise: // The kernel would decide when it takes pages that are only offered.
-		if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
-		return pass(c);
-	case SYS_mincore:
-		error = pass(c);
-		if (!error) memset((void *)c->a[2], 1, (c->a[1] + PAGE - 1) / PAGE);
-		return error;
-	case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall:
-		return 0;
-	case SYS_shmget:
-		return get_segment(c->a[0], c->a[1], c->a[2]);
-	case SYS_shmat:
-		if (c->a[1]) return refuse_call(EINVAL, "shmat at a given address", -1, -1);
-		return segment_of(c->a[0]) ? segment_of(c->a[0])->address : -EINVAL;
-	case SYS_shmdt:
-		return 0;
-	case SYS_shmctl:
-		return control_segment(c->a[0], c->a[1] & 0xff, (void *)c->a[2]);
-	default:
-		return NOT_MINE;
-	}
+	long error = pass(c);
+	if (!error) memset((void *)c->a[2], 1, (c->a[1] + PAGE - 1) / PAGE);
+	return error;
 }

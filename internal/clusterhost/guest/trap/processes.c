@@ -1,6 +1,6 @@
 // Processes are real. The guest sees IDs and groups of its own, and can signal only its own processes. Really they all
 // stay in the group of the first one, by which the host kills them.
-#include "trap.h"
+#include "calls.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -60,7 +60,7 @@ static long start_process(struct call *c, struct task *t) {
 	return 0;
 }
 
-static long start_task(struct call *c) {
+long start_task(struct call *c) {
 	struct task *t = new_task();
 	if (!t) return -EAGAIN;
 	long result = c->a[0] & CLONE_THREAD ? start_thread(c, t) : start_process(c, t);
@@ -98,7 +98,7 @@ static long await_child(struct call *c, int32_t wanted, int options, struct chil
 	}
 }
 
-static long wait_for_status(struct call *c) {
+long wait_for_status(struct call *c) {
 	struct child *child = NULL;
 	long error = await_child(c, c->a[0], c->a[2], &child);
 	if (!child) return error;
@@ -109,7 +109,7 @@ static long wait_for_status(struct call *c) {
 	return id;
 }
 
-static long wait_for_info(struct call *c) {
+long wait_for_info(struct call *c) {
 	int type = c->a[0], options = c->a[3];
 	if (type > P_PGID || !(options & WEXITED))
 		return refuse_call(EINVAL, "waitid with type and options", type, options);
@@ -143,7 +143,7 @@ static long signal_task(const struct task *t, bool whole_process, int signal) {
 	return error;
 }
 
-static long signal_processes(int32_t wanted, int signal) {
+long signal_processes(int32_t wanted, int signal) {
 	long result = -ESRCH;
 	EACH_CHILD(child) { // One that has exited still exists until it is waited for.
 		if (child->id && child->id == wanted && find_process(child->parent)) result = 0;
@@ -155,14 +155,14 @@ static long signal_processes(int32_t wanted, int signal) {
 	return result;
 }
 
-static long signal_thread(int32_t id, int signal) {
+long signal_thread(int32_t id, int signal) {
 	EACH_TASK(t) {
 		if (t->id == id) return signal_task(t, false, signal);
 	}
 	return -ESRCH;
 }
 
-static long set_group(int32_t id, int32_t group) {
+long set_group(int32_t id, int32_t group) {
 	struct task *t = id ? find_process(id) : process;
 	if (!t) return -ESRCH;
 	t->group = group ? group : t->id;
@@ -172,45 +172,9 @@ static long set_group(int32_t id, int32_t group) {
 	return 0;
 }
 
-long process_call(struct call *c) {
-	const struct task *t;
-	switch (c->number) {
-#ifdef SYS_fork
-	case SYS_fork: case SYS_vfork:
-		c->a[0] = c->a[1] = 0;
-		return start_task(c);
-	case SYS_getpgrp:
-		return process->group;
-#endif
-	case SYS_clone:
-		return start_task(c);
-	case SYS_execve:
-		return execute(c);
-	case SYS_exit_group:
-		return pass(c);
-	case SYS_wait4:
-		return wait_for_status(c);
-	case SYS_waitid:
-		return wait_for_info(c);
-	case SYS_getpid:
-		return process->id;
-	case SYS_getppid:
-		return find_process(process->parent) ? process->parent : 1;
-	case SYS_getpgid: case SYS_getsid: // Without terminals, a session is no more than a group.
-		t = (int)c->a[0] ? find_process(c->a[0]) : process;
-		return t ? t->group : -ESRCH;
-	case SYS_setpgid:
-		return set_group(c->a[0], c->a[1]);
-	case SYS_setsid:
-		set_group(0, 0);
-		return process->id;
-	case SYS_kill:
-		return signal_processes(c->a[0], c->a[1]);
-	case SYS_tkill:
-		return signal_thread(c->a[0], c->a[1]);
-	case SYS_tgkill:
-		return signal_thread(c->a[1], c->a[2]);
-	default:
-		return NOT_MINE;
-	}
+long get_group(int32_t id) {
+	const struct task *t = id ? find_process(id) : process;
+	return t ? t->group : -ESRCH;
 }
+
+long get_parent(void) { return find_process(process->parent) ? process->parent : 1; }

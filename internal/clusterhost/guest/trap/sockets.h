@@ -42,9 +42,6 @@ struct transfer {
 	size_t size, done;
 };
 
-// socket_calls.c
-long socket_call(struct call *c);
-
 // descriptors.c
 struct descriptor *descriptor(long fd);
 long set_kind(long fd, enum fd_kind kind);
@@ -89,7 +86,6 @@ long transfer_unix(struct transfer *t);
 int64_t unix_patience(int fd, enum direction direction);
 long open_unix(int type, int protocol);
 long open_unix_pair(int type, int protocol, int ends[2]);
-long unix_call(struct call *c);
 
 // sockets.c
 struct socket *socket_of(int fd); // NULL unless it is simulated
@@ -105,7 +101,6 @@ long submit(const struct socket *s, struct request request);
 long read_address(const struct socket *s, const void *address, socklen_t size, struct endpoint *into);
 long write_address(const struct socket *s, const struct endpoint *e, void *into, socklen_t *size);
 long copy_result(void *into, socklen_t *room, const void *value, socklen_t size);
-long simulated_call(struct call *c, struct socket *s);
 
 // tcp.c
 short tcp_events(struct socket *s);

@@ -114,6 +114,7 @@ static struct socket *first_in_queue(const struct socket *listener) {
 }
 
 long accept_tcp(struct call *c, struct socket *listener, int flags) {
+	if (listener->protocol != TCP) return -EOPNOTSUPP;
 	if (flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) return -EINVAL;
 	struct wait w = {.fd = c->a[0], .direction = READING, .socket = listener};
 	while (!listener->queued) {

@@ -1,5 +1,5 @@
 // Threads are real, but have IDs that are the same in each run.
-#include "trap.h"
+#include "calls.h"
 
 #include <linux/futex.h>
 #include <sched.h>
@@ -35,7 +35,7 @@ static bool has_other_threads(void) {
 	return false;
 }
 
-static _Noreturn void end_thread(int code) {
+_Noreturn void end_thread(int code) {
 	if (cleared_at_exit) {
 		*cleared_at_exit = 0;
 		wake_futex((uint64_t)cleared_at_exit, false, INT_MAX, FUTEX_BITSET_MATCH_ANY);
@@ -48,23 +48,4 @@ static _Noreturn void end_thread(int code) {
 	if (process->object == CHILDREN) process->state = READY;
 	self->state = FREE;
 	end_turn_and_exit();
-}
-
-long thread_call(struct call *c) {
-	switch (c->number) {
-	case SYS_exit:
-		end_thread(c->a[0]);
-	case SYS_set_tid_address:
-		cleared_at_exit = (int *)c->a[0];
-		return self->id;
-	case SYS_gettid:
-		return self->id;
-	case SYS_sched_yield:
-		yield();
-		return 0;
-	case SYS_set_robust_list: // The kernel would compare the real ID with those in mutexes.
-		return 0;
-	default:
-		return NOT_MINE;
-	}
 }

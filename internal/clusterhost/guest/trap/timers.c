@@ -1,6 +1,6 @@
 // The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the
 // first one is due.
-#include "trap.h"
+#include "calls.h"
 
 #include <poll.h>
 #include <sys/time.h>
@@ -86,7 +86,7 @@ static int64_t time_left(const struct timer *t) {
 }
 
 // set_timer also tells the old setting. Both may be NULL.
-static long set_timer(struct timer *t, bool absolute, const struct itimerspec *wanted, struct itimerspec *old) {
+long set_timer(struct timer *t, bool absolute, const struct itimerspec *wanted, struct itimerspec *old) {
 	if (!t) return -EINVAL;
 	struct itimerspec before = {timespec_of(t->interval), timespec_of(time_left(t))};
 	if (wanted) {
@@ -103,12 +103,18 @@ static long set_timer(struct timer *t, bool absolute, const struct itimerspec *w
 static struct timespec precise(struct timeval t) { return (struct timespec){t.tv_sec, t.tv_usec * 1000}; }
 static struct timeval coarse(struct timespec t) { return (struct timeval){t.tv_sec, t.tv_nsec / 1000}; }
 
-static long set_alarm(int which, const struct itimerval *wanted, struct itimerval *old) {
+long set_alarm(int which, const struct itimerval *wanted, struct itimerval *old) {
 	struct itimerspec setting = {0}, before = {0};
 	if (wanted) setting = (struct itimerspec){precise(wanted->it_interval), precise(wanted->it_value)};
 	if (which == ITIMER_REAL) set_timer(timers, false, wanted ? &setting : NULL, &before); // No CPU time passes.
 	if (old) *old = (struct itimerval){coarse(before.it_interval), coarse(before.it_value)};
 	return 0;
+}
+
+long set_alarm_in_seconds(unsigned seconds) {
+	long left = (time_left(timers) + SECOND - 1) / SECOND;
+	set_timer(timers, false, &(struct itimerspec){.it_value = {seconds, 0}}, NULL);
+	return left;
 }
 
 static struct timer *new_timer(enum timer_kind kind, int clock) {
@@ -120,18 +126,18 @@ static struct timer *new_timer(enum timer_kind kind, int clock) {
 	return &timers[i];
 }
 
-static long delete_timer(struct timer *t) {
+long delete_timer(struct timer *t) {
 	if (!t) return -EINVAL;
 	t->kind = UNUSED;
 	tell_host();
 	return 0;
 }
 
-static struct timer *posix_timer(int id) {
+struct timer *posix_timer(int id) {
 	return id >= 0 && id < used_timers && timers[id].kind == POSIX ? &timers[id] : NULL;
 }
 
-static long create_posix_timer(int clock, const struct sigevent *event, int *id) {
+long create_posix_timer(int clock, const struct sigevent *event, int *id) {
 	struct timer *t = new_timer(POSIX, clock);
 	if (!t) return refuse_call(EAGAIN, "more timers than", COUNT(timers), -1);
 	*id = t - timers;
@@ -142,7 +148,7 @@ static long create_posix_timer(int clock, const struct sigevent *event, int *id)
 	return 0;
 }
 
-static long create_descriptor(int clock, int flags) {
+long create_timer_descriptor(int clock, int flags) {
 	struct timer *t = new_timer(DESCRIPTOR, clock);
 	if (!t) return refuse_call(EMFILE, "more timers than", COUNT(timers), -1);
 	t->fd = set_kind(KERNEL(eventfd2, 0, flags), PIPE);
@@ -150,7 +156,7 @@ static long create_descriptor(int clock, int flags) {
 	return t->fd;
 }
 
-static long set_descriptor(int fd, int flags, const struct itimerspec *wanted, struct itimerspec *old) {
+long set_timer_descriptor(int fd, int flags, const struct itimerspec *wanted, struct itimerspec *old) {
 	EACH_TIMER(t) {
 		if (t->kind != DESCRIPTOR || t->fd != fd) continue;
 		if (wanted && KERNEL(ppoll, (&(struct pollfd){fd, POLLIN, 0}), 1, &(struct timespec){0}, NULL, 0) == 1)
@@ -160,50 +166,9 @@ static long set_descriptor(int fd, int flags, const struct itimerspec *wanted, s
 	return refuse_call(EINVAL, "a timer descriptor that was duplicated or inherited", -1, -1);
 }
 
-// note_closing leaves the call to the file that handles descriptors.
-static long note_closing(unsigned first, unsigned last) {
+// close_timers is called before a range of descriptors is closed.
+void close_timers(unsigned first, unsigned last) {
 	EACH_TIMER(t) {
 		if (t->kind == DESCRIPTOR && (unsigned)t->fd >= first && (unsigned)t->fd <= last) delete_timer(t);
-	}
-	return NOT_MINE;
-}
-
-long timer_call(struct call *c) {
-	long *a = c->a;
-	switch (c->number) {
-#ifdef SYS_alarm
-	case SYS_alarm: {
-		long left = (time_left(timers) + SECOND - 1) / SECOND;
-		set_timer(timers, false, &(struct itimerspec){.it_value = {(unsigned)a[0], 0}}, NULL);
-		return left;
-	}
-	case SYS_dup2:
-#endif
-	case SYS_dup3:
-		return (int)a[0] == (int)a[1] ? NOT_MINE : note_closing(a[1], a[1]);
-	case SYS_close:
-		return note_closing(a[0], a[0]);
-	case SYS_close_range:
-		return (int)a[2] ? NOT_MINE : note_closing(a[0], a[1]);
-	case SYS_setitimer:
-		return set_alarm(a[0], (void *)a[1], (void *)a[2]);
-	case SYS_getitimer:
-		return set_alarm(a[0], NULL, (void *)a[1]);
-	case SYS_timer_create:
-		return create_posix_timer(a[0], (void *)a[1], (int *)a[2]);
-	case SYS_timer_settime:
-		return set_timer(posix_timer(a[0]), a[1] & TIMER_ABSTIME, (void *)a[2], (void *)a[3]);
-	case SYS_timer_gettime:
-		return set_timer(posix_timer(a[0]), false, NULL, (void *)a[1]);
-	case SYS_timer_delete:
-		return delete_timer(posix_timer(a[0]));
-	case SYS_timerfd_create:
-		return create_descriptor(a[0], a[1]);
-	case SYS_timerfd_settime:
-		return set_descriptor(a[0], a[1], (void *)a[2], (void *)a[3]);
-	case SYS_timerfd_gettime:
-		return set_descriptor(a[0], 0, NULL, (void *)a[1]);
-	default:
-		return NOT_MINE;
 	}
 }

@@ -1,5 +1,5 @@
 // The user of a guest. It is the same whoever runs the test, and has no privileges.
-#include "disk.h"
+#include "calls.h"
 
 #include <sys/mman.h>
 
@@ -16,7 +16,7 @@ long open_accounts(const char *name, int flags) {
 	return set_kind(fd, PLAIN);
 }
 
-static long put_ids(const long *places, int count) {
+long put_ids(const long *places, int count) {
 	for (int i = 0; i < count; i++) {
 		if (!places[i]) return -EFAULT;
 		*(uid_t *)places[i] = GUEST_USER;
@@ -25,30 +25,8 @@ static long put_ids(const long *places, int count) {
 }
 
 // keep_ids succeeds if a call would change nothing.
-static long keep_ids(const long *ids, int count) {
+long keep_ids(const long *ids, int count) {
 	for (int i = 0; i < count; i++)
 		if ((int)ids[i] != GUEST_USER && (int)ids[i] != -1) return -EPERM;
 	return 0;
-}
-
-long user_call(struct call *c) {
-	switch (c->number) {
-	case SYS_getuid:
-	case SYS_geteuid:
-	case SYS_getgid:
-	case SYS_getegid:
-	case SYS_setfsuid:
-	case SYS_setfsgid: return GUEST_USER;
-	case SYS_getresuid:
-	case SYS_getresgid: return put_ids(c->a, 3);
-	case SYS_getgroups: return put_ids(c->a + 1, (int)c->a[0] > 0) ?: 1;
-	case SYS_setuid:
-	case SYS_setgid: return keep_ids(c->a, 1);
-	case SYS_setreuid:
-	case SYS_setregid: return keep_ids(c->a, 2);
-	case SYS_setresuid:
-	case SYS_setresgid: return keep_ids(c->a, 3);
-	case SYS_setgroups: return -EPERM;
-	}
-	return NOT_MINE;
 }
