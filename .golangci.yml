@@ -81,6 +81,8 @@ linters:
         linters: [errcheck, errorlint, bodyclose, revive, unconvert] # a test checks what its name claims
       - path: _test\.go
         text: "^(nilness|SA5000)" # tests of panics
+      - path: clusterhost/.*/layout(_linux)?\.go
+        linters: [unused] # the C library uses the rest
 
 formatters:
   enable:

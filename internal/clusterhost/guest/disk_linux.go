@@ -3,7 +3,6 @@ package guest
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,7 +44,7 @@ func (m *Machine) useDisk() (err error) {
 	isServer := files.TestFolder == ""
 	g := nodedisk.Guest{
 		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
-		OrderedData: isServer, Unrecorded: files.Disk == nil || !TrapsCalls,
+		OrderedData: isServer, Unrecorded: files.Disk == nil,
 	}
 	if isRoot() {
 		g.Owner = nobody
@@ -66,9 +65,6 @@ func (m *Machine) useDisk() (err error) {
 			return err
 		}
 		g.Installed = slices.Concat(g.Installed, []string{g.TestFolder}, installedInPath())
-	}
-	if !TrapsCalls { // That library knows nothing of the descriptors.
-		return files.Disk.PrepareGuest(&exec.Cmd{}, g)
 	}
 	if err := files.Disk.PrepareGuest(m.command, g); err != nil || isServer {
 		return err
@@ -157,7 +153,7 @@ func prefixOf(binary string) string {
 // wakeAll lets the tasks that wait for descriptors run. The host may have changed a file that one of them watches.
 func (m *Machine) wakeAll() {
 	for i, t := range m.tasks() {
-		if t.state == waiting && t.object == 0 {
+		if t.state == waiting && t.object == awaitsDescriptors {
 			m.world.tasks[i].state = ready
 		}
 	}

@@ -3,7 +3,7 @@
 // The program is its unmodified binary, with the C library in the folder trap loaded into it, which catches its system
 // calls. Its processes and threads, its tasks, take turns: one runs until it would wait, and says until when. Virtual
 // time stands still meanwhile. So the host knows when a guest has done all that it can, and when its next timer is due.
-// docs/internals/guests.md explains the library, and the smaller one in the folder preload.
+// docs/internals/guests.md explains the library.
 //
 // A Program is a server that was found on this machine. A Snapshot has the files with which it starts, a Folder is a
 // working copy of these, and a Machine is one life of the server in a Folder. Package servers knows the databases.

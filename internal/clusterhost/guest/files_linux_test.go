@@ -120,7 +120,7 @@ func TestWhatCannotBeAGuestIsRefused(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 	t.Setenv("CC", "./missing")
-	require.ErrorContains(t, compileLibrary(filepath.Join(folder, "library")), "install gcc")
+	require.ErrorContains(t, compileLibrary(filepath.Join(folder, "library"), "arm64"), "install gcc")
 }
 
 func TestOnlyALongComputationOrWaitEndsATurn(t *testing.T) {

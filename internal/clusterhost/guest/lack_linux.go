@@ -11,20 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lack is a set of features that guests need and this machine does not have.
-type lack uint32
-
-// The library reports all but the last; see shared/world.h.
-const (
-	noDispatch lack = 1 << iota
-	noSeccomp
-	sealedVDSO
-	noLandlock
-	noCPUIDFault
-	noFixedAddresses
-)
-
-// lacks says what each means, and what to do about it.
+// lacks says what each lack means, and what to do about it.
 var lacks = []struct {
 	lack
 	fatal bool
@@ -36,10 +23,14 @@ var lacks = []struct {
 		"use one that was built with CONFIG_SECCOMP_FILTER"},
 	{sealedVDSO, true, "this kernel does not let the simulation replace the clock of an installed server: " +
 		"use one that was built without CONFIG_MSEAL_SYSTEM_MAPPINGS"},
+	{noWritableCode, true, "this machine does not let the simulation change the code of libc in an installed " +
+		"server: allow memory that is writable and executable, as in the policy of SELinux or systemd"},
 	{noLandlock, false, "this kernel has no Landlock, so only the simulation keeps installed servers from real " +
 		"files: use Linux 5.19 or later, with landlock in its parameter lsm"},
 	{noCPUIDFault, false, "this processor cannot hide its random numbers, so a program that uses rdrand does not " +
 		"repeat: use one with the flag cpuid_fault in /proc/cpuinfo"},
+	{noCounterFault, false, "this kernel cannot hide the counter of the processor, so a program that reads it may " +
+		"not repeat: use Linux 6.12 or later"},
 	{noFixedAddresses, false, "this machine does not allow fixed addresses, so servers other than PostgreSQL and " +
 		"Redis may not repeat: give a container the option --security-opt seccomp=unconfined"},
 }

@@ -20,23 +20,6 @@ type Event struct {
 	ReportsCommit bool
 }
 
-// network is the host's side of the sockets of a guest. Each of the two libraries has its own. No method gives a turn.
-type network interface {
-	// dial adds a connection to those that a port accepts, and reports whether it listens.
-	dial(id uint64, port, peerAddress, peerPort uint32) bool
-	// listens reports whether some port accepts connections.
-	listens() bool
-	// receive reports whether the event has a socket.
-	receive(e Event) bool
-	// exchange takes what the guest has sent, gives it what it has room for, and wakes the tasks that this concerns.
-	exchange()
-	// connAt returns the connection in a slot of the world.
-	connAt(slot int) (id uint64, exists bool)
-	refusals() []string
-	warnings() []string
-	close()
-}
-
 // confirmedAt is how many bytes a program reads before its peer may send more, as on a Go node.
 const confirmedAt = 16 << 10
 
@@ -63,14 +46,10 @@ func (m *Machine) Receive(e Event) bool {
 }
 
 // Refusals returns what the guest has wanted from outside the cluster, such as "tcp 192.0.2.1:80".
-func (m *Machine) Refusals() []string { return m.network.refusals() }
+func (m *Machine) Refusals() []string { return m.network.refused }
 
 // startNetwork is called when the world exists, and the guest does not run yet.
 func (m *Machine) startNetwork() error {
-	if !TrapsCalls {
-		m.network = &preloadNetwork{m: m}
-		return nil
-	}
 	s, inherited, err := newStack(m)
 	if err != nil {
 		return err

@@ -16,6 +16,11 @@ const firstEphemeral, ephemeralPorts = 32768, 28232
 
 var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
+func endpointOf(address netip.Addr, port uint32) endpoint { return endpoint{address.As16(), port} }
+
+func (e endpoint) addr() netip.Addr { return netip.AddrFrom16(e.Address).Unmap() }
+func (e endpoint) String() string   { return netip.AddrPortFrom(e.addr(), uint16(e.Port)).String() }
+
 func addrOf(address uint32) netip.Addr {
 	return netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, address)))
 }
@@ -52,13 +57,13 @@ func (k *socket) covers(address netip.Addr) bool {
 	case own.Is4():
 		return address.Is4()
 	}
-	return address.Is6() || k.options.onlyIPv6 == 0
+	return address.Is6() || k.options[onlyIPv6] == 0
 }
 
 // blocks reports whether another socket cannot have an address with the same port. One that has accepted both families
 // keeps 0.0.0.0 taken when it connects to an IPv6 address.
 func (k *socket) blocks(address netip.Addr) bool {
-	return k.covers(address) || address == netip.IPv4Unspecified() && k.options.onlyIPv6 == 0
+	return k.covers(address) || address == netip.IPv4Unspecified() && k.options[onlyIPv6] == 0
 }
 
 // sharesPort reports whether another socket has the port that a socket has, or wants.
@@ -72,8 +77,8 @@ func (k *socket) holdsPort() bool { return k.own.Port != 0 && !k.releasedPort }
 func (s *stack) collides(k *socket) bool {
 	for _, other := range s.sockets {
 		switch a, b := &k.options, &other.options; {
-		case !k.sharesPort(other, k.own.Port), a.reusesPort != 0 && b.reusesPort != 0:
-		case a.reusesAddress != 0 && b.reusesAddress != 0 && other.state != listening:
+		case !k.sharesPort(other, k.own.Port), a[reusesPort] != 0 && b[reusesPort] != 0:
+		case a[reusesAddress] != 0 && b[reusesAddress] != 0 && other.state != listening:
 		case k.blocks(other.own.addr()), other.blocks(k.own.addr()):
 			return true
 		}
@@ -101,20 +106,20 @@ func (s *stack) ensurePort(k *socket) {
 func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	address := to.addr()
 	switch {
-	case k.isIPv6 && address.Is4() && k.options.onlyIPv6 != 0:
+	case k.isIPv6 && address.Is4() && k.options[onlyIPv6] != 0:
 		return unix.EINVAL
 	case !address.IsUnspecified() && !s.isLocal(address):
 		return unix.EADDRNOTAVAIL
 	case k.holdsPort() || k.state != unconnected && k.state != ended:
 		return unix.EINVAL
 	}
-	before, onlyIPv6 := k.own, k.options.onlyIPv6
+	before, wasOnlyIPv6 := k.own, k.options[onlyIPv6]
 	k.own = to
 	if address.Is6() && !address.IsUnspecified() {
-		k.options.onlyIPv6 = 1
+		k.options[onlyIPv6] = 1
 	}
 	if to.Port != 0 && s.collides(k) {
-		k.own, k.options.onlyIPv6 = before, onlyIPv6
+		k.own, k.options[onlyIPv6] = before, wasOnlyIPv6
 		return unix.EADDRINUSE
 	}
 	k.releasedPort = false
@@ -151,7 +156,7 @@ func (s *stack) route(k *socket, wanted endpoint) (from, to endpoint, err unix.E
 		target = netip.IPv6Loopback()
 	}
 	switch {
-	case target.Is4() && k.options.onlyIPv6 != 0:
+	case target.Is4() && k.options[onlyIPv6] != 0:
 		return from, to, unix.ENETUNREACH
 	case target.Is6() && source.Is4():
 		return from, to, unix.EAFNOSUPPORT

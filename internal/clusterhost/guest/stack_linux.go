@@ -16,11 +16,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// stack is the network of a guest that has the library trap: the part of its kernel that binds, connects and closes
-// simulated sockets, and carries their data. trap/sockets.h describes the other part.
+// stack is the part of a guest's kernel that binds, connects and closes simulated sockets, and carries their data.
+// trap/sockets.h describes the other part. No method gives a turn.
 type stack struct {
 	m       *Machine
-	shared  *sharedNetwork
+	shared  *network
 	address netip.Addr
 
 	// monitor is an epoll instance with the descriptor of each socket, which is always ready. The kernel removes an
@@ -56,8 +56,6 @@ func newStack(m *Machine) (*stack, *os.File, error) {
 }
 
 func (s *stack) close() { _ = unix.Close(s.monitor) }
-
-func (s *stack) refusals() []string { return s.refused }
 
 func (s *stack) warnings() (all []string) {
 	for _, port := range slices.Sorted(maps.Keys(s.hidden)) {
@@ -128,6 +126,7 @@ func (s *stack) wake(index int) {
 	}
 }
 
+// receive reports whether the event has a socket.
 func (s *stack) receive(e Event) bool {
 	if e.Kind == shm.FrameDatagram || e.Kind == shm.FrameUnreachable {
 		return s.receiveDatagram(e)
@@ -135,7 +134,8 @@ func (s *stack) receive(e Event) bool {
 	return s.receiveSegment(e)
 }
 
-// exchange sends data first, because it was written before its socket was closed. The other requests come after the
+// exchange takes what the guest has sent, gives it what it has room for, and wakes the tasks that this concerns.
+// It sends data first, because it was written before its socket was closed. The other requests come after the
 // closes: their tasks wait, so they have closed nothing since.
 func (s *stack) exchange() {
 	for k, r := range s.requests {

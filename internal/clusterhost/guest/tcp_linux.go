@@ -86,6 +86,7 @@ func (s *stack) listen(k *socket) unix.Errno {
 	return 0
 }
 
+// dial adds a connection to those that a port accepts, and reports whether it listens.
 func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	from := endpointOf(addrOf(peerAddress), peerPort)
 	if from.addr().IsLoopback() {
@@ -173,13 +174,20 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	return 0
 }
 
+func (o *socketOptions) timeouts() shm.Timeouts {
+	return shm.Timeouts{
+		KeepAlive: int64(o[keepAlive]), Idle: int64(o[keepIdle]), Interval: int64(o[keepInterval]),
+		Count: int64(o[keepCount]), User: int64(o[userTimeout]),
+	}
+}
+
 // dialTime returns how long a socket tries to connect. Its pauses double from a second to two minutes.
 func (o *socketOptions) dialTime() (total time.Duration) {
-	for attempt := range min(max(o.synCount, 0), 127) + 1 {
+	for attempt := range min(max(o[synCount], 0), 127) + 1 {
 		total += min(time.Second<<min(attempt, 7), 2*time.Minute)
 	}
-	if o.userTimeout > 0 {
-		return min(total, time.Duration(o.userTimeout)*time.Millisecond)
+	if o[userTimeout] > 0 {
+		return min(total, time.Duration(o[userTimeout])*time.Millisecond)
 	}
 	return total
 }
@@ -355,7 +363,7 @@ func (s *stack) disconnect(k *socket) {
 // closeConn tells the peer that a socket is closed.
 func (s *stack) closeConn(c *conn) {
 	k := c.socket
-	switch aborts := k.options.lingers != 0 && k.options.lingerTime == 0; {
+	switch aborts := k.options[lingers] != 0 && k.options[lingerTime] == 0; {
 	case k.state == connecting: // the reply will find no socket
 	case aborts, c.hasUnread():
 		s.emit(c, Event{Kind: shm.FrameReset})

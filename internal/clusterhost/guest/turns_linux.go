@@ -43,7 +43,7 @@ func (m *Machine) checkTurns(turns int) error {
 func (m *Machine) nextReady() int {
 	tasks, from := m.tasks(), int(m.world.running)
 	if m.world.order != 0 { // The library does the same for the threads of a process.
-		m.world.order = m.world.order*6364136223846793005 + 1442695040888963407
+		m.world.order = m.world.order*lcgFactor + lcgIncrement
 		from = int(m.world.order >> 33)
 	}
 	for step := 1; step <= len(tasks); step++ {
@@ -175,7 +175,7 @@ func (m *Machine) noteExit(i int, pid int32) {
 		}
 	}
 	for j, t := range m.tasks() { // The process was an orphan, and others may wait for the end of its pipes.
-		if t.state == waiting && t.object == 0 {
+		if t.state == waiting && t.object == awaitsDescriptors {
 			m.world.tasks[j].state = ready
 		}
 	}

@@ -39,7 +39,7 @@ const guestPath = "/usr/bin:/bin"
 var readingCapabilities = sync.OnceValue(func() []uintptr {
 	var sets [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
-	if err != nil || !TrapsCalls || sets[0].Permitted&(1<<unix.CAP_DAC_READ_SEARCH) == 0 {
+	if err != nil || sets[0].Permitted&(1<<unix.CAP_DAC_READ_SEARCH) == 0 {
 		return nil
 	}
 	return []uintptr{unix.CAP_DAC_READ_SEARCH}

@@ -174,7 +174,7 @@ func (d *Disk) connect(command *exec.Cmd) error {
 	d.pipes = []*os.File{request, requests, answers, answer}
 	first := 3 + len(command.ExtraFiles)
 	command.ExtraFiles = append(command.ExtraFiles, d.memory.File, requests, answers)
-	d.memory.Value.guest.operation[0], d.memory.Value.guest.watched = 0, false
+	d.memory.Value.guest.operation[0], d.memory.Value.guest.isWatched = 0, false
 	d.shared.Request, d.shared.Answer, d.shared.Cut = uint64(first+1), uint64(first+2), 0
 	go d.serve(request, answer)
 	return nil
@@ -339,7 +339,7 @@ func (d *Disk) Status() Status {
 	operation, _, _ := bytes.Cut(guest.operation[:], []byte{0})
 	return Status{
 		Operations: s.Operations, Syncs: s.Syncs, Cut: s.Cut != 0, After: s.CutAfter != 0, Stack: place,
-		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied, Operation: string(operation), Watched: guest.watched,
+		Slowed: s.Slowed, Failed: s.Failed, Denied: s.Denied, Operation: string(operation), Watched: guest.isWatched,
 	}
 }
 

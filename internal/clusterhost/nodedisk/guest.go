@@ -15,44 +15,23 @@ import (
 // memory is what a disk shares with its processes. Go programs map only the first part.
 type memory struct {
 	shm.Disk
-	guest guestMemory
-}
-
-// guestMemory is the part that only guests use. guest/trap/disk.h has the same layout, and explains the fields.
-type guestMemory struct {
-	started, unrecorded, instantSyncs bool
-	_, _, watched                     bool
-	_                                 [2]bool
-	usedFiles, _                      uint32
-	folders                           [2032]byte
-	operation                         [256]byte
-	buckets                           [2560]uint32
-	files                             [1 << 20]shownFile
-}
-
-// shownFile is what a guest sees of a file in place of its real number and time.
-type shownFile struct {
-	device, inode            uint64
-	_, changed               int64
-	_, _                     uint32
-	hasTime, removed, mapped bool
-	_                        [5]byte
+	guest guestDisk
 }
 
 // keepFiles is called when a writer has replaced the files of a state. All have their times on the machine now. Those
 // that it has changed in place keep the numbers that a guest has seen.
-func (g *guestMemory) keepFiles(device uint64, old *state, w writer) {
+func (g *guestDisk) keepFiles(device uint64, old *state, w writer) {
 	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
 		file := &g.files[i]
-		file.hasTime, file.changed, file.mapped = false, 0, false
+		file.hasTime, file.changed, file.isMapped = false, 0, false
 		if now := w.inodes[file.inode]; file.device == device && old.inodes[file.inode] != nil {
-			file.removed = now == nil || w.written[now] != ""
+			file.isRemoved = now == nil || w.written[now] != ""
 		}
 	}
 }
 
 // forgetFiles is called when a guest follows another kind of program.
-func (g *guestMemory) forgetFiles() {
+func (g *guestDisk) forgetFiles() {
 	if g.usedFiles > 0 {
 		g.usedFiles = 0
 		clear(g.buckets[:])
@@ -60,7 +39,7 @@ func (g *guestMemory) forgetFiles() {
 }
 
 // forgetTime lets a guest see the time that the host has given to a file.
-func (g *guestMemory) forgetTime(path string) {
+func (g *guestDisk) forgetTime(path string) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return

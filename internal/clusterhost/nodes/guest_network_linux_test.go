@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -13,9 +12,6 @@ import (
 
 func TestTheNetworkOfGuests(t *testing.T) {
 	need.CC(t)
-	if runtime.GOARCH != "amd64" {
-		t.Skip("needs amd64")
-	}
 	run := built(t, "testdata/guests", "")
 	run.Test.Folder = copyOfTestFolder(t, run.Test.Folder, "guests")
 	compile := exec.CommandContext(t.Context(), "cc", "-o", "peer", "source/peer.c")

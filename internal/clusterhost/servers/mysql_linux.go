@@ -2,7 +2,6 @@ package servers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,9 +24,6 @@ var mysqlInstallation = installation{
 		"or add the folder of mysqld or mariadbd to PATH",
 	followsLinks: true, versionArgs: []string{"--no-defaults", "--version"},
 	identify: func(p plain, printed string) (Engine, error) {
-		if !guest.TrapsCalls {
-			return nil, errors.New("MySQL and MariaDB can be nodes only on amd64, where their system calls are caught")
-		}
 		return mysqlEngine{p}, mysqlEngine{p}.identify(printed)
 	},
 }

@@ -32,7 +32,26 @@ static long clear(void *result, size_t size) {
 	return 0;
 }
 
-// ---- The dispatch
+// ---- What is not simulated
+
+char *put_number(char *end, unsigned long number) {
+	if (number >= 10) end = put_number(end, number / 10);
+	*end++ = '0' + number % 10;
+	*end = 0;
+	return end;
+}
+
+long refuse_call(int error, const char *what, long first, long second) {
+	char text[sizeof *world->refusals] = "";
+	enum { ROOM_FOR_NUMBERS = 2 * 21 + 1 };
+	char *end = mempcpy(text, what, strnlen(what, sizeof text - ROOM_FOR_NUMBERS));
+	if (first >= 0) end = put_number(stpcpy(end, " "), first);
+	if (second >= 0) put_number(stpcpy(end, " "), second);
+	size_t i = 0;
+	while (i < MAX_REFUSALS && *world->refusals[i] && strcmp(world->refusals[i], text)) i++;
+	if (i < MAX_REFUSALS) strcpy(world->refusals[i], text);
+	return -error;
+}
 
 // The host writes this file from the headers of the compiler.
 static const char call_names[][32] = {
@@ -47,6 +66,8 @@ static long refuse_unknown(long number) {
 	return refuse_call(ENOSYS, text, -1, -1);
 }
 
+// ---- The dispatch
+
 #define CALL(name, result) case SYS_##name: return result;
 #define DELAYED(name, class, result) case SYS_##name: await_delay(class); return result;
 
@@ -57,3 +78,23 @@ long handle_call(struct call *c) {
 	}
 	return refuse_unknown(c->number);
 }
+
+// call_directly has the effect of a caught call without the cost of a signal. It is only for calls that no signal
+// interrupts, because there is no context in which to restart them.
+static long call_directly(long number, long a, long b, long c, long d) {
+	uint64_t all = ~0ULL, mask;
+	KERNEL(rt_sigprocmask, SIG_SETMASK, &all, &mask, sizeof mask);
+	long result = handle_call(&(struct call){number, {a, b, c, d}, NULL});
+	KERNEL(rt_sigprocmask, SIG_SETMASK, &mask, NULL, sizeof mask);
+	if (result >= 0 || result < -4095) return result;
+	errno = -result;
+	return -1;
+}
+
+// PostgreSQL calls these hundreds of times when it starts.
+EXPORTED ssize_t pread(int fd, void *into, size_t size, off_t offset) {
+	return call_directly(SYS_pread64, fd, (long)into, size, offset);
+}
+EXPORTED off_t lseek(int fd, off_t offset, int whence) { return call_directly(SYS_lseek, fd, offset, whence, 0); }
+EXPORTED int dup(int fd) { return call_directly(SYS_dup, fd, 0, 0, 0); }
+EXPORTED int close(int fd) { return call_directly(SYS_close, fd, 0, 0, 0); }

@@ -7,8 +7,8 @@ enum { MAX_DATAGRAM = 65535, LOOPBACK_INDEX = 1, ETHERNET_INDEX = 2 };
 
 short datagram_events(const struct socket *s) { return POLLOUT | POLLWRBAND | (s->begin < s->end ? POLLIN : 0); }
 
-static struct datagram *next_datagram(const struct socket *s) {
-	return s->begin < s->end ? (struct datagram *)(inbox_of(s) + s->begin) : NULL;
+static struct datagram_head *next_datagram(const struct socket *s) {
+	return s->begin < s->end ? (struct datagram_head *)(inbox_of(s) + s->begin) : NULL;
 }
 
 size_t next_datagram_size(const struct socket *s) { return next_datagram(s) ? next_datagram(s)->size : 0; }
@@ -26,7 +26,7 @@ static size_t add_control(struct msghdr *message, size_t used, int level, int ty
 }
 
 // describe_destination adds the control messages that tell a server to which of its addresses a datagram was sent.
-static void describe_destination(const struct socket *s, const struct datagram *d, struct msghdr *message) {
+static void describe_destination(const struct socket *s, const struct datagram_head *d, struct msghdr *message) {
 	struct in6_pktinfo six;
 	memcpy(&six.ipi6_addr, d->to.address, sizeof six.ipi6_addr);
 	struct in_addr address = {six.ipi6_addr.s6_addr32[3]};
@@ -40,8 +40,8 @@ static void describe_destination(const struct socket *s, const struct datagram *
 }
 
 static long receive(struct socket *s, struct transfer *t) {
-	if (s->error) return take_error(s);
-	struct datagram *d = next_datagram(s);
+	if (s->pending_error) return take_error(s);
+	struct datagram_head *d = next_datagram(s);
 	if (!d) return s->read_shut && !(t->flags & MSG_DONTWAIT) && !is_nonblocking(t->fd) ? 0 : -EAGAIN;
 	size_t size = d->size < t->size ? d->size : t->size;
 	copy_message(t, d + 1, size);
@@ -81,7 +81,7 @@ static long find_destination(const struct socket *s, const struct msghdr *messag
 static long send_datagram(struct socket *s, struct transfer *t) {
 	if (t->size > MAX_DATAGRAM) return -EMSGSIZE;
 	if (t->flags & MSG_MORE) return refuse_call(EOPNOTSUPP, "MSG_MORE for a datagram", -1, -1);
-	struct request request = {.kind = SEND_DATAGRAM, .size = t->size};
+	struct request request = {.kind = REQUEST_SEND_DATAGRAM, .size = t->size};
 	long error = find_destination(s, t->message, &request.endpoint) ?: check_controls(t->message);
 	if (error) return error;
 	copy_message(t, add_request(s, request), t->size);
@@ -95,7 +95,7 @@ long transfer_datagram(struct socket *s, struct transfer *t) {
 long connect_datagrams(struct socket *s, const void *address, socklen_t size) {
 	if (s->protocol == NETLINK) return 0;
 	if (address && size >= sizeof(sa_family_t) && *(const sa_family_t *)address == AF_UNSPEC)
-		return submit(s, (struct request){.kind = DISCONNECT});
-	struct request request = {.kind = CONNECT};
+		return submit(s, (struct request){.kind = REQUEST_DISCONNECT});
+	struct request request = {.kind = REQUEST_CONNECT};
 	return read_address(s, address, size, &request.endpoint) ?: submit(s, request);
 }

@@ -97,7 +97,7 @@ static bool forget(int fd) {
 	return false;
 }
 
-void flush_closes(void) { submit(NULL, (struct request){.kind = FLUSH}); }
+void flush_closes(void) { submit(NULL, (struct request){.kind = REQUEST_FLUSH}); }
 
 long close_descriptor(int fd) {
 	close_timers(fd, fd);

@@ -4,17 +4,15 @@
 #include <poll.h>
 #include <sys/mman.h>
 
-enum { MAX_RECORD_BYTES = 8 << 20 };
-
 struct disk *disk;
 struct guest_disk *guest_disk;
 
 void start_disk(void) {
-	size_t size = DISK_RECORDS + MAX_RECORD_BYTES + sizeof *guest_disk;
+	size_t size = sizeof *disk + sizeof *guest_disk;
 	long mapped = KERNEL(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(DISK_FD), 0);
 	if (mapped < 0) KERNEL(exit_group, 125);
 	disk = (struct disk *)mapped;
-	guest_disk = (struct guest_disk *)(mapped + DISK_RECORDS + MAX_RECORD_BYTES);
+	guest_disk = (struct guest_disk *)(disk + 1);
 	if (!guest_disk->started) KERNEL(umask, 022); // in place of that of the user
 	guest_disk->started = true;
 }
@@ -45,7 +43,7 @@ void record(struct record r, const char *name, const char *second, const void *d
 	r.size = (sizeof r + r.name + r.second + r.data + 7) & ~7ULL;
 	if (!r.number) r.number = disk->operations;
 	if (disk->used + r.size > MAX_RECORD_BYTES) await_host();
-	char *end = mempcpy((char *)disk + DISK_RECORDS + disk->used, &r, sizeof r);
+	char *end = mempcpy(disk->records + disk->used, &r, sizeof r);
 	end = mempcpy(end, name, r.name);
 	end = mempcpy(end, second, r.second);
 	if (r.data) memcpy(end, data, r.data);
@@ -98,7 +96,7 @@ long end_change(long result) {
 
 // delay lets other tasks run for a while. As on Linux, no signal interrupts a wait for the disk.
 void delay(int64_t duration) {
-	for (int64_t end = after(duration); world->now < end;) park(end, NOTHING);
+	for (int64_t end = after(duration); world->now < end;) park(end, AWAITS_NOTHING);
 }
 
 void delay_if_slow(void) {

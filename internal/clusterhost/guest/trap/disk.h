@@ -14,53 +14,7 @@
 
 #pragma GCC visibility push(hidden)
 
-// The start of shm.Disk, which explains the fields.
-struct disk {
-	uint64_t magic, request, answer, device, describe, cut_at, cut_after, cut_sync, fail_sync, cut_later, failing, full;
-	uint64_t slow, sync_time, root_length;
-	char root[1024];
-	uint64_t operations, syncs, cut, slowed, failed, denied, pid, used;
-};
-
-// shm.Record, with its kinds and the modes of a sync.
-struct record {
-	uint64_t size, kind, number, time, file, folder, target, offset, length, mode, open, name, second, place, data;
-};
-enum {
-	WRITTEN = 1, CHANGED, RESIZED, OPENED, LINKED, RENAMED, REMOVED, SET, SYNCED, ALL_SYNCED, ATTRIBUTE_SET,
-	ATTRIBUTE_REMOVED, BORROWED,
-};
-enum { SYNC_ALL, SYNC_DATA, SYNC_FAILED };
-#define WHOLE_FILE (1ULL << 62) // a length
-
-// What the guest sees of a file in place of its real number and time.
-struct shown_file {
-	uint64_t device, inode;
-	int64_t modified; // valid if has_time is set
-	int64_t changed;  // of the status; 0 if that is the time of modification
-	uint32_t number;  // 0 until the guest meets the file
-	uint32_t next; // 1 + the index of the next file of its bucket, or 0
-	bool has_time;
-	bool is_removed; // so the machine may give its inode to another file
-	bool is_mapped;  // the guest may change it through its memory
-	bool is_shm;     // it is the folder /dev/shm
-	bool is_copy;    // of a file below the disk
-};
-
-enum { FILE_BUCKETS = 2560, MAX_SHOWN_FILES = 1 << 20 };
-
-// The memory that follows shm.Disk. It outlives the processes. nodedisk/guest.go has the same layout.
-struct guest_disk {
-	bool started;       // the first process of this life has run
-	bool unrecorded;    // the host wants no records
-	bool instant_syncs; // a sync takes no time unless the disk is slow
-	bool has_fifos, has_maps, is_watched, has_whiteouts;
-	uint32_t used_files, last_number;
-	char folders[2032]; // strings: the folder of the test, which may be empty, installed folders, and an empty one
-	char operation[256]; // at which the power fails, for the report
-	uint32_t buckets[FILE_BUCKETS];
-	struct shown_file files[MAX_SHOWN_FILES];
-};
+#define WHOLE_FILE (1ULL << 62) // the length in a record
 
 // disk.c
 extern struct disk *disk;

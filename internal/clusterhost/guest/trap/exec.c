@@ -104,6 +104,7 @@ static long replace_program(struct call *c, const struct execution *e) {
 	uint64_t all;
 	wake_descriptors(true); // execve closes some.
 	keep_only_alarm(true);
+	keep_loader_in_place();
 	catch_instructions(false); // The dynamic loader uses them.
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &MASK_OF(c), &all, sizeof all);
 	long error = KERNEL(execve, e->path, e->arguments, e->variables);

@@ -92,7 +92,7 @@ static long take_lock(struct call *c, long command, bool waits) {
 	for (int64_t pause = FIRST_RETRY;; pause = pause < LONGEST_RETRY / 2 ? 2 * pause : LONGEST_RETRY) {
 		long error = c->number == SYS_flock ? try_flock(c->a[0], command) : KERNEL(fcntl, c->a[0], command, c->a[2]);
 		if (!waits || error != -EAGAIN) return error;
-		park(after(pause), NOTHING);
+		park(after(pause), AWAITS_NOTHING);
 		if ((error = interruption(c, true))) return error;
 	}
 }

@@ -73,7 +73,7 @@ static bool has_had_writer(int fd) {
 }
 
 static long await_other_end(struct call *c) {
-	park(NEVER, DESCRIPTORS);
+	park(NEVER, AWAITS_DESCRIPTORS);
 	return interruption(c, true);
 }
 

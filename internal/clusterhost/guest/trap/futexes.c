@@ -6,7 +6,7 @@
 // key_of returns what the waiters of a futex have as their object. Processes may map a shared futex at different
 // addresses, so it is known only by its place in a page. No private futex lies at such a low address.
 static uint64_t key_of(uint64_t address, bool private) {
-	enum { PAGE = 4096 };
+	enum { PAGE = 4096 }; // Larger pages are multiples of it.
 	return private ? address : PAGE + address % PAGE;
 }
 

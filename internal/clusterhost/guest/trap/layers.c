@@ -138,7 +138,7 @@ static void touch_path(const char *path) {
 // make_folders adds the missing folders above a path to the disk.
 static long make_folders(struct path *p) {
 	name_of(p);
-	for (char *slash = p->text + disk->root_length; slash; slash = strchr(slash + 1, '/')) {
+	for (char *slash = p->text + disk->root_len; slash; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
 		long error = KERNEL(mkdirat, AT_FDCWD, p->text, 0755);
 		*slash = '/';
@@ -150,7 +150,7 @@ static long make_folders(struct path *p) {
 // finish_copy gives a time to the folders above a path, and has the host take over what is new. No power cut takes it.
 static void finish_copy(struct path *p) {
 	name_of(p);
-	for (char *slash = p->text + disk->root_length; slash; slash = strchr(slash + 1, '/')) {
+	for (char *slash = p->text + disk->root_len; slash; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
 		set_time(p->text, wall_time());
 		touch_path(p->text);

@@ -52,8 +52,7 @@ long advise_memory(struct call *c) {
 
 // get_residence is mincore. All pages seem to be in memory.
 long get_residence(struct call *c) {
-	enum { PAGE = 4096 };
 	long error = pass(c);
-	if (!error) memset((void *)c->a[2], 1, (c->a[1] + PAGE - 1) / PAGE);
+	if (!error) memset((void *)c->a[2], 1, (c->a[1] + page_size - 1) / page_size);
 	return error;
 }

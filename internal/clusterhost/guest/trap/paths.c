@@ -56,7 +56,7 @@ static const char *with_ending(struct path *p, const char *ending) {
 
 // name_of returns the absolute path that the guest has for a file. It is valid until the next call of on_disk.
 const char *name_of(struct path *p) {
-	return with_ending(p, p->length == disk->root_length ? "/" : "") + disk->root_length;
+	return with_ending(p, p->length == disk->root_len ? "/" : "") + disk->root_len;
 }
 
 // on_disk returns the path for a call that changes the disk. It has an ending for which the kernel has the right error.
@@ -68,7 +68,7 @@ const char *on_disk(struct path *p) {
 const char *on_machine(struct path *p) { return p->layer == IN_DISK && p->fd < 0 ? on_disk(p) : p->lower; }
 
 static void begin_at_root(struct path *p) {
-	p->length = disk->root_length;
+	p->length = disk->root_len;
 	p->layer = IN_DISK;
 	p->ending = ENDS_IN_ROOT;
 	p->status.st_mode = S_IFDIR;
@@ -91,7 +91,7 @@ static long begin(struct path *p, int base, const char *text) {
 	if (strnlen(text, PATH_MAX) == PATH_MAX) return -ENAMETOOLONG;
 	p->fd = -1;
 	p->has_folder = true;
-	memcpy(p->text, disk->root, disk->root_length);
+	memcpy(p->text, disk->root, disk->root_len);
 	next = pending + sizeof pending - 1;
 	long error = insert(p, text);
 	if (error || *text == '/') return error;
@@ -115,7 +115,7 @@ static long push(struct path *p, const char *name, size_t length) {
 }
 
 static void pop(struct path *p) {
-	if (p->length > disk->root_length) p->length = (char *)memrchr(p->text, '/', p->length) - p->text;
+	if (p->length > disk->root_len) p->length = (char *)memrchr(p->text, '/', p->length) - p->text;
 }
 
 static long look_on_disk(struct path *p) {

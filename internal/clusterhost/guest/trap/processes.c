@@ -94,7 +94,7 @@ static long await_child(struct call *c, int32_t wanted, int options, struct chil
 		}
 		if (!exists) return -ECHILD;
 		if (error || options & WNOHANG) return error;
-		park(NEVER, CHILDREN);
+		park(NEVER, AWAITS_CHILDREN);
 	}
 }
 

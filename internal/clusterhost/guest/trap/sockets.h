@@ -8,8 +8,6 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-_Static_assert((int)MAX_TASKS <= (int)MAX_WAITERS, "a socket has no bit for some tasks");
-
 enum { MAX_FDS = 16384 };
 enum { DEFAULT_BUFFER = 212992 }; // net.core.wmem_default and wmem_max of an unchanged Linux
 

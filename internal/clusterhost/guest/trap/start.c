@@ -4,8 +4,14 @@
 #include <sys/auxv.h>
 #include <sys/mman.h>
 
+// The mapping of the world has a fixed size, because it decides the addresses of later ones. Programs hash these, so
+// stored failures would not replay after a change of the world.
+enum { WORLD_ROOM = 0x20373000 };
+_Static_assert(sizeof(struct world) <= WORLD_ROOM, "the world is too large");
+
 struct world *world;
 char preload_variable[256];
+size_t page_size;
 
 // give_up ends a guest that cannot be simulated on this machine. The host says why.
 void give_up(enum lack why) {
@@ -69,9 +75,10 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	(void)count;
 	(void)arguments;
 	if (!open_gate()) __builtin_trap();
+	page_size = getauxval(AT_PAGESZ);
 	serve_forks();
 	bool first = move_descriptors();
-	long mapped = KERNEL(mmap, 0, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(WORLD_FD), 0);
+	long mapped = KERNEL(mmap, 0, WORLD_ROOM, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(WORLD_FD), 0);
 	if (mapped < 0) __builtin_trap();
 	world = (struct world *)mapped;
 	int pid = KERNEL(getpid);

@@ -26,7 +26,7 @@ short tcp_events(struct socket *s) {
 // empty_result returns the result of a read that finds no data. An error stays for the next call after a part.
 static long empty_result(struct socket *s, const struct transfer *t) {
 	if (s->peer_ended) return 0;
-	if (s->error) return t->done ? 0 : take_error(s);
+	if (s->pending_error) return t->done ? 0 : take_error(s);
 	if (s->read_shut) return 0;
 	return s->state == CONNECTED || s->state == CONNECTING ? -EAGAIN : -ENOTCONN;
 }
@@ -44,7 +44,7 @@ static long receive(struct socket *s, struct transfer *t) {
 	s->begin += size;
 	s->taken += size;
 	if (s->is_incoming) served = s;
-	if (s->is_local && s->taken >= CONFIRMED_AT) submit(s, (struct request){.kind = FLUSH});
+	if (s->is_local && s->taken >= CONFIRMED_AT) submit(s, (struct request){.kind = REQUEST_FLUSH});
 	return size;
 }
 
@@ -57,7 +57,7 @@ static long fail_to_send(struct socket *s, const struct transfer *t) {
 
 static long send_bytes(struct socket *s, struct transfer *t) {
 	if (s->state == CONNECTING) return -EAGAIN;
-	if (s->state != CONNECTED || s->write_shut || s->error) return fail_to_send(s, t);
+	if (s->state != CONNECTED || s->write_shut || s->pending_error) return fail_to_send(s, t);
 	size_t size = t->size - t->done;
 	if (!size) return 0;
 	if (size > room_of(s)) size = room_of(s);
@@ -67,8 +67,8 @@ static long send_bytes(struct socket *s, struct transfer *t) {
 		return -EAGAIN;
 	}
 	s->in_flight += size;
-	copy_message(t, add_request(s, (struct request){.kind = SEND_BYTES, .size = size}), size);
-	if (s->is_local) submit(s, (struct request){.kind = FLUSH}); // over loopback, data arrives within the call
+	copy_message(t, add_request(s, (struct request){.kind = REQUEST_SEND_BYTES, .size = size}), size);
+	if (s->is_local) submit(s, (struct request){.kind = REQUEST_FLUSH}); // over loopback, data arrives within the call
 	return size;
 }
 
@@ -77,7 +77,7 @@ long transfer_tcp(struct socket *s, struct transfer *t) {
 }
 
 static long begin_connect(struct socket *s, const void *address, socklen_t size) {
-	struct request request = {.kind = CONNECT};
+	struct request request = {.kind = REQUEST_CONNECT};
 	if (s->state != UNCONNECTED) return -EISCONN;
 	long error = read_address(s, address, size, &request.endpoint) ?: submit(s, request);
 	if (!error) s->connect_pending = true;
@@ -88,7 +88,7 @@ long connect_tcp(struct call *c, struct socket *s) {
 	const struct sockaddr *address = (struct sockaddr *)c->a[1];
 	socklen_t size = c->a[2];
 	if (address && size >= sizeof address->sa_family && address->sa_family == AF_UNSPEC)
-		return submit(s, (struct request){.kind = DISCONNECT});
+		return submit(s, (struct request){.kind = REQUEST_DISCONNECT});
 	struct wait w = {.fd = c->a[0], .direction = WRITING, .socket = s};
 	bool begins = !s->connect_pending;
 	long error = begins ? begin_connect(s, address, size) : 0;
@@ -102,7 +102,7 @@ long connect_tcp(struct call *c, struct socket *s) {
 	s->connect_pending = false;
 	if (s->state == CONNECTED) return 0;
 	error = take_error(s) ?: -ECONNABORTED;
-	submit(s, (struct request){.kind = DISCONNECT});
+	submit(s, (struct request){.kind = REQUEST_DISCONNECT});
 	return error;
 }
 

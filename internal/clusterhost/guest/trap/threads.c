@@ -42,10 +42,10 @@ _Noreturn void end_thread(int code) {
 		wake_futex((uint64_t)cleared_at_exit, true, INT_MAX, FUTEX_BITSET_MATCH_ANY);
 	}
 	if (self == process) { // The first task has the timers and children of the process, so it stays until the end.
-		while (has_other_threads()) park(NEVER, CHILDREN);
+		while (has_other_threads()) park(NEVER, AWAITS_CHILDREN);
 		KERNEL(exit_group, code);
 	}
-	if (process->object == CHILDREN) process->state = READY;
+	if (process->object == AWAITS_CHILDREN) process->state = READY;
 	self->state = FREE;
 	end_turn_and_exit();
 }

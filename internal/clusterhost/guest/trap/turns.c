@@ -50,14 +50,14 @@ static void wake_waiters(uint64_t object, bool everywhere) {
 	}
 }
 
-void wake_descriptors(bool everywhere) { wake_waiters(DESCRIPTORS, everywhere); }
+void wake_descriptors(bool everywhere) { wake_waiters(AWAITS_DESCRIPTORS, everywhere); }
 
 // note_exit is called after a child has exited.
 static void note_exit(void) {
 	KERNEL(waitid, P_PID, self->ended_child, &(siginfo_t){0}, WEXITED | WNOWAIT, 0); // SIGCHLD is sent by then.
 	self->ended_child = 0;
 	mark_signaled(self, true);
-	wake_waiters(CHILDREN, false);
+	wake_waiters(AWAITS_CHILDREN, false);
 	wake_descriptors(true); // The pipes of the process are closed.
 }
 
@@ -92,7 +92,7 @@ void park(int64_t deadline, uint64_t object) {
 // yield lets time pass, so that a loop ends that waits for another task: 1 µs at first, and at most 1 ms.
 void yield(void) {
 	unsigned doublings = yields_in_a_row++ / 16;
-	park(after(1000 << (doublings < 10 ? doublings : 10)), NOTHING);
+	park(after(1000 << (doublings < 10 ? doublings : 10)), AWAITS_NOTHING);
 }
 
 // note_call makes a task yield that calls and calls without ever waiting.
@@ -102,5 +102,5 @@ void note_call(long number) {
 	if (number != SYS_times) clock_reads = 0;
 	locks_in_a_row = 0;
 	has_spin_sample = false;
-	if (++calls_in_turn > MAX_CALLS_IN_TURN) park(after(SECOND / 100), NOTHING);
+	if (++calls_in_turn > MAX_CALLS_IN_TURN) park(after(SECOND / 100), AWAITS_NOTHING);
 }

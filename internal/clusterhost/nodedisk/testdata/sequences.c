@@ -303,6 +303,18 @@ static long step_flock(void) {
 	return flock(fd, ONE(LOCK_EX, LOCK_SH, LOCK_UN) | LOCK_NB);
 }
 
+// step_lock_range also shows whether another lock is in the way. Those of the process conflict with those of its files.
+static long step_lock_range(void) {
+	int fd = file();
+	struct flock wanted = {.l_type = ONE(F_WRLCK, F_RDLCK, F_UNLCK)};
+	wanted.l_start = offset();
+	wanted.l_len = size();
+	struct flock found = {.l_type = F_WRLCK, .l_start = wanted.l_start, .l_len = wanted.l_len};
+	if (fcntl(fd, F_OFD_GETLK, &found)) return -1;
+	SHOW(results, "%s ", found.l_type == F_UNLCK ? "free" : "held");
+	return fcntl(fd, ONE(F_SETLK, F_OFD_SETLK), &wanted);
+}
+
 static long step_lseek(void) {
 	int fd = file(), whence = ONE(SEEK_SET, SEEK_CUR);
 	return lseek(fd, offset(), whence);
@@ -437,6 +449,7 @@ static const struct step {
 	STEP(dup, 1),       STEP(close, 1),     STEP(fcntl, 1),     STEP(flock, 1),           STEP(lseek, 1),
 	STEP(read, 2),      STEP(write, 5),     STEP(pwritev2, 3),  STEP(copy, 3),            STEP(ftruncate, 1),
 	STEP(fallocate, 1), STEP(fchmod, 1),    STEP(mmap, 2),      STEP(sync, 5),            STEP(times, 5),
+	STEP(lock_range, 4),
 };
 
 static void run_call(int kind) {

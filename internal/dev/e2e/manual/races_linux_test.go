@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -92,9 +91,6 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	const python = "/usr/bin/python3"
 	needFlask(t)
-	if runtime.GOARCH != "amd64" {
-		t.Skip("needs amd64")
-	}
 	windtunnel, folder := copyShop(t).windtunnel, t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/vouchers")))
 	races := func(wantCode int, flags ...string) string {

@@ -1,0 +1,262 @@
+package guest
+
+// This file has the memory that the tasks of a guest share with the host. Only one side runs at a time.
+// internal/dev/clayout translates its types and constants to trap/layout.h, so run make generate after a change.
+
+const (
+	maxTasks    = 1024
+	maxRefusals = 8
+)
+
+// Knuth's constants for a linear congruential generator.
+const (
+	lcgFactor    = 6364136223846793005
+	lcgIncrement = 1442695040888963407
+)
+
+// world is all of that memory. Times are virtual, in ns since 1970.
+type world struct {
+	now, skew           int64
+	random              uint64
+	lastID, usedTasks   int32
+	folder              [96]byte // of the node, on the real machine
+	name                [64]byte // of the node
+	trace               uint64   // a hash of which task has waited when
+	order               uint64   // random numbers for the order of turns; 0: round robin
+	running             int32    // the index of the task that has the turn
+	usedChildren        int32
+	lacks               lack
+	delayedCalls        CallClass
+	catchesInstructions bool
+	commitLog           [16]byte // see Program
+	keptFile            [24]byte // see Program
+	isPinned            bool
+	cpu                 uint32                 // the real one on which it runs, if it is pinned
+	refusals            [maxRefusals][128]byte // what the guest has used that is not simulated
+	network             network
+	tasks               [maxTasks]task
+	children            [maxTasks]child
+}
+
+// A task is a process or a thread.
+type task struct {
+	turn                 uint32 // a futex: 1 while the task may run
+	state                taskState
+	pid                  int32 // the real ID of its process
+	id, parent           int32 // the IDs that the guest sees
+	endedChild           int32 // the real ID of a child that has exited since the last turn
+	isThread, signaled   bool
+	commitsFor           uint32 // 1 + the slot of the connection whose commit waits for the host, or 0
+	deadline             int64  // of its wait
+	alarm, alarmInterval int64
+	object               uint64 // what it waits for
+	futexBits            uint32 // 0: it waits for no futex, or was woken
+	tid                  int32  // the real ID of its thread
+	group                int32  // of its process, as the guest sees it
+	signaledByHost       bool
+	delayedCall          bool // it asks the host whether its system call is delayed
+}
+
+type taskState uint32
+
+const (
+	free taskState = iota
+	ready
+	waiting
+)
+
+// What a task waits for, unless that is the address of a futex.
+const (
+	awaitsDescriptors = iota // of the kernel, and perhaps simulated sockets
+	awaitsNothing            // but time or a signal
+	awaitsChildren
+	awaitsSockets // that are simulated, or the result of a request
+)
+
+// A child is a process for which its parent has not waited yet.
+type child struct {
+	pid               int32
+	id, parent, group int32 // id is 0 in a free entry
+}
+
+// CallClass is a class of system calls before which a task can be delayed.
+type CallClass uint32
+
+// The classes, which trap/call_table.h assigns.
+const (
+	NoCalls CallClass = iota
+	reads
+	writes
+	fileOperations
+	locks
+	// CallClasses counts them, with NoCalls.
+	CallClasses
+)
+
+// lack is a set of features that guests need and this machine does not have. The table lacks explains them.
+type lack uint32
+
+const (
+	noDispatch lack = 1 << iota
+	noSeccomp
+	sealedVDSO
+	noWritableCode
+	noLandlock
+	noCPUIDFault
+	noCounterFault
+	noFixedAddresses
+)
+
+const (
+	maxSockets   = 4096
+	maxInterests = 4 * maxSockets
+	inboxSize    = 128 << 10
+	outboxSize   = 1 << 20
+)
+
+// network is the part of the world that is about sockets.
+type network struct {
+	address  uint32
+	instance uint64 // tells this guest from all others on the real machine
+
+	lastSerial, usedSockets, usedOutbox, lastEpoll, usedInterests uint32
+
+	awaitsRoom bool // some task has waited to write to a pipe or a unix socket
+	usesSigio  bool // some pipe or unix socket has O_ASYNC
+	hasClosed  bool // a descriptor of a socket, since the host has last looked for unused sockets
+	tasks      [maxTasks]networkTask
+	sockets    [maxSockets]socket
+	interests  [maxInterests]interest
+	outbox     [outboxSize]uint8
+	inboxes    [maxSockets][inboxSize]uint8 // Memory that is not touched costs nothing.
+}
+
+type networkTask struct {
+	result int32  // of its request: 0 or an errno, and negative until then
+	epoll  uint32 // for which it waits
+}
+
+// A socket is a simulated one. The library reads from it, and sets its options. The host makes all other changes.
+type socket struct {
+	inode    uint64 // of the unix socket that stands for it in the kernel; 0: it waits to be accepted
+	serial   uint32 // tells it from earlier sockets in its slot; 0: the slot is free
+	protocol protocol
+	state    socketState
+
+	isIPv6                         bool
+	boundAddress, boundPort        bool // the program has chosen them
+	releasedPort                   bool // it still shows the ephemeral port of a connection that has ended
+	readShut, writeShut, peerEnded bool
+	connectPending                 bool // connect has not returned its result yet
+	wantsRoom                      bool // a write or a poll has found no room
+	isIncoming                     bool
+	isLocal                        bool // its peer is a socket of this guest
+	reportsCommit                  bool // the host wants to know when the next commit for it begins
+
+	pendingError int32         // that the next call returns
+	holder       int32         // the ID of a task that is blocked in a call on it, which keeps it open
+	listener     uint32        // the serial of the socket in whose queue it waits
+	queued       uint32        // connections that wait in its own queue
+	begin, end   uint32        // of what is unread in its inbox
+	taken        uint32        // bytes that the program has read, and the peer does not know of
+	inFlight     uint32        // bytes that it has sent, and the peer has not confirmed
+	edges        [edges]uint32 // count the changes
+	own, peer    endpoint
+	options      socketOptions
+	patience     [2]int64              // SO_RCVTIMEO and SO_SNDTIMEO in ns; 0: none
+	waiters      [maxTasks / 64]uint64 // a bit for each task that the next change wakes
+}
+
+type protocol uint8
+
+const (
+	tcp protocol = iota + 1
+	udp
+	netlink
+)
+
+type socketState uint8
+
+const (
+	unconnected socketState = iota
+	listening
+	connecting
+	connected
+	ended
+)
+
+// An edge is a kind of change that edge-triggered epoll tells apart.
+type edge int
+
+const (
+	stateEdge edge = iota
+	inputEdge
+	outputEdge
+	edges
+)
+
+type socketOptions [maxOptions]int32
+
+// The indexes of the options that have an effect. Those from storedOptions on are only stored.
+const (
+	keepAlive = iota
+	keepIdle
+	keepInterval
+	keepCount
+	userTimeout
+	synCount
+	reusesAddress
+	reusesPort
+	onlyIPv6
+	lingers
+	lingerTime
+	sendBuffer
+	receiveBuffer
+	packetInfo
+	packetInfo6
+	storedOptions
+	maxOptions = 40
+)
+
+type endpoint struct {
+	Address [16]uint8 // An IPv4 address is mapped to IPv6.
+	Port    uint32
+}
+
+// A datagramHead precedes each datagram in an inbox. Both together are padded to a multiple of 4 bytes.
+type datagramHead struct {
+	size     uint32
+	from, to endpoint
+}
+
+// A request in the outbox is followed by its data, padded to a multiple of 4 bytes.
+type request struct {
+	kind                     requestKind
+	task, slot, serial, size uint32
+	how                      uint32 // of requestShutDown
+	endpoint                 endpoint
+}
+
+type requestKind uint32
+
+// A task waits for the result of each request but the first. The second asks for nothing more than that.
+const (
+	requestSendBytes requestKind = iota
+	requestFlush
+	requestBind
+	requestListen
+	requestConnect
+	requestDisconnect
+	requestShutDown
+	requestSendDatagram
+)
+
+// An interest is what an epoll instance watches of a simulated socket.
+type interest struct {
+	epoll        uint32 // 0: the entry is free
+	slot, serial uint32
+	fd           int32
+	events       uint32
+	reported     uint32 // the sum of the edges when it was last reported
+	data         uint64
+}

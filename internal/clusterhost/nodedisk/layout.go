@@ -1,0 +1,38 @@
+package nodedisk
+
+// This file has the memory of a disk that only guests use. internal/dev/clayout translates its types and constants to
+// guest/trap/layout.h, so run make generate after a change.
+
+const (
+	fileBuckets   = 2560
+	maxShownFiles = 1 << 20
+)
+
+// guestDisk follows shm.Disk. It outlives the processes.
+type guestDisk struct {
+	started      bool // the first process of this life has run
+	unrecorded   bool // the host wants no records
+	instantSyncs bool // a sync takes no time unless the disk is slow
+
+	hasFifos, hasMaps, isWatched, hasWhiteouts bool
+	usedFiles, lastNumber                      uint32
+
+	folders   [2032]byte // strings: the folder of the test, which may be empty, installed folders, and an empty one
+	operation [256]byte  // at which the power fails, for the report
+	buckets   [fileBuckets]uint32
+	files     [maxShownFiles]shownFile
+}
+
+// shownFile is what a guest sees of a file in place of its real number and time.
+type shownFile struct {
+	device, inode uint64
+	modified      int64  // valid if hasTime is set
+	changed       int64  // of the status; 0 if that is the time of modification
+	number        uint32 // 0 until the guest meets the file
+	next          uint32 // 1 + the index of the next file of its bucket, or 0
+	hasTime       bool
+	isRemoved     bool // so the machine may give its inode to another file
+	isMapped      bool // the guest may change it through its memory
+	isShm         bool // it is the folder /dev/shm
+	isCopy        bool // of a file below the disk
+}
