@@ -7,16 +7,19 @@ SEEDS  ?= 20000
 COMMIT ?= $(shell git rev-parse HEAD)
 NIGHT  ?= 5h
 
-.PHONY: help test system full generate pictures bench bugs score sim-commit sim-night sim-merge
+.PHONY: help test system full arm64 generate pictures bench bugs score sim-commit sim-night sim-merge
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 test: ## the quick and the long tests; PKG and RUN select some
 	WINDTUNNEL_EFFORT=long go test -tags=long -run '$(value RUN)' $(PKG)
 system: ## also those that compile programs or start servers
 	WINDTUNNEL_EFFORT=system go test -tags=long -count=1 -p=1 -timeout=1h -run '$(value RUN)' $(PKG)
 full: ## also the searches of hours and the measurements, with their logs
 	WINDTUNNEL_EFFORT=full go test -tags=long -count=1 -p=1 -timeout=0 -v -run '$(value RUN)' $(PKG)
+arm64: ## searches and replays on an emulated arm64 machine; PARTS selects some of .ci/arm64/check
+	.ci/arm64/check record
+	.ci/arm64/emulate '.ci/arm64/check $(PARTS)'
 generate: ## bring generated files up to date
 	go generate ./...
 pictures: ## the pictures of the manual; needs Chromium
