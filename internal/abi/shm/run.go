@@ -20,7 +20,7 @@ const (
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e08
+const RunMagic = 0x77696e6474756e09
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -37,12 +37,14 @@ type Run struct {
 	FirstShortReads [MaxShortReads]ShortRead
 	Records         Records
 	Operations      Operations
+	Server          Server
 }
 
 // Schedule is what the host writes before the process starts.
 type Schedule struct {
 	Magic     uint64
 	Seed      uint64 // for the random numbers that the program draws
+	LateSeed  uint64 // is added to Seed when the first test begins
 	DelaySeed uint64 // for the delays that are not given; 0: there are no others
 	Every     uint64 // one in Every points has a delay; 0: none
 	Early     uint64 // so has one in Early*N of the N-th points of goroutines; 0: none
@@ -97,6 +99,8 @@ type Results struct {
 
 	Exhausted uint64 // 1: the test has used up its steps
 	Spinning  uint64 // 1: the watchdog has ended the process
+
+	Start Start
 }
 
 // Delay delays a goroutine at one of its points. At point 0, Kind is the goroutine's rank.

@@ -52,7 +52,7 @@ func importRules() []importRule {
 				"internal/db/...", "internal/base/eventtext", "internal/findings",
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/evidence", "internal/process/firewall",
-				"internal/process/memfile", "internal/abi/records", "sim/...",
+				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
 				"internal/base/textfmt", "internal/base/gotool",
 			},
 			tests: []string{"core/envtest"},

@@ -55,7 +55,8 @@ type Baseline struct {
 	Servers  bool     `json:"servers,omitempty"`
 	Warnings []string `json:"warnings,omitempty"` // about those, and about its library
 	// Sensitive reports that the time of day or a short read may change its result.
-	Sensitive bool `json:"sensitive,omitempty"`
+	Sensitive bool  `json:"sensitive,omitempty"`
+	Start     Start `json:"start,omitzero"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
 	OwnCluster bool `json:"-"`
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
@@ -79,7 +80,7 @@ const otherSchedules = 40
 
 // Examine runs the test twice without delays, each time for at most limit.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
-	t.Timeout = limit
+	t.Timeout, t.newProcesses = limit, true                  // The start must repeat, too.
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	b := t.judgeFirst(first, err)
 	if b.Found != nil && t.harness().Rules(t.Name).JudgedAtEnd && first.Failure.Invariant {
@@ -118,8 +119,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
-		Sensitive: r.ReadsClock || r.LongWrites > 0,
-		Cluster:   r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
+		Sensitive: r.ReadsClock || r.LongWrites > 0, Start: startOf(r),
+		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
@@ -227,5 +228,6 @@ func (b Baseline) maxSteps() uint64 {
 func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
+	t.start = b.Start
 	return t
 }

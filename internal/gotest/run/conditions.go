@@ -118,7 +118,7 @@ func neededConditions(
 ) account.Conditions {
 	without := func(stream string) explore.Choices {
 		fewer := maps.Clone(choices) // The first choice of a stream decides whether the run has the condition.
-		delete(fewer, choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, stream)}.Key())
+		delete(fewer, firstKey(choice.Config, stream))
 		return fewer
 	}
 	if !c.Began.IsZero() && fails(without(timeOfDayStream)) {

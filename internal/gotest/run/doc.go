@@ -6,7 +6,7 @@
 //	Baseline  what the runs without delays show: whether the test can be searched, and with which limits
 //
 // Test.Scenario offers a test to package explore, for a search, a replay or shrinking. The package keeps no state
-// between runs, apart from the Plans of a search.
+// between runs, apart from the Plans and the run servers of a search.
 //
 //simvet:outside it runs programs
 package run

@@ -14,6 +14,7 @@ import (
 type Plans struct {
 	mu     sync.Mutex
 	bySeed map[uint64]guide.Plan // The key is the seed of the schedule. Blind runs have no entry.
+	early  []uint64              // see noteSeed
 }
 
 // ScheduleSeed returns the seed of the schedule that a run of a campaign has.
@@ -21,6 +22,7 @@ func ScheduleSeed(seed uint64) uint64 { return guide.Plan{Seed: seed}.DelaySeed(
 
 // Add stores the plan for the run of a seed.
 func (p *Plans) Add(seed uint64, plan guide.Plan) {
+	p.noteSeed(chooseSeed(plan))
 	if plan.Blind() && plan.Seed == seed {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -30,6 +31,10 @@ type Test struct {
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
 	Plans        *Plans               // those of the search, kept beyond its end; may be nil
 	Shared       *SharedResults       // If it is nil, each run computes them again.
+
+	RunServers   *runserver.Pool // If it is nil, each run is a new process.
+	OwnStarts    bool            // no seed draws the common start
+	newProcesses bool            // RunServers only learns from the runs
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
@@ -46,6 +51,7 @@ type Profile struct {
 
 	servers bool // some of its nodes run installed servers
 	model   model
+	start   Start
 }
 
 // ScenarioName returns the name of the test as a scenario.

@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// buildVerdicts builds the module in testdata/verdicts.
-func buildVerdicts(t *testing.T) gotest.Package {
+// buildModule builds a module in testdata.
+func buildModule(t *testing.T, name string) gotest.Package {
 	t.Helper()
 	toolchain, err := overlay.FindToolchain(t.Context(), ".")
 	require.NoError(t, err)
@@ -28,7 +28,7 @@ func buildVerdicts(t *testing.T) gotest.Package {
 	require.NoError(t, err)
 	o, err := overlay.Prepare(toolchain, filepath.Join(cache, "windtunnel"))
 	require.NoError(t, err)
-	packages, err := gotest.Packages(t.Context(), o, filepath.Join("testdata", "verdicts"), []string{"."}, "")
+	packages, err := gotest.Packages(t.Context(), o, filepath.Join("testdata", name), []string{"."}, "")
 	require.NoError(t, err)
 	require.NoError(t, packages[0].Build(t.Context(), o, t.TempDir(), nil))
 	require.Empty(t, packages[0].Problem)
@@ -52,7 +52,7 @@ func withLines(t *testing.T, p gotest.Package, text string) string {
 
 func TestRealTests(t *testing.T) {
 	need.Compiler(t)
-	p := buildVerdicts(t)
+	p := buildModule(t, "verdicts")
 	t.Run("verdicts", func(t *testing.T) { checkVerdicts(t, p) })
 	t.Run("baselines", func(t *testing.T) { checkBaselines(t, p) })
 	t.Run("old keys", func(t *testing.T) { checkOldKeys(t, p) })

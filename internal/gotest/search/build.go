@@ -23,6 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -40,6 +41,8 @@ type Build struct {
 	localhost *run.Localhost  // nil without Config.With
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
+	pool      *runserver.Pool
+	ownStarts bool // see run.Test.OwnStarts
 }
 
 // Config returns the settings of the search.
@@ -189,6 +192,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Plans, test.Cover, test.With = &run.Plans{}, b.counters, b.localhost
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
+	test.RunServers, test.OwnStarts = b.runServers(), b.ownStarts
 	if b.env.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}

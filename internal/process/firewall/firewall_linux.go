@@ -57,6 +57,14 @@ func (f *Firewall) Close() (refused []string) {
 	return f.refused
 }
 
+// Reset returns what the firewall has refused, and forgets that and the sockets of the command, which continues.
+func (f *Firewall) Reset() (refused []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	refused, f.refused, f.inodes, f.standIns, f.paths = f.refused, nil, nil, nil, nil
+	return refused
+}
+
 // A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and
 // compiling one takes too long to do for each run of a test, so threads are kept for later commands.
 type thread struct {

@@ -58,6 +58,9 @@ func seededFileTime(device, inode uint64, stamp int64) int64 {
 	if !seeded.on || seeded.bubble == nil || seededDisk.memory != nil { // a disk of its own has the program's times
 		return stamp
 	}
+	if seeded.run.Started == 0 {
+		seeded.run.Start.Clock |= shm.ClockOfFiles
+	}
 	if _, set := seededFileOf(seededSet, uint64(stamp)); set {
 		return stamp
 	}

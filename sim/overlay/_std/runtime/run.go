@@ -65,6 +65,7 @@ func seededInit() {
 	seeded.run.Results = shm.Results{} // a debugger may start the test again
 	seededNodeInit()
 	seededDiskInit()
+	seededServerInit()
 	seeded.on, seeded.watchdogOn = true, true
 	seeded.random = seeded.run.Seed * 0x9e3779b97f4a7c15
 }
@@ -114,6 +115,7 @@ var seededInitDone func()
 func seededMain() {
 	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
 	seededLocalBegin()
+	seededServerBegin()
 	seededInitPackages()
 	inittrace.active = false
 	seededInitDone()
@@ -168,7 +170,7 @@ func seededBegin() uint64 {
 		run.Points = 0
 		b.seeded.began = b.now
 	}
-	b.seeded.random = seededHash(run.Seed, run.Started, 0)
+	b.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0)
 	b.seeded.others = b.total
 	seededWaits.ended = 0
 	forEachG(func(gp *g) {
@@ -180,6 +182,9 @@ func seededBegin() uint64 {
 	me.seeded.name(seededID(0, 0)) // it starts the test's goroutine
 	me.seeded.runner = true
 	seededMoveHeap()
+	if run.Started == 1 {
+		seededEndStart()
+	}
 	return sched.goidgen.Load()
 }
 

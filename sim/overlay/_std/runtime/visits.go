@@ -165,6 +165,9 @@ func seededBufferUse(c *hchan, sends bool) shm.BufferUse {
 
 // seededWake records that a goroutine becomes runnable, and which one is the cause.
 func seededWake(gp *g) {
+	if gp == seeded.collecting { // How often it waits for the collector depends on timing.
+		return
+	}
 	v := shm.Visit{Goroutine: gp.seeded.id, Access: shm.Wakes}
 	if waker := getg().m.curg; waker != nil && waker.bubble != nil && waker != seeded.bubble.root {
 		v.Object = uint64(waker.seeded.id)

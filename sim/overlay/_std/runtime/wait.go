@@ -9,6 +9,7 @@ package runtime
 
 import (
 	"internal/goarch"
+	shm "internal/goos"
 	"unsafe"
 )
 
@@ -47,6 +48,7 @@ func seededStarted(pid int) {
 		return
 	}
 	seededWaits.started = true
+	seededObstruct(shm.ObstacleProcess)
 	for i := range seededWaits.children {
 		if seededWaits.children[i] == 0 {
 			seededWaits.children[i] = int32(pid)

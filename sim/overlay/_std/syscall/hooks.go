@@ -11,6 +11,10 @@ import (
 //go:linkname seededStarted runtime.seededStarted
 func seededStarted(pid int)
 
+//go:linkname seededNoteCall runtime.seededNoteCall
+//go:nosplit
+func seededNoteCall(trap, a1, a2, a3, a4 uintptr)
+
 //go:linkname seededOpens runtime.seededOpens
 func seededOpens(path string)
 

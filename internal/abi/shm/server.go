@@ -1,0 +1,51 @@
+package shm
+
+// RequestFile is the descriptor from which a run server reads a byte for each run.
+const RequestFile = 4
+
+// MaxLateVariable is the size of Server.Variable, in bytes.
+const MaxLateVariable = 256
+
+// Server is what runs need in order to share a start, which is all that a process does before its first test.
+type Server struct {
+	Enabled uint64 // 1: the process stops where its first test begins, and serves runs from there
+	// Marker is written to the standard output when the server is ready, and after each run.
+	Marker [16]byte
+	Pid    uint64 // of the run in progress, which leads a process group; 0: there is none
+	Status uint64 // the wait status of the latest run
+
+	// Variable is NAME=VALUE. When the first test begins, it replaces the environment variable of that name and length.
+	Variable    [MaxLateVariable]byte
+	VariableLen uint64
+}
+
+// Start is what every process reports about its start.
+type Start struct {
+	CPU      uint64   // ns
+	Memory   uint64   // bytes of the heap
+	Clock    uint64   // how it has used the wall clock: ClockRead and ClockOfFiles
+	Obstacle Obstacle // the first one, also of the rest of the run
+}
+
+// The bits of Start.Clock.
+const (
+	ClockRead    = 1 << iota // see Results.ReadsClock, which then is about the rest of the run
+	ClockOfFiles             // the times of files depend on Schedule.ClockShift
+)
+
+// An Obstacle is a reason why a run in a server might differ from the same run in a new process.
+type Obstacle uint64
+
+// The obstacles.
+const (
+	NoObstacle      Obstacle = iota
+	ObstacleSystem           // the processor or the kernel lacks something
+	ObstacleRace             // the binary has the race detector
+	ObstacleEffect           // the start changes something outside of its memory
+	ObstacleFile             // the start leaves a descriptor open
+	ObstacleSplit            // the start has a write that Schedule.Splits applies to
+	ObstacleThread           // the program needs a second thread
+	ObstacleProcess          // it starts a process
+	ObstacleC                // it calls C code
+	ObstacleRank             // the schedule gives a rank to a goroutine of the start; other runs can be served
+)

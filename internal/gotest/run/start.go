@@ -1,0 +1,156 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// The start of a run is the initialization of its packages and TestMain. By default it follows the seed of the run.
+// Most runs of a search have the common start instead, that of the seed 0, so that one run server can make them all.
+// That is a recorded choice, and does not depend on whether a server makes the run.
+
+const (
+	programStream     = "program"
+	commonStartStream = "common-start"
+
+	firstOwnStarts = 8  // The first seeds of a search have their own starts, so that a short search varies them, too.
+	ownStartEvery  = 64 // So has one in this many later seeds.
+	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time.
+	ownStartEveryTimed = 8
+)
+
+// Start is what the baseline of a test shows about its start.
+type Start struct {
+	Shareable     bool `json:"shareable,omitempty"`
+	UsesClock     bool `json:"uses_clock,omitempty"`
+	TestUsesClock bool `json:"test_uses_clock,omitempty"`
+}
+
+func startOf(r Result) Start {
+	if r.Nodes > 0 || r.OwnCluster {
+		return Start{}
+	}
+	return Start{r.Sharing.Shareable, r.Sharing.StartUsesClock, r.Sharing.TestUsesClock}
+}
+
+// chooseSeed returns the seed of the random numbers of the program.
+func chooseSeed(chooser choice.Chooser) uint64 {
+	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seeds, nil))
+}
+
+// chooseCommonStart reports whether the run with a seed of chooseSeed has the common start.
+func (t Test) chooseCommonStart(chooser choice.Chooser, seed uint64) bool {
+	if t.model != currentModel || t.Cluster || t.With != nil {
+		return false
+	}
+	weights := []uint32{1, ownStartEvery - 1}
+	switch {
+	case t.OwnStarts || !t.start.Shareable || t.Plans.isEarly(seed):
+		weights[1] = 0 // A replay still gets its recorded answer.
+	case t.start.UsesClock && t.start.TestUsesClock:
+		weights[1] = ownStartEveryTimed - 1
+	}
+	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
+}
+
+// noteSeed remembers the first seeds of a search.
+func (p *Plans) noteSeed(seed uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.early) < firstOwnStarts && !slices.Contains(p.early, seed) {
+		p.early = append(p.early, seed)
+	}
+}
+
+// isEarly reports whether a seed is one of those. All are until the search has had enough.
+func (p *Plans) isEarly(seed uint64) bool {
+	if p == nil {
+		return true
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.early) < firstOwnStarts || slices.Contains(p.early, seed)
+}
+
+// usualTimeChooser draws no other time of day, but replays one. A common start that has read the clock needs it: the
+// clock must not jump when the test begins, or a certificate that TestMain has made would have expired.
+type usualTimeChooser struct{ choice.Chooser }
+
+func (u usualTimeChooser) Choose(c choice.Choice) int {
+	if c.Key() == firstKey(choice.Config, timeOfDayStream) {
+		c.Weights = make([]uint32, c.Alternatives)
+		c.Weights[usualTime] = 1
+	}
+	return u.Chooser.Choose(c)
+}
+
+// firstKey returns the key of the first choice of a stream.
+func firstKey(kind choice.Kind, stream string) string {
+	return choice.Choice{Kind: kind, Stream: choice.NewStream(kind, stream)}.Key()
+}
+
+// withStart returns a process with its kind of start, its conditions and its work.
+func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
+	common, chooser := t.chooseCommonStart(o.Chooser, p.Seed), o.Chooser
+	if common && t.start.UsesClock {
+		chooser = usualTimeChooser{chooser}
+	}
+	p.ClockShift, p.Splits = t.chooseConditions(chooser)
+	p.Sharing = runserver.Options{CommonStart: common, NewProcess: t.newProcesses}
+	work := t.work(p.Seed, o.Play).Variable()
+	if common && o.Play.Test == "" { // The start must not see the seed. JSON may end with spaces.
+		placeholder := t.work(math.MaxUint64, o.Play).Variable()
+		work, p.Sharing.Variable = placeholder, fmt.Sprintf("%-*s", len(placeholder), work)
+	}
+	p.Env = []string{work}
+	return p
+}
+
+// checkServed repeats a served run in a new process if its failure is new, or if an audit is due. The new process
+// decides, and if it differs, the test is no longer served.
+func (t Test) checkServed(ctx context.Context, p overlay.Run, o Options, served Result) (Result, error) {
+	test, key := runserver.Test{Binary: p.Binary, Pattern: p.Test}, ""
+	if served.Failure != nil {
+		key = served.Failure.Key
+	}
+	if !served.Sharing.Served || !t.RunServers.NeedsRepeat(test, key) {
+		return served, nil
+	}
+	p.Sharing.NewProcess = true
+	r, err := t.runProcess(ctx, p, o)
+	switch {
+	case err != nil:
+	case r.Hash == served.Hash && r.Points == served.Points && r.Failure.Same(served.Failure):
+		t.RunServers.Confirm(test, key)
+	default:
+		t.RunServers.Exclude(test, "a run was different in a new process")
+	}
+	return r, err
+}
+
+// MayNeedOwnStart reports whether a failure may be rarer in runs with the common start.
+func MayNeedOwnStart(choices explore.Choices) bool {
+	return choices[firstKey(choice.Config, commonStartStream)] == 0 &&
+		(choices[firstKey(choice.Seed, programStream)] != 0 || choices[firstKey(choice.Config, timeOfDayStream)] != 0)
+}
+
+// RepeatsBySeed reports whether a search that begins with the seed of a failing run has that failure at once.
+func (t Test) RepeatsBySeed(ctx context.Context, found explore.Found) bool {
+	if t.Plans.Has(found.Seed) {
+		return false
+	}
+	chooser := choice.NewSeeded(found.Seed)
+	if !t.chooseCommonStart(chooser, chooseSeed(chooser)) {
+		return true
+	}
+	t.OwnStarts = true
+	r, err := t.Run(ctx, Options{Chooser: chooser})
+	return err == nil && r.Failure.Same(found.Outcome.Failure)
+}

@@ -1,0 +1,196 @@
+package run
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+func TestRunServer(t *testing.T) {
+	need.Compiler(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("run servers need amd64")
+	}
+	p := buildModule(t, "served")
+	for name, check := range map[string]func(*testing.T, gotest.Package){
+		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
+		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
+	} {
+		t.Run(name, func(t *testing.T) { check(t, p) })
+	}
+}
+
+// searched returns an examined test whose search has had its first seeds.
+func searched(t *testing.T, p gotest.Package, name string, args ...string) Test {
+	t.Helper()
+	test := Test{Package: p, Name: name, Args: args, Plans: &Plans{}, RunServers: &runserver.Pool{}}
+	t.Cleanup(test.RunServers.Close)
+	for seed := range uint64(firstOwnStarts) {
+		test.Plans.Add(^seed, guide.Plan{Seed: ^seed})
+	}
+	return test.Examine(t.Context(), time.Minute).Configure(test)
+}
+
+func runSeed(t *testing.T, test Test, seed uint64) Result {
+	t.Helper()
+	r, err := test.Run(t.Context(), Options{Chooser: choice.NewSeeded(seed)})
+	require.NoError(t, err)
+	return r
+}
+
+func startProcess(t *testing.T, p overlay.Run) overlay.Result {
+	t.Helper()
+	r, err := p.Start(t.Context())
+	require.NoError(t, err)
+	return r
+}
+
+// repeatable removes what differs between two new processes, too: addresses from before the start.
+func repeatable(r overlay.Result) overlay.Result {
+	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
+	r.Sharing.Served, r.Records.Dump = false, r.Records.Dump[:min(len(r.Records.Dump), 30)]
+	return r
+}
+
+func checkGenerated(t *testing.T, p gotest.Package) {
+	const runs = 25
+	for program := range uint64(need.AtFull(12, 120)) {
+		test := searched(t, p, "TestGenerated",
+			fmt.Sprint("-program=", program), "-start="+[]string{"", "clock", "read"}[program%3])
+		served := 0
+		for seed := program * runs; seed < (program+1)*runs; seed++ {
+			process := test.process(Options{Chooser: choice.NewSeeded(seed), visits: seed%3 > 0})
+			want := startProcess(t, process)
+			if seed%4 == 0 { // as in shrinking
+				process.DelaySeed = 0
+				for _, taken := range want.Delays {
+					process.Delays = append(process.Delays, taken.Delay)
+				}
+				want = startProcess(t, process)
+			}
+			process.Sharing.Pool = test.RunServers
+			got := startProcess(t, process)
+			require.Equal(t, repeatable(want), repeatable(got), "program %d, seed %d", program, seed)
+			if got.Sharing.Served {
+				served++
+			}
+		}
+		require.Greater(t, served, runs/2, "program %d: %+v", program, test.RunServers.Cost(p.Binary))
+	}
+}
+
+func checkObstacles(t *testing.T, p gotest.Package) {
+	for start, want := range map[string]string{"write": "changes files", "open": "file open", "thread": "its thread"} {
+		test := searched(t, p, "TestStart", "-start="+start)
+		for range 3 {
+			require.True(t, runSeed(t, test, 1).Passed)
+		}
+		require.Zero(t, test.RunServers.Cost(p.Binary).Served)
+		require.Contains(t, test.RunServers.Cost(p.Binary).Obstacle, want)
+	}
+	process := unusualRun(t, p, "TestProcess")
+	r := startProcess(t, process)
+	require.True(t, r.Passed && !r.Sharing.Served)
+	require.Contains(t, process.Sharing.Pool.Cost(p.Binary).Obstacle, "starts a process")
+}
+
+func checkRepeats(t *testing.T, p gotest.Package) {
+	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestFails")
+	for _, served := range []bool{false, false, true} { // no server yet, repeated, confirmed
+		require.Nil(t, runSeed(t, onlyServed, 1).Failure)
+		r := runSeed(t, always, 1)
+		require.NotNil(t, r.Failure)
+		require.Equal(t, served, r.Sharing.Served)
+	}
+	require.Contains(t, onlyServed.RunServers.Cost(p.Binary).Obstacle, "different in a new process")
+}
+
+func checkStartsVary(t *testing.T, p gotest.Package) {
+	test, starts, shifted := searched(t, p, "TestStart", "-start=clock"), map[string]bool{}, 0
+	for seed := range uint64(80) {
+		r := runSeed(t, test, seed)
+		require.Nil(t, r.Failure)
+		starts[string(r.Output)] = true
+		if r.ClockShift != 0 {
+			shifted++
+		}
+	}
+	require.InDelta(t, 80/ownStartEveryTimed, len(starts), 7)
+	require.Positive(t, shifted)
+}
+
+// unusualRun returns a run at another time of day, for which a server is ready.
+func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) overlay.Run {
+	t.Helper()
+	test := searched(t, p, name, args...)
+	process := test.process(Options{Chooser: choice.NewReplayer(nil, nil)})
+	process.Sharing.Pool = test.RunServers
+	startProcess(t, process)
+	require.True(t, startProcess(t, process).Sharing.Served)
+	process.ClockShift = time.Hour
+	return process
+}
+
+func checkLimits(t *testing.T, p gotest.Package) {
+	r := startProcess(t, unusualRun(t, p, "TestMemory"))
+	require.True(t, r.Sharing.Served)
+	require.Contains(t, string(r.Output), "windtunnel: out of memory")
+
+	process := unusualRun(t, p, "TestSpins")
+	process.MaxSpin = 100 * time.Millisecond
+	require.True(t, startProcess(t, process).Spinning)
+}
+
+func checkFirewall(t *testing.T, p gotest.Package) {
+	if err := firewall.Check(); err != nil {
+		t.Skip(err)
+	}
+	path := filepath.Join(t.TempDir(), "s")
+	listener, err := net.Listen("unix", path)
+	require.NoError(t, err)
+	defer listener.Close()
+	process := unusualRun(t, p, "TestConnects", path)
+	r := startProcess(t, process)
+	require.True(t, r.Sharing.Served)
+	require.Equal(t, []string{"refused unix " + path}, r.Notes)
+	process.ClockShift = 0
+	require.Empty(t, startProcess(t, process).Notes)
+}
+
+func checkCancel(t *testing.T, p gotest.Package) {
+	path := filepath.Join(t.TempDir(), "fifo")
+	require.NoError(t, syscall.Mkfifo(path, 0o600))
+	process := unusualRun(t, p, "TestSpins", "-fifo="+path)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	ended := make(chan error, 1)
+	go func() {
+		_, err := process.Start(ctx)
+		ended <- err
+	}()
+	fifo, err := os.Open(path) // It returns when the test runs.
+	require.NoError(t, err)
+	defer fifo.Close()
+	cancel()
+	require.ErrorIs(t, <-ended, context.Canceled)
+	_, err = io.ReadAll(fifo) // It returns when its process has ended.
+	require.NoError(t, err)
+}

@@ -1,0 +1,48 @@
+package run
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestLaterSeedsMostlyHaveTheCommonStart(t *testing.T) {
+	test := Test{Plans: &Plans{}, Profile: Profile{Programs: true, start: Start{Shareable: true}}}
+	own, environments := 0, map[string]bool{}
+	for seed := range uint64(20 * ownStartEvery) {
+		test.Plans.Add(seed, guide.Plan{Seed: seed})
+		o := Options{Chooser: choice.NewSeeded(seed)}
+		p := test.process(o)
+		if !p.Sharing.CommonStart {
+			own++
+			continue
+		}
+		require.GreaterOrEqual(t, seed, uint64(firstOwnStarts))
+		require.Len(t, p.Sharing.Variable, len(p.Env[0]))
+		require.Equal(t, test.work(p.Seed, Play{}).Variable(), strings.TrimSpace(p.Sharing.Variable))
+		environments[p.Env[0]] = true
+
+		old, cluster, verified := test, test, test
+		old.model, cluster.Cluster, verified.OwnStarts = thirdModel, true, true
+		for _, other := range []Test{old, cluster, verified} {
+			require.False(t, other.process(o).Sharing.CommonStart)
+		}
+	}
+	require.InDelta(t, firstOwnStarts+20, own, 12)
+	require.Len(t, environments, 1)
+}
+
+// Failure files store these keys.
+func TestAReplayHasTheRecordedStart(t *testing.T) {
+	choices := explore.Choices{"seed program 0": 5, "config common-start 0": 1}
+	require.True(t, Test{}.process(Options{Chooser: choice.NewReplayer(choices, nil)}).Sharing.CommonStart)
+	require.False(t, MayNeedOwnStart(choices))
+	require.False(t, MayNeedOwnStart(nil))
+	require.True(t, MayNeedOwnStart(explore.Choices{"seed program 0": 5}))
+	require.True(t, MayNeedOwnStart(explore.Choices{"config time-of-day 0": 1}))
+}

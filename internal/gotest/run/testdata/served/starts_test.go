@@ -1,0 +1,89 @@
+package served
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"testing"
+	"time"
+)
+
+var (
+	start = flag.String("start", "", "what TestMain does")
+	fifo  = flag.String("fifo", "", "TestSpins keeps it open")
+
+	startValue = fmt.Sprint(rand.Int())
+	startPid   = os.Getpid()
+	startTime  time.Time
+)
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	switch *start {
+	case "clock":
+		startTime = time.Now()
+		startValue += startTime.String()
+	case "read":
+		os.ReadFile("go.mod")
+	case "write":
+		os.WriteFile(filepath.Join(os.TempDir(), "data"), nil, 0o600)
+	case "open":
+		os.Open("go.mod")
+	case "thread":
+		runtime.LockOSThread()
+		runtime.UnlockOSThread()
+	}
+	fmt.Println("before")
+	m.Run()
+	fmt.Println("after")
+}
+
+func TestStart(t *testing.T) {
+	fmt.Println(startValue)
+	if age := time.Since(startTime); !startTime.IsZero() && age.Abs() > time.Second {
+		t.Fatal("the clock has jumped")
+	}
+}
+
+func TestPid(t *testing.T) {
+	if os.Getpid() != startPid {
+		t.Fatal("another process")
+	}
+}
+
+func TestFails(t *testing.T) { t.Fatal("wrong") }
+
+// The following tests do their work only in runs that begin at another time of day.
+func unusual() bool { return time.Now().UTC().Hour() != 10 }
+
+func TestProcess(t *testing.T) {
+	if unusual() {
+		fmt.Println(exec.Command("true").Run())
+	}
+}
+
+func TestMemory(t *testing.T) {
+	if unusual() {
+		kept = make([]byte, 2<<30)
+	}
+}
+
+func TestConnects(t *testing.T) {
+	if unusual() {
+		fd, _ := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+		fmt.Println(syscall.Connect(fd, &syscall.SockaddrUnix{Name: flag.Arg(0)}))
+	}
+}
+
+func TestSpins(t *testing.T) {
+	if unusual() {
+		os.OpenFile(*fifo, os.O_WRONLY, 0)
+		for {
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+)
+
+// runServerVariable gives each run a new process if it is "off". The runs stay the same.
+const runServerVariable = "WINDTUNNEL_RUN_SERVER"
+
+// Repeated starts are worth a note from this CPU time on.
+const (
+	costlyStart  = 100 * time.Millisecond
+	costlyStarts = time.Second
+)
+
+// runServers returns run.Test.RunServers.
+func (b *Build) runServers() *runserver.Pool {
+	if os.Getenv(runServerVariable) == "off" {
+		return nil
+	}
+	return b.pool
+}
+
+// reportStarts names the packages whose runs have spent much time on their starts.
+func (b *Build) reportStarts() {
+	for _, p := range b.Packages {
+		b.env.printf("%s", describeStarts(p.Path, b.pool.Cost(p.Binary)))
+	}
+}
+
+// describeStarts returns a line if the start of a package is costly, and at least one run in four has repeated it.
+func describeStarts(path string, c runserver.Cost) string {
+	each := c.CPU / time.Duration(max(c.Processes, 1))
+	if each < costlyStart || c.CPU < costlyStarts || c.Served > 3*c.Processes {
+		return ""
+	}
+	return fmt.Sprintf("%s: its start (initialization and TestMain) takes %v, and was repeated in %d of %d runs: %s\n",
+		path, each.Round(10*time.Millisecond), c.Processes, c.Processes+c.Served,
+		cmp.Or(c.Obstacle, "only the later runs of a short test share it"))
+}

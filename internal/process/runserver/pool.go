@@ -1,0 +1,146 @@
+package runserver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+const (
+	maxIdleBytes = 640 << 20 // of all idle servers, unless there is only one
+	serverBytes  = 20 << 20  // that a server needs beside the heap of its start
+	maxDemands   = 4096      // starts whose requests are remembered
+)
+
+// Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
+type Pool struct {
+	mu      sync.Mutex
+	tests   map[Test]*history
+	demands map[startKey]demand
+	idle    []*pooled // the least recently used first
+	now     int       // the number of requests
+	closed  bool
+}
+
+// startKey is equal for requests that one server can serve.
+type startKey struct {
+	test       Test
+	start      string
+	clockShift time.Duration
+	blocks     int
+}
+
+// demand has the times of the latest requests for a start that found no server, the latest first.
+type demand [3]int
+
+type pooled struct {
+	server
+	key   startKey
+	bytes uint64
+	used  int // the time of its latest run; 0: it is not started
+}
+
+// Serve makes a run in a server. If that is not ok, the run needs a new process.
+func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool) {
+	s := p.take(r)
+	if s == nil {
+		return response, false
+	}
+	var err error
+	if s.used == 0 {
+		err = s.start(ctx, r)
+	}
+	if err == nil {
+		response, err = s.run(ctx, r)
+	}
+	if err != nil && !errors.Is(err, obstacleError(shm.ObstacleRank)) {
+		s.close()
+		if ctx.Err() == nil {
+			p.Exclude(r.Test, err.Error())
+		}
+		return response, false
+	}
+	for _, evicted := range p.put(s, err == nil) {
+		evicted.close()
+	}
+	return response, err == nil
+}
+
+// take returns an idle server, one that is to be started, or nil.
+func (p *Pool) take(r Request) *pooled {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	h := p.history(r.Test)
+	if p.closed || !h.servable() {
+		return nil
+	}
+	p.now++
+	key := startKey{test: r.Test, start: r.Start, blocks: r.Blocks}
+	if h.usesClock {
+		key.clockShift = r.ClockShift
+	}
+	for at, s := range slices.Backward(p.idle) {
+		if s.key == key {
+			p.idle = slices.Delete(p.idle, at, at+1)
+			return s
+		}
+	}
+	if p.demands == nil || len(p.demands) >= maxDemands {
+		p.demands = map[startKey]demand{}
+	}
+	earlier, s := p.demands[key], &pooled{key: key, bytes: serverBytes + h.memory}
+	p.demands[key] = demand{p.now, earlier[0], earlier[1]}
+	// Most starts are asked for only once. And if more tests take turns than there is room for, a new server would be
+	// evicted before its second run.
+	full := len(p.idle) > 0 && p.idleBytes()+s.bytes > maxIdleBytes
+	if earlier[0] == 0 || full && earlier[len(earlier)-1] <= p.idle[0].used {
+		return nil
+	}
+	return s
+}
+
+// put makes a server idle, and returns those that the caller must close.
+func (p *Pool) put(s *pooled, served bool) (evicted []*pooled) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if served {
+		p.history(s.key.test).served++
+	}
+	s.used, p.idle = p.now, append(p.idle, s)
+	for len(p.idle) > 1 && p.idleBytes() > maxIdleBytes || len(p.idle) > 0 && p.closed {
+		evicted = append(evicted, p.idle[0])
+		p.idle = slices.Delete(p.idle, 0, 1)
+	}
+	return evicted
+}
+
+func (p *Pool) idleBytes() (sum uint64) {
+	for _, s := range p.idle {
+		sum += s.bytes
+	}
+	return sum
+}
+
+// Exclude gives all further runs of a test new processes.
+func (p *Pool) Exclude(test Test, reason string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	h := p.history(test)
+	h.obstacle = cmp.Or(h.obstacle, reason)
+}
+
+// Close ends the idle servers, and the others after their runs. They also end when this process does.
+func (p *Pool) Close() {
+	p.mu.Lock()
+	idle := p.idle
+	p.idle, p.closed = nil, true
+	p.mu.Unlock()
+	for _, s := range idle {
+		s.close()
+	}
+}

@@ -1,0 +1,71 @@
+package runserver
+
+import (
+	"os"
+	"os/exec"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+// Options say how a run shares its start. With the zero value, it is a new process whose start follows its seed.
+type Options struct {
+	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
+	CommonStart bool
+	// Variable replaces an environment variable of the same name and length when the first test begins. It has at most
+	// shm.MaxLateVariable bytes.
+	Variable string
+
+	Pool       *Pool  // may be nil
+	NewProcess bool   // Pool only learns from the run
+	Obstacle   string // a reason that the caller knows why the test cannot be served
+}
+
+// Report is what a run has shown about its start.
+type Report struct {
+	Served    bool
+	Shareable bool // it has had no obstacle
+	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
+	StartUsesClock, TestUsesClock bool
+}
+
+// Test identifies a test.
+type Test struct{ Binary, Pattern string }
+
+// Request asks for a run.
+type Request struct {
+	Test       Test
+	Start      string // equal for runs whose starts are equal, apart from ClockShift
+	ClockShift time.Duration
+	Timeout    time.Duration // for the start, and for the rest
+	Blocks     int           // the bytes of shm.Run.Covered that are in use
+
+	// Command returns a process for the run, with a shm.Run as its only extra file, and a temporary folder.
+	Command func(memory *os.File, folder string) *exec.Cmd
+	// Write stores the schedule in a shm.Run, and Read takes the results from it.
+	Write, Read func(memory *os.File) error
+}
+
+// Response is what a run leaves outside of its shm.Run.
+type Response struct {
+	Passed  bool
+	Output  []byte   // with that of the start
+	Refused []string // by the firewall
+}
+
+// obstacleError ends a server, or a run in it.
+type obstacleError shm.Obstacle
+
+func (e obstacleError) Error() string { return obstacleTexts[shm.Obstacle(e)] }
+
+var obstacleTexts = map[shm.Obstacle]string{
+	shm.ObstacleSystem:  "sharing it needs amd64 and /proc/self/pagemap",
+	shm.ObstacleRace:    "the race detector is on",
+	shm.ObstacleEffect:  "it changes files or other state of the operating system",
+	shm.ObstacleFile:    "it leaves a file open",
+	shm.ObstacleSplit:   "it writes more than one segment to a TCP connection",
+	shm.ObstacleThread:  "a goroutine locks its thread or blocks in a system call",
+	shm.ObstacleProcess: "the test binary starts a process",
+	shm.ObstacleC:       "the test binary calls C code",
+	shm.ObstacleRank:    "the schedule delays one of its goroutines",
+}

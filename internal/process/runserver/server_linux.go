@@ -1,0 +1,175 @@
+package runserver
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/memfile"
+)
+
+// maxRunTime is the real time after which a served run is given up. It has no monitor thread, which a run needs that
+// spins or blocks in a system call.
+const maxRunTime = 5 * time.Second
+
+// server is the process of a run server. It makes one run at a time. Close it, also if start has failed.
+type server struct {
+	command          *exec.Cmd
+	wall             firewall.Firewall
+	memory           *memfile.Shared[shm.Run]
+	requests, output *os.File
+	folder           string
+	waiting          bool // for a request
+
+	// The start has left these, and each run begins with them.
+	clockShift time.Duration
+	results    shm.Results
+	counts     recordCounts
+	covered    []byte
+	printed    []byte
+}
+
+// recordCounts is the beginning of shm.Records. The rest is only appended to.
+type recordCounts [unsafe.Offsetof(shm.Records{}.Entries)]byte
+
+func countsOf(run *shm.Run) *recordCounts { return (*recordCounts)(unsafe.Pointer(&run.Records)) }
+
+// start runs the process up to its first test.
+func (s *server) start(ctx context.Context, r Request) (err error) {
+	if s.memory, err = memfile.Share[shm.Run]("run"); err != nil {
+		return err
+	}
+	if s.folder, err = group.TempFolder("test"); err != nil {
+		return err
+	}
+	if err := r.Write(s.memory.File); err != nil {
+		return err
+	}
+	shared := s.memory.Value
+	shared.Given, shared.DelaySeed, shared.Server.Enabled = 0, 0, 1
+	copy(shared.Server.Marker[:], rand.Text())
+	if err := s.spawn(r.Command(s.memory.File, s.folder)); err != nil {
+		return err
+	}
+	s.printed, err = s.await(ctx, r.Timeout)
+	s.clockShift, s.results, s.counts = r.ClockShift, shared.Results, *countsOf(shared)
+	s.covered = slices.Clone(shared.Covered[:r.Blocks])
+	return err
+}
+
+func (s *server) spawn(command *exec.Cmd) (err error) {
+	var requests, output *os.File
+	if requests, s.requests, err = os.Pipe(); err != nil {
+		return err
+	}
+	defer requests.Close()
+	if s.output, output, err = os.Pipe(); err != nil {
+		return err
+	}
+	defer output.Close()
+	command.Stdout, command.Stderr, command.ExtraFiles = output, output, append(command.ExtraFiles, requests)
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	s.command = command
+	if firewall.Check() != nil { // A new process has none either.
+		return command.Start()
+	}
+	return s.wall.Start(command)
+}
+
+// await returns the output up to the next marker, or the obstacle that the process has reported.
+func (s *server) await(ctx context.Context, limit time.Duration) (output []byte, err error) {
+	s.waiting, err = false, s.output.SetReadDeadline(time.Now().Add(limit))
+	stop := context.AfterFunc(ctx, func() { s.output.Close() })
+	shared := s.memory.Value
+	for err == nil && !s.waiting {
+		output = slices.Grow(output, 512)
+		var n int
+		n, err = s.output.Read(output[len(output):cap(output)])
+		output, s.waiting = bytes.CutSuffix(output[:len(output)+n], shared.Server.Marker[:])
+	}
+	switch {
+	case !stop():
+		return nil, ctx.Err()
+	case shared.Start.Obstacle != shm.NoObstacle:
+		return nil, obstacleError(shared.Start.Obstacle)
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return nil, fmt.Errorf("a run has taken longer than %v", limit)
+	case err != nil:
+		return nil, fmt.Errorf("the run server has ended: %w", err)
+	}
+	return output, nil
+}
+
+// run makes one run.
+func (s *server) run(ctx context.Context, r Request) (Response, error) {
+	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
+		return Response{}, errors.New("it reads the clock only in some runs")
+	}
+	if err := errors.Join(s.reset(), r.Write(s.memory.File)); err != nil {
+		return Response{}, err
+	}
+	if _, err := s.requests.Write([]byte{0}); err != nil {
+		return Response{}, fmt.Errorf("the run server has ended: %w", err)
+	}
+	output, err := s.await(ctx, min(r.Timeout, maxRunTime))
+	err = errors.Join(err, os.RemoveAll(s.folder))
+	if err != nil {
+		return Response{}, err
+	}
+	return Response{
+		Passed: s.memory.Value.Server.Status == 0, Output: slices.Concat(s.printed, output), Refused: s.wall.Reset(),
+	}, r.Read(s.memory.File)
+}
+
+// reset gives the shared memory and the temporary folder the state that they had after the start.
+func (s *server) reset() error {
+	shared := s.memory.Value
+	clear(shared.TakenDelays[:min(shared.Taken, shm.MaxDelays)])
+	clear(shared.FirstVisits[:min(shared.Visits, shm.MaxVisits)])
+	copy(shared.Covered[:], s.covered)
+	shared.Results, *countsOf(shared), shared.Server.VariableLen = s.results, s.counts, 0
+	if err := os.Mkdir(s.folder, 0o700); !errors.Is(err, os.ErrExist) { // The first run has that of the start.
+		return err
+	}
+	return nil
+}
+
+func (s *server) close() {
+	s.requests.Close()
+	if s.command != nil && s.command.Process != nil {
+		s.stop()
+	}
+	s.wall.Close()
+	s.output.Close()
+	if s.memory != nil {
+		s.memory.Close()
+	}
+	os.RemoveAll(s.folder)
+}
+
+// stop ends the processes. If possible, the server ends by itself: it then waits for its children, so that they leave
+// no zombies, and their CPU time counts for this process.
+func (s *server) stop() {
+	kill := func(leader int) { _ = syscall.Kill(-leader, syscall.SIGKILL) } // The group may have ended.
+	if run := atomic.LoadUint64(&s.memory.Value.Server.Pid); run != 0 {
+		kill(int(run))
+	} else if !s.waiting {
+		kill(s.command.Process.Pid)
+	}
+	s.output.Close() // The marker must not wait for room in the pipe.
+	timer := time.AfterFunc(time.Second, func() { kill(s.command.Process.Pid) })
+	defer timer.Stop()
+	_ = s.command.Wait()
+}

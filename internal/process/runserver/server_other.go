@@ -1,0 +1,19 @@
+//go:build !linux
+
+package runserver
+
+import (
+	"context"
+	"errors"
+)
+
+// server cannot be started on this system.
+type server struct{}
+
+func (*server) start(context.Context, Request) error { return errors.ErrUnsupported }
+
+func (*server) run(context.Context, Request) (Response, error) {
+	return Response{}, errors.ErrUnsupported
+}
+
+func (*server) close() {}

@@ -1,0 +1,100 @@
+package overlay
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"os/exec"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+)
+
+// seeds returns shm.Schedule.Seed and LateSeed.
+func (r Run) seeds() (start, late uint64) {
+	if r.Sharing.CommonStart {
+		return 0, r.Seed
+	}
+	return r.Seed, 0
+}
+
+// shareVariable writes the environment variable that changes when the test begins.
+func (r Run) shareVariable(memory *os.File) error {
+	variable := r.Sharing.Variable
+	if variable == "" {
+		return nil
+	}
+	var text [shm.MaxLateVariable]byte
+	if copy(text[:], variable) < len(variable) {
+		return fmt.Errorf("a late variable of %d bytes, must be at most %d", len(variable), len(text))
+	}
+	var run *shm.Run
+	offset := unsafe.Offsetof(run.Server) + unsafe.Offsetof(run.Server.Variable)
+	_, err := memory.WriteAt(binary.NativeEndian.AppendUint64(text[:], uint64(len(variable))), int64(offset))
+	return err
+}
+
+// obstacle returns why the settings of the test rule out a run server, or "".
+func (r Run) obstacle() string {
+	if r.Outside {
+		return "real servers may be reached"
+	}
+	return r.Sharing.Obstacle
+}
+
+// serve has a run server make the run. If that is not ok, it needs a new process. A described run always does, so that
+// no report rests on a server.
+func (r Run) serve(ctx context.Context) (result Result, ok bool) {
+	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
+		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil {
+		return result, false
+	}
+	seed, _ := r.seeds()
+	response, ok := r.Sharing.Pool.Serve(ctx, runserver.Request{
+		Test: runserver.Test{Binary: r.Binary, Pattern: r.Test},
+		Start: fmt.Sprintf("%q %q %q %d %d %t %t %t",
+			r.Folder, r.Args, r.Env, seed, r.Memory, r.FirstModel, r.SecondModel, r.ThirdModel),
+		ClockShift: r.ClockShift, Blocks: min(max(r.Blocks, 0), shm.MaxBlocks),
+		Timeout: min(cmp.Or(r.Timeout, defaultTimeout), cmp.Or(r.MaxSpin, defaultMaxSpin)),
+		Command: func(memory *os.File, folder string) *exec.Cmd {
+			return r.command(context.WithoutCancel(ctx), memory, folder)
+		},
+		Write: r.share,
+		Read: func(memory *os.File) (err error) {
+			result, err = r.readShared(memory)
+			return err
+		},
+	})
+	result.Passed, result.Output, result.Sharing.Served = response.Passed, response.Output, ok
+	result.Notes = append(result.Notes, response.Refused...)
+	return result, ok
+}
+
+// observe tells the pool about a new process that has ended.
+func (r Run) observe(memory *os.File, process *os.ProcessState) error {
+	pool, test := r.Sharing.Pool, runserver.Test{Binary: r.Binary, Pattern: r.Test}
+	if pool == nil || process == nil {
+		return nil
+	}
+	var run *shm.Run
+	var results [1]shm.Results
+	if err := readAt(memory, unsafe.Offsetof(run.Results), results[:]); err != nil {
+		return err
+	}
+	if obstacle := r.obstacle(); obstacle != "" {
+		pool.Exclude(test, obstacle)
+	}
+	pool.Observe(test, results[0], process.UserTime()+process.SystemTime())
+	return nil
+}
+
+// sharingOf returns Result.Sharing.
+func (r Run) sharingOf(s shm.Results) runserver.Report {
+	return runserver.Report{
+		Shareable:      s.Start.Obstacle == shm.NoObstacle && r.obstacle() == "",
+		StartUsesClock: s.Start.Clock != 0, TestUsesClock: s.ReadsClock != 0,
+	}
+}
