@@ -73,7 +73,7 @@ func Possible(r overlay.Result) bool {
 // Taken reports whether a run has had such a delay.
 func Taken(r overlay.Result) bool { return slices.ContainsFunc(r.Delays, isDeadline) }
 
-func isDeadline(d overlay.Taken) bool { return d.Kind == overlay.Deadline }
+func isDeadline(d overlay.Taken) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
 // split returns the visit at which the delay has begun, and those before and after it. It is not ok if that visit was
 // not recorded.

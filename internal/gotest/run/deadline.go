@@ -23,7 +23,7 @@ func (t Test) deadlineFrequency(seed uint64) uint64 {
 	return max(t.Points/4, 2)
 }
 
-func isDeadline(d overlay.Delay) bool { return d.Kind == overlay.Deadline }
+func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
 // judgeDeadline returns the result of a process that has failed after a delay until a timer fired. If that failure
 // only follows from the timeout, the process runs again without the delay, which might have hidden another failure.

@@ -33,6 +33,7 @@ func TestRunServer(t *testing.T) {
 	for name, check := range map[string]func(*testing.T, gotest.Package){
 		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
 		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
+		"given rank": checkGivenRank,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, p) })
 	}
@@ -147,6 +148,15 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 	require.True(t, startProcess(t, process).Sharing.Served)
 	process.ClockShift = time.Hour
 	return process
+}
+
+// A rank applies even if its number is that of the kind Deadline.
+func checkGivenRank(t *testing.T, p gotest.Package) {
+	process := unusualRun(t, p, "TestStart")
+	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1}
+	rank := overlay.Delay{Goroutine: startProcess(t, process).Delays[0].Goroutine, Kind: overlay.Deadline}
+	process.DelaySeed, process.Delays = 0, []overlay.Delay{rank}
+	require.Len(t, startProcess(t, process).Delays, 1)
 }
 
 func checkLimits(t *testing.T, p gotest.Package) {
