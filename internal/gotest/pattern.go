@@ -89,6 +89,31 @@ func PatternOf(test string) string {
 	return strings.Join(alternatives, "|")
 }
 
+// Exactly returns the pattern for one level of tests that matches only some names.
+func Exactly(names ...string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = regexp.QuoteMeta(name)
+	}
+	if len(names) == 1 {
+		return "^" + quoted[0] + "$"
+	}
+	return "^(" + strings.Join(quoted, "|") + ")$"
+}
+
+// NameOf returns a test whose subtests are selected by Exactly as go test prints it: "TestX/a.b" for `TestX/^a\.b$`.
+// Other patterns stay as they are.
+func NameOf(test string) string {
+	levels := strings.Split(test, "/")
+	unquote := strings.NewReplacer(`\\`, `\`, `\`, "")
+	for i, level := range levels {
+		if name := unquote.Replace(strings.TrimSuffix(strings.TrimPrefix(level, "^"), "$")); Exactly(name) == level {
+			levels[i] = name
+		}
+	}
+	return strings.Join(levels, "/")
+}
+
 // Select returns the top-level tests that match a pattern of go test -run, each with what selects its subtests:
 // "TestX/a|b" for "TestX/a|TestX/b". A name that both a package and its external test package declare is returned
 // once, because no pattern runs only one of the two.

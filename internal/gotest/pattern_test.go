@@ -45,3 +45,12 @@ func TestANameOfTwoTestPackagesIsSelectedOnce(t *testing.T) {
 	require.Equal(t, []string{"TestA", "TestB"}, Select("", listed))
 	require.Equal(t, []string{"TestA/x"}, Select("A/x", listed))
 }
+
+func TestNameOfUndoesExactly(t *testing.T) {
+	for _, name := range []string{"a", "", `a(b|c)\.[$`, "^a#01"} {
+		test := "TestX/" + Exactly(name)
+		require.Equal(t, "TestX/"+name, NameOf(test))
+		require.Equal(t, []string{test}, Select(PatternOf(test), []string{"TestX", "TestXY"}))
+	}
+	require.Equal(t, "TestX/^a.*$", NameOf("TestX/^a.*$"))
+}

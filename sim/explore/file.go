@@ -151,6 +151,10 @@ const maxName = 120
 // of the whole tells it from others.
 func (f File) name() string {
 	last := f.Scenario[strings.LastIndexByte(f.Scenario, '/')+1:]
+	if strings.HasPrefix(last, "^") { // It selects a subtest, whose name and trace another suite may have, too.
+		suite := strings.TrimSuffix(f.Scenario, "/"+last)
+		last = suite[strings.LastIndexByte(suite, '/')+1:] + "." + strings.Trim(last, "^$")
+	}
 	plain := strings.Map(func(r rune) rune {
 		if r == '-' || r == '.' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
 			return r

@@ -16,7 +16,8 @@ type Finding struct {
 	Package string   `json:"package"`
 	Module  string   `json:"-"` // The places of the finding are relative to this folder.
 	Test    string   `json:"test"`
-	Also    []string `json:"also,omitempty"` // other tests of the package that fail in the same way
+	Subtest string   `json:"subtest,omitempty"` // the full name of the subtest that has failed in its own search
+	Also    []string `json:"also,omitempty"`    // other tests of the package that fail in the same way
 	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
 	AlsoWrong []string `json:"also_wrong,omitempty"`
 	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
@@ -65,6 +66,9 @@ type Finding struct {
 	// Remark says why the failure could not be reduced, or what else a reader must know.
 	Remark string `json:"remark,omitempty"`
 }
+
+// Name returns the name of the subtest, or else of the test.
+func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
 
 // Describe adds the account of a failing run.
 func (f *Finding) Describe(a account.Account) {
@@ -135,7 +139,7 @@ func (f Finding) heading(b *strings.Builder) {
 	if f.Accepted != "" {
 		status = "ACCEPTED"
 	}
-	fmt.Fprintf(b, "--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Test, f.Kind)))
+	fmt.Fprintf(b, "--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
 	switch {
 	case f.Known && f.Runs == 0:
 		b.WriteString(", in the replay of its file")

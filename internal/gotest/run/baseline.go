@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -66,6 +67,11 @@ type Baseline struct {
 	// Skipped has the subtests that skip themselves, and OnlySkips reports that no other one has run.
 	Skipped   []verdict.Skip `json:"skipped,omitempty"`
 	OnlySkips bool           `json:"only_skips,omitempty"`
+	// Divisible reports that it has subtests which can be searched one by one. Completed counts the innermost ones.
+	Divisible bool `json:"divisible,omitempty"`
+	Completed int  `json:"completed,omitempty"`
+	// Goroutines is how many have run. It is 0 if that is not known, or if a deadline can pass.
+	Goroutines int `json:"goroutines,omitempty"`
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -123,6 +129,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
+	b.Divisible = r.Records.Has(records.Subtest) && !selectsSubtests && !b.Cluster && !r.PlaysPrograms && t.With == nil
+	b.Completed, b.Goroutines = r.Records.Completed, countGoroutines(r.Result)
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
 	case errors.Is(err, handshake.ErrOldCommand):
@@ -144,6 +152,18 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b
+}
+
+// countGoroutines returns Baseline.Goroutines.
+func countGoroutines(r overlay.Result) int {
+	if len(r.Visits) == shm.MaxVisits || deadline.Possible(r) {
+		return 0
+	}
+	seen := map[uint32]bool{}
+	for _, v := range r.Visits {
+		seen[v.Goroutine] = true
+	}
+	return len(seen)
 }
 
 func tooSlow(limit time.Duration) string {
@@ -173,6 +193,11 @@ func (t Test) Try(ctx context.Context, choices explore.Choices) *explore.Found {
 		return nil
 	}
 	return t.found(r, choices)
+}
+
+// Trace runs the test with some choices, and records its visits.
+func (t Test) Trace(ctx context.Context, choices explore.Choices) (Result, error) {
+	return t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil), visits: true})
 }
 
 // found returns a run that no seed has made as a failure of the search.

@@ -1,6 +1,9 @@
 package search
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Coverage counts the tests by how much they were searched, with earlier calls.
 type Coverage struct {
@@ -26,6 +29,8 @@ func (r Result) Coverage() Coverage {
 			c.Searched++
 		case runs >= enoughRuns, s.Alone: // a single schedule is known when the test has been examined
 			c.Searched++
+		case s.searchedInParts():
+			c.Searched++
 		case runs+s.Orders.Count == 0:
 			c.Not++
 		default:
@@ -33,6 +38,41 @@ func (r Result) Coverage() Coverage {
 		}
 	}
 	return c
+}
+
+// searchedInParts reports whether a test is a suite whose subtests were all searched one by one, or skip themselves.
+func (s Searchable) searchedInParts() bool {
+	c := Result{Tests: s.Subtests}.Coverage()
+	return !s.MoreSubtests && c.Searched > 0 && c.Searched+c.Skipped == c.All()
+}
+
+// subtests returns those of all suites.
+func (r Result) subtests() (all []Searchable) {
+	for _, s := range r.Tests {
+		all = append(all, s.Subtests...)
+	}
+	return all
+}
+
+func (r Result) subtestCoverage() Coverage { return Result{Tests: r.subtests()}.Coverage() }
+
+// describeSubtests returns the lines about the subtests of suites, if there are any.
+func (r Result) describeSubtests() string {
+	all := r.subtests()
+	if len(all) == 0 {
+		return ""
+	}
+	text := "in suites: " + r.subtestCoverage().describe("subtest") + "\n"
+	if together := slices.DeleteFunc(all, func(s Searchable) bool { return !s.InSuite }); len(together) > 0 {
+		text += fmt.Sprintf("  %d of them, such as %s, cannot run alone and had only the runs of their suite\n",
+			len(together), together[0].Test)
+	}
+	for _, s := range r.Tests {
+		if s.MoreSubtests {
+			text += fmt.Sprintf("  %s may have more than the %d that were listed\n", s.Name(), len(s.Subtests))
+		}
+	}
+	return text
 }
 
 // All returns the number of tests.

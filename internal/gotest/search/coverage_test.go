@@ -29,8 +29,7 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 }
 
 func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
-	require.Empty(t, Config{Pattern: "."}.untried())
-	require.Regexp(t, `try --race, .* or --long-delays`, Config{Pattern: "A"}.untried())
-	require.Regexp(t, `try --long-delays`, Config{Pattern: "A", Race: true}.untried())
+	require.Regexp(t, `^not tried: --race, .* and --long-delays`, Config{Pattern: "."}.untried())
+	require.Regexp(t, `^not tried: --long-delays`, Config{Pattern: "A", Race: true}.untried())
 	require.Empty(t, Config{Pattern: "A", Race: true, Guidance: Guidance{LongDelays: true}}.untried())
 }

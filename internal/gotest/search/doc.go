@@ -5,6 +5,7 @@
 //	roster     lists the tests, and accounts for each: how much it was searched, or why it was not
 //	replayer   replays the failure files that earlier searches have kept
 //	scheduler  runs each test without delays, and then under many schedules in a Campaign
+//	splitter   adds the subtests of suites as tests of their own, and checks their failures within the suite
 //	reducer    shrinks each failure, writes its files, and confirms it with plain go test
 //	recorder   keeps the findings in the folder of a shard
 //

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -20,8 +21,9 @@ type Memory struct {
 	Format int    `json:"format"`
 	Binary string `json:"binary"` // Binary is the hash of the test binary.
 	// Alone says why the tests run one at a time; empty if they do not.
-	Alone string                `json:"alone,omitempty"`
-	Tests map[string]Remembered `json:"tests"`
+	Alone  string                   `json:"alone,omitempty"`
+	Tests  map[string]Remembered    `json:"tests"`
+	Suites map[string]subtests.List `json:"suites"`
 
 	path string
 }
@@ -33,14 +35,14 @@ type Remembered struct {
 }
 
 // memoryFormat is the version of the file. One of another version is ignored: what it says is found out again.
-const memoryFormat = 1
+const memoryFormat = 2
 
 // Recall reads what earlier calls have found out about the tests of the package, run with these flags. Nothing is known
 // if the package has changed since.
 func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	key := choice.HashString(0, fmt.Sprintf("%q", append([]string{p.Path, p.Folder}, flags...)))
 	m := Memory{
-		Format: memoryFormat, Tests: map[string]Remembered{},
+		Format: memoryFormat, Tests: map[string]Remembered{}, Suites: map[string]subtests.List{},
 		path: filepath.Join(cache, "searched", fmt.Sprintf("%016x.json", key)),
 	}
 	binary, err := os.Open(p.Binary)
@@ -56,7 +58,7 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	text, _ := os.ReadFile(m.path) // A file that cannot be read is like a damaged one.
 	earlier := Memory{path: m.path}
 	if json.Unmarshal(text, &earlier) != nil || earlier.Format != m.Format || earlier.Binary != m.Binary ||
-		earlier.Tests == nil {
+		earlier.Tests == nil || earlier.Suites == nil {
 		return m, nil
 	}
 	return earlier, nil

@@ -59,8 +59,8 @@ func (p *replayer) addUnaccepted(report *explore.Report) {
 // knownAs returns the known failure that the search has found again, or nil. A lost one still has its old key, so it
 // takes a run to find out whether the new failure would have had that. It is found only once: several failures may have
 // shared its key.
-func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
-	scenario, now := test.ScenarioName(), found.Outcome.Failure
+func (p *replayer) knownAs(test run.Test, scenario string, found explore.Found) *knownFailure {
+	now := found.Outcome.Failure
 	if k := p.known.Find(scenario, now); k != nil || now.Blocked {
 		return k
 	}

@@ -31,6 +31,7 @@ type reducer struct {
 	build    *Build
 	replayer *replayer
 	learning *learning
+	splitter *splitter
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
 	delays   []overlay.Taken // those that explain a failure by themselves
@@ -71,8 +72,10 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 		test := r.tests[report.Scenario]
 		for _, found := range report.Found {
 			cause := found.Outcome.Failure
-			if k := r.replayer.knownAs(test, found); k != nil {
-				k.finding.Times, k.finding.Runs = found.Times, report.Runs
+			if k := r.replayer.knownAs(test, r.splitter.owner(report.Scenario), found); k != nil {
+				if k.finding.Times == 0 || k.finding.Test == test.Name {
+					k.finding.Times, k.finding.Runs = found.Times, report.Runs
+				}
 				continue
 			}
 			f := &foundFailure{Found: found, scenario: report.Scenario, runs: report.Runs}
@@ -122,13 +125,16 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	slices.SortFunc(all, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	began := time.Now()
+	began, total := time.Now(), r.env.For*2/3
+	if r.env.StopAt != nil { // The explanation is the purpose of such a search.
+		total = max(total, 2*r.env.Shrink)
+	}
 	var reduced []explain.Finding
 	for i, f := range found {
 		if len(found) > 1 && r.env.ctx.Err() == nil {
 			fmt.Fprintf(r.env.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
-		reduced = r.addReduced(reduced, r.report(f, shareOf(r.env.For*2/3, time.Since(began), i, len(found))))
+		reduced = r.addReduced(reduced, r.report(f, shareOf(total, time.Since(began), i, len(found))))
 	}
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })

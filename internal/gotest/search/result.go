@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/junit"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
@@ -33,7 +34,30 @@ type Result struct {
 	Total   *shards.Tally
 	Novelty guide.Novelty
 	Cover   *cover.Summary // nil if code coverage was not measured
+	Flaky   []Reproduction // set by package flaky
 }
+
+// Reproduction is the result of --flaky for one test.
+type Reproduction struct {
+	Package string   `json:"package,omitempty"`
+	Test    string   `json:"test"`
+	Outcome Outcome  `json:"outcome"`
+	Key     string   `json:"key,omitempty"` // of the failure that was found
+	Tried   []string `json:"tried,omitempty"`
+}
+
+// Outcome says how what --flaky has found relates to the failure of a log.
+type Outcome string
+
+// The outcomes.
+const (
+	SameFailure    Outcome = "same failure"
+	SimilarFailure Outcome = "similar failure" // the same message at another line
+	OtherFailure   Outcome = "other failure"
+	SomeFailure    Outcome = "failure" // there is nothing to compare it with
+	NoFailure      Outcome = "no failure"
+	NotSearched    Outcome = "not searched"
+)
 
 // Status says how the search of a test has ended. Every test has one.
 type Status string
@@ -68,6 +92,12 @@ type Searchable struct {
 	// Skipped reports that the test, or TestMain, skips itself.
 	Skipped         bool           `json:"skipped,omitempty"`
 	SkippedSubtests []verdict.Skip `json:"skipped_subtests,omitempty"`
+	// Subtests has those of a suite, whose runs are not part of Runs. MoreSubtests reports that it may have others.
+	Subtests     []Searchable `json:"subtests,omitempty"`
+	MoreSubtests bool         `json:"more_subtests,omitempty"`
+	// InSuite reports that a subtest needs the others. Its runs are those of its suite.
+	InSuite bool `json:"in_suite,omitempty"`
+	Missing bool `json:"-"` // the test has not started, or has no such subtest
 }
 
 // Name returns the package with the test.
@@ -100,15 +130,39 @@ func (r Result) setStatuses() {
 		}
 	}
 	for i, s := range r.Tests {
-		switch {
-		case failed[s.Package+"."+topOf(s.Test)]:
-			r.Tests[i].Status = HasFailed
-		case s.Skipped:
-			r.Tests[i].Status = WasSkipped
-		case s.Reason != "" || s.Runs+s.Earlier+s.Orders.Count == 0 && !s.Alone:
-			r.Tests[i].Status = CouldNotRun
-		default:
-			r.Tests[i].Status = WasSearched
+		r.Tests[i].Status = s.status(failed[s.Package+"."+topOf(s.Test)])
+	}
+}
+
+func (s Searchable) status(failed bool) Status {
+	switch {
+	case failed:
+		return HasFailed
+	case s.Skipped:
+		return WasSkipped
+	case s.Reason != "" || s.Runs+s.Earlier+s.Orders.Count == 0 && !s.Alone:
+		return CouldNotRun
+	}
+	return WasSearched
+}
+
+// nameSubtests gives the findings of a suite's subtests to the suite, which is the test that the result lists.
+func (r Result) nameSubtests() {
+	parts := map[string]*Searchable{}
+	for _, s := range r.Tests {
+		for i, part := range s.Subtests {
+			parts[part.Name()] = &s.Subtests[i]
+		}
+	}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		if part := parts[f.Package+"."+gotest.NameOf(f.Test)]; part != nil {
+			f.Test, f.Subtest, part.Status = topOf(f.Test), part.Test, HasFailed
+		}
+		for j, test := range f.Also {
+			if parts[f.Package+"."+gotest.NameOf(test)] != nil {
+				f.Also[j] = topOf(test)
+			}
 		}
 	}
 }
@@ -119,10 +173,12 @@ func (r Result) Failed() bool {
 	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, counts)
 }
 
-// Runs returns the number of runs of all tests.
+// Runs returns the number of runs of all tests and subtests.
 func (r Result) Runs() (runs int) {
-	for _, t := range r.Tests {
-		runs += t.Runs
+	for _, t := range slices.Concat(r.Tests, r.subtests()) {
+		if !t.InSuite {
+			runs += t.Runs
+		}
 	}
 	return runs
 }
@@ -130,7 +186,7 @@ func (r Result) Runs() (runs int) {
 // Searched returns the number of tests that had runs.
 func (r Result) Searched() (searched int) {
 	for _, t := range r.Tests {
-		if t.Runs+t.Orders.Count > 0 {
+		if t.Runs+t.Orders.Count+(Result{Tests: t.Subtests}).Runs() > 0 {
 			searched++
 		}
 	}
@@ -185,16 +241,18 @@ func JSON(out io.Writer, r Result) (err error) {
 		Failures int      `json:"failures"`
 		Seconds  float64  `json:"seconds"`
 		Coverage Coverage `json:"coverage"`
+		Subtests Coverage `json:"subtest_coverage,omitzero"`
 
 		Total   *shards.Tally  `json:"total,omitempty"`
 		Novelty guide.Novelty  `json:"novelty"`
 		Cover   *cover.Summary `json:"code_coverage,omitempty"`
+		Flaky   []Reproduction `json:"flaky,omitempty"`
 
 		Skipped         int `json:"skipped,omitempty"`
 		SkippedSubtests int `json:"skipped_subtests,omitempty"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
-		r.Total, r.Novelty, r.Cover, skipped, skippedSubtests,
+		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests,
 	}))
 }
 

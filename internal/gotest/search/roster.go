@@ -120,7 +120,7 @@ func withRemedy(reason string, b run.Baseline) string {
 // obstructed accounts for a test that cannot be searched, with the cause and the remedy.
 func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	excluded := searchableOf(test, b)
-	excluded.Reason = b.Problem
+	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.NoRun
 	switch b.Obstacle {
 	case run.Skips:
 		r.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))

@@ -22,6 +22,7 @@ type scheduler struct {
 	env       *env
 	build     *Build
 	roster    *roster
+	splitter  *splitter
 	watch     *searchWatch
 	known     *findings.ByCause[knownFailure]
 	knowledge *Knowledge
@@ -47,6 +48,7 @@ func (s *scheduler) searchTests(all []run.Test) error {
 		return nil
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
+	s.watch.settleKnown(all)
 	waiting := s.candidates(all)
 	for first := true; len(waiting) > 0 && (first || s.left() > 0); first = false {
 		s.examine(waiting, first)
@@ -54,19 +56,19 @@ func (s *scheduler) searchTests(all []run.Test) error {
 			break
 		}
 		examined := slices.DeleteFunc(slices.Clone(waiting), (*candidate).waits)
-		if len(examined) == 0 {
+		parts := s.candidates(s.splitter.split(waiting, s.memory, s.left()/3))
+		if len(examined)+len(parts) == 0 {
 			break
 		}
 		waiting = slices.DeleteFunc(waiting, func(c *candidate) bool { return !c.waits() })
+		examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
 		searched := s.roster.admit(examined)
 		for _, c := range examined {
 			s.watch.recordBaseline(c)
 		}
-		if !s.env.traits.ShowsFirstRuns {
-			s.env.printf("%s\n", describeRepeats(examined))
-		}
-		s.roster.leftBehind(searched)
+		s.describe(examined, searched)
 		untried := len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
+		untried += min(len(parts), max(len(searched), subtestShares))
 		limit := s.left()
 		if first {
 			limit = max(limit, s.env.For/4)
@@ -77,11 +79,28 @@ func (s *scheduler) searchTests(all []run.Test) error {
 		if err := s.search(searched, max(time.Until(until), time.Millisecond)); err != nil {
 			return err
 		}
+		waiting = slices.DeleteFunc(append(waiting, parts...), func(c *candidate) bool {
+			return s.splitter.isPart(c.test) && s.watch.isSettled(c.test)
+		})
 	}
 	for _, c := range waiting {
 		s.roster.unexamined(c)
 	}
 	return nil
+}
+
+// subtestShares is how many times the time of one suite its subtests get. Beside many tests, all subtests get half.
+const subtestShares = 3
+
+// describe prints what the first runs of top-level tests have shown.
+func (s *scheduler) describe(examined []*candidate, searched []Searched) {
+	examined = slices.DeleteFunc(slices.Clone(examined), func(c *candidate) bool { return s.splitter.isPart(c.test) })
+	if !s.env.traits.ShowsFirstRuns && len(examined) > 0 {
+		s.env.printf("%s\n", describeRepeats(examined))
+	}
+	s.roster.leftBehind(slices.DeleteFunc(slices.Clone(searched), func(t Searched) bool {
+		return s.splitter.isPart(t.Test)
+	}))
 }
 
 // search runs tests under many schedules, for some time.
@@ -91,6 +110,7 @@ func (s *scheduler) search(tests []Searched, limit time.Duration) error {
 		Base: s.env.Base, Seeds: s.env.Seeds, For: limit, Parallel: s.env.Parallel,
 		Each: s.watch.saw, NewFailure: s.watch.newFailure, Tally: &s.roster.tally,
 		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.until,
+		Settled: s.watch.isSettled,
 	}.Explore(s.env.ctx, tests)
 	if err != nil {
 		return err
@@ -127,7 +147,7 @@ func (s *scheduler) remember(reports []Report) {
 		test := s.roster.tests[report.Scenario]
 		failed := report.Diverged != nil || len(report.Unknown) > 0
 		for _, found := range report.Found {
-			k := s.known.Find(report.Scenario, found.Outcome.Failure)
+			k := s.known.Find(s.splitter.owner(report.Scenario), found.Outcome.Failure)
 			failed = failed || k == nil || k.finding.Accepted == ""
 		}
 		if memory := s.memory[test.Package.Path]; memory.Tests != nil {
@@ -148,10 +168,13 @@ type candidate struct {
 	baseline *run.Baseline // nil until the first run
 	before   Progress      // of earlier calls
 	limit    time.Duration // of the latest run
+	maxLimit time.Duration // 0: only the time of the search bounds it
 }
 
 // slow reports whether the test has not ended within its limit. It may get a longer one.
-func (c *candidate) slow() bool { return c.baseline != nil && c.baseline.Obstacle == run.TooSlow }
+func (c *candidate) slow() bool {
+	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
+}
 
 func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
 
@@ -165,7 +188,7 @@ const (
 // nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
 // the time, so that a slow test cannot keep quick ones from being examined.
 func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
-	limit := min(max(limitGrowth*c.limit, share, minFirstLimit), longest)
+	limit := min(max(limitGrowth*c.limit, share, minFirstLimit), longest, cmp.Or(c.maxLimit, longest))
 	if !c.waits() || limit < 2*c.limit || limit <= 0 {
 		return 0
 	}
@@ -176,7 +199,7 @@ func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
 func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
-		candidates[i] = &candidate{test: test}
+		candidates[i] = &candidate{test: test, maxLimit: s.splitter.maxLimit(test)}
 		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
 			candidates[i].baseline, candidates[i].before = &r.Examined, r.Progress
 		}

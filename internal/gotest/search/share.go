@@ -38,7 +38,7 @@ type contender struct {
 	sensitive bool // see Searched
 	capped    bool // all its orders were run, so it gets no more runs than most
 	most      int
-	quiet     bool          // its runs no longer have anything new
+	quiet     bool          // its runs no longer have anything new, or it is settled
 	took      time.Duration // A run without delays takes this long.
 	begun     int           // runs that this search has begun
 	active    int           // runs that have not ended

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -48,7 +49,7 @@ type Traits struct {
 	Ordered        bool          // tests are examined in the order of their list, not in a random one
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
 	NeedsClusters  bool          // a test whose cluster cannot run is an error of the search
-	SuggestsFlags  bool          // a search of selected tests that finds nothing names the flags that it lacks
+	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
 }
 
 // GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
@@ -72,8 +73,8 @@ type GoTests struct {
 // Traits implements Suite.
 func (GoTests) Traits() Traits {
 	return Traits{
-		Command: "test", Noun: "test", Narrow: "name packages", Name: Searchable.Name, NeedsClusters: true,
-		SuggestsFlags: true,
+		Command: "test", Noun: "test", Narrow: "name packages", NeedsClusters: true, SuggestsFlags: true,
+		Name: func(s Searchable) string { return gotest.NameOf(s.Name()) },
 		Skipped: func(tests, subtests int) string {
 			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"
 		},

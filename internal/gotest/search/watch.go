@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -19,6 +20,7 @@ type searchWatch struct {
 	env      *env
 	recorder *recorder
 	learning *learning
+	splitter *splitter
 	known    *findings.ByCause[knownFailure]
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
@@ -28,6 +30,7 @@ type searchWatch struct {
 	noticed          map[string]bool // by package and key, because many tests may fail in one place
 	mu               sync.Mutex      // serializes sawBaseline
 	baselines        int
+	settled          sync.Map // the scenarios that have had a failure for which Config.StopAt is true
 }
 
 // progress prints a line, but at most one in five seconds.
@@ -56,9 +59,10 @@ func (w *searchWatch) sawBaseline(b run.Baseline) {
 
 // recordBaseline records the failure that an admitted test has without delays, if it has one.
 func (w *searchWatch) recordBaseline(c *candidate) {
-	if found, name := c.baseline.Found, c.test.ScenarioName(); found != nil {
+	if found, name := c.baseline.Found, w.splitter.owner(c.test.ScenarioName()); found != nil {
 		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
 		if w.known.Find(name, found.Outcome.Failure) == nil {
+			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
 			w.recorder.recordEarly(c.test, *found, w.learning.repeatCommand(c.test, *found))
 		}
 	}
@@ -67,7 +71,9 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 // saw is called with each run.
 func (w *searchWatch) saw(ran explore.Ran) {
 	w.runs++
-	w.env.Recorder.Saw(ran)
+	recorded := ran
+	recorded.Scenario = w.splitter.owner(ran.Scenario)
+	w.env.Recorder.Saw(recorded)
 	if ran.Outcome.Failure != nil {
 		w.failed++
 		w.failing.add(ran)
@@ -78,9 +84,11 @@ func (w *searchWatch) saw(ran explore.Ran) {
 // newFailure is called with the first failure of each key of a test.
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	test, cause := w.tests[scenario], found.Outcome.Failure
-	if found.Diverged != nil || w.known.Find(scenario, cause) != nil {
+	owner := w.splitter.owner(scenario)
+	if found.Diverged != nil || w.known.Find(owner, cause) != nil || w.splitter.judge(test, found) != isNew {
 		return
 	}
+	w.settle(owner, findingOf(test, cause, nil))
 	repeat := w.learning.repeatCommand(test, found)
 	w.recorder.recordEarly(test, found, repeat)
 	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
@@ -89,6 +97,32 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", w.elapsed(), scenario,
 			cause.Key, message, repeat)
 	}
+}
+
+// settle ends the search of a test, and of its subtests, if it has the failure that is wanted.
+func (w *searchWatch) settle(scenario string, f explain.Finding) {
+	if w.env.StopAt != nil && w.env.StopAt(f) {
+		w.settled.Store(scenario, true)
+	}
+}
+
+// settleKnown calls settle for the failure files that still fail.
+func (w *searchWatch) settleKnown(tests []run.Test) {
+	for _, test := range tests {
+		for _, k := range w.known.Of(test.ScenarioName()) {
+			if !k.passes {
+				w.settle(test.ScenarioName(), k.finding)
+			}
+		}
+	}
+}
+
+func (w *searchWatch) isSettled(test run.Test) bool {
+	if w.env.StopAt == nil {
+		return false
+	}
+	_, settled := w.settled.Load(w.splitter.owner(test.ScenarioName()))
+	return settled
 }
 
 // failingRuns has the seeds of failing runs, by test and key.

@@ -25,6 +25,7 @@ import (
 type TestCommand struct {
 	Packages []string      `arg:"" optional:"" help:"Packages, as for go test; that of this directory by default."`
 	Pattern  string        `name:"run" help:"Tests to run, as for go test." placeholder:"REGEXP" default:"."`
+	Flaky    string        `help:"Try everything on a flaky test, or on those of a CI log." placeholder:"TEST|LOG"`
 	For      time.Duration `help:"How long to search, in all." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
 	Seed     uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
@@ -80,6 +81,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 	}
 	defer garbage.CollectLessOften(100)() // no more: the heap has the disks of all nodes
 	t.suite = cmp.Or[search.Suite](t.suite, search.GoTests{Packages: t.Packages})
+	if t.Flaky != "" {
+		return t.searchFlaky(c, base)
+	}
 	if t.Replay == "" {
 		return t.search(c, base)
 	}

@@ -1,0 +1,24 @@
+package searchcmd
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/gotest/flaky"
+)
+
+// searchFlaky reproduces the failures of the tests that --flaky names.
+func (t *TestCommand) searchFlaky(c *console.Console, base uint64) error {
+	if t.Pattern != "." || t.Replay+t.Changed+t.Out != "" || t.Shard.Count() > 1 || t.guidance().Cover {
+		return exitcode.With(exitcode.Usage, errors.New("--flaky selects its tests and searches them several times, "+
+			"so it cannot be combined with --run, --replay, --changed-since, --out, --shard or --cover"))
+	}
+	targets, err := flaky.Targets(t.Flaky)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, fmt.Errorf("--flaky: %w", err))
+	}
+	result, failed := flaky.Search(c.Ctx, t.config(c, base), t.Packages, targets)
+	return t.finish(c, result, failed, nil)
+}

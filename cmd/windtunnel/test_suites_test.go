@@ -1,0 +1,68 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// inSuitesModule changes to a copy of the module with suites, and returns a function that searches it.
+func inSuitesModule(t *testing.T) func(code int, flags ...string) string {
+	t.Helper()
+	need.Compiler(t)
+	enterModule(t, "testdata/suites")
+	return func(want int, flags ...string) string {
+		t.Helper()
+		args := []string{"test", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "0"}
+		code, out := testCommandLine(t, append(args, flags...)...)
+		require.Equal(t, want, code, out)
+		return out
+	}
+}
+
+func TestBrokenSubtestCostsOnlyItself(t *testing.T) {
+	search := inSuitesModule(t)
+	out := search(exitcode.Failed, "--run", "Broken", "--json")
+	require.Contains(t, out, `"test":"TestBroken","subtest":"TestBroken/counts_(a+b)","kind":"wrong result"`)
+	require.Contains(t, out, `"test":"TestBroken/crashes","status":"could not run"`)
+	require.Contains(t, out, `"subtest_coverage":{"searched":2,"hardly":0,"not":2,"skipped":1}`)
+
+	file := regexp.MustCompile(`--replay ([^" ]+)`).FindStringSubmatch(out)[1]
+	require.Contains(t, file, "/suites.TestBroken.counts_")
+	accepted := "format: 1\naccepted:\n  " + filepath.Base(file) + ": harmless\n"
+	require.NoError(t, os.WriteFile("testdata/failures/accepted.yaml", []byte(accepted), 0o600))
+	out = search(exitcode.OK, "--run", "Broken", "--skip", "TestBroken/crashes")
+	require.Contains(t, out, "accepted: harmless", "the file of a subtest stands for its suite")
+}
+
+func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {
+	out := inSuitesModule(t)(exitcode.Failed, "--run", "Steps|Parallel|Table")
+	require.Equal(t, []string{"--- FAIL: example.com/suites.TestParallel:"},
+		regexp.MustCompile(`--- FAIL: \S+`).FindAllString(out, -1), out)
+	require.Contains(t, out, "searched 3 of 3 tests;")
+	require.Contains(t, out, "in suites: searched 7 of 8 subtests;", "a table without goroutines is no suite")
+	require.Contains(t, out, "1 of them, such as TestSteps/filled, cannot run alone")
+	require.Contains(t, out, "not counted: example.com/suites.TestSteps/hit has failed alone")
+}
+
+func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
+	search := inSuitesModule(t)
+	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")
+	require.Regexp(t, `\n\d\d? runs? of 1 test`, out, "it stops at the failure")
+	require.Contains(t, out, "TestTwoFlakes: found a failure: suites_test.go:91\n")
+
+	log := "--- FAIL: TestTwoFlakes (0.05s)\n    suites_test.go:96: not done yet\nFAIL\texample.com/suites\t0.1s\n"
+	require.NoError(t, os.WriteFile("ci.log", []byte(log), 0o600))
+	out = search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60")
+	require.Contains(t, out, "TestTwoFlakes: found the failure of the log: suites_test.go:96\n")
+	require.NotContains(t, out, "--race")
+
+	search(exitcode.NotStarted, "--flaky", "TestSteps/misspelled")
+	search(exitcode.Usage, "--flaky", "TestSteps", "--run", "Steps")
+}

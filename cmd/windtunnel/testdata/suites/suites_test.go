@@ -1,0 +1,98 @@
+package suites
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func twice(f func()) {
+	var both sync.WaitGroup
+	both.Go(f)
+	both.Go(f)
+	both.Wait()
+}
+
+func correct(t *testing.T) {
+	var n atomic.Int64
+	twice(func() { n.Add(1) })
+	if n.Load() != 2 {
+		t.Error("an addition is lost")
+	}
+}
+
+// The suite always crashes, before the subtest with the race.
+func TestBroken(t *testing.T) {
+	t.Run("first", correct)
+	t.Run("crashes", func(*testing.T) { panic("broken") })
+	t.Run("skips", func(t *testing.T) { t.Skip("not today") })
+	t.Run("counts (a+b)", func(t *testing.T) {
+		var n atomic.Int64
+		twice(func() { n.Store(n.Load() + 1) })
+		if n.Load() != 2 {
+			t.Errorf("counted %d", n.Load())
+		}
+	})
+}
+
+// The suite is correct. Without its first subtest, the second always fails, and the third under some schedules.
+func TestSteps(t *testing.T) {
+	var cached atomic.Bool
+	var loads atomic.Int64
+	get := func() {
+		if !cached.Load() {
+			loads.Add(1)
+			cached.Store(true)
+		}
+	}
+	t.Run("fill", func(*testing.T) { get() })
+	t.Run("filled", func(t *testing.T) {
+		if !cached.Load() {
+			t.Error("the cache is empty")
+		}
+	})
+	t.Run("hit", func(t *testing.T) {
+		twice(get)
+		if loads.Load() != 1 {
+			t.Error("loaded again")
+		}
+	})
+	t.Run("other", correct)
+}
+
+// Each subtest is correct alone.
+func TestParallel(t *testing.T) {
+	var owner atomic.Int64
+	for i := range int64(4) {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			t.Parallel()
+			correct(t)
+			owner.Store(i)
+			if owner.Load() != i {
+				t.Error("another subtest is the owner")
+			}
+		})
+	}
+}
+
+func TestTable(t *testing.T) {
+	for i := range 5 {
+		t.Run(fmt.Sprint(i), func(t *testing.T) { t.Parallel() })
+	}
+}
+
+// One check fails after a short delay, the other only after a long one.
+func TestTwoFlakes(t *testing.T) {
+	var n, done atomic.Int64
+	twice(func() { n.Store(n.Load() + 1) })
+	if n.Load() != 2 {
+		t.Fatal("an update is lost")
+	}
+	go func() { done.Store(1) }()
+	time.Sleep(50 * time.Millisecond)
+	if done.Load() == 0 {
+		t.Fatal("not done yet")
+	}
+}

@@ -1,0 +1,9 @@
+// Package flaky is `windtunnel test --flaky`: it reproduces the failure of a test that is known to fail sometimes.
+// [Targets] takes the tests from a name or from the log of a CI job. [Search] tries each kind of search on them, the
+// cheapest first, and says whether it has found the failure of the log or another one.
+//
+// A log has no schedule, so "the same failure" means the same symptom at the same line. Two bugs that fail one check
+// are not told apart.
+//
+//simvet:outside it reads a file and runs searches
+package flaky

@@ -1,0 +1,155 @@
+package flaky
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// A Target is a test that is known to fail sometimes.
+type Target struct {
+	Package string // its import path; empty if that is not known
+	Test    string // as go test prints it
+	logged  bool   // it comes from a log
+	clues   []clue
+}
+
+// A clue is a line of source at which a log shows that a test may have failed.
+type clue struct {
+	symptom    verdict.Symptom // none for a message, Panics for any crash, Deadlock for any hang
+	file, line string          // The file has no folder, because go test prints none with a message.
+	message    string
+}
+
+const (
+	maxLog     = 256 << 20 // bytes
+	maxTargets = 50
+)
+
+var testName = regexp.MustCompile(`^Test[\pL\pN_]*(/.*)?$`)
+
+// Targets returns the tests that have failed in the log at a path or, if there is no such file, the test of that name.
+func Targets(nameOrPath string) ([]Target, error) {
+	info, err := os.Stat(nameOrPath)
+	switch {
+	case (err != nil || info.IsDir()) && testName.MatchString(nameOrPath):
+		return []Target{{Test: strings.ReplaceAll(nameOrPath, " ", "_")}}, nil
+	case errors.Is(err, os.ErrNotExist):
+		return nil, fmt.Errorf("%q is neither a file nor the name of a test, such as TestX or TestX/sub", nameOrPath)
+	case err != nil:
+		return nil, err
+	}
+	text, err := readLog(nameOrPath, info.Size())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", nameOrPath, err)
+	}
+	targets := parseLog(text)
+	switch {
+	case len(targets) == 0:
+		return nil, fmt.Errorf("%s names no failed test; pass the output of go test, as text or JSON, or the name "+
+			"of a test", nameOrPath)
+	case len(targets) > maxTargets:
+		return nil, fmt.Errorf("%s has more than %d failed tests; pass the name of one", nameOrPath, maxTargets)
+	}
+	return targets, nil
+}
+
+// readLog returns the text of a file or a pipe in UTF-8.
+func readLog(name string, size int64) (string, error) {
+	tooLarge := fmt.Errorf("it is larger than %d MiB; keep only the part with the failure", maxLog>>20)
+	if size > maxLog {
+		return "", tooLarge
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxLog+1))
+	begins := func(magic string) bool { return bytes.HasPrefix(data, []byte(magic)) }
+	switch zero := bytes.IndexByte(data, 0); {
+	case err != nil:
+		return "", err
+	case len(data) > maxLog:
+		return "", tooLarge
+	case begins("PK\x03\x04"), begins("\x1f\x8b"):
+		return "", errors.New("it is compressed; unpack it, and pass the log of the job that has failed")
+	case begins("\xff\xfe"), zero == 1:
+		return decode16(data, binary.LittleEndian), nil
+	case begins("\xfe\xff"), zero == 0:
+		return decode16(data, binary.BigEndian), nil
+	}
+	return string(data), nil
+}
+
+func decode16(data []byte, order binary.ByteOrder) string {
+	units := make([]uint16, len(data)/2)
+	for i := range units {
+		units[i] = order.Uint16(data[2*i:])
+	}
+	return string(utf16.Decode(units))
+}
+
+func topOf(test string) string { return strings.Split(test, "/")[0] }
+
+// pattern returns the value of --run for the test, or for the whole top-level test that it belongs to.
+func (t Target) pattern(whole bool) string {
+	levels := strings.Split(t.Test, "/")
+	for i, name := range levels {
+		levels[i] = gotest.Exactly(name)
+	}
+	if whole {
+		return levels[0]
+	}
+	return strings.Join(levels, "/")
+}
+
+// position matches the first position in the key of a failure.
+var position = regexp.MustCompile(`(\S+\.go):(\d+)`)
+
+// numbers matches what differs between two messages of one check.
+var numbers = regexp.MustCompile(`0x[0-9a-f]+|\d+`)
+
+// matches reports whether a finding is the failure of the log: it has the same symptom at the same line.
+func (t Target) matches(f explain.Finding) bool {
+	at := position.FindStringSubmatch(f.Key)
+	if at == nil {
+		return false
+	}
+	symptom := verdict.SymptomOf(verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key}}))
+	switch symptom {
+	case verdict.FatalError:
+		symptom = verdict.Panics
+	case verdict.OutOfSteps, verdict.WaitsOutside:
+		symptom = verdict.Deadlock
+	case verdict.LostSlot:
+		symptom = ""
+	default:
+	}
+	return slices.ContainsFunc(t.clues, func(c clue) bool {
+		return c.symptom == symptom && c.file == path.Base(at[1]) && c.line == at[2]
+	})
+}
+
+// resembles reports whether a finding has a message of the log in the same file. Its line may have moved since.
+func (t Target) resembles(f explain.Finding) bool {
+	at := position.FindStringSubmatch(f.Key)
+	message, _, _ := strings.Cut(f.Message, "\n")
+	return at != nil && slices.ContainsFunc(t.clues, func(c clue) bool {
+		return c.file == path.Base(at[1]) && c.message != "" &&
+			numbers.ReplaceAllString(c.message, "") == numbers.ReplaceAllString(strings.TrimSpace(message), "")
+	})
+}

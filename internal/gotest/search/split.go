@@ -1,0 +1,245 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// splitter has the subtests of suites searched as tests of their own. A suite is still searched as a whole, for the
+// races between its subtests and for those that cannot run alone, and it owns the failures of its parts.
+type splitter struct {
+	env      *env
+	known    *findings.ByCause[knownFailure]
+	disabled bool
+	suites   map[string]*divided // by scenario
+	parts    map[string]*part    // by scenario
+	causes   findings.ByCause[suiteFailure]
+}
+
+// divided is a test whose subtests have been listed.
+type divided struct {
+	*candidate
+	list  subtests.List
+	parts []*part // none if it is no suite
+}
+
+// A part is a subtest that runs without the others.
+type part struct {
+	subtests.Subtest
+	suite   *divided
+	test    run.Test
+	inSuite bool // see Searchable
+	failed  bool
+	doubted []string // the keys of failures that it has had only alone
+}
+
+// suiteFailure is a failure of a suite, which several parts may have.
+type suiteFailure struct {
+	reporter string // the first scenario in which it has counted
+	checks   int    // see maxChecks
+}
+
+const (
+	minSubtests = 4               // With fewer, a test that can be searched as a whole is no suite.
+	maxChecks   = 16              // parts whose failures with one key are tried in the suite
+	slowSuite   = 5 * time.Second // With longer runs, failures are checked among some of its subtests.
+)
+
+// healthy reports whether the test as a whole can be searched, and passes without delays.
+func (d *divided) healthy() bool {
+	return d.baseline.Obstacle == run.NoObstacle && d.baseline.Found == nil
+}
+
+func (d *divided) isSuite() bool {
+	if !d.healthy() {
+		return len(d.list.Subtests) > 1
+	}
+	return len(d.list.Subtests) >= minSubtests && !subtests.Sequential(*d.baseline, d.list.Subtests...)
+}
+
+// split returns the subtests of those tests that have turned out to be suites. Listing them takes about limit at most.
+func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit time.Duration) (parts []run.Test) {
+	var fresh []*divided
+	for _, c := range tests {
+		b, name := c.baseline, c.test.ScenarioName()
+		if s.disabled || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips || s.suites[name] != nil {
+			continue
+		}
+		d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
+		isTable := subtests.Sequential(*b, subtests.Subtest{Tests: b.Completed})
+		if !d.healthy() || b.Completed >= minSubtests && !isTable {
+			s.suites[name], fresh = d, append(fresh, d)
+		}
+	}
+	deadline := time.Now().Add(limit)
+	inParallel(s.env.Parallel, len(fresh), func(i int) {
+		d, test := fresh[i], fresh[i].test
+		test.Timeout = max(min(limit/2, time.Minute), minFirstLimit)
+		if time.Now().Before(deadline) {
+			d.list.Extend(s.env.ctx, test, s.env.Without, deadline)
+		}
+	})
+	for _, d := range fresh {
+		if kept := memory[d.test.Package.Path].Suites; kept != nil {
+			kept[d.test.Name] = d.list
+		}
+		if !d.isSuite() {
+			continue
+		}
+		for _, sub := range d.list.Subtests {
+			p := &part{Subtest: sub, suite: d, test: subtests.Only(d.test, sub)}
+			p.test.Plans = &run.Plans{}
+			s.parts[p.test.ScenarioName()], d.parts, parts = p, append(d.parts, p), append(parts, p.test)
+		}
+	}
+	return parts
+}
+
+func (s *splitter) isPart(test run.Test) bool { return s.parts[test.ScenarioName()] != nil }
+
+// maxLimit returns candidate.maxLimit. A part that takes much longer than its whole suite waits for another subtest.
+func (s *splitter) maxLimit(test run.Test) time.Duration {
+	if p := s.parts[test.ScenarioName()]; p != nil && p.suite.healthy() {
+		return max(minLastLimit, limitGrowth*p.suite.baseline.Took)
+	}
+	return 0
+}
+
+// owner returns the scenario of the suite for that of a part, and any other as it is.
+func (s *splitter) owner(scenario string) string {
+	if p := s.parts[scenario]; p != nil {
+		return p.suite.test.ScenarioName()
+	}
+	return scenario
+}
+
+// needsSuite judges the baseline of a test, and reports whether it is a part that passes only with the others.
+func (s *splitter) needsSuite(c *candidate) bool {
+	b, p := c.baseline, s.parts[c.test.ScenarioName()]
+	doubted := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == onlyAlone
+	if p == nil {
+		return false
+	}
+	b.Alone = b.Obstacle == run.NoObstacle && b.Found == nil && subtests.Sequential(*b, p.Subtest)
+	if p.suite.baseline.Obstacle == run.NoObstacle { // The suite has said it.
+		b.Skipped, b.Notes = nil, nil
+	}
+	stopped := b.Obstacle != run.NoObstacle && b.Obstacle != run.Differs || b.OnlySkips && !p.Skipped
+	p.inSuite = doubted || stopped && !p.Broken
+	return p.inSuite
+}
+
+// A ruling says whether a failure counts.
+type ruling int
+
+const (
+	isNew     ruling = iota
+	duplicate        // the suite, or another of its parts, reports it
+	onlyAlone        // the part may depend on the others
+)
+
+// judge returns whether the failure of a test counts. The first call for that of a part tries it in the suite.
+func (s *splitter) judge(test run.Test, found explore.Found) ruling {
+	scenario, cause := test.ScenarioName(), found.Outcome.Failure
+	p := s.parts[scenario]
+	f, _ := s.causes.Add(s.owner(scenario), &explore.Failure{Key: cause.Key})
+	switch {
+	case p == nil:
+		f.reporter = scenario
+		return isNew
+	case s.known.Find(s.owner(scenario), cause) != nil:
+		p.failed = true
+		return isNew // The reducer counts it for its file.
+	case slices.Contains(p.doubted, cause.Key):
+		return onlyAlone
+	case f.reporter == "" && !s.confirm(p, test, found, f):
+		p.doubted = append(p.doubted, cause.Key)
+		return onlyAlone
+	}
+	p.failed, f.reporter = true, cmp.Or(f.reporter, scenario)
+	if f.reporter != scenario {
+		return duplicate
+	}
+	return isNew
+}
+
+// confirm tries the failure of a part in its suite, and reports whether it counts.
+func (s *splitter) confirm(p *part, test run.Test, found explore.Found, f *suiteFailure) bool {
+	if f.checks == maxChecks {
+		return false
+	}
+	f.checks++
+	d, name, key := p.suite, gotest.NameOf(test.ScenarioName()), found.Outcome.Failure.Key
+	companions := d.list.Companions(d.test, p.Name, d.slow() || d.baseline.Took > slowSuite)
+	fails, ok := subtests.FailsInSuite(s.env.ctx, test, found, companions)
+	switch {
+	case fails:
+	case !ok && s.env.ctx.Err() == nil:
+		s.env.printf("%s: its failure (%s) could not be tried beside the other subtests, and counts\n", name, key)
+		return true
+	default:
+		s.env.printf("not counted: %s has failed alone (%s), but not beside the other subtests, on which it may "+
+			"depend; to see that failure, use --run %s\n", name, key, textfmt.ShellQuote(test.Pattern()))
+	}
+	return fails
+}
+
+// filter returns the report of a test with only the failures that count.
+func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
+	report.Found = slices.DeleteFunc(slices.Clone(report.Found), func(found explore.Found) bool {
+		return found.Diverged == nil && s.judge(test, found) != isNew
+	})
+	return report
+}
+
+// nest moves the parts among accounted tests into their suites.
+func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
+	byScenario := map[string]Searchable{}
+	for _, t := range accounted {
+		byScenario[t.Name()] = t
+	}
+	for _, t := range accounted {
+		if d := s.suites[t.Name()]; d != nil {
+			for _, p := range d.parts {
+				t.Subtests = append(t.Subtests, p.account(t, byScenario[p.test.ScenarioName()]))
+			}
+			t.MoreSubtests = len(d.parts) > 0 && !d.list.Complete
+		}
+		if s.parts[t.Name()] == nil {
+			tests = append(tests, t)
+		}
+	}
+	return tests
+}
+
+// account returns how much a part was searched, from the results of its suite and of its own runs.
+func (p *part) account(suite, own Searchable) Searchable {
+	switch {
+	case p.inSuite:
+		own = Searchable{InSuite: true, Runs: suite.Runs, Earlier: suite.Earlier}
+		if suite.Reason != "" {
+			own.Reason = "it needs other subtests, and its suite was not searched"
+		}
+	case len(p.doubted) > 0:
+		own.Reason = "it has failed alone, which was not confirmed beside the other subtests: " + p.doubted[0]
+	case own.Skipped && p.Skipped:
+		for _, skip := range slices.Concat(suite.SkippedSubtests, own.SkippedSubtests) {
+			if skip.Test == suite.Test+"/"+p.Name {
+				own.Reason, own.SkippedSubtests = skipReason(skip.Reason), nil
+			}
+		}
+	case own.Package == "":
+		own.Reason = "the search has stopped at a failure of its suite"
+	}
+	own.Package, own.Test = suite.Package, suite.Test+"/"+p.Name
+	own.Status = own.status(p.failed)
+	return own
+}

@@ -1,0 +1,115 @@
+package subtests
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const (
+	maxAttempts = 24 // to repeat a failure in the suite, each with other random numbers
+	maxRounds   = 3  // of an attempt: one delay may lead to the code of the next
+	shrinkTime  = 20 * time.Second
+	attemptTime = time.Minute // No attempt begins after this time.
+
+	// The neighbors of a subtest are the first and last ones, which may set up and tear down, and those before it.
+	firstNeighbors, previousNeighbors, lastNeighbors = 4, 8, 2
+)
+
+// Companions returns the selections of a suite in which the failure of a subtest is checked, the best first: all
+// subtests that are not broken, unless the suite is slow, and then its neighbors among them.
+func (l List) Companions(suite run.Test, name string, slow bool) (selections []run.Test) {
+	usable := slices.DeleteFunc(slices.Clone(l.Subtests), func(s Subtest) bool { return s.Broken && s.Name != name })
+	switch {
+	case slow:
+	case len(usable) == len(l.Subtests):
+		selections = append(selections, suite)
+	default:
+		selections = append(selections, Only(suite, usable...))
+	}
+	at := slices.IndexFunc(usable, func(s Subtest) bool { return s.Name == name })
+	var neighbors []Subtest
+	for i, s := range usable {
+		if i < firstNeighbors || at-previousNeighbors <= i && i <= at || i >= len(usable)-lastNeighbors {
+			neighbors = append(neighbors, s)
+		}
+	}
+	return append(selections, Only(suite, neighbors...))
+}
+
+// FailsInSuite reports whether the failure of a subtest that has run alone also happens among its companions, with
+// delays at the same operations. The first selection that is not too long to trace decides. It is not ok if all are.
+func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, companions []run.Test) (fails, ok bool) {
+	cause, choices := found.Outcome.Failure, found.File.Choices
+	if cause.Blocked { // Its delays are not known.
+		return false, false
+	}
+	shrunk, err := explore.Shrinking{For: shrinkTime, Parallel: 1}.Shrink(ctx, alone.Scenario(ctx).Body, found.File)
+	if err == nil {
+		choices = shrunk.File.Choices
+	}
+	r, err := alone.Trace(ctx, choices)
+	if err != nil {
+		return false, false
+	}
+	f := failure{cause: cause, anchors: anchorsOf(r.Result), conditions: explore.Choices{}}
+	for key, answer := range choices {
+		if _, isDelay := gotest.DelayOf(key, answer); !isDelay {
+			f.conditions[key] = answer
+		}
+	}
+	for _, t := range companions {
+		t.Timeout, t.MaxSteps = alone.Timeout, alone.MaxSteps+run.SpareSteps
+		t.EndsAll = verdict.SymptomOf(cause) == verdict.Leak
+		if fails, ok := f.repeatIn(ctx, t); ok {
+			return fails, true
+		}
+	}
+	return false, false
+}
+
+// failure is what another selection of subtests needs to repeat a failure.
+type failure struct {
+	cause      *explore.Failure
+	anchors    []anchor
+	conditions explore.Choices // its choices other than delays
+}
+
+// repeatIn reports whether a test has the failure. It is not ok if the test is too long to trace.
+func (f failure) repeatIn(ctx context.Context, t run.Test) (fails, ok bool) {
+	seed := choice.Choice{Kind: choice.Seed, Stream: choice.NewStream(choice.Seed, "program")}.Key()
+	for attempt, began := 0, time.Now(); attempt < maxAttempts && time.Since(began) < attemptTime; attempt++ {
+		conditions := maps.Clone(f.conditions)
+		if attempt > 0 { // What a goroutine draws for select and maps depends on its number, which has changed.
+			conditions[seed] = attempt
+		}
+		choices := conditions
+		for range 1 + maxRounds {
+			r, err := t.Trace(ctx, choices)
+			if err == nil && r.Failure.Same(f.cause) {
+				return true, true
+			}
+			if err != nil || r.TimedOut || !ok && len(r.Visits) == shm.MaxVisits {
+				return false, ok
+			}
+			ok = true
+			next := maps.Clone(conditions)
+			for _, d := range treeOf(r.Visits).resolve(f.anchors, attempt) {
+				next[gotest.ChoiceOf(d).Key()] = int(d.Kind)
+			}
+			if maps.Equal(next, choices) {
+				break
+			}
+			choices = next
+		}
+	}
+	return false, ok
+}

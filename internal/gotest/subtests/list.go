@@ -1,0 +1,125 @@
+package subtests
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+)
+
+// A Subtest is a direct subtest of a suite, as it has run there without delays.
+type Subtest struct {
+	Name     string `json:"name"`               // without that of the suite
+	Tests    int    `json:"tests"`              // itself, and the subtests below it
+	Parallel bool   `json:"parallel,omitempty"` // some of those below it run in parallel
+	Broken   bool   `json:"broken,omitempty"`   // it has failed, or has not ended
+	Skipped  bool   `json:"skipped,omitempty"`
+}
+
+// A List has the subtests of a suite, in the order in which they start.
+type List struct {
+	Subtests []Subtest `json:"subtests"`
+	Complete bool      `json:"complete"`
+}
+
+// maxPattern bounds a pattern with all names of a List, in bytes. Linux allows 128 KiB in one argument.
+const maxPattern = 120 << 10
+
+// Extend runs the subtests that the list lacks, and adds them. After a crash, or a run that takes longer than
+// suite.Timeout, it continues with the next subtest, unless the deadline has passed. skip is the user's -skip.
+func (l *List) Extend(ctx context.Context, suite run.Test, skip string, deadline time.Time) {
+	for !l.Complete {
+		t := suite
+		t.Args = append(slices.Clip(t.Args), "-test.v=test2json")
+		if len(l.Subtests) > 0 {
+			known := Only(suite, l.Subtests...).Pattern()
+			t.Args = append(t.Args, "-test.skip="+strings.TrimPrefix(skip+"|", "|")+known)
+		}
+		r, err := t.Run(ctx, run.Options{})
+		if err != nil {
+			return
+		}
+		added, full := l.add(parse(suite.Name, string(r.Output)))
+		l.Complete = !full && !r.TimedOut && (r.Failure == nil || added == 0)
+		if added == 0 || full || time.Now().After(deadline) {
+			return
+		}
+	}
+}
+
+// add adds the subtests that are new, until the list is full.
+func (l *List) add(found []Subtest) (added int, full bool) {
+	known, size := map[string]bool{}, 0
+	for i, s := range slices.Concat(l.Subtests, found) {
+		if known[s.Name] {
+			continue
+		}
+		known[s.Name] = true
+		size += len(regexp.QuoteMeta(s.Name)) + 1
+		if size > maxPattern {
+			return added, true
+		}
+		if i >= len(l.Subtests) {
+			l.Subtests = append(l.Subtests, s)
+			added++
+		}
+	}
+	return added, false
+}
+
+// framing matches a line that package testing writes for cmd/test2json. Its first byte sets it apart from logs.
+var framing = regexp.MustCompile(`\x16 *(?:===|---) (RUN|PAUSE|PASS|SKIP):? +(\S+)`)
+
+// parse returns the subtests in the output of a suite.
+func parse(suite, output string) (all []Subtest) {
+	index, open := map[string]int{}, map[string]int{}
+	for _, line := range framing.FindAllStringSubmatch(output, -1) {
+		below, ok := strings.CutPrefix(line[2], suite+"/")
+		if !ok {
+			continue
+		}
+		name, _, nested := strings.Cut(below, "/")
+		if _, known := index[name]; !known {
+			index[name], all = len(all), append(all, Subtest{Name: name})
+		}
+		s := &all[index[name]]
+		switch line[1] {
+		case "RUN":
+			s.Tests++
+			open[name]++
+		case "PAUSE":
+			s.Parallel = s.Parallel || nested
+		default:
+			s.Skipped = line[1] == "SKIP" && s.Tests == 1
+			open[name]--
+		}
+		s.Broken = open[name] > 0
+	}
+	return all
+}
+
+// Only returns a suite that runs only some of its subtests.
+func Only(suite run.Test, some ...Subtest) run.Test {
+	names := make([]string, len(some))
+	for i, s := range some {
+		names[i] = s.Name
+	}
+	suite.Name += "/" + gotest.Exactly(names...)
+	return suite
+}
+
+// Sequential reports whether some subtests have only one schedule, given the baseline of a run of them all.
+func Sequential(b run.Baseline, some ...Subtest) bool {
+	goroutines := 2 // that of the suite, and the one that starts it
+	for _, s := range some {
+		if s.Parallel {
+			return false
+		}
+		goroutines += s.Tests
+	}
+	return b.Goroutines != 0 && b.Goroutines <= goroutines
+}
