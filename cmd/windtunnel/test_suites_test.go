@@ -51,6 +51,11 @@ func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {
 	require.Contains(t, out, "not counted: example.com/suites.TestSteps/hit has failed alone")
 }
 
+func TestRaceOfSharedGoroutinesIsConfirmedInTheSuite(t *testing.T) {
+	out := inSuitesModule(t)(exitcode.Failed, "--run", "Workers", "--seeds", "100")
+	require.Contains(t, out, "--- FAIL: example.com/suites.TestWorkers/together:")
+}
+
 func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
 	search := inSuitesModule(t)
 	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")

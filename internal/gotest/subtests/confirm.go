@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	maxAttempts = 24 // to repeat a failure in the suite, each with other random numbers
-	maxRounds   = 3  // of an attempt: one delay may lead to the code of the next
-	shrinkTime  = 20 * time.Second
-	attemptTime = time.Minute // No attempt begins after this time.
+	maxAttempts   = 16 // to repeat a failure in the suite, each with other random numbers
+	maxRounds     = 3  // of an attempt: one delay may lead to the code of the next
+	minSearchRuns = 60
+	shrinkTime    = 20 * time.Second
+	attemptTime   = time.Minute // No attempt begins after this time.
 
 	// The neighbors of a subtest are the first and last ones, which may set up and tear down, and those before it.
 	firstNeighbors, previousNeighbors, lastNeighbors = 4, 8, 2
@@ -46,7 +47,8 @@ func (l List) Companions(suite run.Test, name string, slow bool) (selections []r
 }
 
 // FailsInSuite reports whether the failure of a subtest that has run alone also happens among its companions, with
-// delays at the same operations. The first selection that is not too long to trace decides. It is not ok if all are.
+// delays at the same operations or in a short search. The first selection that is not too long to trace decides. It is
+// not ok if all are.
 func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, companions []run.Test) (fails, ok bool) {
 	cause, choices := found.Outcome.Failure, found.File.Choices
 	if cause.Blocked { // Its delays are not known.
@@ -61,6 +63,7 @@ func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, comp
 		return false, false
 	}
 	f := failure{cause: cause, anchors: anchorsOf(r.Result), conditions: explore.Choices{}}
+	f.sites, f.runs = sitesOf(r.Visits), minSearchRuns+maxPeriods*found.Index
 	for key, answer := range choices {
 		if _, isDelay := gotest.DelayOf(key, answer); !isDelay {
 			f.conditions[key] = answer
@@ -70,7 +73,7 @@ func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, comp
 		t.Timeout, t.MaxSteps = alone.Timeout, alone.MaxSteps+run.SpareSteps
 		t.EndsAll = verdict.SymptomOf(cause) == verdict.Leak
 		if fails, ok := f.repeatIn(ctx, t); ok {
-			return fails, true
+			return fails || f.searchIn(ctx, t), true
 		}
 	}
 	return false, false
@@ -81,6 +84,8 @@ type failure struct {
 	cause      *explore.Failure
 	anchors    []anchor
 	conditions explore.Choices // its choices other than delays
+	sites      map[uint32]bool // of its run
+	runs       int             // for searchIn; more if it was hard to find
 }
 
 // repeatIn reports whether a test has the failure. It is not ok if the test is too long to trace.

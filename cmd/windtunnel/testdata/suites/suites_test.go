@@ -96,3 +96,32 @@ func TestTwoFlakes(t *testing.T) {
 		t.Fatal("not done yet")
 	}
 }
+
+// The subtests share their workers, so the delay that fails the last one is at another point when it runs alone.
+func TestWorkers(t *testing.T) {
+	jobs, done := make(chan *atomic.Int64), make(chan bool)
+	defer close(jobs)
+	for range 2 {
+		go func() {
+			for n := range jobs {
+				n.Store(n.Load() + 1)
+				done <- true
+			}
+		}()
+	}
+	both := func(a, b *atomic.Int64) {
+		jobs <- a
+		jobs <- b
+		<-done
+		<-done
+	}
+	t.Run("apart", func(*testing.T) { both(new(atomic.Int64), new(atomic.Int64)) })
+	t.Run("broken", func(t *testing.T) { t.Error("always") })
+	t.Run("together", func(t *testing.T) {
+		var n atomic.Int64
+		both(&n, &n)
+		if n.Load() != 2 {
+			t.Error("a job is lost")
+		}
+	})
+}

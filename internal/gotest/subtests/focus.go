@@ -1,0 +1,80 @@
+package subtests
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// searchIn looks for the failure among the races that a test has during the subtest. Anchors do not fit goroutines
+// that subtests share, such as those of a server's connections, because earlier subtests have used them.
+func (f failure) searchIn(ctx context.Context, t run.Test) (fails bool) {
+	g := guide.New(guide.Options{
+		LongDelays: t.LongDelays, Bursts: true, Module: t.Package.Module, Folder: t.Package.Folder,
+	})
+	for i, began := 0, time.Now(); i < f.runs && time.Since(began) < attemptTime && g.Ready(); i++ {
+		index, plan := g.Next(uint64(i))
+		if !plan.Quiet { // Random delays would mostly hit other subtests.
+			g.Ended(index, guide.Observation{})
+			continue
+		}
+		choices := maps.Clone(f.conditions)
+		for _, d := range plan.Delays {
+			choices[gotest.ChoiceOf(overlay.Delay(d)).Key()] = int(d.Kind)
+		}
+		r, err := t.Trace(ctx, choices)
+		if err != nil || r.Failure.Same(f.cause) {
+			return err == nil
+		}
+		r.Visits = focus(r.Visits, f.sites)
+		g.Ended(index, guide.Observe(plan, r.Result, nil))
+	}
+	return false
+}
+
+func sitesOf(visits []shm.Visit) map[uint32]bool {
+	sites := map[uint32]bool{}
+	for _, v := range visits {
+		sites[v.Site] = true
+	}
+	return sites
+}
+
+// maxPeriods leaves room for the setup and the teardown of a suite, whose sites a single subtest has, too.
+const maxPeriods = 3
+
+// focus divides a run where its suite starts a goroutine, and returns the periods that have most of some sites.
+func focus(visits []shm.Visit, sites map[uint32]bool) (focused []shm.Visit) {
+	begins := map[uint32]bool{}
+	for _, g := range treeOf(visits) {
+		begins[g.id] = g.depth == branchDepth
+	}
+	type period struct{ from, to, common int }
+	periods, seen := []period{{}}, map[uint32]bool{}
+	for i, v := range visits {
+		if begins[v.Goroutine] {
+			periods, begins[v.Goroutine] = append(periods, period{from: i}), false
+			clear(seen)
+		}
+		p := &periods[len(periods)-1]
+		if sites[v.Site] && !seen[v.Site] {
+			p.common++
+		}
+		p.to, seen[v.Site] = i+1, true
+	}
+	slices.SortStableFunc(periods, func(a, b period) int { return cmp.Compare(b.common, a.common) })
+	periods = periods[:min(len(periods), maxPeriods)]
+	slices.SortFunc(periods, func(a, b period) int { return cmp.Compare(a.from, b.from) })
+	for _, p := range periods {
+		focused = append(focused, visits[p.from:p.to]...)
+	}
+	return focused
+}
