@@ -116,12 +116,9 @@ func (h *hunt) run(ctx context.Context, c search.Config, run searcher) {
 		fmt.Fprintf(c.Out, "searching %s with %v\n", h.Test, s)
 		c.Pattern, c.LongDelays, c.Race, c.Base = h.pattern(s.whole), s.long, s.race, explore.SeedAt(base, i)
 		c.For = max((limit-h.result.Took)/time.Duration(len(stages)-i), limit/time.Duration(len(stages)))
+		c.For, c.WholeSuites = max(c.For.Round(time.Second), time.Second), s.whole
 		r, err := run(c)
 		add(&h.result, r)
-		ran := func(t search.Searchable) bool { return t.Status != search.CouldNotRun }
-		if err == nil && s.whole && !slices.ContainsFunc(r.Tests, ran) { // Only its subtests had runs.
-			err = errors.New("it cannot be searched as a whole")
-		}
 		if err == nil {
 			h.tried = append(h.tried, s.String())
 			continue
@@ -144,10 +141,14 @@ func hasSubtest(r search.Result) bool {
 // conclude returns the outcome of the search, and the sentence for it.
 func (h *hunt) conclude() (o search.Reproduction, text string) {
 	o = search.Reproduction{Package: h.Package, Test: h.Test, Tried: h.tried}
+	where := ""
 	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
 		at := slices.IndexFunc(h.result.Findings, is)
 		if at >= 0 {
 			o.Outcome, o.Key = outcome, h.result.Findings[at].Key
+			if top := topOf(h.Test); top != h.Test && h.result.Findings[at].Test == top {
+				where = " (in the whole of " + top + ", so perhaps in another subtest)"
+			}
 		}
 		return at >= 0
 	}
@@ -155,9 +156,9 @@ func (h *hunt) conclude() (o search.Reproduction, text string) {
 	case found(search.SameFailure, h.matches):
 		return o, "found the failure of the log: " + o.Key
 	case h.logged && found(search.SomeFailure, h.isWanted):
-		return o, "found a failure, but the log does not show where its own was: " + o.Key
+		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
 	case found(search.SomeFailure, h.isWanted):
-		return o, "found a failure: " + o.Key
+		return o, "found a failure: " + o.Key + where
 	case found(search.SimilarFailure, h.resembles):
 		return o, "found a failure with the message of the log, at another line: " + o.Key
 	case found(search.OtherFailure, func(f explain.Finding) bool { return f.Accepted == "" }):

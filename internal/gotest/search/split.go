@@ -16,12 +16,11 @@ import (
 // splitter has the subtests of suites searched as tests of their own. A suite is still searched as a whole, for the
 // races between its subtests and for those that cannot run alone, and it owns the failures of its parts.
 type splitter struct {
-	env      *env
-	known    *findings.ByCause[knownFailure]
-	disabled bool
-	suites   map[string]*divided // by scenario
-	parts    map[string]*part    // by scenario
-	causes   findings.ByCause[suiteFailure]
+	env    *env
+	known  *findings.ByCause[knownFailure]
+	suites map[string]*divided // by scenario
+	parts  map[string]*part    // by scenario
+	causes findings.ByCause[suiteFailure]
 }
 
 // divided is a test whose subtests have been listed.
@@ -67,10 +66,13 @@ func (d *divided) isSuite() bool {
 
 // split returns the subtests of those tests that have turned out to be suites. Listing them takes about limit at most.
 func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit time.Duration) (parts []run.Test) {
+	if s.env.WholeSuites {
+		return nil
+	}
 	var fresh []*divided
 	for _, c := range tests {
 		b, name := c.baseline, c.test.ScenarioName()
-		if s.disabled || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips || s.suites[name] != nil {
+		if b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips || s.suites[name] != nil {
 			continue
 		}
 		d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
