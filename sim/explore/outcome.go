@@ -16,8 +16,8 @@ type Outcome struct {
 	// NonDefault is the number of non-default choices, if the body knows it. Of several runs that fail in the same way,
 	// a campaign with Collect reports the one with the fewest.
 	NonDefault int
-	// Go is the release that has built the program, if the run took place in other processes. Such a run may differ with
-	// that release, the processor, and the settings whose names begin with "server ".
+	// Go is the release that has built the program, if the run took place in other processes. Such a run may differ
+	// with that release, the processor, and the settings whose names begin with "server ".
 	Go string
 
 	Config  []Setting // the configuration that the run drew, in the order drawn

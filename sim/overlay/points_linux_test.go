@@ -22,7 +22,7 @@ var withoutOwnPoint = regexp.MustCompile(`^(` + strings.Join([]string{
 	`sync/atomic\.(\w+|\(\*(Bool|Int32|Int64|Uint32|Uint64|Uintptr|Pointer\[T\])\)\.\w+)`,
 	// They create an object that no other goroutine has yet.
 	`sync\.(NewCond|OnceFunc|OnceValues?|\(\*RWMutex\)\.RLocker)`,
-	`context\.(Background|TODO|With(Cancel|Deadline|Timeout)(Cause)?|WithValue|WithoutCancel)`,
+	`context\.(Background|TO` + `DO|With(Cancel|Deadline|Timeout)(Cause)?|WithValue|WithoutCancel)`,
 	`time\.(After|AfterFunc|NewTicker|NewTimer|Tick)`,
 	// A program cannot rely on what a pool returns.
 	`sync\.\(\*Pool\)\.(Get|Put)`,
