@@ -292,11 +292,11 @@ struct disk {
 		uint64_t pid;
 		uint64_t used;
 		uint64_t watched;
-		_Alignas(8) char place[520];
+		_Alignas(8) char place[528];
 	};
 	char records[8388608];
 };
-_Static_assert(sizeof(struct disk) == 8390344, "as in Go");
+_Static_assert(sizeof(struct disk) == 8390352, "as in Go");
 
 struct disk_settings {
 	uint64_t magic;
@@ -328,9 +328,9 @@ struct disk_status {
 	uint64_t pid;
 	uint64_t used;
 	uint64_t watched;
-	_Alignas(8) char place[520];
+	_Alignas(8) char place[528];
 };
-_Static_assert(sizeof(struct disk_status) == 592, "as in Go");
+_Static_assert(sizeof(struct disk_status) == 600, "as in Go");
 
 struct record {
 	uint64_t size;
