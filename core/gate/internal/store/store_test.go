@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 	"time"
 
@@ -67,7 +68,7 @@ func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	require.EqualValues(t, 3, records.Number)
 
 	before, _, _ := bytes.Cut(wire.Marshal(j), []byte{0xc2, 1}) // the tag of field 24, which follows the changes
-	changed := append(before, wire.Marshal(changesOnly{})...)
+	changed := slices.Concat(before, wire.Marshal(changesOnly{}))
 	require.NoError(t, wire.UnmarshalStored(changed, j))
 	require.Equal(t, []string{"job/j/changed", "job/j/state"}, keysOf(records.Checkpoint(j, 4)))
 	require.Empty(t, records.Checkpoint(j, 5))
