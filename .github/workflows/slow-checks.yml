@@ -1,5 +1,6 @@
 # Every night: the steps of `.ci/run` at full effort, and fuzzing. Step programs then runs the overlay's tests with each
 # supported release of Go, step mutants all mutants, and step clusters the nodes of all released versions.
+# A real arm64 machine runs the tests, and replays failures from amd64.
 name: slow-checks
 on:
   schedule:
@@ -44,3 +45,46 @@ jobs:
         with:
           name: failing-inputs
           path: "**/testdata/fuzz"
+
+  record-on-amd64:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: .ci/arm64/check record
+      - uses: actions/upload-artifact@v4
+        with:
+          name: travel
+          path: out/travel
+          overwrite: true
+          retention-days: 7
+
+  arm64:
+    needs: record-on-amd64
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: actions/download-artifact@v4
+        with:
+          name: travel
+          path: out/travel
+      - name: install the servers that tests run
+        run: |
+          sudo env "PATH=$PATH" .ci/run install
+          sudo systemctl stop postgresql redis-server etcd pgbouncer nginx
+      - name: allow the namespaces in which tests are isolated
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/arm64/check
+      - run: .ci/run tests clusters manual
+        if: ${{ !cancelled() }}
