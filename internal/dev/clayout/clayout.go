@@ -19,8 +19,8 @@ import (
 	"strings"
 )
 
-// sizes are also those of arm64.
-var sizes = types.SizesFor("gc", "amd64")
+// sizes returns those of amd64, which are also those of arm64.
+func sizes() types.Sizes { return types.SizesFor("gc", "amd64") }
 
 // Translate returns the declarations for a file. Its types may use other files of their package, but no imports.
 func Translate(path string) (string, error) {
@@ -48,7 +48,7 @@ func Translate(path string) (string, error) {
 		return "", fmt.Errorf("%s is no source file of a package", path)
 	}
 	// Imports are not loaded, so there are errors. A field that they affect has an invalid type, and is refused.
-	config := types.Config{IgnoreFuncBodies: true, Sizes: sizes, Error: func(error) {}}
+	config := types.Config{IgnoreFuncBodies: true, Sizes: sizes(), Error: func(error) {}}
 	checked, _ := config.Check("", t.positions, files, nil)
 	t.scope = checked.Scope()
 	for _, declaration := range source.Decls {
@@ -109,7 +109,7 @@ func (t *translator) writeStruct(object types.Object) {
 	fields := t.declareFields(s)
 	if t.err == nil {
 		fmt.Fprintf(&t.text, "\nstruct %s {\n%s};\n_Static_assert(sizeof(struct %[1]s) == %[3]d, \"as in Go\");\n",
-			name, fields, sizes.Sizeof(s))
+			name, fields, sizes().Sizeof(s))
 	}
 }
 
@@ -137,7 +137,7 @@ func (t *translator) declare(name string, of types.Type) string {
 			t.writeStruct(named.Obj())
 			return "struct " + snakeCase(named.Obj().Name()) + " " + name
 		}
-		return fmt.Sprintf("_Alignas(%d) char %s[%d]", sizes.Alignof(of), name, sizes.Sizeof(of))
+		return fmt.Sprintf("_Alignas(%d) char %s[%d]", sizes().Alignof(of), name, sizes().Sizeof(of))
 	case *types.Basic:
 		switch {
 		case under.Name() == "byte":
