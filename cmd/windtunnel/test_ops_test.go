@@ -56,7 +56,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/ops")
-	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "1", "--for", "20m", "--shrink", "0")
+	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "4", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Regexp(t, `\na call never returns in TestHangs\n(  .*\n)*  .*Drain\(\) never returns`, out)
 	require.NotContains(t, out, "TestCorrect")
