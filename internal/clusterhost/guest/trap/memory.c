@@ -46,6 +46,10 @@ long attach_segment(int id, long address) {
 
 // advise_memory frees pages at once that are only offered. The kernel would decide when it takes them.
 long advise_memory(struct call *c) {
+#ifdef __aarch64__
+	// Where the offer works, Redis looks for a bug of the kernel in /proc/self/smaps, and ends without that file.
+	if ((int)c->a[2] == MADV_FREE) return -EINVAL; // as before Linux 4.5
+#endif
 	if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
 	return pass(c);
 }
