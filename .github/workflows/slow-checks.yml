@@ -56,6 +56,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
+      - run: sudo env "PATH=$PATH" .ci/run install
       - run: .ci/arm64/check record
       - uses: actions/upload-artifact@v4
         with:
