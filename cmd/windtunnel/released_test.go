@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -142,6 +143,17 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 	code, out := testCommandLine(t, "test", "--replay", file)
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "loaded 2 times, want 1")
+}
+
+// The trace of this sample depends on the order of a map, which is a part of the format.
+func TestAFailureOfTheFourthModelReplaysIdentically(t *testing.T) {
+	need.Compiler(t)
+	enterModule(t, "../../.ci/arm64/testdata/travel")
+	code, out := testCommandLine(t, "test", "--replay", "fourth-model.json")
+	require.Equal(t, exitcode.Failed, code, out)
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+		require.Contains(t, out, "replayed: identical")
+	}
 }
 
 // The module has the failures of an ordinary test and of a cluster, and accepts both.
