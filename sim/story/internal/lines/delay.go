@@ -24,8 +24,9 @@ type delay struct {
 	Overtakers []trace.Site
 }
 
-// delays returns the last delays of a race that have a line in the code under test.
-func delays(o explore.Outcome, r race.Race) (all []delay) {
+// delays returns the last delays of a race that have a line in the code under test. Unfinished shrinking leaves
+// many stalls of other tasks, which must not displace the last one of the task that has failed.
+func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) {
 	for _, c := range r.Choices {
 		if site, ok := SiteOf(o, c); ok {
 			all = append(all, delay{c, site, overtakers(o, r, c, site)})
@@ -37,7 +38,25 @@ func delays(o explore.Outcome, r race.Race) (all []delay) {
 		i := max(slices.IndexFunc(all, isStall), 0)
 		all = slices.Delete(all, i, i+1)
 	}
+	c, found := lastOwnStall(o, kept)
+	if !found || len(r.Choices) == 0 || slices.ContainsFunc(all, func(d delay) bool { return d.Choice.Key == c.Key }) {
+		return all
+	}
+	if site, ok := SiteOf(o, c); ok {
+		all = slices.Insert(all, 0, delay{c, site, overtakers(o, r, c, site)})
+	}
 	return all
+}
+
+// lastOwnStall returns the last stall that shrinking has kept of the task that has failed.
+func lastOwnStall(o explore.Outcome, kept explore.Choices) (trace.Choice, bool) {
+	for _, c := range slices.Backward(o.Choices) {
+		isOwn := o.Failure != nil && c.Lane == o.Failure.Who && c.At <= o.Failure.At
+		if isOwn && strings.HasPrefix(c.Key, "stall ") && c.Answer != 0 && kept[c.Key] == c.Answer {
+			return c, true
+		}
+	}
+	return trace.Choice{}, false
 }
 
 // SiteOf returns the wait that a choice has prolonged, or the call that it has refused. That one has a Fact.

@@ -27,7 +27,7 @@ func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip
 	}
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, d := range delays(o, race.Find(o, kept, nil)) {
+	for _, d := range delays(o, kept, race.Find(o, kept, nil)) {
 		writeDelay(w, d, flips[d.Choice.Key].Passes)
 	}
 	var passing [][]trace.Site
