@@ -12,11 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// inSuitesModule changes to a copy of the module with suites, and returns a function that searches it.
-func inSuitesModule(t *testing.T) func(code int, flags ...string) string {
+// searchIn changes to a copy of a module, and returns a function that searches it.
+func searchIn(t *testing.T, module string) func(code int, flags ...string) string {
 	t.Helper()
 	need.Compiler(t)
-	enterModule(t, "testdata/suites")
+	enterModule(t, module)
 	return func(want int, flags ...string) string {
 		t.Helper()
 		args := []string{"test", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "0"}
@@ -27,7 +27,7 @@ func inSuitesModule(t *testing.T) func(code int, flags ...string) string {
 }
 
 func TestBrokenSubtestCostsOnlyItself(t *testing.T) {
-	search := inSuitesModule(t)
+	search := searchIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--run", "Broken", "--json")
 	require.Contains(t, out, `"test":"TestBroken","subtest":"TestBroken/counts_(a+b)","kind":"wrong result"`)
 	require.Contains(t, out, `"test":"TestBroken/crashes","status":"could not run"`)
@@ -42,7 +42,7 @@ func TestBrokenSubtestCostsOnlyItself(t *testing.T) {
 }
 
 func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {
-	out := inSuitesModule(t)(exitcode.Failed, "--run", "Steps|Parallel|Table")
+	out := searchIn(t, "testdata/suites")(exitcode.Failed, "--run", "Steps|Parallel|Table")
 	require.Equal(t, []string{"--- FAIL: example.com/suites.TestParallel:"},
 		regexp.MustCompile(`--- FAIL: \S+`).FindAllString(out, -1), out)
 	require.Contains(t, out, "searched 3 of 3 tests;")
@@ -52,22 +52,52 @@ func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {
 }
 
 func TestRaceOfSharedGoroutinesIsConfirmedInTheSuite(t *testing.T) {
-	out := inSuitesModule(t)(exitcode.Failed, "--run", "Workers", "--seeds", "100")
+	out := searchIn(t, "testdata/suites")(exitcode.Failed, "--run", "Workers", "--seeds", "100")
 	require.Contains(t, out, "--- FAIL: example.com/suites.TestWorkers/together:")
 }
 
 func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
-	search := inSuitesModule(t)
+	search := searchIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")
 	require.Regexp(t, `\n\d\d? runs? of 1 test`, out, "it stops at the failure")
-	require.Contains(t, out, "TestTwoFlakes: found a failure: suites_test.go:91\n")
+	require.Contains(t, out, "TestTwoFlakes: found a failure: suites_test.go:92\n")
 
-	log := "--- FAIL: TestTwoFlakes (0.05s)\n    suites_test.go:96: not done yet\nFAIL\texample.com/suites\t0.1s\n"
+	log := "--- FAIL: TestTwoFlakes (0.05s)\n    suites_test.go:97: not done yet\nFAIL\texample.com/suites\t0.1s\n"
 	require.NoError(t, os.WriteFile("ci.log", []byte(log), 0o600))
 	out = search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60")
-	require.Contains(t, out, "TestTwoFlakes: found the failure of the log: suites_test.go:96\n")
+	require.Contains(t, out, "TestTwoFlakes: found the failure of the log: suites_test.go:97\n")
 	require.NotContains(t, out, "--race")
 
 	search(exitcode.NotStarted, "--flaky", "TestSteps/misspelled")
 	search(exitcode.Usage, "--flaky", "TestSteps", "--run", "Steps")
+}
+
+func TestFlakyImitatesABusyMachine(t *testing.T) {
+	search := searchIn(t, "testdata/suites")
+	require.Contains(t, search(exitcode.Failed, "--flaky", "TestElapsed"), "too slow")
+	require.Contains(t, search(exitcode.Failed, "--flaky", "TestUnlucky", "--seeds", "2000"), "unlucky")
+	require.Contains(t, search(exitcode.Failed, "--flaky", "TestAlways"), "is not flaky")
+
+	out := search(exitcode.OK, "--flaky", "TestGenerousTimeout", "--seeds", "60")
+	require.Contains(t, out, "not counted: with long delays it fails")
+	line := regexp.MustCompile(`suites_test.go:\d+`).FindString(out)
+	log := "--- FAIL: TestGenerousTimeout (1.00s)\n    " + line + ": timeout\n"
+	require.NoError(t, os.WriteFile("ci.log", []byte(log), 0o600))
+	require.Contains(t, search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60"), "found the failure of the log")
+}
+
+func TestSpecsOfGinkgoAreSubtests(t *testing.T) {
+	search := searchIn(t, "testdata/specs")
+	t.Setenv("GOWORK", "off")
+	out := search(exitcode.OK, "--skip", "TestShop/crashes|TestShop/counts")
+	require.Contains(t, out, "in suites: searched 4 of 5 subtests;")
+	require.Contains(t, out, "such as TestShop/Stock_sells, cannot run alone")
+
+	out = search(exitcode.Failed, "--seeds", "60")
+	require.Equal(t, []string{"--- FAIL: example.com/specs.TestShop/Cart_counts_(a_b):"},
+		regexp.MustCompile(`--- FAIL: \S+`).FindAllString(out, -1), out)
+	require.Contains(t, out, "not searched: example.com/specs.TestShop/Cart_crashes")
+	file := regexp.MustCompile(`--replay (\S+)`).FindStringSubmatch(out)[1]
+	require.Contains(t, search(exitcode.Failed, "--replay", file), "an update is lost")
+	require.Contains(t, search(exitcode.NotStarted, "--run", "TestShop/misspelled"), "no subtest that matches")
 }

@@ -12,7 +12,7 @@ import (
 
 func TestClustersHaveReadyWorkloads(t *testing.T) {
 	inClusterModule(t)
-	_, out := testCommandLine(t, "test", "./workloads", "--skip", "^TestFirstStart$", "--json", "--seed", "1",
+	_, out := testCommandLine(t, "test", "./workloads", "--skip", "^TestFirstStart", "--json", "--seed", "1",
 		"--seeds", "8", "--for", "20m", "--shrink", "0")
 	failures, runs := map[string]string{}, map[string]int{}
 	for text := range strings.Lines(out) {
@@ -63,4 +63,14 @@ func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
 		"--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "no acknowledged write is lost")
+}
+
+func TestClustersWorkloadsCrashWithinTheFirstStart(t *testing.T) {
+	inClusterModule(t)
+	code, out := testCommandLine(t, "test", "./workloads", "--run", "^TestFirstStart.", "--seed", "1", "--seeds", "30",
+		"--for", "20m", "--shrink", "0")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Equal(t, 1, strings.Count(out, "--- FAIL"), out)
+	require.Regexp(t, `(?s)--- FAIL: \S+TestFirstStartInPlace.*killed in its first start, after.*os.WriteFile`, out)
+	require.NotRegexp(t, "(?s)--- FAIL.*(Renames|OnlyPauses)", out)
 }

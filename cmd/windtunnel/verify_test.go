@@ -14,6 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -105,6 +106,33 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 	require.Positive(t, result.Before.Failed)
 	require.GreaterOrEqual(t, result.Runs, result.Needed)
 	require.NotContains(t, r.git("worktree", "list"), "\n")
+}
+
+func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
+	need.Compiler(t)
+	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"
+	buggy := strings.Replace(countingTest, fix, race, 1)
+	r := newRepository(t)
+	r.commit("count", "go.mod", "module example.com/count\n\ngo 1.25\n", "a_test.go", buggy)
+	code, out := r.run("test", "--flaky", "TestCount", "--seed", "1", "--for", "1h", "--shrink", "10m")
+	require.Equal(t, exitcode.Failed, code, out)
+	found, err := explore.ReadFile(onlyFailure(t, "testdata/failures"))
+	require.NoError(t, err)
+	file, err := evidence.Rate{Failed: 1, Runs: 50}.AddTo(found).Write(t.TempDir())
+	require.NoError(t, err)
+	r.verifyEdits(file, "a_test.go", buggy, []edit{
+		{"fixed", []string{race, fix}, exitcode.OK, `covers the \d{3} runs with delays at a_test.go:\d+-\d+\n`},
+		{
+			"locked", []string{"\t\twg.Go(", "\t\twg.Wait()\n\t\twg.Go("},
+			exitcode.OK, `covers the \d{3} runs with delays at a_test.go:\d+\n`,
+		},
+	})
+
+	// The goroutines get other numbers, and the race is hidden among harmless ones.
+	hidden := strings.Replace(buggy, "\tvar n", "\tfor range 300 { go new(atomic.Int64).Add(1) }\n\tvar n", 1)
+	require.NoError(t, os.WriteFile("a_test.go", []byte(hidden), 0o600))
+	code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--out", t.TempDir())
+	require.Equal(t, exitcode.Failed, code, out)
 }
 
 const operationsTest = `package count

@@ -29,6 +29,7 @@ type Package struct {
 	Library     string // Library is the folder of the standard library.
 	ModuleCache string // The go command keeps modules in this folder. Nothing can be written there.
 	Cached      bool   // the package is in the module cache
+	Ginkgo      bool   // its tests import that, and so have its flags
 
 	// Main is the folder of the module in which the package is built, if that has replaced the package's module.
 	Main string
@@ -50,10 +51,11 @@ func Packages(
 			Main      bool
 		}
 		TestGoFiles, XTestGoFiles []string
+		TestImports, XTestImports []string
 		Error                     *struct{ Err string }
 	}
-	args := slices.Concat([]string{"list", "-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,Error"},
-		gotool.Build{Tags: tags}.Flags(), []string{"--"}, patterns)
+	const fields = "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,TestImports,XTestImports,Error"
+	args := slices.Concat([]string{"list", "-e", fields}, gotool.Build{Tags: tags}.Flags(), []string{"--"}, patterns)
 	all, err := gotool.List[described](o.Command(ctx, folder, args...))
 	if err != nil {
 		return nil, err
@@ -76,6 +78,7 @@ func Packages(
 			ModuleCache: o.Toolchain.Modules,
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),
 			Replaced:    replaced,
+			Ginkgo:      slices.ContainsFunc(slices.Concat(listed.TestImports, listed.XTestImports), isGinkgo),
 		}
 		if p.Module != "" && !listed.Module.Main && !p.Cached {
 			p.Main = cmp.Or(mainModules()...)

@@ -12,13 +12,14 @@ import (
 
 // Answer is what some runs have seen.
 type Answer struct {
-	Found   *explore.FileFailure // Found is the failure with its present key and message, or nil.
-	Times   int                  // Times is the number of new runs with that failure.
-	Clean   int                  // Clean is the number of new runs without a failure.
-	Failed  int                  // Failed is the number of runs with one of the other failures.
-	Orders  int                  // Orders is the number of orders of a group, if all of them were run.
-	Doubts  Doubts
-	Problem error // Problem is why the test has no verdict: for example, it is missing or skips itself.
+	Found    *explore.FileFailure // Found is the failure with its present key and message, or nil.
+	Times    int                  // Times is the number of new runs with that failure.
+	Clean    int                  // Clean is the number of new runs without a failure.
+	Failed   int                  // Failed is the number of runs with one of the other failures.
+	Orders   int                  // Orders is the number of orders of a group, if all of them were run.
+	OnTarget int                  // OnTarget is the number of runs that are known to have had an aimed delay.
+	Doubts   Doubts
+	Problem  error // Problem is why the test has no verdict: for example, it is missing or skips itself.
 
 	// path is the file of a new run that has failed, with Found if there is one. It lies in the scratch folder.
 	path string
@@ -32,7 +33,7 @@ func (a Answer) plus(more Answer) Answer {
 		a.Found, a.path = more.Found, more.path
 	}
 	a.Times, a.Clean, a.Failed = a.Times+more.Times, a.Clean+more.Clean, a.Failed+more.Failed
-	a.Orders = max(a.Orders, more.Orders)
+	a.Orders, a.OnTarget = max(a.Orders, more.Orders), a.OnTarget+more.OnTarget
 	a.Doubts, a.Problem = a.Doubts.Plus(more.Doubts), cmp.Or(a.Problem, more.Problem)
 	return a
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -41,9 +42,10 @@ type subject interface {
 type round struct {
 	seed       uint64
 	runs       int
-	limit      time.Duration // 0 if a simulation gets all of its runs
-	folder     string        // where the search writes its files
-	untilFound bool          // The search ends at the first run with the failure.
+	limit      time.Duration                // 0 if a simulation gets all of its runs
+	folder     string                       // where the search writes its files
+	untilFound bool                         // The search ends at the first run with the failure.
+	planner    func(seed uint64) guide.Plan // nil unless the runs are aimed
 }
 
 // session is a question about one version of the code.

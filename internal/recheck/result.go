@@ -39,6 +39,7 @@ type Result struct {
 	Needed int           `json:"runs_needed,omitempty"` // That many must pass. It is 0 if the rate is not known.
 	Orders int           `json:"orders,omitempty"`      // see Answer
 	Seed   uint64        `json:"base_seed"`
+	Aimed  Aimed         `json:"aimed,omitzero"`
 }
 
 // Failure is a way in which the test fails.
@@ -51,15 +52,17 @@ type Failure struct {
 type observed struct {
 	Standard
 	before         evidence.Rate
-	replay, search Answer
+	aimed          Aimed
+	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 }
 
 func (o observed) result() Result {
 	all := o.replay.plus(o.search)
-	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs()}
+	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs(), Aimed: o.aimed}
+	d := o.demand()
 	if o.before.IsKnown() {
-		r.Needed = o.needed(o.before)
+		r.Needed = d.runs()
 	}
 	passed := "the replay and " + textfmt.Plural(r.Runs, "new run") + " pass"
 	if r.Runs == 0 {
@@ -92,7 +95,7 @@ func (o observed) result() Result {
 	case !o.before.IsKnown():
 		r.Reason = passed + ", but the file does not say how often the failure has happened"
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
-	case r.Runs < r.Needed:
+	case r.Runs-o.aimed.Runs < d.fresh, d.restsOnAim && o.aimed.Runs < d.aimed:
 		r.Reason, r.Advice = o.shortfall(passed, r.Needed)
 	default:
 		r.Status, r.Confidence = Fixed, o.Confidence
@@ -100,11 +103,17 @@ func (o observed) result() Result {
 		if o.Rarer > 1 {
 			r.Reason += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
 		}
+		if d.restsOnAim {
+			r.Aimed.Decides, r.Reason = true, r.Reason+"; "+o.aimed.describeCoverage(r.Runs)
+		}
 	}
 	return r
 }
 
 func (o observed) describeBefore() string {
+	if before := o.aimed.Before; o.demand().restsOnAim {
+		return fmt.Sprintf("%d of %s failed", before.Failed, textfmt.Plural(before.Runs, "aimed run"))
+	}
 	return fmt.Sprintf("%d of %s failed", o.before.Failed, textfmt.Plural(o.before.Runs, "run"))
 }
 
@@ -112,13 +121,13 @@ func (o observed) describeBefore() string {
 func (o observed) shortfall(passed string, needed int) (reason, advice string) {
 	runs := o.search.runs()
 	reason = fmt.Sprintf("%s, but %d are needed; before, %s", passed, needed, o.describeBefore())
-	if times := math.Floor(o.shown(o.before, runs)); times >= 2 {
+	if times := math.Floor(o.shown(o.before, runs-o.aimed.Runs)); times >= 2 {
 		reason += fmt.Sprintf("; with %g%% confidence, the bug is at least %g times rarer", o.Confidence, times)
 	}
 	minutes := 1.2 * o.took.Minutes() * float64(needed) / float64(max(runs, 1))
 	advice = fmt.Sprintf("use --for %.0fm", math.Ceil(minutes))
 	const fewFailures = 5
-	if o.before.Failed < fewFailures {
+	if o.before.Failed < fewFailures && !o.demand().restsOnAim {
 		advice += "; a better measurement of the rate, with --before COMMIT, saves most of these runs"
 	}
 	return reason, advice

@@ -65,3 +65,23 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 		require.Regexp(t, c.want, o.result().String())
 	}
 }
+
+func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
+	rare, frequent := evidence.Rate{Failed: 1, Runs: 100}, evidence.Rate{Failed: 10, Runs: 20}
+	const aimed, fresh = 117, 300
+	for _, c := range []struct {
+		before, aimedBefore evidence.Rate
+		aimed, fresh        int
+		want                string
+	}{
+		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* the 117 runs with delays at a.go:7\n.* other 300`},
+		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell`},
+		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
+		{rare, evidence.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},
+		{frequent, rare, minRuns, 117, `^fixed.*\n.*\n  before, 10 of 20 runs failed\n.* rarer\n$`},
+	} {
+		o := observed{Standard: usual, before: c.before, search: Answer{Clean: c.aimed + c.fresh}}
+		o.aimed = Aimed{Places: []string{"a.go:7"}, Before: c.aimedBefore, Runs: c.aimed}
+		require.Regexp(t, c.want, o.result().String())
+	}
+}

@@ -9,10 +9,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -63,17 +65,21 @@ func (t goTest) replay(_ context.Context, path string) Answer {
 }
 
 func (t goTest) search(_ context.Context, r round) Answer {
-	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder}
+	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder, Planner: r.planner}
 	skips := skipLog{ofGroup: strings.HasPrefix(t.session.File.Scenario, search.GroupPrefix)}
-	again.Until = func(v verdict.Verdict) bool {
-		skips.note(v)
-		f := v.Failure
+	var onTarget atomic.Int64
+	again.Until = func(plan guide.Plan, ended run.Result) bool {
+		skips.note(ended.Verdict)
+		if r.planner != nil && plan.Quiet && len(ended.Delays) >= len(plan.Targets) {
+			onTarget.Add(1)
+		}
+		f := ended.Failure
 		return r.untilFound && f != nil && t.session.isWanted(explore.FileFailure{
 			Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
 		})
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
-	return skips.addTo(answerOf(result, err, t.isWanted))
+	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
 }
 
 // skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only those of the

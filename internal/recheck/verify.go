@@ -53,7 +53,8 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 		return err
 	}
 	defer s.close()
-	a := v.searchUntil(ctx, s, ^v.Seed, maxRuns, false, func(a Answer) bool { return a.Times >= enoughFailures })
+	all := round{seed: ^v.Seed, runs: maxRuns, limit: v.For, folder: filepath.Join(scratch, "search")}
+	a := v.searchUntil(ctx, s, all, func(a Answer) bool { return a.Times >= enoughFailures })
 	switch {
 	case a.Problem != nil:
 		return a.Problem
@@ -87,19 +88,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
 	e.replay.Doubts = e.replay.Doubts.Plus(s.removedChecks())
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
-		needed := unratedRuns
-		if v.Before.IsKnown() {
-			needed = v.needed(v.Before)
-		}
-		if e.replay.Failed == 0 {
-			fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(needed, "run"))
-		}
-		began := time.Now()
-		// After the first search, a longer one would not remove a doubt.
-		e.search = v.searchUntil(ctx, s, v.Seed, needed, true, func(a Answer) bool {
-			return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Doubts.None()
-		})
-		e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
+		v.search(ctx, s, &e)
 	}
 	result := e.result()
 	result.Seed = v.Seed
@@ -115,25 +104,50 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	return result, ctx.Err()
 }
 
-// searchUntil runs one search after another, until they have a number of runs, their time is over, or isDone says so.
-func (v *Verification) searchUntil(
-	ctx context.Context, s *session, seed uint64, runs int, untilFound bool, isDone func(Answer) bool,
-) (a Answer) {
-	folder := func(i int) string { return filepath.Join(s.scratch, fmt.Sprint("search", i)) }
-	a.Problem = copyCorpus(v.Corpus, folder(0))
+// search adds the new runs to what is known after the replay: first the aimed ones, then fresh ones.
+func (v *Verification) search(ctx context.Context, s *session, e *observed) {
+	planner, aimed := s.aim()
+	e.aimed = aimed
+	if e.replay.Failed == 0 {
+		fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))
+	}
+	// After the first search, a longer one would not remove a doubt.
+	isDone := func(a Answer) bool { return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Doubts.None() }
+	began := time.Now()
+	if d := e.demand(); d.aimed > 0 {
+		e.search = v.searchUntil(ctx, s, round{
+			seed: v.Seed + 1, runs: d.aimed, limit: v.For * 3 / 4, untilFound: true, planner: planner.Plan,
+			folder: filepath.Join(s.scratch, "aimed"),
+		}, isDone)
+		e.aimed.Runs = e.search.runs()
+		if e.search.OnTarget == 0 { // The code no longer has such operations, so these runs show nothing about it.
+			e.aimed.Before = evidence.Rate{}
+		}
+	}
+	if left := v.For - time.Since(began); e.search.Found == nil && e.search.Problem == nil && left > 0 {
+		e.search = e.search.plus(v.searchUntil(ctx, s, round{
+			seed: v.Seed, runs: e.demand().fresh, limit: left, untilFound: true,
+			folder: filepath.Join(s.scratch, "search"),
+		}, func(a Answer) bool { return isDone(e.search.plus(a)) }))
+	}
+	e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
+}
+
+// searchUntil divides the runs and the time of a round into searches, and makes them until isDone says so.
+func (v *Verification) searchUntil(ctx context.Context, s *session, all round, isDone func(Answer) bool) (a Answer) {
+	a.Problem = copyCorpus(v.Corpus, all.folder+"0")
 	began := time.Now()
 	printed := began
-	for i := 0; a.Problem == nil && (i == 0 || a.runs() < runs && !isDone(a)); i++ {
-		r := round{
-			seed: explore.SeedAt(seed, i+1), runs: min(v.roundLength(), runs-a.runs()), untilFound: untilFound,
-			limit: v.For - time.Since(began), folder: folder(i),
-		}
+	for i := 0; a.Problem == nil && (i == 0 || a.runs() < all.runs && !isDone(a)); i++ {
+		r := all
+		r.seed, r.runs = explore.SeedAt(all.seed, i+1), min(v.roundLength(), all.runs-a.runs())
+		r.limit, r.folder = all.limit-time.Since(began), fmt.Sprint(all.folder, i)
 		// A search has to examine its test first, which a short rest of the time would not be enough for.
-		if ctx.Err() != nil || i > 0 && r.limit < v.For/20 {
+		if ctx.Err() != nil || i > 0 && r.limit < all.limit/20 {
 			break
 		}
 		one := s.search(ctx, r)
-		if i > 0 && one.Problem != nil && time.Since(began) >= v.For {
+		if i > 0 && one.Problem != nil && time.Since(began) >= all.limit {
 			one.Problem = nil // The time has ended before its first run.
 		}
 		a = a.plus(one)

@@ -20,7 +20,7 @@ const (
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e09
+const RunMagic = 0x77696e6474756e0a
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -59,6 +59,7 @@ type Schedule struct {
 
 	ClockShift int64              // ns that are added to the wall clock
 	Splits     [SplitGroups]uint8 // see overlay.Run.Splits
+	Targets    [MaxTargets]Target
 }
 
 // The flags of a Schedule.

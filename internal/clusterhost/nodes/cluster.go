@@ -30,6 +30,7 @@ type cluster struct {
 	injector *injector
 	replies  *replyFaults
 	triggers *triggers
+	starts   *firstStarts
 	delays   *delays
 	guests   *guests
 	toHost   func(*node, frame) // receives what is sent to hostAddress
@@ -190,6 +191,7 @@ func (c *cluster) await(n *node) {
 func (c *cluster) route(n *node) {
 	c.outcome.readLog(n)
 	c.followLocal(n)
+	c.starts.countOperations()
 	for _, f := range n.process.memory.sent() {
 		to := f.Peer
 		f.Peer = n.Address
@@ -201,6 +203,7 @@ func (c *cluster) route(n *node) {
 		case receiver != nil && f.Kind == shm.FrameCallers:
 			c.guests.noteCallers(f)
 		case receiver != nil:
+			c.starts.noteFrame(n, receiver, f)
 			c.sendThrough(c.run.taps(), n, receiver, f)
 		case f.Kind == shm.FrameDial: // no machine has the address
 			at := f.At + 2*int64(c.net.MinLatency)
@@ -236,7 +239,8 @@ func (c *cluster) gone(n *node) {
 	if n.isTest() {
 		return
 	}
-	fails := !n.Off && (n.disk.Status().Cut || n.powerEnds) // The power has failed at an operation, or fails now.
+	// The power may have failed at an operation, or fail now.
+	fails := !n.Off && !c.injector.crashedAtOperation(n) && (n.disk.Status().Cut || n.powerEnds)
 	if fails {
 		n.powerEnds = false
 		c.net.PowerOff(n.Endpoint)

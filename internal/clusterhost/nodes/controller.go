@@ -60,6 +60,7 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 		respond(control.Reply{Error: fmt.Sprintf("the request is not understood: %v; install windtunnel again", err)})
 		return
 	}
+	h.c.starts.noteRequest(r)
 	if n := h.c.roster.named(r.Node); r.Action == control.Wait && n != nil && n.process != nil {
 		n.waiting = append(n.waiting, respond)
 		return
@@ -109,7 +110,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.Disturb, control.DisturbWorkload:
 		return reply, h.c.injector.disturbNodes(r)
 	case control.DisturbStart:
-		return h.c.injector.disturbStart(r)
+		return h.c.starts.disturb(r)
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.GetShared:
@@ -243,7 +244,9 @@ func (c *cluster) start(r control.Request) error {
 	if r.MayLosePower {
 		c.injector.schedulePowerCut(n)
 	}
-	c.restart(n)
+	if n.life > 0 || r.Ends || !c.starts.hold(n) {
+		c.restart(n)
+	}
 	return nil
 }
 

@@ -48,7 +48,7 @@ type node struct {
 	down    bool   // down says that the trace has the end of that process.
 	traffic traffic
 
-	powerFault *overlay.Fault // powerFault is the episode in which the power may fail.
+	powerFault *overlay.Fault // powerFault is the episode in which the disk may end the process.
 	latestCut  *overlay.Fault // latestCut is the fault by which the power has failed last.
 	diskErrors uint64         // diskErrors counts those that the disk had before this process.
 	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.

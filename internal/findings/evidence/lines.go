@@ -42,6 +42,18 @@ var (
 	storedLine = regexp.MustCompile(`^(.+?\.go):(\d+) (\S*): (.*)$`)
 )
 
+// stored returns the line as a failure file has it.
+func (l Line) stored() string { return fmt.Sprintf("%v %s: %s", l, l.Function, l.Text) }
+
+func parseLine(role Role, stored string) (_ Line, ok bool) {
+	parts := storedLine.FindStringSubmatch(stored)
+	if parts == nil {
+		return Line{}, false
+	}
+	number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
+	return Line{role, parts[1], number, parts[3], parts[4]}, true
+}
+
 func lineSetting(role Role, index int) string { return fmt.Sprintf("%s line %d", role, index+1) }
 
 // AddLines returns a failure file with the lines that its key names, and with more lines, of which the positions are
@@ -58,9 +70,7 @@ func AddLines(file explore.File, module string, more ...Line) explore.File {
 		if l.Number < 1 || l.Number > len(all) {
 			continue
 		}
-		read := all[l.Number-1]
-		file = withSetting(file, lineSetting(l.Role, counts[l.Role]),
-			fmt.Sprintf("%v %s: %s", l, read.Function, read.Text))
+		file = withSetting(file, lineSetting(l.Role, counts[l.Role]), all[l.Number-1].stored())
 		added = append(added, l)
 		counts[l.Role]++
 	}
@@ -71,9 +81,8 @@ func AddLines(file explore.File, module string, more ...Line) explore.File {
 func LinesOf(file explore.File) (lines []Line) {
 	for _, role := range []Role{Failing, Racing} {
 		for i := range maxLines {
-			if parts := storedLine.FindStringSubmatch(file.Config[lineSetting(role, i)]); parts != nil {
-				number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
-				lines = append(lines, Line{role, parts[1], number, parts[3], parts[4]})
+			if l, ok := parseLine(role, file.Config[lineSetting(role, i)]); ok {
+				lines = append(lines, l)
 			}
 		}
 	}

@@ -17,26 +17,37 @@ const (
 	rateSetting = "failure rate"
 	rateFormat  = "%d/%d"
 	testSetting = "failure rate of"
+	busySetting = "failure rate on a busy machine"
 )
 
 // IsKnown reports whether the rate has been measured.
 func (r Rate) IsKnown() bool { return r.Failed > 0 && r.Runs >= r.Failed }
 
 // AddTo returns a failure file with the rate, if that is known.
-func (r Rate) AddTo(file explore.File) explore.File {
+func (r Rate) AddTo(file explore.File) explore.File { return r.addAs(file, rateSetting) }
+
+func (r Rate) addAs(file explore.File, setting string) explore.File {
 	if !r.IsKnown() {
 		return file
 	}
-	return withSetting(file, rateSetting, fmt.Sprintf(rateFormat, r.Failed, r.Runs))
+	return withSetting(file, setting, fmt.Sprintf(rateFormat, r.Failed, r.Runs))
 }
 
 // RateOf returns the rate that a failure file has.
-func RateOf(file explore.File) (r Rate) {
-	if _, err := fmt.Sscanf(file.Config[rateSetting], rateFormat, &r.Failed, &r.Runs); err != nil || !r.IsKnown() {
+func RateOf(file explore.File) Rate { return parseRate(file.Config[rateSetting]) }
+
+func parseRate(text string) (r Rate) {
+	if _, err := fmt.Sscanf(text, rateFormat, &r.Failed, &r.Runs); err != nil || !r.IsKnown() {
 		return Rate{}
 	}
 	return r
 }
+
+// AddBusy returns a failure file whose rate is that of a search with the delays of a busy machine.
+func AddBusy(file explore.File) explore.File { return withSetting(file, busySetting, "true") }
+
+// IsBusy reports whether AddBusy has made a file.
+func IsBusy(file explore.File) bool { return file.Config[busySetting] != "" }
 
 // AddRatedTest returns a failure file whose rate is that of another test than its own. The file of a test that
 // generates programs names only the simplest one, which fails at another rate.

@@ -43,7 +43,7 @@ func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File 
 	if len(file.Choices) < 2 {
 		return file
 	}
-	for _, one := range s.others(ctx, file.Choices) {
+	for _, one := range slices.Concat(s.renumbered(ctx, file.Choices), s.others(ctx, file.Choices)) {
 		if s.late(ctx) {
 			break
 		}
@@ -52,6 +52,29 @@ func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File 
 		}
 	}
 	return file
+}
+
+// renumbered returns each delay alone, at the points that its line has in a run without the others. A delay may seem
+// necessary only because the points of a later one have other numbers without it.
+func (s shrinker) renumbered(ctx context.Context, choices explore.Choices) (sets []explore.Choices) {
+	base := withoutDelays(choices)
+	if delays := len(choices) - len(base); delays < 2 || delays > maxPaired || s.test.Cluster || s.late(ctx) {
+		return nil
+	}
+	failing, err := logged(ctx, s.test, choices)
+	if err != nil {
+		return nil
+	}
+	points := s.pointsOf(ctx, base)
+	for _, taken := range slices.Backward(failing.Delays) {
+		if taken.Point == 0 {
+			continue
+		}
+		for _, d := range atSameLines(s.test, points, []overlay.Taken{taken}) {
+			sets = append(sets, withDelay(base, d))
+		}
+	}
+	return sets
 }
 
 // others returns a delay at each of the last points of the program in a run with some choices. One of them may be
@@ -114,9 +137,12 @@ func (s shrinker) with(ctx context.Context, file explore.File, choices explore.C
 func (s shrinker) replay(
 	ctx context.Context, file explore.File, choices explore.Choices,
 ) (explore.File, *explore.Failure, bool) {
-	outcome := s.test.Scenario(ctx).Body(choice.NewReplayer(choices, nil), true)
-	if !outcome.Failure.Same(s.cause) {
-		return file, nil, false
+	var outcome explore.Outcome
+	for _, described := range []bool{false, true} { // Most attempts pass, and a run server makes no described run.
+		outcome = s.test.Scenario(ctx).Body(choice.NewReplayer(choices, nil), described)
+		if !outcome.Failure.Same(s.cause) {
+			return file, nil, false
+		}
 	}
 	changed := explore.NewFile(file.Scenario, file.Strategy, file.Seed, outcome, choices)
 	changed.ShrunkFrom = file.ShrunkFrom

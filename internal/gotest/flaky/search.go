@@ -11,22 +11,30 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// delays says for how long a stage delays goroutines.
+type delays string
+
+const (
+	short delays = "short delays"
+	busy  delays = "the delays of a busy machine"
+	long  delays = "--long-delays"
+)
+
 // A stage is one kind of search.
 type stage struct {
-	long, race bool
-	whole      bool // A subtest runs with the others of its test.
+	delays delays
+	race   bool
+	whole  bool // A subtest runs with the others of its test.
 }
 
 func (s stage) String() string {
-	text := "short delays"
-	if s.long {
-		text = "--long-delays"
-	}
+	text := string(s.delays)
 	if s.race {
 		text += " and --race"
 	}
@@ -36,14 +44,34 @@ func (s stage) String() string {
 	return text
 }
 
+// shares returns the weight of some stages, by which they divide the time.
+func shares(stages ...stage) (sum time.Duration) {
+	for _, s := range stages {
+		switch {
+		case s.whole, s.delays == long:
+			sum++
+		case s.race:
+			sum += 2
+		default:
+			sum += 4
+		}
+	}
+	return sum
+}
+
 // stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows
-// each run down. Flags that the user has set apply to all, and so does --race if the log has a data race.
+// each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set
+// apply to all, and so does --race if the log has a data race.
 func stagesOf(t Target, c search.Config) (stages []stage) {
 	race := c.Race || slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
 	for _, s := range []stage{
-		{}, {long: true}, {long: true, whole: true}, {long: true, race: true}, {long: true, race: true, whole: true},
+		{delays: short}, {delays: busy}, {delays: short, race: true},
+		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
 	} {
-		s = stage{s.long || c.LongDelays, s.race || race, s.whole && t.Test != topOf(t.Test)}
+		s.race, s.whole = s.race || race, s.whole && t.Test != topOf(t.Test)
+		if c.LongDelays {
+			s.delays = long
+		}
 		if !slices.Contains(stages, s) {
 			stages = append(stages, s)
 		}
@@ -54,17 +82,32 @@ func stagesOf(t Target, c search.Config) (stages []stage) {
 // Search searches each target until it has its failure, and prints the results. The targets share c.For. packages
 // replace those of a log. The error means that some target could not be searched.
 func Search(ctx context.Context, c search.Config, packages []string, targets []Target) (search.Result, error) {
+	built := map[string]*search.Engine{} // by what decides the build
+	defer func() {
+		for _, engine := range built {
+			engine.Close()
+		}
+	}()
 	return searchWith(ctx, c, packages, targets, func(c search.Config) (search.Result, error) {
+		build := fmt.Sprint(c.Suite, c.Race)
+		if engine := built[build]; engine != nil {
+			return engine.SearchWith(c)
+		}
 		engine := search.New(ctx, c)
-		defer engine.Close()
-		return engine.Search()
+		r, err := engine.Search()
+		if err != nil {
+			engine.Close()
+		} else {
+			built[build] = engine
+		}
+		return r, err
 	})
 }
 
 type searcher func(search.Config) (search.Result, error)
 
 func searchWith(
-	ctx context.Context, c search.Config, packages []string, targets []Target, run searcher,
+	ctx context.Context, c search.Config, packages []string, targets []Target, do searcher,
 ) (total search.Result, failed error) {
 	total.Base = c.Base
 	var conclusions []string
@@ -73,7 +116,7 @@ func searchWith(
 		own.For = max((c.For-total.Took)/time.Duration(len(targets)-i), c.For/time.Duration(len(targets)))
 		own.Suite, own.Resume, own.StopAt = search.GoTests{Packages: t.packages(packages)}, false, t.isWanted
 		h := hunt{Target: t}
-		h.run(ctx, own, run)
+		h.run(ctx, own, do)
 		outcome, text := h.conclude()
 		if outcome.Outcome == search.NotSearched {
 			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(h.err, ctx.Err())))
@@ -101,34 +144,88 @@ func (t Target) isWanted(f explain.Finding) bool {
 // A hunt is the search of one target.
 type hunt struct {
 	Target
-	result  search.Result
-	tried   []string // the stages that have run
-	untried []string // the others, with the reason
-	err     error    // of the first of those
+	result   search.Result
+	tried    []string // the stages that have run
+	untried  []string // the others, with the reason
+	err      error    // of the first of those
+	timeouts []string // see dismiss
 }
 
-func (h *hunt) run(ctx context.Context, c search.Config, run searcher) {
-	stages, limit, base := stagesOf(h.Target, c), c.For, c.Base
+// firstPassRuns is how many runs a stage gets before the later ones have had any. Most failures come early.
+const firstPassRuns = 1000
+
+// run makes all stages, and then gives the time that is left to those that have used up their runs.
+func (h *hunt) run(ctx context.Context, c search.Config, do searcher) {
+	first, rest := c, c
+	first.Seeds = min(c.Seeds, firstPassRuns)
+	stages := h.pass(ctx, first, stagesOf(h.Target, c), do)
+	rest.Seeds, rest.For, rest.Base = c.Seeds-first.Seeds, c.For-h.result.Took, c.Base+1
+	if rest.Seeds > 0 && rest.For > c.For/10 {
+		h.pass(ctx, rest, stages, do)
+	}
+}
+
+// pass makes stages until the failure is found, and returns those that have had all their runs.
+func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
+	before, failed := h.result.Took, map[bool]bool{} // by stage.whole
 	for i, s := range stages {
 		if ctx.Err() != nil || slices.ContainsFunc(h.result.Findings, h.isWanted) {
-			return
+			return nil
+		}
+		if failed[s.whole] {
+			continue
 		}
 		fmt.Fprintf(c.Out, "searching %s with %v\n", h.Test, s)
-		c.Pattern, c.LongDelays, c.Race, c.Base = h.pattern(s.whole), s.long, s.race, explore.SeedAt(base, i)
-		c.For = max((limit-h.result.Took)/time.Duration(len(stages)-i), limit/time.Duration(len(stages)))
-		c.For, c.WholeSuites = max(c.For.Round(time.Second), time.Second), s.whole
-		r, err := run(c)
+		own, left := h.configOf(s, c), c.For-(h.result.Took-before)
+		share := max(left/shares(stages[i:]...), c.For/shares(stages...))
+		if len(quick) > 0 { // Their time is kept for the second pass.
+			share = c.For / shares(stages...)
+		}
+		own.For, own.Base = max((share*shares(s)).Round(time.Second), time.Second), explore.SeedAt(c.Base, i)
+		r, err := do(own)
 		add(&h.result, r)
 		if err == nil {
-			h.tried = append(h.tried, s.String())
+			h.tried = withOnce(h.tried, s.String())
+			if r.Runs() >= c.Seeds {
+				quick = append(quick, s)
+			}
 			continue
 		}
 		h.err, h.untried = cmp.Or(h.err, err), append(h.untried, fmt.Sprintf("%v (%v)", s, err))
+		failed[s.whole] = !s.race
 		// Only a subtest that needs the others has a chance in a later stage.
 		if len(h.tried) == 0 && (s.whole || h.Test == topOf(h.Test) || !hasSubtest(r)) {
-			return
+			return nil
 		}
 	}
+	return quick
+}
+
+// configOf returns the search of a stage.
+func (h *hunt) configOf(s stage, c search.Config) search.Config {
+	if s.delays == long && !c.LongDelays {
+		c.Dismiss = h.dismiss
+	}
+	c.Pattern, c.WholeSuites, c.Race = h.pattern(s.whole), s.whole, s.race
+	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
+	return c
+}
+
+func withOnce(list []string, s string) []string {
+	if slices.Contains(list, s) {
+		return list
+	}
+	return append(list, s)
+}
+
+// dismiss notes a failure that needs longer delays than a busy machine has. Any test with a timeout has such failures,
+// so it counts only if the log shows it, or if Go itself reports a fault.
+func (h *hunt) dismiss(f explain.Finding) bool {
+	if h.matches(f) || h.resembles(f) || run.IsFault(&explore.Failure{Key: f.Key, Message: f.Message}) {
+		return false
+	}
+	h.timeouts = withOnce(h.timeouts, f.Key)
+	return true
 }
 
 // hasSubtest reports whether a search has run the subtest that it was asked for.
@@ -169,9 +266,14 @@ func (h *hunt) conclude() (o search.Reproduction, text string) {
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
-	untried := append(slices.Clip(h.untried), "a longer --for", "more --seeds", "other top-level tests beside it")
-	return o, fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(h.result.Runs(), "run"),
+	untried := append(slices.Clip(h.untried), "a longer --for", "other top-level tests beside it")
+	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(h.result.Runs(), "run"),
 		strings.Join(h.tried, "; "), strings.Join(untried, "; "))
+	if o.Timeouts = slices.Sorted(slices.Values(h.timeouts)); len(o.Timeouts) > 0 {
+		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +
+			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"
+	}
+	return o, text
 }
 
 // add adds the result of a search to those before it, whose failures it may have replayed.

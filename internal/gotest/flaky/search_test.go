@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -15,19 +16,19 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 	named, logged := Target{Test: "TestA"}, parseLog(logs["check"].text)[0]
 	for name, c := range map[string]struct {
 		target   Target
-		finding  explain.Finding // with long delays
+		finding  explain.Finding // on a busy machine
 		outcome  search.Outcome
 		searches int
 	}{
 		"any":      {named, explain.Finding{Key: "a_test.go:3"}, search.SomeFailure, 2},
-		"accepted": {named, explain.Finding{Key: "a_test.go:3", Accepted: "harmless"}, search.NoFailure, 3},
+		"accepted": {named, explain.Finding{Key: "a_test.go:3", Accepted: "harmless"}, search.NoFailure, 4},
 		"same":     {logged, explain.Finding{Key: "a_test.go:9"}, search.SameFailure, 2},
-		"moved":    {logged, explain.Finding{Key: "a_test.go:11", Message: "got 0"}, search.SimilarFailure, 5},
-		"other":    {logged, explain.Finding{Key: "a_test.go:3", Message: "empty"}, search.OtherFailure, 5},
+		"moved":    {logged, explain.Finding{Key: "a_test.go:11", Message: "got 0"}, search.SimilarFailure, 6},
+		"other":    {logged, explain.Finding{Key: "a_test.go:3", Message: "empty"}, search.OtherFailure, 6},
 	} {
 		run := func(config search.Config) (search.Result, error) {
 			r := search.Result{Tests: []search.Searchable{{Test: "TestA", Runs: 1}}}
-			if config.LongDelays {
+			if config.Busy {
 				r.Findings = []explain.Finding{c.finding}
 			}
 			return r, nil
@@ -42,7 +43,8 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 
 func TestDataRaceOfALogIsSearchedFirst(t *testing.T) {
 	target := parseLog(logs["data race"].text)[0]
-	require.Equal(t, []stage{{race: true}, {long: true, race: true}}, stagesOf(target, search.Config{}))
+	require.Equal(t, []stage{{short, true, false}, {busy, true, false}, {long, true, false}},
+		stagesOf(target, search.Config{}))
 }
 
 func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
@@ -62,4 +64,27 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 			require.Equal(t, want == search.NotSearched, err != nil)
 		}
 	}
+}
+
+func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
+	var seeds []int
+	run := func(c search.Config) (search.Result, error) {
+		seeds = append(seeds, c.Seeds)
+		if c.Race { // Its time ends first.
+			return search.Result{Tests: []search.Searchable{{Runs: 50}}, Took: c.For}, nil
+		}
+		return search.Result{Tests: []search.Searchable{{Runs: c.Seeds}}, Took: time.Second}, nil
+	}
+	c := search.Config{Out: io.Discard, Seeds: 5000, For: time.Minute}
+	_, err := searchWith(t.Context(), c, nil, []Target{{Test: "TestA"}}, run)
+	require.NoError(t, err)
+	require.Equal(t, []int{1000, 1000, 1000, 1000, 4000, 4000, 4000}, seeds)
+}
+
+func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
+	var h hunt
+	require.True(t, h.dismiss(explain.Finding{Key: "a_test.go:3", Message: "timeout"}))
+	require.True(t, h.dismiss(explain.Finding{Key: "panic at a.go:3", Message: "panic: timeout"}))
+	require.False(t, h.dismiss(explain.Finding{Key: "panic at a.go:4", Message: "panic: send on closed channel"}))
+	require.Equal(t, []string{"a_test.go:3", "panic at a.go:3"}, h.timeouts)
 }

@@ -17,11 +17,10 @@ import (
 // reverses those, too. Shrinking finds the few delays that a failure needs.
 
 const (
-	minBigRaces    = 64      // A test is big if a quiet run has this many pairs of racing sites.
-	maxBurst       = 128     // delays that a burst adds to its parent
-	maxGenerations = 4       // bursts that continue each other
-	maxParents     = 32      // bursts that are kept to be continued
-	maxBurstDelays = 1 << 20 // in all bursts of a test, because a search keeps its plans
+	minBigRaces    = 64  // A test is big if a quiet run has this many pairs of racing sites.
+	maxBurst       = 128 // delays that a burst adds to its parent
+	maxGenerations = 4   // bursts that continue each other
+	maxParents     = 32  // bursts that are kept to be continued
 
 	// maxBurstStall bounds the sum of a burst's delays, which must not add up to a timeout of the test.
 	maxBurstStall = 10 * time.Millisecond
@@ -34,7 +33,6 @@ type bursts struct {
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
 	outside map[Feature]bool // sites in other packages than that of the test; nil until a run was asked for them
-	delays  int              // see maxBurstDelays
 }
 
 // A burstParent is a run that has passed, with the races that a burst may reverse in it.
@@ -43,8 +41,8 @@ type burstParent struct {
 	races []mutation
 }
 
-// available reports whether the test is big, and may have more bursts.
-func (b *bursts) available() bool { return len(b.quiet.races) > 0 && b.delays < maxBurstDelays }
+// available reports whether the test is big.
+func (b *bursts) available() bool { return len(b.quiet.races) > 0 }
 
 // unorderedPair is the same for a race and its reversal.
 func unorderedPair(m mutation) uint64 {
@@ -191,7 +189,6 @@ func (b *bursts) next(random *rand.Rand) Plan {
 			break
 		}
 	}
-	b.delays += len(plan.Delays)
 	return plan
 }
 

@@ -18,6 +18,8 @@ const (
 	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
 	dependencyArm            // adds a delay within a dependency, or continues a run that has one
 	burstArm                 // adds many delays at once, in a big test
+	busyArm                  // preempts goroutines at random, as a busy machine does
+	startArm                 // interrupts the first start of a node
 	arms                     // the number of arms
 	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
 	corpusArm                // An entry of the corpus runs again.
@@ -29,6 +31,11 @@ type Options struct {
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
 	OnlyBlind  bool // no run is mutated; features are counted all the same
 	Corpus     []Entry
+	// Busy gives most runs delays of up to MaxBusyStall. Points is how many a run without delays has.
+	Busy   bool
+	Points uint64
+	// Planner, if it is set, makes all plans.
+	Planner func(seed uint64) Plan
 	// Bursts allows runs with many aimed delays if the test is big. They prefer the sites in Folder, which is that of
 	// the test's package, to the others below Module.
 	Bursts         bool
@@ -54,7 +61,7 @@ type Guide struct {
 	planned int
 	learned int          // runs before this one have been learned from
 	open    map[int]*run // the others, by index
-	made    map[string]bool
+	made    map[uint64]bool
 
 	costs    map[Feature]int // the cost of the simplest plan that has had a feature
 	baseline map[Feature]int // how often a run without delays and faults has had it, at most
@@ -63,6 +70,7 @@ type Guide struct {
 	novelty  Novelty
 
 	bursts    bursts
+	starts    []Plan // those of startArm that have not run
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
 	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated
@@ -81,7 +89,7 @@ type run struct {
 // New returns a guide that has planned no run.
 func New(o Options) *Guide {
 	g := &Guide{
-		options: o, open: map[int]*run{}, made: map[string]bool{}, costs: map[Feature]int{},
+		options: o, open: map[int]*run{}, made: map[uint64]bool{}, costs: map[Feature]int{},
 		baseline: map[Feature]int{}, orders: map[uint64]bool{}, tolerance: 1,
 		bursts: bursts{usual: map[uint64]bool{}, tries: map[Feature]int{}},
 	}
@@ -123,10 +131,21 @@ func (g *Guide) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
-	if !r.plan.Blind() && r.arm != burstArm {
-		g.made[r.plan.runID()] = true
+	if !r.plan.Blind() && !r.plan.Final() && r.arm != burstArm {
+		remember(g.made, r.plan.runID())
 	}
 	return index, r.plan
+}
+
+// maxRemembered bounds what a guide knows of single runs, so that its memory does not grow with their number.
+const maxRemembered = 1 << 14
+
+// remember adds a hash to a set, which starts again when it is full.
+func remember(set map[uint64]bool, hash uint64) {
+	if len(set) == maxRemembered {
+		clear(set)
+	}
+	set[hash] = true
 }
 
 // Ended takes the result of a run.
@@ -160,6 +179,8 @@ func (g *Guide) Corpus() []Entry {
 func (g *Guide) plan(index int, seed uint64) *run {
 	blind := &run{plan: Plan{Seed: seed}}
 	switch {
+	case g.options.Planner != nil:
+		return &run{plan: g.options.Planner(seed)}
 	case g.options.OnlyBlind:
 		return blind
 	case index%quietEvery == quietRun:
@@ -171,17 +192,25 @@ func (g *Guide) plan(index int, seed uint64) *run {
 	case index < openingRuns:
 		return blind
 	}
-	a := g.nextArm()
-	if a == blindArm {
+	a, random := g.nextArm(), rand.New(rand.NewPCG(seed, 0))
+	pool, shortest, longest := &g.pools[a], overlay.Yield, overlay.MaxStall
+	switch a {
+	case blindArm:
 		return blind
-	}
-	shortest, longest := overlay.Yield, overlay.MaxStall
-	if a == longArm {
-		shortest, longest = overlay.MaxStall+1, overlay.MaxLongStall
-	}
-	random, pool := rand.New(rand.NewPCG(seed, 0)), &g.pools[a]
-	if a == burstArm {
+	case burstArm:
 		return &run{plan: g.bursts.next(random), arm: a}
+	case busyArm:
+		return &run{plan: busyPlan(seed, g.options.Points, random), arm: a}
+	case startArm:
+		p := g.starts[0]
+		g.starts = g.starts[1:]
+		return &run{plan: p, arm: a}
+	case longArm:
+		shortest, longest = overlay.MaxStall+1, MaxBusyStall
+		if g.options.LongDelays {
+			longest = overlay.MaxLongStall
+		}
+	default:
 	}
 	for range maxRedraws {
 		c := pool.pick(random)
@@ -199,12 +228,15 @@ func (g *Guide) armWeight(a arm) float64 {
 	switch {
 	case (a == pairArm || a == dependencyArm) && g.options.Cluster:
 		weight *= clusterDelayWeight
+	case a == longArm && g.options.Busy:
+		weight *= busyLongWeight
 	case a == deadlineArm:
 		weight *= max(g.tolerance, minTolerance)
 	}
 	weight *= initialReward + g.reward[a]
 	switch {
-	case a == blindArm, a == burstArm && g.bursts.available():
+	case a == blindArm, a == burstArm && g.bursts.available(), a == startArm && len(g.starts) > 0,
+		a == busyArm && g.options.Busy && !g.options.Cluster:
 		return weight
 	case len(g.pools[a].candidates) == 0:
 		return 0
@@ -217,7 +249,7 @@ func (g *Guide) armWeight(a arm) float64 {
 // nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
 // they do not postpone the aimed runs of the module's own code.
 func (g *Guide) nextArm() arm {
-	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm); a != blindArm {
+	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm); a != blindArm {
 		return a
 	}
 	return g.blindTurns.next(g.armWeight, blindArm, dependencyArm, deadlineArm)

@@ -9,6 +9,9 @@ func (g *Guide) learn(r *run) {
 		g.bursts.locate(o.stacks, g.options)
 		g.bursts.learn(r.plan, o.races)
 	}
+	if g.learned == quietRun {
+		g.starts = startPlans(r.plan.Seed, o.starts)
+	}
 	if r.arm != burstArm {
 		g.addCandidates(r)
 	}
@@ -43,7 +46,7 @@ func (g *Guide) addCandidates(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]
 	if r.plan.Quiet && o.order != 0 {
-		g.orders[o.order] = true
+		remember(g.orders, o.order)
 	}
 	for _, m := range o.mutations {
 		if repeated {
@@ -132,7 +135,8 @@ func (g *Guide) consider(m mutation, r *run, context uint64) {
 	if m.arm != longArm {
 		add(a, m)
 	}
-	if g.options.LongDelays && a == pairArm && m.arm != pairArm {
+	mayStall := g.options.LongDelays || g.options.Busy && !parent.hasLongDelay() && m.places[0].least <= MaxBusyStall
+	if mayStall && a == pairArm && m.arm != pairArm {
 		if m.arm == siteArm { // A site may race with a timeout, which makes no pair and guards frequent sites, too.
 			m.weight = m.longWeight
 		}

@@ -29,6 +29,7 @@ type Observation struct {
 	features  []Feature
 	mutations []mutation
 	races     []mutation                  // that a burst can reverse
+	starts    []nodes.Trigger             // the first starts of its nodes
 	order     uint64                      // in which its goroutines ran; 0: not known
 	held      bool                        // a goroutine was delayed until a timer fired
 	stacks    map[Feature][]overlay.Frame // of its sites, if its plan needs events
@@ -70,7 +71,7 @@ func (p place) sameDelay(other place) bool {
 // again.
 func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	var o Observation
-	if r.TimedOut { // how far it came depends on the machine
+	if p.Final() || r.TimedOut { // How far a run has come in its time depends on the machine.
 		return o
 	}
 	o.held = slices.ContainsFunc(r.Delays, func(d overlay.Taken) bool { return d.Kind == overlay.Deadline })
@@ -89,6 +90,10 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 		}
 	}
 	for _, t := range triggers {
+		if t.Operations > 0 {
+			o.starts = append(o.starts, t)
+			continue
+		}
 		m := mutation{
 			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
 			weight: timingWeights[t.Timing] * inverseFrequency(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -20,6 +21,11 @@ type Plan struct {
 	Aims   []nodes.Aim `json:"aims,omitempty"`   // in that order, too
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
+
+	// No run continues one with these two, so no corpus has them.
+	Targets []shm.Target `json:"-"`
+	// Conditions has the choices of another run, whose time of day and short reads this one repeats.
+	Conditions map[string]int `json:"-"`
 
 	generation int // of a burst, from 1; 0 for other plans. No corpus has bursts.
 	described  bool
@@ -41,7 +47,10 @@ const maxDepth = 6
 func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
 
 // Blind reports whether the plan is the ordinary run of its seed.
-func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 }
+func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() }
+
+// Final reports whether the guide learns nothing from the run, which then need not record its visits.
+func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
 
 // cost orders plans: a failure of one with a lower cost is easier to shrink, and its mutations are more exact.
 func (p Plan) cost() int {
@@ -64,12 +73,12 @@ func (p Plan) id() string {
 }
 
 // runID is the same for plans of one run: the order of their delays does not matter.
-func (p Plan) runID() string {
+func (p Plan) runID() uint64 {
 	p.Delays = slices.SortedFunc(slices.Values(p.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
 	})
 	p.InDependency = false
-	return p.id()
+	return choice.HashString(0, p.id())
 }
 
 func (p Plan) hasLongDelay() bool {
@@ -106,6 +115,12 @@ func (p Plan) DelaySeed() uint64 {
 func (p Plan) Choose(c choice.Choice) int {
 	for _, aim := range p.Aims {
 		if answer, ok := aim.Answer(c); ok {
+			return answer
+		}
+	}
+	if c.Kind == choice.Config && len(p.Conditions) > 0 {
+		answer := p.Conditions[c.Key()]
+		if answer > 0 && answer < c.Alternatives && (c.Weights == nil || c.Weights[answer] > 0) {
 			return answer
 		}
 	}

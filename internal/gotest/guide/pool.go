@@ -100,6 +100,7 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 	if p.tries == nil {
 		p.tries, p.forms = map[uint64]int{}, map[triedForm]int{}
 	}
+	p.forgetDropped()
 	first := p.tries[c.inContext] < len(c.places) && c.arm != siteArm
 	c.tries++
 	p.tries[c.action]++
@@ -113,6 +114,9 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 	}
 	at := c.places[place]
 	kind := max(at.least, shortest) // overlay.Deadline is above all others, and stays as it is.
+	if shortest > overlay.MaxStall {
+		kind = min(kind, longest)
+	}
 	if !first && (kind > overlay.Yield || random.IntN(2) == 0) && kind < longest {
 		longer := random.IntN(int(longest-kind) + 1)
 		if shortest > overlay.MaxStall { // it has to outlast a timeout
@@ -123,6 +127,18 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 	plan := c.parent.withDelay(Delay{at.goroutine, at.point, kind})
 	plan.InDependency = plan.InDependency || c.inDependency
 	return plan
+}
+
+// forgetDropped removes the tries of candidates that the pool no longer has, if there are many.
+func (p *pool) forgetDropped() {
+	if len(p.tries) < maxRemembered {
+		return
+	}
+	kept := map[uint64]int{}
+	for _, c := range p.candidates {
+		kept[c.action], kept[c.inContext] = p.tries[c.action], p.tries[c.inContext]
+	}
+	p.tries = kept
 }
 
 // aim returns the next fault of a candidate, in the form that its node has had least for its weight.

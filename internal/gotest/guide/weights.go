@@ -14,11 +14,13 @@ import (
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{
-	blindArm: 1, // Random delays reach what no recorded race suggests.
-	pairArm:  4, // Most bugs of one process are races in the module's own code.
-	aimArm:   2, // Only clusters have these.
-	longArm:  2, // The user has asked for these.
-	burstArm: 4, // Only big tests have these.
+	blindArm: 1,  // Random delays reach what no recorded race suggests.
+	pairArm:  4,  // Most bugs of one process are races in the module's own code.
+	aimArm:   2,  // Only clusters have these.
+	longArm:  2,  // The user has asked for these.
+	burstArm: 4,  // Only big tests have these.
+	busyArm:  16, // A search with short delays has found nothing. These runs have no features, and so no reward.
+	startArm: 3,  // There are few of these, and each runs once.
 
 	// These two compete only with blindArm, for its runs.
 	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
@@ -28,6 +30,8 @@ var armWeights = [arms]float64{
 const (
 	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
 	clusterDelayWeight = 0.125
+	// busyLongWeight scales longArm under Options.Busy, for the reason of busyArm.
+	busyLongWeight = 4
 	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.
 	exhaustedWeight = 0.25
 	// initialReward is the reward of an arm before its first run, and also what every arm gets on top of its reward.

@@ -70,6 +70,7 @@ type Baseline struct {
 	// Divisible reports that it has subtests which can be searched one by one. Completed counts the innermost ones.
 	Divisible bool `json:"divisible,omitempty"`
 	Completed int  `json:"completed,omitempty"`
+	Specs     bool `json:"specs,omitempty"` // its subtests are specs of Ginkgo
 	// Goroutines is how many have run. It is 0 if that is not known, or if a deadline can pass.
 	Goroutines int `json:"goroutines,omitempty"`
 }
@@ -129,7 +130,9 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
-	b.Divisible = r.Records.Has(records.Subtest) && !selectsSubtests && !b.Cluster && !r.PlaysPrograms && t.With == nil
+	b.Specs = r.specs > 0
+	hasSubtests := r.Records.Has(records.Subtest) || b.Specs
+	b.Divisible = hasSubtests && !selectsSubtests && !b.Cluster && !r.PlaysPrograms && t.With == nil
 	b.Completed, b.Goroutines = r.Records.Completed, countGoroutines(r.Result)
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
@@ -148,7 +151,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NoRun, "there is no such test")
 	case skips >= 0:
 		return b.obstructed(Skips, r.Skipped[skips].Reason)
-	case selectsSubtests && !r.Records.Has(records.Subtest) && !r.PlaysPrograms: // A program is named like one.
+	case selectsSubtests && !hasSubtests && !r.PlaysPrograms: // A program is named like one.
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b

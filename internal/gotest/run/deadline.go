@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -25,6 +26,8 @@ func (t Test) deadlineFrequency(seed uint64) uint64 {
 
 func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
+func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
+
 // judgeDeadline returns the result of a process that has failed after a delay until a timer fired. If that failure
 // only follows from the timeout, the process runs again without the delay, which might have hidden another failure.
 func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Result) (Result, error) {
@@ -33,7 +36,7 @@ func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Res
 	p.Strategy.Deadline = 0
 	if delays, ok := deadline.Control(r.Result); ok && ruling == deadline.NeedsControl {
 		control := p
-		control.DelaySeed, control.Delays, control.Describe = 0, delays, false
+		control.DelaySeed, control.Delays, control.Targets, control.Describe = 0, delays, nil, false
 		c, err := t.runProcess(ctx, control, o)
 		if err != nil {
 			return c, err
@@ -50,6 +53,7 @@ func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Res
 		return r, nil
 	}
 	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), isDeadline)
+	p.Targets = slices.DeleteFunc(slices.Clone(p.Targets), drawsDeadline)
 	return t.runProcess(ctx, p, o)
 }
 
@@ -64,14 +68,17 @@ func classOf(r Result) deadline.Class {
 		return deadline.Hang
 	case s == verdict.Leak:
 		return deadline.Leak
-	case s == verdict.DataRace, s == verdict.FatalError, raisedByGo(r.Failure):
+	case IsFault(r.Failure):
 		return deadline.Fault
 	}
 	return deadline.Abort
 }
 
-// raisedByGo reports whether a panic is one by which the runtime or package sync rejects an operation.
-func raisedByGo(f *explore.Failure) bool {
+// IsFault reports whether a failure is a data race, or one by which the runtime or package sync rejects an operation.
+func IsFault(f *explore.Failure) bool {
+	if s := verdict.SymptomOf(f); s == verdict.DataRace || s == verdict.FatalError {
+		return true
+	}
 	messages := []string{"runtime error: ", "send on closed channel", "close of ", "assignment to entry", "sync: "}
 	return slices.ContainsFunc(messages, func(m string) bool { return strings.HasPrefix(f.Message, "panic: "+m) })
 }

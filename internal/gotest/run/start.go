@@ -71,8 +71,8 @@ func (p *Plans) noteSeed(seed uint64) {
 
 // isEarly reports whether a seed is one of those. All are until the search has had enough.
 func (p *Plans) isEarly(seed uint64) bool {
-	if p == nil {
-		return true
+	if p == nil || p.Continues {
+		return p == nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

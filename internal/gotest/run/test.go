@@ -3,6 +3,8 @@ package run
 import (
 	"cmp"
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
@@ -59,6 +61,21 @@ func (t Test) ScenarioName() string { return t.Package.Path + "." + t.Name }
 
 // Pattern returns the value of -test.run that selects the test.
 func (t Test) Pattern() string { return gotest.PatternOf(t.Name) }
+
+// Arguments returns those of the test binary, except -test.run.
+func (t Test) Arguments() []string {
+	if !t.Package.Ginkgo {
+		return t.Args
+	}
+	top, _, _ := strings.Cut(t.Name, "/")
+	args := slices.Concat(t.Args, gotest.SpecFlags("focus", t.Pattern(), top))
+	for _, arg := range t.Args {
+		if pattern, ok := strings.CutPrefix(arg, "-test.skip="); ok {
+			args = append(args, gotest.SpecFlags("skip", pattern, top)...)
+		}
+	}
+	return args
+}
 
 // A Harness is a kind of test binary: GoTest, or the driver of package races.
 type Harness interface {

@@ -220,6 +220,12 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Function, f.Native = e.Cause.Function, e.Native
 	describe(&f, e.Account, e.File.Choices)
 	written := findings.Failure{File: withEvidence(test.Name, e, f)}
+	if r.env.Busy {
+		written.File = evidence.AddBusy(written.File)
+	}
+	if reduced {
+		written.File = r.provoke(e, limit/2).AddTo(written.File)
+	}
 	folder := cmp.Or(r.env.Folder, test.Package.FailureFolder(WorkingFolder()))
 	if err := written.Write(folder, r.env.replayCommand); err != nil {
 		r.env.problem(err)

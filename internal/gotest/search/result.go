@@ -44,6 +44,8 @@ type Reproduction struct {
 	Outcome Outcome  `json:"outcome"`
 	Key     string   `json:"key,omitempty"` // of the failure that was found
 	Tried   []string `json:"tried,omitempty"`
+	// Timeouts has the keys of failures that do not count, because they need longer delays than a busy machine has.
+	Timeouts []string `json:"timeouts,omitempty"`
 }
 
 // Outcome says how what --flaky has found relates to the failure of a log.

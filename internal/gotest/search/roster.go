@@ -80,6 +80,9 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		for _, warning := range b.Warnings {
 			r.sayOnce(warning, "warning: "+warning)
 		}
+		if b.Obstacle == run.AlwaysFails {
+			b = r.judgeBroken(test, b)
+		}
 		if b.Obstacle != run.NoObstacle {
 			r.obstructed(test, b)
 			continue
@@ -132,9 +135,6 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
 	case run.NewerLibrary:
 		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
-	case run.AlwaysFails:
-		excluded.Reason = "it fails when it runs alone, under every schedule that was tried" + r.plainly(test, b) +
-			": " + b.Problem
 	default:
 	}
 	if b.OwnCluster && r.env.traits.NeedsClusters {
@@ -143,27 +143,42 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	r.exclude(excluded)
 }
 
+// judgeBroken returns the baseline of a test that fails in every run, with what plain go test says. If that fails, too,
+// and the search is for the failure of this whole test, it has found it.
+func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
+	remark, fails := r.plainly(test, b)
+	remark = "it fails when it runs alone, under every schedule that was tried" + remark
+	b.Problem = remark + ": " + b.Problem
+	if fails && r.env.StopAt != nil && test.Name == topOf(test.Name) && !b.Divisible {
+		if b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{}); b.Found != nil {
+			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
+			b.Obstacle = run.NoObstacle
+		}
+	}
+	return b
+}
+
 // maxPlain is how many tests that always fail are tried with plain go test. Each needs a build.
 const maxPlain = 10
 
 // plainly says what plain go test does with a test that fails in every simulated run.
-func (r *roster) plainly(test run.Test, b run.Baseline) string {
+func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bool) {
 	switch {
 	case b.Remedy != "":
-		return withRemedy("", b)
+		return withRemedy("", b), false
 	case len(b.Notes) > 0:
-		return ", perhaps because a connection is refused (see --with and --outside)"
+		return ", perhaps because a connection is refused (see --with and --outside)", false
 	case test.With != nil || r.triedPlainly == maxPlain:
-		return ""
+		return "", false
 	}
 	r.triedPlainly++
 	switch passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test); {
 	case err != nil:
-		return ""
+		return "", false
 	case passes:
-		return ", but passes with plain go test, so it needs something that is not simulated"
+		return ", but passes with plain go test, so it needs something that is not simulated", false
 	}
-	return ", and also with plain go test"
+	return ", and also with plain go test", true
 }
 
 // maxExcluded is how many tests that are not searched are printed.

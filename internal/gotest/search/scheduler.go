@@ -14,7 +14,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
 // scheduler divides the time of a search between the first runs of tests and their campaigns.
@@ -27,11 +26,11 @@ type scheduler struct {
 	known     *findings.ByCause[knownFailure]
 	knowledge *Knowledge
 
-	memory map[string]Memory          // what earlier calls know of each package
-	until  func(verdict.Verdict) bool // see Round
-	began  time.Time                  // when Config.For began
-	built  time.Duration              // the time spent on building programs by then
-	took   time.Duration              // the time of the campaigns
+	memory map[string]Memory // what earlier calls know of each package
+	round  Round             // the zero value, except in Engine.SearchAgain
+	began  time.Time         // when Config.For began
+	built  time.Duration     // the time spent on building programs by then
+	took   time.Duration     // the time of the campaigns
 }
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
@@ -109,8 +108,9 @@ func (s *scheduler) search(tests []Searched, limit time.Duration) error {
 	reports, err := Campaign{
 		Base: s.env.Base, Seeds: s.env.Seeds, For: limit, Parallel: s.env.Parallel,
 		Each: s.watch.saw, NewFailure: s.watch.newFailure, Tally: &s.roster.tally,
-		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.until,
-		Settled: s.watch.isSettled,
+		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.round.Until,
+		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner,
+		Exhaustive: s.env.StopAt != nil || s.round.Seeds > 0,
 	}.Explore(s.env.ctx, tests)
 	if err != nil {
 		return err

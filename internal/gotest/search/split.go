@@ -26,13 +26,14 @@ type splitter struct {
 // divided is a test whose subtests have been listed.
 type divided struct {
 	*candidate
-	list  subtests.List
-	parts []*part // none if it is no suite
+	list     subtests.List
+	unlisted error   // why the list is empty, or nil
+	parts    []*part // none if it is no suite
 }
 
 // A part is a subtest that runs without the others.
 type part struct {
-	subtests.Subtest
+	*subtests.Subtest
 	suite   *divided
 	test    run.Test
 	inSuite bool // see Searchable
@@ -85,19 +86,26 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 	inParallel(s.env.Parallel, len(fresh), func(i int) {
 		d, test := fresh[i], fresh[i].test
 		test.Timeout = max(min(limit/2, time.Minute), minFirstLimit)
-		if time.Now().Before(deadline) {
+		switch {
+		case d.baseline.Specs:
+			test.Timeout = time.Minute
+			d.list, d.unlisted = subtests.ListSpecs(s.env.ctx, test)
+		case time.Now().Before(deadline):
 			d.list.Extend(s.env.ctx, test, s.env.Without, deadline)
 		}
 	})
 	for _, d := range fresh {
+		if d.unlisted != nil && s.env.ctx.Err() == nil {
+			s.env.printf("%s is searched only as a whole: list its specs: %v\n", d.test.ScenarioName(), d.unlisted)
+		}
 		if kept := memory[d.test.Package.Path].Suites; kept != nil {
 			kept[d.test.Name] = d.list
 		}
 		if !d.isSuite() {
 			continue
 		}
-		for _, sub := range d.list.Subtests {
-			p := &part{Subtest: sub, suite: d, test: subtests.Only(d.test, sub)}
+		for i, sub := range d.list.Subtests {
+			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub)}
 			p.test.Plans = &run.Plans{}
 			s.parts[p.test.ScenarioName()], d.parts, parts = p, append(d.parts, p), append(parts, p.test)
 		}
@@ -130,11 +138,15 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	if p == nil {
 		return false
 	}
-	b.Alone = b.Obstacle == run.NoObstacle && b.Found == nil && subtests.Sequential(*b, p.Subtest)
+	b.Alone = b.Obstacle == run.NoObstacle && b.Found == nil && subtests.Sequential(*b, *p.Subtest)
 	if p.suite.baseline.Obstacle == run.NoObstacle { // The suite has said it.
 		b.Skipped, b.Notes = nil, nil
 	}
 	stopped := b.Obstacle != run.NoObstacle && b.Obstacle != run.Differs || b.OnlySkips && !p.Skipped
+	if p.suite.baseline.Specs { // Their list does not say how they have ended.
+		stopped = stopped && b.Obstacle != run.Skips
+		p.Broken = stopped && !p.suite.healthy()
+	}
 	p.inSuite = doubted || stopped && !p.Broken
 	return p.inSuite
 }
@@ -197,7 +209,7 @@ func (s *splitter) confirm(p *part, test run.Test, found explore.Found, f *suite
 // filter returns the report of a test with only the failures that count.
 func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
 	report.Found = slices.DeleteFunc(slices.Clone(report.Found), func(found explore.Found) bool {
-		return found.Diverged == nil && s.judge(test, found) != isNew
+		return s.env.dismisses(test, found) || found.Diverged == nil && s.judge(test, found) != isNew
 	})
 	return report
 }

@@ -85,7 +85,8 @@ func (w *searchWatch) saw(ran explore.Ran) {
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	test, cause := w.tests[scenario], found.Outcome.Failure
 	owner := w.splitter.owner(scenario)
-	if found.Diverged != nil || w.known.Find(owner, cause) != nil || w.splitter.judge(test, found) != isNew {
+	if found.Diverged != nil || w.known.Find(owner, cause) != nil || w.env.dismisses(test, found) ||
+		w.splitter.judge(test, found) != isNew {
 		return
 	}
 	w.settle(owner, findingOf(test, cause, nil))
@@ -94,8 +95,10 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
 		w.noticed[place] = true
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
-		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n  repeat it: %s\n", w.elapsed(), scenario,
-			cause.Key, message, repeat)
+		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
+		if w.env.StopAt == nil { // No single command makes such a search.
+			fmt.Fprintf(w.env.Err, "  repeat it: %s\n", repeat)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package suites
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -125,3 +126,30 @@ func TestWorkers(t *testing.T) {
 		}
 	})
 }
+
+// No timer is pending, but a goroutine that is preempted takes longer.
+func TestElapsed(t *testing.T) {
+	began := time.Now()
+	twice(func() {})
+	if time.Since(began) > 50*time.Millisecond {
+		t.Fatal("too slow")
+	}
+}
+
+func TestUnlucky(t *testing.T) {
+	if rand.IntN(100) == 0 {
+		t.Fatal("unlucky")
+	}
+}
+
+func TestGenerousTimeout(t *testing.T) {
+	done := make(chan bool)
+	go close(done)
+	select {
+	case <-done:
+	case <-time.After(time.Second):
+		t.Fatal("timeout")
+	}
+}
+
+func TestAlways(t *testing.T) { t.Fatal("always") }

@@ -20,6 +20,7 @@ type seededG struct {
 	inClient bool   // its latest operation was within a call of a Docker client
 	ofClient bool   // see seededServesClient
 	unlocks  bool   // it is in seededUnlocked
+	long     bool   // its delay is a long stall, whose time passes even if no timer fires
 
 	// Until this step it is delayed: those that are not run first, and then those with a lower place. The place is its
 	// rank, seededYielded, or the virtual time until which timers fire first.
@@ -75,7 +76,11 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		gp.seeded.inClient, gp.seeded.ofClient = false, seededServesClient(gp, starter)
 		seededNoteParent(gp, starter)
 	}
-	if rank := seededKind(gp, 0); rank != 0 {
+	rank := seededKind(gp, 0)
+	if rank == 0 && starter != nil && seededHasTargets(gp) {
+		rank = seededTargetKind(gp, 0, starter.sched.bp)
+	}
+	if rank != 0 {
 		gp.seeded.rank = uint32(rank)
 		seededTake(gp, b, 0, rank)
 	}

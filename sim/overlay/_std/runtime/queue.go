@@ -54,7 +54,7 @@ func (s *seededG) delay(place int64) {
 		limit = seededMinYield
 	}
 	s.delayed = seededUsed() + limit
-	s.place = place
+	s.place, s.long = place, false
 }
 
 // seededRunnable reports whether a goroutine of the program can run.
@@ -160,7 +160,8 @@ func seededPick(b *synctestBubble) *g {
 		fires := next > 0 && next <= first.seeded.place && (b.seeded.exact == 0 || next <= b.now)
 		if fires {
 			b.now = max(b.now, next)
-		} else if first == seededDeadlines.held.ptr() { // A timer with a channel is in no heap until it is awaited.
+		} else if first == seededDeadlines.held.ptr() || first.seeded.long && b.seeded.exact == 0 {
+			// The program may read the clock, and a timer with a channel is in no heap until it is awaited.
 			b.now = max(b.now, first.seeded.place)
 		}
 		unlock(&b.mu)

@@ -259,6 +259,35 @@ func TestFirstStart(t *testing.T) {
 	checkSet(c, []*cluster.Node{c.StartFunc("a", serveOnceCreated, "none")}, []cluster.Fault{cluster.PowerCuts}, false)
 }
 
+// serveWithIdentity writes a file at its first start. Unless it renames that, a crash can leave it empty for ever.
+func serveWithIdentity() {
+	if _, err := os.Stat("id"); err != nil {
+		must(os.WriteFile(os.Args[1], []byte("7"), 0o644))
+		must(os.Rename(os.Args[1], "id"))
+	}
+	text, err := os.ReadFile("id")
+	must(err)
+	_, err = strconv.Atoi(string(text))
+	must(err)
+	serve()
+}
+
+func identity(t *testing.T, draft string, fault cluster.Fault) {
+	c := cluster.New(t)
+	c.CheckRegister(cluster.Register{
+		Servers: []*cluster.Node{c.StartFunc("a", serveWithIdentity, draft)},
+		Faults:  []cluster.Fault{fault}, For: time.Second, Write: add,
+		Read: func(ctx context.Context, server string) (int, error) {
+			list, err := ask(ctx, server, "read")
+			return append([]int{0}, list...)[len(list)], err
+		},
+	})
+}
+
+func TestFirstStartInPlace(t *testing.T)    { identity(t, "id", cluster.Crashes) }
+func TestFirstStartRenames(t *testing.T)    { identity(t, "id.new", cluster.Crashes) }
+func TestFirstStartOnlyPauses(t *testing.T) { identity(t, "id", cluster.Pauses) }
+
 func TestCorrectExitAtFirstStart(t *testing.T) {
 	c := cluster.New(t)
 	c.StartFunc("b", serve, "none").WaitForPort(80)

@@ -1,0 +1,30 @@
+package shm
+
+// MaxTargets is the number of targets that a run can have.
+const MaxTargets = 6
+
+// A Target draws delays at the points of some lines of source. Unlike a Delay, it does not depend on the numbers of
+// goroutines and points, which an edit or another seed changes.
+type Target struct {
+	Spans [2]Span // The stack must have a line of each.
+	Seed  uint64
+	Every uint64 // one in Every such points has a delay; 0: the target is not used
+	Most  uint64 // the number of delays after which it draws no more
+	Kind  uint64
+	Ranks uint64 // 1: Kind is the rank of the goroutines that are started there
+}
+
+// A Span is a range of lines. The zero value matches every stack.
+type Span struct {
+	File        uint64 // see HashFile
+	First, Last uint64
+}
+
+// HashFile returns the hash of a file's name, as stacks have it. It is not 0.
+func HashFile(name string) uint64 {
+	hash := uint64(0)
+	for i := range len(name) {
+		hash = hash*131 + uint64(name[i])
+	}
+	return hash<<1 | 1
+}

@@ -1,0 +1,187 @@
+package provoke
+
+import (
+	"fmt"
+	"math/bits"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// libraryPrefix stands for the folder of the standard library in a failure file.
+const libraryPrefix = "$GOROOT/src/"
+
+// AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or if a stack is unknown.
+func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
+	if len(r.Delays) > shm.MaxTargets {
+		return nil, false
+	}
+	points := account.Points(r)
+	for _, d := range r.Delays {
+		if at := slices.IndexFunc(points, func(o overlay.Taken) bool {
+			return o.Goroutine == d.Goroutine && o.Point == d.Point
+		}); at >= 0 {
+			d.Stack = points[at].Stack // That of the delay may be cut.
+		}
+		a := evidence.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
+		for scope := range evidence.Scopes {
+			spans, ok := spansOf(p, a, scope)
+			if !ok {
+				return nil, false
+			}
+			a.Points[scope] = countWithin(points, spans)
+		}
+		aims = append(aims, a)
+	}
+	return aims, true
+}
+
+// anchorsOf returns the innermost line of a stack outside of the standard library, and its nearest caller in the module.
+// For a goroutine of the standard library, it returns the innermost line that is no part of the operation itself.
+func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []evidence.Anchor) {
+	for _, f := range stack {
+		if len(anchors) == len(shm.Target{}.Spans) || p.Standard(f.File) {
+			continue
+		}
+		if a := evidence.AnchorAt(p.Module, p.Relative(f.File), f.Line); len(anchors) == 0 || a.Text != "" {
+			anchors = append(anchors, a)
+		}
+	}
+	for _, f := range stack {
+		file, ok := strings.CutPrefix(f.File, p.Library+"/")
+		if ok && len(anchors) == 0 && !strings.HasPrefix(file, "sync/") && !strings.HasPrefix(file, "internal/") {
+			anchors = append(anchors, evidence.AnchorAt("", libraryPrefix+file, f.Line))
+		}
+	}
+	return anchors
+}
+
+// A span is a range of lines in the code as it is now.
+type span struct {
+	path        string
+	first, last evidence.Line
+}
+
+func spansOf(p gotest.Package, a evidence.Aim, scope evidence.Scope) (spans []span, ok bool) {
+	for _, anchor := range a.Stack {
+		first, last, ok := anchor.Span(p.Module, scope)
+		if !ok {
+			return nil, false
+		}
+		path, isStandard := strings.CutPrefix(first.File, libraryPrefix)
+		switch {
+		case isStandard:
+			path = filepath.Join(p.Library, path)
+		case anchor.Text != "":
+			path = filepath.Join(p.Module, path)
+		case !filepath.IsAbs(path):
+			path = filepath.Join(p.ModuleCache, path)
+		}
+		spans = append(spans, span{path, first, last})
+	}
+	return spans, len(spans) > 0 && len(spans) <= len(shm.Target{}.Spans)
+}
+
+func (s span) has(f overlay.Frame) bool {
+	return f.File == s.path && s.first.Number <= f.Line && f.Line <= s.last.Number
+}
+
+func (s span) String() string {
+	if s.first.Number == s.last.Number {
+		return s.first.String()
+	}
+	return fmt.Sprintf("%v-%d", s.first, s.last.Number)
+}
+
+// countWithin returns the number of points whose stacks have all spans.
+func countWithin(points []overlay.Taken, spans []span) (n int) {
+	for _, point := range points {
+		if !slices.ContainsFunc(spans, func(s span) bool { return !slices.ContainsFunc(point.Stack, s.has) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// A Planner plans the aimed runs for one version of the code.
+type Planner struct {
+	Places  []string // where it delays goroutines: "a.go:7", or "a.go:5-12" for a function
+	targets []target
+	choices explore.Choices
+}
+
+type target struct {
+	shm.Target
+	points int
+}
+
+// NewPlanner finds the aims of a failure, which has some choices, in a package. It is not ok if one of them is gone.
+func NewPlanner(p gotest.Package, aims []evidence.Aim, scope evidence.Scope, choices explore.Choices) (Planner, bool) {
+	planner := Planner{choices: choices}
+	for _, a := range aims {
+		spans, ok := spansOf(p, a, scope)
+		if !ok || a.Kind == 0 || !a.Rank && a.Kind > shm.Deadline {
+			return Planner{}, false
+		}
+		t := target{shm.Target{Kind: uint64(a.Kind)}, a.Points[scope]}
+		if a.Rank {
+			t.Ranks = 1
+		}
+		for i, s := range spans {
+			t.Spans[i] = shm.Span{File: shm.HashFile(s.path), First: uint64(s.first.Number), Last: uint64(s.last.Number)}
+		}
+		planner.targets = append(planner.targets, t)
+		if place := spans[0].String(); !slices.Contains(planner.Places, place) {
+			planner.Places = append(planner.Places, place)
+		}
+	}
+	return planner, len(aims) <= shm.MaxTargets
+}
+
+// Plan returns the aimed run of a seed. A third of the runs also have random delays, in case an edit has only changed
+// the order that goroutines have without any. If that order is all that the failure needs, two thirds do.
+func (p Planner) Plan(seed uint64) guide.Plan {
+	random := rand.New(rand.NewPCG(seed, 0))
+	plan := guide.Plan{Seed: seed, Quiet: (random.IntN(3) == 0) == (len(p.targets) == 0), Conditions: p.choices}
+	for _, t := range p.targets {
+		plan.Targets = append(plan.Targets, t.draw(random))
+	}
+	return plan
+}
+
+// maxYields bounds the delays of a target in a loop.
+const maxYields = 128
+
+// draw decides how often and how long a target delays in one run. An edit may change which pass through its lines
+// matters, so the frequencies go from every pass to about one a run.
+func (t target) draw(random *rand.Rand) shm.Target {
+	t.Seed, t.Most = random.Uint64(), maxYields
+	t.Every = 1 << random.IntN(max(2, bits.Len32(uint32(t.points))))
+	if random.IntN(3) == 0 { // A second delay may undo the first.
+		t.Most = 1
+	}
+	if t.Ranks != 0 {
+		return t.Target
+	}
+	kind, longest := overlay.Kind(t.Kind), overlay.MaxStall
+	if kind > longest {
+		longest = max(kind, guide.MaxBusyStall)
+	}
+	if random.IntN(4) == 0 { // A wrong fix may only have made the other goroutine slower.
+		kind += overlay.Kind(random.IntN(int(longest-kind) + 1))
+	}
+	t.Kind = uint64(kind)
+	if stall := kind.Stall(); stall > 0 { // Together they must not cause a timeout that a search would not.
+		t.Most = min(t.Most, uint64(longest.Stall()/stall))
+	}
+	return t.Target
+}

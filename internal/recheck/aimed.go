@@ -1,0 +1,70 @@
+package recheck
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
+)
+
+// Aimed describes those of the new runs that have delays at the code at which the failure has needed them.
+type Aimed struct {
+	Places  []string      `json:"places,omitempty"` // none if the failure has needed no delay
+	Before  evidence.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
+	Runs    int           `json:"runs"`
+	Decides bool          `json:"decides,omitempty"` // The confidence rests on these runs, not on the fresh ones.
+}
+
+// aim returns the narrowest kind of aimed runs that has a rate, and whose code still exists. Without one, no rate is
+// known.
+func (s *session) aim() (provoke.Planner, Aimed) {
+	test, isTest := s.subject.(goTest)
+	stored := evidence.ProvocationOf(s.File)
+	for scope := range evidence.Scopes {
+		if rate := stored.Rates[scope]; isTest && rate.IsKnown() {
+			if planner, ok := provoke.NewPlanner(test.engine.Package(), stored.Aims, scope, s.File.Choices); ok {
+				return planner, Aimed{Places: planner.Places, Before: rate}
+			}
+		}
+	}
+	return provoke.Planner{}, Aimed{}
+}
+
+// A demand is the number of runs of each kind that must pass.
+type demand struct {
+	aimed, fresh int
+	restsOnAim   bool
+}
+
+func (d demand) runs() int { return d.aimed + d.fresh }
+
+// searchesAgain is how many times as many fresh runs as a search has needed for the failure accompany the aimed ones.
+const searchesAgain = 3
+
+// demand lets the confidence rest on aimed runs if that saves half of the runs. Fresh runs cover more.
+func (o observed) demand() demand {
+	d := demand{aimed: o.aimed.Runs, fresh: unratedRuns}
+	if !o.before.IsKnown() {
+		return d
+	}
+	d.fresh = o.needed(o.before)
+	if !o.aimed.Before.IsKnown() {
+		return d
+	}
+	aimed := demand{o.needed(o.aimed.Before), max(minRound, searchesAgain*o.before.Runs/o.before.Failed), true}
+	if aimed.runs() <= d.fresh/2 {
+		return aimed
+	}
+	return demand{aimed: minRuns, fresh: d.fresh}
+}
+
+// describeCoverage says what a confidence that rests on the aimed ones among some runs is about.
+func (a Aimed) describeCoverage(runs int) string {
+	kind := "under the conditions of the failure"
+	if len(a.Places) > 0 {
+		kind = "with delays at " + strings.Join(a.Places, " and ")
+	}
+	return fmt.Sprintf("the confidence covers the %d runs %s; a bug that has moved elsewhere had only the other %d",
+		a.Runs, kind, runs-a.Runs)
+}
