@@ -16,6 +16,9 @@ type Aimed struct {
 	Decides bool          `json:"decides,omitempty"` // The confidence rests on these runs, not on the fresh ones.
 }
 
+// similarBeforeAimed is the number of similar schedules for a file with aims, whose runs do that job better.
+const similarBeforeAimed = 10
+
 // aim returns the narrowest kind of aimed runs that has a rate, and whose code still exists. Without one, no rate is
 // known.
 func (s *session) aim() (provoke.Planner, Aimed) {

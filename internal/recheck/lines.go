@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -16,6 +18,7 @@ import (
 type tracker struct {
 	lines     []evidence.Line
 	invariant bool // The failing line states an invariant or an assertion.
+	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	// replacement is the line that the user has named in place of the checks that no longer exist. locate adds its
 	// function and text.
 	replacement evidence.Line
@@ -30,7 +33,8 @@ type move struct{ from, to evidence.Line }
 
 // linesOf returns a tracker for all lines of a failure.
 func linesOf(file explore.File) tracker {
-	return tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant}
+	fault := run.IsFault(verdict.CauseOf(file))
+	return tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
 }
 
 // checksOf returns a tracker for the checks of a failure that can be found in any commit. That a commit begins to call
@@ -42,7 +46,7 @@ func checksOf(file explore.File) tracker {
 }
 
 func (t *tracker) isCheck(l evidence.Line) bool {
-	return l.Role == evidence.Failing && (t.invariant || gotest.IsTestFile(l.File))
+	return l.Role == evidence.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
 }
 
 // locate finds the lines in the module in a folder, and returns those to watch.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestANamedLineReplacesARemovedCheck(t *testing.T) {
@@ -27,4 +28,18 @@ func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 	require.True(t, lines.doubts([]bool{true}).None())
 	require.Equal(t, []string{"`eventually(closed)` in a_test.go"}, lines.doubts([]bool{false}).Unreached)
 	require.Equal(t, "a_test.go:5", lines.moved("a_test.go:9"))
+}
+
+func TestOnlyTheLineOfACheckMustRemain(t *testing.T) {
+	module := t.TempDir()
+	const source = "package a\n\nfunc TestA() {}\n\nfunc TestB() {\n\tcount(\"a\")\n}\n"
+	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
+	for key, removed := range map[string]int{"a_test.go:4": 1, "data race at a_test.go:4": 0} {
+		lines := linesOf(explore.File{
+			Failure: explore.FileFailure{Key: key},
+			Config:  map[string]string{"failing line 1": `a_test.go:4 TestA: count("a")`},
+		})
+		require.Empty(t, lines.locate(module), "the line of another test is no replacement")
+		require.Len(t, lines.removed, removed, key)
+	}
 }

@@ -26,6 +26,8 @@ type Question struct {
 	For              time.Duration // For limits the search of an ordinary test.
 	Parallel         int           // Parallel is the number of runs at a time, or 0 for one per core.
 	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
+
+	isAimed bool // Aimed runs may follow the replay.
 }
 
 // subject is a test that has been built.

@@ -34,6 +34,9 @@ func openTest(ctx context.Context, s *session) (subject, error) {
 		Suite: races.SuiteOf(s.File), Tags: s.Tags, With: s.With, Parallel: s.Parallel,
 		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
+	if s.isAimed {
+		config.Similar = similarBeforeAimed
+	}
 	config.Watch = func(p gotest.Package) []probe.Line {
 		if p.Cached { // The go command replaces no file of the module cache.
 			return nil

@@ -75,7 +75,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 // does not build, that Check is no line of it, or that ctx has ended.
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
 	lines := linesOf(v.File)
-	lines.replacement = v.Check
+	lines.replacement, v.isAimed = v.Check, evidence.ProvocationOf(v.File).IsKnown()
 	s, err := v.open(ctx, scratch, lines, false)
 	if err != nil {
 		return Result{}, cmp.Or(ctx.Err(), err)
@@ -141,6 +141,9 @@ func (v *Verification) searchUntil(ctx context.Context, s *session, all round, i
 	for i := 0; a.Problem == nil && (i == 0 || a.runs() < all.runs && !isDone(a)); i++ {
 		r := all
 		r.seed, r.runs = explore.SeedAt(all.seed, i+1), min(v.roundLength(), all.runs-a.runs())
+		if all.planner != nil { // Aimed runs do not depend on each other.
+			r.runs = min(unratedRuns, all.runs-a.runs())
+		}
 		r.limit, r.folder = all.limit-time.Since(began), fmt.Sprint(all.folder, i)
 		// A search has to examine its test first, which a short rest of the time would not be enough for.
 		if ctx.Err() != nil || i > 0 && r.limit < all.limit/20 {

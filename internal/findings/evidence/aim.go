@@ -53,9 +53,12 @@ func aimSetting(aim int) string { return fmt.Sprint(aimPrefix, "delay ", aim+1) 
 
 func anchorSetting(aim, frame int) string { return fmt.Sprint(aimSetting(aim), " line ", frame+1) }
 
-// AddTo returns a failure file with the provocation, if one of its rates is known.
+// IsKnown reports whether one of the rates is known.
+func (p Provocation) IsKnown() bool { return slices.ContainsFunc(p.Rates[:], Rate.IsKnown) }
+
+// AddTo returns a failure file with the provocation, if that is known.
 func (p Provocation) AddTo(file explore.File) explore.File {
-	if !slices.ContainsFunc(p.Rates[:], Rate.IsKnown) {
+	if !p.IsKnown() {
 		return file
 	}
 	for scope, rate := range p.Rates {

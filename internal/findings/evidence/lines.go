@@ -38,8 +38,9 @@ type Line struct {
 func (l Line) String() string { return fmt.Sprintf("%s:%d", l.File, l.Number) }
 
 var (
-	position   = regexp.MustCompile(`(\S+\.go):(\d+)`)
-	storedLine = regexp.MustCompile(`^(.+?\.go):(\d+) (\S*): (.*)$`)
+	position     = regexp.MustCompile(`(\S+\.go):(\d+)`)
+	testFunction = regexp.MustCompile(`\bTest\w*$`)
+	storedLine   = regexp.MustCompile(`^(.+?\.go):(\d+) (\S*): (.*)$`)
 )
 
 // stored returns the line as a failure file has it.
@@ -144,6 +145,8 @@ func (l Line) among(all []Line) (now Line, ok bool) {
 	switch {
 	case len(inFunction) > 0:
 		now = slices.MinFunc(inFunction, func(a, b Line) int { return cmp.Compare(l.distance(a), l.distance(b)) })
+	case len(equal) == 1 && hasFunction && testFunction.MatchString(equal[0].Function): // Another test has a copy.
+		return l, false
 	case len(equal) == 1 && (!hasFunction || strings.Contains(l.Text, `"`)): // Other lines are too common to tell.
 		now = equal[0]
 	default:

@@ -221,7 +221,7 @@ func withOnce(list []string, s string) []string {
 // dismiss notes a failure that needs longer delays than a busy machine has. Any test with a timeout has such failures,
 // so it counts only if the log shows it, or if Go itself reports a fault.
 func (h *hunt) dismiss(f explain.Finding) bool {
-	if h.matches(f) || h.resembles(f) || run.IsFault(&explore.Failure{Key: f.Key, Message: f.Message}) {
+	if h.matches(f) || h.resembles(f) || run.IsFault(causeOf(f)) {
 		return false
 	}
 	h.timeouts = withOnce(h.timeouts, f.Key)

@@ -123,13 +123,17 @@ var position = regexp.MustCompile(`(\S+\.go):(\d+)`)
 // numbers matches what differs between two messages of one check.
 var numbers = regexp.MustCompile(`0x[0-9a-f]+|\d+`)
 
+func causeOf(f explain.Finding) *explore.Failure {
+	return verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key, Message: f.Message}})
+}
+
 // matches reports whether a finding is the failure of the log: it has the same symptom at the same line.
 func (t Target) matches(f explain.Finding) bool {
 	at := position.FindStringSubmatch(f.Key)
 	if at == nil {
 		return false
 	}
-	symptom := verdict.SymptomOf(verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key}}))
+	symptom := verdict.SymptomOf(causeOf(f))
 	switch symptom {
 	case verdict.FatalError:
 		symptom = verdict.Panics

@@ -18,6 +18,7 @@ import (
 
 const (
 	minBigRaces    = 64  // A test is big if a quiet run has this many pairs of racing sites.
+	runsPerRace    = 5   // before the first burst of a test with fewer than twice as many
 	maxBurst       = 128 // delays that a burst adds to its parent
 	maxGenerations = 4   // bursts that continue each other
 	maxParents     = 32  // bursts that are kept to be continued
@@ -41,8 +42,12 @@ type burstParent struct {
 	races []mutation
 }
 
-// available reports whether the test is big.
-func (b *bursts) available() bool { return len(b.quiet.races) > 0 }
+// available reports whether the test gets bursts after some runs. With few races, single delays go first: each of them
+// is soon tried, and a chain of them is more exact.
+func (b *bursts) available(runs int) bool {
+	races := len(b.quiet.races)
+	return races >= 2*minBigRaces || races > 0 && runs >= runsPerRace*races
+}
 
 // unorderedPair is the same for a race and its reversal.
 func unorderedPair(m mutation) uint64 {

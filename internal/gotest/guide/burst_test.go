@@ -74,8 +74,14 @@ func TestSmallTestsHaveNoBursts(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
+func TestSingleDelaysGoFirstAmongFewRaces(t *testing.T) {
+	b := bursts{quiet: burstParent{races: make([]mutation, 72)}}
+	require.False(t, b.available(300))
+	require.True(t, b.available(400))
+}
+
 func TestDelaysOfABurstDoNotAddUpToATimeout(t *testing.T) {
-	g, _, _ := searchHaystack(true, minBigRaces)
+	g, _, _ := searchHaystack(true, 2*minBigRaces)
 	for _, m := range g.bursts.quiet.races {
 		m.places[0].least = overlay.MaxStall
 	}

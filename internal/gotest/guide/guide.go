@@ -235,7 +235,7 @@ func (g *Guide) armWeight(a arm) float64 {
 	}
 	weight *= initialReward + g.reward[a]
 	switch {
-	case a == blindArm, a == burstArm && g.bursts.available(), a == startArm && len(g.starts) > 0,
+	case a == blindArm, a == burstArm && g.bursts.available(g.planned), a == startArm && len(g.starts) > 0,
 		a == busyArm && g.options.Busy && !g.options.Cluster:
 		return weight
 	case len(g.pools[a].candidates) == 0:
