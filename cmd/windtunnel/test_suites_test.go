@@ -77,6 +77,8 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestElapsed"), "too slow")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestUnlucky", "--seeds", "2000"), "unlucky")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestAlways"), "is not flaky")
+	search(exitcode.OK, "--flaky", "TestLeaksSometimes")
+	search(exitcode.Failed, "--flaky", "TestLeaksSometimes", "--leaks")
 
 	out := search(exitcode.OK, "--flaky", "TestGenerousTimeout", "--seeds", "60")
 	require.Contains(t, out, "not counted: with long delays it fails")

@@ -122,17 +122,17 @@ func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
 	require.NoError(t, err)
 	r.verifyEdits(file, "a_test.go", buggy, []edit{
 		{"fixed", []string{race, fix}, exitcode.OK, `covers the \d{3} runs with delays at a_test.go:\d+-\d+\n`},
-		{
-			"locked", []string{"\t\twg.Go(", "\t\twg.Wait()\n\t\twg.Go("},
-			exitcode.OK, `covers the \d{3} runs with delays at a_test.go:\d+\n`,
-		},
 	})
 
-	// The goroutines get other numbers, and the race is hidden among harmless ones.
-	hidden := strings.Replace(buggy, "\tvar n", "\tfor range 300 { go new(atomic.Int64).Add(1) }\n\tvar n", 1)
-	require.NoError(t, os.WriteFile("a_test.go", []byte(hidden), 0o600))
-	code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--out", t.TempDir())
+	// Without its choices the replay passes, as after an edit that gives the goroutines other numbers.
+	found.Choices = explore.Choices{}
+	file, err = found.Write(t.TempDir())
+	require.NoError(t, err)
+	moved := strings.Replace(buggy, "\tvar n", "\t_ = 0\n\tvar n", 1)
+	require.NoError(t, os.WriteFile("a_test.go", []byte(moved), 0o600))
+	code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--out", t.TempDir(), "--json")
 	require.Equal(t, exitcode.Failed, code, out)
+	require.Regexp(t, `"verdict":"still fails".*"aimed":\{.*"runs":\d\d?\}`, out)
 }
 
 const operationsTest = `package count

@@ -19,19 +19,21 @@ type Aimed struct {
 // similarBeforeAimed is the number of similar schedules for a file with aims, whose runs do that job better.
 const similarBeforeAimed = 10
 
-// aim returns the narrowest kind of aimed runs that has a rate, and whose code still exists. Without one, no rate is
-// known.
-func (s *session) aim() (provoke.Planner, Aimed) {
+// aim returns the kind of aimed runs of which a standard needs the fewest, among those whose code still exists. Of two
+// equal ones, it is the wider. If there is none, no rate is known.
+func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 	test, isTest := s.subject.(goTest)
 	stored := evidence.ProvocationOf(s.File)
 	for scope := range evidence.Scopes {
-		if rate := stored.Rates[scope]; isTest && rate.IsKnown() {
-			if planner, ok := provoke.NewPlanner(test.engine.Package(), stored.Aims, scope, s.File.Choices); ok {
-				return planner, Aimed{Places: planner.Places, Before: rate}
-			}
+		rate := stored.Rates[scope]
+		if !isTest || !rate.IsKnown() || aimed.Before.IsKnown() && standard.needed(aimed.Before) < standard.needed(rate) {
+			continue
+		}
+		if planner, ok := provoke.NewPlanner(test.engine.Package(), stored.Aims, scope, s.File.Choices); ok {
+			best, aimed = planner, Aimed{Places: planner.Places, Before: rate}
 		}
 	}
-	return provoke.Planner{}, Aimed{}
+	return best, aimed
 }
 
 // A demand is the number of runs of each kind that must pass.

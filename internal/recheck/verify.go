@@ -106,7 +106,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 
 // search adds the new runs to what is known after the replay: first the aimed ones, then fresh ones.
 func (v *Verification) search(ctx context.Context, s *session, e *observed) {
-	planner, aimed := s.aim()
+	planner, aimed := s.aim(v.Standard)
 	e.aimed = aimed
 	if e.replay.Failed == 0 {
 		fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))

@@ -188,6 +188,7 @@ var documented = []program{
 	{test: "TestPollsForEver", output: `after 1000000 steps\n(?s:.*)programs\.TestPollsForEver`},
 	{test: "TestFailsAfterItsEnd", output: `panic: too late`},
 	{test: "TestLeaks", left: 1},
+	{test: "TestAddressesOfInterfaces"},
 }
 
 func TestPrograms(t *testing.T) {
@@ -203,6 +204,7 @@ func TestPrograms(t *testing.T) {
 			first, err := run.Start(t.Context())
 			require.NoError(t, err)
 			require.True(t, first.Ran)
+			require.Equal(t, test == "TestAddressesOfInterfaces", first.UsesEthernet)
 			require.Equal(t, program.output == "", first.Passed, "%s", first.Output)
 			if program.output != "" {
 				require.Regexp(t, program.output, string(first.Output))

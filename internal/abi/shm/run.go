@@ -97,6 +97,7 @@ type Results struct {
 	// Unix socket of Docker or PostgreSQL counts as its usual port.
 	Sought        [16]uint64
 	DockerCommand uint64 // 1: the program has tried to run the command docker, or one like it
+	UsesEthernet  uint64 // 1: a socket has had the address of eth0
 
 	Exhausted uint64 // 1: the test has used up its steps
 	Spinning  uint64 // 1: the watchdog has ended the process

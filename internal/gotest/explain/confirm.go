@@ -209,6 +209,8 @@ func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error 
 		return errors.New("its simulated servers need `windtunnel test`")
 	case a.Run.Nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
+	case a.Run.UsesEthernet:
+		return errors.New("it uses the address of eth0, and an isolated run has only loopback")
 	case waitOf(a, cause) > maxWait && !t.Programs: // Programs have virtual time there, too.
 		return fmt.Errorf("it waits for %v, in real time", waitOf(a, cause).Round(time.Second))
 	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:

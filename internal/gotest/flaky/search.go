@@ -65,7 +65,7 @@ func shares(stages ...stage) (sum time.Duration) {
 func stagesOf(t Target, c search.Config) (stages []stage) {
 	race := c.Race || slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
 	for _, s := range []stage{
-		{delays: short}, {delays: busy}, {delays: short, race: true},
+		{delays: short}, {delays: busy}, {delays: short, race: true}, {delays: busy, race: true},
 		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
 	} {
 		s.race, s.whole = s.race || race, s.whole && t.Test != topOf(t.Test)

@@ -21,10 +21,10 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 		searches int
 	}{
 		"any":      {named, explain.Finding{Key: "a_test.go:3"}, search.SomeFailure, 2},
-		"accepted": {named, explain.Finding{Key: "a_test.go:3", Accepted: "harmless"}, search.NoFailure, 4},
+		"accepted": {named, explain.Finding{Key: "a_test.go:3", Accepted: "harmless"}, search.NoFailure, 5},
 		"same":     {logged, explain.Finding{Key: "a_test.go:9"}, search.SameFailure, 2},
-		"moved":    {logged, explain.Finding{Key: "a_test.go:11", Message: "got 0"}, search.SimilarFailure, 6},
-		"other":    {logged, explain.Finding{Key: "a_test.go:3", Message: "empty"}, search.OtherFailure, 6},
+		"moved":    {logged, explain.Finding{Key: "a_test.go:11", Message: "got 0"}, search.SimilarFailure, 7},
+		"other":    {logged, explain.Finding{Key: "a_test.go:3", Message: "empty"}, search.OtherFailure, 7},
 	} {
 		run := func(config search.Config) (search.Result, error) {
 			r := search.Result{Tests: []search.Searchable{{Test: "TestA", Runs: 1}}}
@@ -78,7 +78,7 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 	c := search.Config{Out: io.Discard, Seeds: 5000, For: time.Minute}
 	_, err := searchWith(t.Context(), c, nil, []Target{{Test: "TestA"}}, run)
 	require.NoError(t, err)
-	require.Equal(t, []int{1000, 1000, 1000, 1000, 4000, 4000, 4000}, seeds)
+	require.Equal(t, []int{1000, 1000, 1000, 1000, 1000, 4000, 4000, 4000}, seeds)
 }
 
 func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {

@@ -59,7 +59,8 @@ type Baseline struct {
 	Sensitive bool  `json:"sensitive,omitempty"`
 	Start     Start `json:"start,omitzero"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
-	OwnCluster bool `json:"-"`
+	OwnCluster   bool `json:"-"`
+	UsesEthernet bool `json:"-"` // see overlay.Result
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Assertions has what those of its programs have reported.
@@ -126,7 +127,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
-		Sensitive: r.ReadsClock || r.LongWrites > 0, Start: startOf(r),
+		Sensitive: r.ReadsClock || r.LongWrites > 0, Start: startOf(r), UsesEthernet: r.UsesEthernet,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")

@@ -75,7 +75,8 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		test, b := c.test, *c.baseline
 		r.tally.Add(b.Assertions)
 		if len(b.Notes) > 0 {
-			r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(), strings.Join(b.Notes, ", "))
+			r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(),
+				strings.Join(slices.Compact(slices.Clone(b.Notes)), ", "))
 		}
 		for _, warning := range b.Warnings {
 			r.sayOnce(warning, "warning: "+warning)
@@ -92,7 +93,8 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 				test.ScenarioName(), b.Remedy))
 		}
 		test = b.Configure(test)
-		test.EndsAll = b.EndsAll || r.env.Leaks && len(b.Left) > 0
+		// A test that is known to fail under go test does not do so because of a goroutine that it leaves behind.
+		test.EndsAll = b.EndsAll && (r.env.StopAt == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
@@ -168,7 +170,7 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bo
 		return withRemedy("", b), false
 	case len(b.Notes) > 0:
 		return ", perhaps because a connection is refused (see --with and --outside)", false
-	case test.With != nil || r.triedPlainly == maxPlain:
+	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain:
 		return "", false
 	}
 	r.triedPlainly++

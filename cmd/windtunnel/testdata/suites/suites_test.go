@@ -153,3 +153,9 @@ func TestGenerousTimeout(t *testing.T) {
 }
 
 func TestAlways(t *testing.T) { t.Fatal("always") }
+
+func TestLeaksSometimes(t *testing.T) {
+	if rand.IntN(8) == 0 {
+		go func() { select {} }()
+	}
+}

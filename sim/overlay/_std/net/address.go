@@ -42,7 +42,7 @@ func memoryUnbind(s *memorySocket) {
 }
 
 func memoryLocal(ip IP) bool {
-	return memoryIsWildcard(ip) || ip.IsLoopback() || nodeIsSelf(ip)
+	return memoryIsWildcard(ip) || ip.IsLoopback() || memoryIsEthernet(ip)
 }
 
 // memoryRefuse reports that the run does not allow a connection, and returns the error for it.

@@ -61,7 +61,7 @@ func (fd *netFD) memoryDescribe(datagram memoryDatagram, n int, control []byte) 
 		copy(m[syscall.SizeofCmsghdr:], data)
 		used += copy(control[used:], m)
 	}
-	options, link := fd.memory.getOptions(), []byte{1, 0, 0, 0} // the index of the interface; see nodeInterfaces
+	options, link := fd.memory.getOptions(), []byte{1, 0, 0, 0} // the index of the interface; see memoryInterfaces
 	if !datagram.to.IsLoopback() {
 		link[0]++
 	}

@@ -74,12 +74,8 @@ func nodeAddress(ip IP) uint64 {
 	return 0
 }
 
-func nodeIsSelf(ip IP) bool {
-	return nodeAddress(ip) == uint64(seededAddress()) && seededAddress() != 0
-}
-
 // nodeIsOther reports whether an address is that of another node.
-func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !nodeIsSelf(ip) }
+func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !memoryIsEthernet(ip) }
 
 // nodeLookup returns the address of the machine with a name, and nil if no node can have the name.
 func nodeLookup(name string) IP {
@@ -308,25 +304,4 @@ func nodeReceive(f *shm.Frame, data []byte) {
 	case f.Conn == shm.Connected:
 		seededSend(&shm.Frame{Kind: shm.FrameUnreachable, Peer: f.Peer, Port: f.From, From: f.Port}, nil)
 	}
-}
-
-// nodeInterfaces returns the network interfaces of the node's machine, with their addresses.
-func nodeInterfaces(index int) ([]Interface, []Addr) {
-	own := nodeIP(uint64(seededAddress()))
-	hardware := HardwareAddr{2, 0, own[12], own[13], own[14], own[15]}
-	all := []Interface{
-		{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagLoopback | FlagRunning},
-		{
-			Index: 2, MTU: 1500, Name: "eth0", HardwareAddr: hardware,
-			Flags: FlagUp | FlagBroadcast | FlagMulticast | FlagRunning,
-		},
-	}
-	addresses := []Addr{
-		&IPNet{IP: IPv4(127, 0, 0, 1), Mask: CIDRMask(8, 32)},
-		&IPNet{IP: own, Mask: CIDRMask(8, 32)},
-	}
-	if index > 0 && index <= len(all) {
-		return all[index-1 : index], addresses[index-1 : index]
-	}
-	return all, addresses
 }

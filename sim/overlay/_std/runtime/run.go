@@ -255,6 +255,19 @@ func seededAllowsOutside() bool {
 	return true
 }
 
+// seededEthernet returns the IPv4 address of the simulated eth0, or 0 if the program sees the real interfaces.
+//
+//go:linkname seededEthernet
+func seededEthernet() uint32 {
+	if seededNode != nil || !seeded.on || seeded.run.Flags&(shm.FlagOutside|shm.FlagThirdModel) != 0 {
+		return seededAddress()
+	}
+	return 10<<24 | 87<<16 | 84<<8 | 1
+}
+
+//go:linkname seededUsesEthernet
+func seededUsesEthernet() { seeded.run.UsesEthernet = 1 }
+
 // seededInBubble reports whether a goroutine of a seeded program runs.
 //
 //go:linkname seededInBubble
