@@ -118,6 +118,7 @@ func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	found, err := explore.ReadFile(onlyFailure(t, "testdata/failures"))
 	require.NoError(t, err)
+	require.Greater(t, evidence.RateOf(found).Failed, 1, "the rate does not rest on the first failure")
 	file, err := evidence.Rate{Failed: 1, Runs: 50}.AddTo(found).Write(t.TempDir())
 	require.NoError(t, err)
 	r.verifyEdits(file, "a_test.go", buggy, []edit{

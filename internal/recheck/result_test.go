@@ -75,7 +75,7 @@ func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
 		want                string
 	}{
 		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* the 117 runs with delays at a.go:7\n.* other 300`},
-		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell`},
+		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell(?s).* aimed runs fail at least 9 times`},
 		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
 		{rare, evidence.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},
 		{frequent, rare, minRuns, 117, `^fixed.*\n.*\n  before, 10 of 20 runs failed\n.* rarer\n$`},

@@ -224,7 +224,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 		written.File = evidence.AddBusy(written.File)
 	}
 	if reduced {
-		written.File = r.provoke(e, limit/2).AddTo(written.File)
+		written.File = r.addRates(written.File, e, limit)
 	}
 	folder := cmp.Or(r.env.Folder, test.Package.FailureFolder(WorkingFolder()))
 	if err := written.Write(folder, r.env.replayCommand); err != nil {

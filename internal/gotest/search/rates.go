@@ -1,0 +1,74 @@
+package search
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Rates are measured in batches, so that they do not depend on the number of cores.
+const (
+	aimedBatch     = 24
+	freshBatch     = 200 // The planner needs that many runs to combine several delays.
+	maxRatedRuns   = 400
+	enoughFailures = 8 // More would save verify few runs.
+)
+
+// addRates adds to the file of a reduced failure how often further runs have it, within a time.
+func (r *reducer) addRates(file explore.File, e explain.Explanation, limit time.Duration) explore.File {
+	if r.env.StopAt != nil && !e.Test.Programs { // The search has ended at its first failure, which says little.
+		rate := evidence.RateOf(file)
+		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
+		file = evidence.Rate{Failed: rate.Failed + more.Failed, Runs: rate.Runs + more.Runs}.AddTo(file)
+	}
+	return r.provoke(e, limit/2).AddTo(file)
+}
+
+// provoke measures, within a time, how often aimed runs have a failure that was reduced. The faults of a cluster and
+// the programs of ops.Check belong to no line of source, so their failures get no such rate.
+func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p evidence.Provocation) {
+	t, failing := e.Test, e.Account.Run
+	if t.Programs || t.Cluster || t.With != nil || !failing.Ran || failing.Nodes > 0 {
+		return p
+	}
+	var ok bool
+	if p.Aims, ok = provoke.AimsOf(t.Package, failing); !ok {
+		return p
+	}
+	for scope := range evidence.Scopes {
+		planner, ok := provoke.NewPlanner(t.Package, p.Aims, scope, e.File.Choices)
+		if ok && (scope == evidence.AtLines || len(p.Aims) > 0) {
+			c := Campaign{Seeds: aimedBatch, Planner: planner.Plan, For: limit / time.Duration(evidence.Scopes)}
+			p.Rates[scope] = r.measure(e, c)
+		}
+	}
+	return p
+}
+
+// measure repeats a campaign, within its time, until it has had a failure often enough.
+func (r *reducer) measure(e explain.Explanation, c Campaign) (rate evidence.Rate) {
+	long := explain.NeedsLongDelays(e.Cause, e.File.Choices) // Engine.SearchAgain decides in the same way.
+	c.Parallel, c.LongDelays, c.Busy = r.env.Parallel, long && r.env.LongDelays, long && c.Busy
+	c.Each = func(ran explore.Ran) {
+		rate.Runs++
+		if f := ran.Outcome.Failure; f != nil && f.Key == e.Cause.Key {
+			rate.Failed++
+		}
+	}
+	for until := time.Now().Add(c.For); rate.Failed < enoughFailures && rate.Runs < maxRatedRuns; {
+		c.Base, c.For = explore.SeedAt(^r.env.Base, 1+rate.Runs), time.Until(until)
+		if c.For <= 0 || r.env.ctx.Err() != nil {
+			break
+		}
+		e.Test.Plans = &run.Plans{Continues: true}
+		reports, err := c.Explore(r.env.ctx, []Searched{{Test: e.Test}})
+		if err != nil || reports[0].Diverged != nil {
+			return evidence.Rate{}
+		}
+	}
+	return rate
+}
