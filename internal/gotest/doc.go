@@ -6,6 +6,7 @@
 //	account  describes a run by lines of source, statements and faults
 //	guide    plans the next run from the earlier ones
 //	explain  shrinks a failure, confirms it with plain go test, and writes its report
+//	provoke  plans the runs that are aimed at the code of a known failure
 //	search   takes all tests through these steps
 //
 // Each top-level test is a scenario of package explore. A run is a process of its own (package overlay), and its

@@ -15,6 +15,7 @@ const (
 	maxIdleBytes = 640 << 20 // of all idle servers, unless there is only one
 	serverBytes  = 20 << 20  // that a server needs beside the heap of its start
 	maxDemands   = 4096      // starts whose requests are remembered
+	maxUnused    = 2000      // requests, after which a server ends if another one serves its test
 )
 
 // Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
@@ -111,6 +112,13 @@ func (p *Pool) put(s *pooled, served bool) (evicted []*pooled) {
 	if served {
 		p.history(s.key.test).served++
 	}
+	p.idle = slices.DeleteFunc(p.idle, func(other *pooled) bool {
+		isStale := other.key.test == s.key.test && p.now-other.used > maxUnused
+		if isStale {
+			evicted = append(evicted, other)
+		}
+		return isStale
+	})
 	s.used, p.idle = p.now, append(p.idle, s)
 	for len(p.idle) > 1 && p.idleBytes() > maxIdleBytes || len(p.idle) > 0 && p.closed {
 		evicted = append(evicted, p.idle[0])

@@ -46,3 +46,12 @@ func TestAuditsBecomeRareButNeverEnd(t *testing.T) {
 	}
 	require.Equal(t, []int{8, 64, 512, 1536, 2560}, audits)
 }
+
+func TestServersOfAbandonedStartsEnd(t *testing.T) {
+	var p Pool
+	abandoned, ofOtherTest := &pooled{key: startKey{start: "rare"}}, &pooled{key: startKey{test: Test{Pattern: "B"}}}
+	require.Empty(t, p.put(abandoned, true))
+	require.Empty(t, p.put(ofOtherTest, true))
+	p.now += maxUnused + 1
+	require.Equal(t, []*pooled{abandoned}, p.put(&pooled{}, true))
+}
