@@ -46,7 +46,7 @@ var (
 	specsRun      = regexp.MustCompile(`Ran (\d+) of \d+ Specs in `)
 )
 
-// CountSpecs returns how many specs the output of a test says were selected, and how many of them were not skipped. It is
+// CountSpecs returns how many specs the output of a test says were selected, and how many were not skipped. It is
 // not ok if the test is no suite of Ginkgo.
 func CountSpecs(output []byte) (selected, completed int, ok bool) {
 	count := func(in *regexp.Regexp) (n int) {

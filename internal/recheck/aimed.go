@@ -26,7 +26,8 @@ func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 	stored := evidence.ProvocationOf(s.File)
 	for scope := range evidence.Scopes {
 		rate := stored.Rates[scope]
-		if !isTest || !rate.IsKnown() || aimed.Before.IsKnown() && standard.needed(aimed.Before) < standard.needed(rate) {
+		if !isTest || !rate.IsKnown() ||
+			aimed.Before.IsKnown() && standard.needed(aimed.Before) < standard.needed(rate) {
 			continue
 		}
 		if planner, ok := provoke.NewPlanner(test.engine.Package(), stored.Aims, scope, s.File.Choices); ok {

@@ -125,7 +125,8 @@ func (o observed) shortfall(passed string, needed int) (reason, advice string) {
 		reason += fmt.Sprintf("; with %g%% confidence, the bug is at least %g times rarer", o.Confidence, times)
 	}
 	if times := math.Floor(o.shown(o.aimed.Before, o.aimed.Runs)); o.demand().restsOnAim && times >= 2 {
-		reason += fmt.Sprintf("; with %g%% confidence, aimed runs fail at least %g times less often", o.Confidence, times)
+		reason += fmt.Sprintf("; with %g%% confidence, aimed runs fail at least %g times less often",
+			o.Confidence, times)
 	}
 	minutes := 1.2 * o.took.Minutes() * float64(needed) / float64(max(runs, 1))
 	advice = fmt.Sprintf("use --for %.0fm", math.Ceil(minutes))

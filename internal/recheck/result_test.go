@@ -74,7 +74,7 @@ func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
 		aimed, fresh        int
 		want                string
 	}{
-		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* the 117 runs with delays at a.go:7\n.* other 300`},
+		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* 117 runs .* a.go:7\n.* other 300`},
 		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell(?s).* aimed runs fail at least 9 times`},
 		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
 		{rare, evidence.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},

@@ -11,7 +11,7 @@ import (
 )
 
 // A program creates its files within microseconds of Start, before its test can ask for faults. So if a fault is aimed
-// at a first start, the program is held back until a workload has said which faults it allows. If the test does anything
+// at a first start, that is postponed until a workload has said which faults it allows. If the test does anything
 // else first, the program starts undisturbed.
 
 const (
@@ -34,7 +34,7 @@ type firstStart struct {
 	Trigger
 	node  *node
 	began int64
-	fault *episode // nil unless the program is held back
+	fault *episode // nil unless the start is postponed
 	ended bool     // the program has responded to the test
 }
 
@@ -59,7 +59,7 @@ func (fs *firstStarts) hold(n *node) bool {
 	return true
 }
 
-// release starts the programs that are held back.
+// release starts the programs whose starts are postponed.
 func (fs *firstStarts) release() {
 	unseen := fs.unseen
 	fs.unseen = nil
@@ -106,13 +106,14 @@ func (fs *firstStarts) countOperations() {
 	}
 }
 
-// disturb serves control.DisturbStart. The faults begin now if one is aimed at a first start, and else in one run of two.
+// disturb serves control.DisturbStart. The faults begin now if one is aimed at a first start, or in one run of two.
 func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 	defer fs.release()
 	in := fs.injector
+	isForbidden := func(kind string) bool { return !slices.Contains(r.Faults, kind) }
 	var aimed []*episode
 	for _, s := range fs.unseen {
-		s.Kinds = slices.DeleteFunc(slices.Clone(startKinds), func(k string) bool { return !slices.Contains(r.Faults, k) })
+		s.Kinds = slices.DeleteFunc(slices.Clone(startKinds), isForbidden)
 		switch {
 		case len(r.Nodes) > 0 && !slices.Contains(r.Nodes, s.Node), s.node.isSpared(), !s.node.isServer():
 		case s.fault != nil && slices.Contains(s.Kinds, s.fault.kind):

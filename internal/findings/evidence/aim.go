@@ -33,7 +33,7 @@ type Aim struct {
 	Stack  []Anchor    // the line of the delay, and perhaps one of its callers
 }
 
-// An Anchor is a line that is told apart from equal lines of its function. One outside of the module has no text.
+// An Anchor is a line with its position among the equal lines of its function. Only the module's have a text.
 type Anchor struct {
 	Line
 	Nth, Of int // Its function has Of lines with its text, and Nth of them precede it.
@@ -68,7 +68,8 @@ func (p Provocation) AddTo(file explore.File) explore.File {
 		file = withSetting(file, aimSetting(i),
 			fmt.Sprintf(aimFormat, a.Kind, a.Rank, a.Points[AtLines], a.Points[InFunctions]))
 		for frame, l := range a.Stack {
-			file = withSetting(file, anchorSetting(i, frame), fmt.Sprintf(anchorFormat+" %s", l.Nth+1, l.Of, l.stored()))
+			file = withSetting(file, anchorSetting(i, frame),
+				fmt.Sprintf(anchorFormat+" %s", l.Nth+1, l.Of, l.stored()))
 		}
 	}
 	return file

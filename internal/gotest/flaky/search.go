@@ -269,7 +269,8 @@ func (h *hunt) conclude() (o search.Reproduction, text string) {
 	untried := append(slices.Clip(h.untried), "a longer --for", "other top-level tests beside it")
 	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(h.result.Runs(), "run"),
 		strings.Join(h.tried, "; "), strings.Join(untried, "; "))
-	if o.Timeouts = slices.Sorted(slices.Values(h.timeouts)); len(o.Timeouts) > 0 {
+	o.Timeouts = slices.Sorted(slices.Values(h.timeouts))
+	if len(o.Timeouts) > 0 {
 		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +
 			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"
 	}

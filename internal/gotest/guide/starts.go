@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 )
 
-// startPlans returns a run for each fault after each operation of the first starts among some triggers. They happen once
+// startPlans returns a run for each fault after each operation of the first starts among triggers. They happen once
 // in a run and take hardly any time, so random faults miss them. The nodes of a cluster often run the same program, so
 // every operation gets one fault on one node before any gets a second.
 func startPlans(seed uint64, triggers []nodes.Trigger) (plans []Plan) {

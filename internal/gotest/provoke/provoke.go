@@ -20,7 +20,7 @@ import (
 // libraryPrefix stands for the folder of the standard library in a failure file.
 const libraryPrefix = "$GOROOT/src/"
 
-// AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or if a stack is unknown.
+// AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or one has no stack.
 func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
 	if len(r.Delays) > shm.MaxTargets {
 		return nil, false
@@ -45,7 +45,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
 	return aims, true
 }
 
-// anchorsOf returns the innermost line of a stack outside of the standard library, and its nearest caller in the module.
+// anchorsOf returns the innermost line of a stack outside of the standard library, and its next caller in the module.
 // For a goroutine of the standard library, it returns the innermost line that is no part of the operation itself.
 func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []evidence.Anchor) {
 	for _, f := range stack {
@@ -137,7 +137,9 @@ func NewPlanner(p gotest.Package, aims []evidence.Aim, scope evidence.Scope, cho
 			t.Ranks = 1
 		}
 		for i, s := range spans {
-			t.Spans[i] = shm.Span{File: shm.HashFile(s.path), First: uint64(s.first.Number), Last: uint64(s.last.Number)}
+			t.Spans[i] = shm.Span{
+				File: shm.HashFile(s.path), First: uint64(s.first.Number), Last: uint64(s.last.Number),
+			}
 		}
 		planner.targets = append(planner.targets, t)
 		if place := spans[0].String(); !slices.Contains(planner.Places, place) {

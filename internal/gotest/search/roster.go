@@ -152,7 +152,8 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
 	if fails && r.env.StopAt != nil && test.Name == topOf(test.Name) && !b.Divisible {
-		if b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{}); b.Found != nil {
+		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
+		if b.Found != nil {
 			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
 			b.Obstacle = run.NoObstacle
 		}
