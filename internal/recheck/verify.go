@@ -120,7 +120,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			folder: filepath.Join(s.scratch, "aimed"),
 		}, isDone)
 		e.aimed.Runs = e.search.runs()
-		if e.search.OnTarget == 0 { // The code no longer has such operations, so these runs show nothing about it.
+		if e.search.OnTarget == 0 && e.search.Found == nil { // The code no longer has such operations.
 			e.aimed.Before = evidence.Rate{}
 		}
 	}

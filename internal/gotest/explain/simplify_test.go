@@ -1,11 +1,16 @@
 package explain
 
 import (
+	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
@@ -14,4 +19,29 @@ func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
 	}, fewer(explore.Choices{"a": 1, "b": 2, "c": 1}))
 	require.Equal(t, []explore.Choices{{"a": 1}, {"b": 2}}, fewer(explore.Choices{"a": 1, "b": 2}))
 	require.Empty(t, fewer(explore.Choices{"a": 1}))
+}
+
+// shifting is a test whose line 9 is the point 4 of its goroutine, or 5 after a delay at line 3.
+type shifting struct{ run.GoTest }
+
+func (shifting) Start(_ context.Context, _ run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
+	at := func(point uint32, line int) overlay.Taken {
+		return overlay.Taken{Delay: yieldAt(point), Stack: []overlay.Frame{{File: "/m/a.go", Line: line}}}
+	}
+	r.Passed, r.Events = true, []overlay.Taken{at(1, 3), at(4, 9)}
+	if len(p.Delays) > 0 {
+		r.Delays = []overlay.Taken{at(1, 3), at(5, 9)}
+	}
+	return r, nil
+}
+
+func yieldAt(point uint32) overlay.Delay {
+	return overlay.Delay{Goroutine: 1, Point: point, Kind: overlay.Yield}
+}
+
+func TestADelayIsTriedAloneAtItsLine(t *testing.T) {
+	s := shrinker{until: time.Now().Add(time.Hour)}
+	s.test = run.Test{Harness: shifting{}, Package: gotest.Package{Library: "/go"}}
+	require.Equal(t, []explore.Choices{withDelay(nil, yieldAt(4)), withDelay(nil, yieldAt(1))},
+		s.renumbered(t.Context(), withDelay(withDelay(nil, yieldAt(1)), yieldAt(5))))
 }
