@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -18,6 +19,7 @@ const (
 	nativeTime      = time.Second
 	shortNativeTime = 200 * time.Millisecond // with -short
 	nativeRuns      = 200                    // of each program
+	minPrograms     = 10                     // tried before a test fails for lack of runs
 	replayTime      = 2 * time.Second        // for a program that the user repeats
 )
 
@@ -102,18 +104,22 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 	found *program.Finding, total progress, misuse string, err error,
 ) {
 	started, limit := time.Now(), w.For
-	for w.For > 0 {
+	// The first programs may use up the time without a run, on a busy machine or if they wait for a lock.
+	for w.For > 0 || total.Runs == 0 && total.Programs < minPrograms {
+		if w.For <= 0 {
+			w.For, w.Count, w.Runs = 0, 1, minRuns
+		}
 		p, err := c.start(ctx, w)
 		if err != nil {
 			return nil, total, "", err
 		}
-		total.Programs += p.Programs
+		total.Programs += max(p.Programs, w.Count)
 		total.Runs += p.Runs
 		total.Undecided += p.Undecided
 		if p.found != nil || w.Programs != nil {
 			return p.found, total, p.misuse, nil
 		}
-		misuse = p.misuse
+		misuse = cmp.Or(p.misuse, misuse)
 		w.First += uint64(p.Programs)
 		w.For = limit - time.Since(started)
 	}
