@@ -66,7 +66,7 @@ func (m markup) fields(resource string) (all []offer) {
 	return all
 }
 
-// links returns the first and the last ID of each entity in the paths of URLs, and the tokens in their queries.
+// links returns the first and the last ID of each entity in the paths of URLs, and the IDs and tokens of queries.
 func (m markup) links() (all []offer) {
 	var entities []string
 	for _, link := range linkedID.FindAllStringSubmatch(m.text, -1) {
@@ -83,7 +83,7 @@ func (m markup) links() (all []offer) {
 	}
 	for _, at := range linkParameter.FindAllStringSubmatchIndex(m.text, maxMatches) {
 		f := field{name: m.text[at[2]:at[3]], value: percentDecoded(m.text[at[4]:at[5]])}
-		if isTokenName.MatchString(f.name) || isSecretName(f.name) || isOpaque(f.value) {
+		if isTokenName.MatchString(f.name) || isSecretName(f.name) || isIDName(f.name) || isOpaque(f.value) {
 			p := pattern{before: `[?&;]` + f.name + `=`, value: parameterValue}
 			all = append(all, m.offer(f, p, at[4], decodeKey("url", f.value)))
 		}

@@ -85,3 +85,11 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 		}
 	}
 }
+
+func TestAnApplicationWithOnePathGetsNamedStepsAndProvidedIDs(t *testing.T) {
+	file := recordingOf(t, true, `GET /?action=board -> 200 <a href="/?action=show&amp;task_id=7">`,
+		"POST /?action=close&task_id=7 sure=7")
+	require.Contains(t, string(file.Text), "name: post-close")
+	require.Contains(t, string(file.Text), "action=close&task_id=${task_id}")
+	require.Contains(t, string(file.Text), "sure=7")
+}

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 )
 
 // stepWriter converts the entries of a recording, in their order. What an earlier response gave, and what is secret,
@@ -45,7 +47,7 @@ func (w *stepWriter) add(e *entry) error {
 	r.url = w.fill(path, urlFields(path))
 	title := anyPlaceholder.ReplaceAllString(r.url, "")
 	if w.complete {
-		title = strings.ToLower(r.method) + title
+		title = strings.ToLower(r.method) + strings.Join(append([]string{title}, urlroute.Selectors(address)...), "/")
 	}
 	r.name = w.names.of(title)
 	w.secrets.step = r.name
