@@ -199,11 +199,21 @@ func (s *suite) withKeptGroups(b *search.Build, groups []journey.Group) []journe
 // maxJourneyTime is the real time in which a journey must have been sent once.
 const maxJourneyTime = 10 * time.Minute
 
+// observation is what is known of a step from sending its journey once.
+type observation struct {
+	baseline   run.Baseline // of the whole journey
+	statements []dbwire.Statement
+}
+
 // observe sends a journey once, and returns what each step has done.
 func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey) ([]journey.Effect, error) {
 	test := b.Test(b.Packages[0], j.Steps[0].ID)
 	test.Timeout, test.Args = maxJourneyTime, nil
 	r, err := test.Run(ctx, run.Options{Describe: true})
+	baseline := run.Baseline{Took: r.Took, Points: r.Points, Steps: r.Steps, Cluster: true, Servers: true}
+	for _, step := range j.Steps {
+		s.observed[step.ID] = observation{baseline: baseline}
+	}
 	switch {
 	case err != nil:
 		return nil, err
@@ -234,7 +244,11 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 			"or use --instances 2\n", probe.Name)
 	}
 	s.idle = append(s.idle, journey.Idle(marks, statements)...)
-	return journey.Effects(marks, statements), nil
+	effects := journey.Effects(marks, statements)
+	for i, step := range j.Steps {
+		s.observed[step.ID] = observation{baseline, effects[i].Statements}
+	}
+	return effects, nil
 }
 
 // waitingConnections returns the number of connections that a database serves right after a pause.

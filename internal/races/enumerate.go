@@ -2,130 +2,138 @@ package races
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/orders"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// The numbers of orders in the first cluster of a group, and in each later one.
-const firstRound, laterRounds = 24, 150
-
-// maxRoundTime is the real time after which a cluster begins no further order.
-const maxRoundTime = time.Minute
-
-// enumeration runs the orders of one group. It is the run.Harness of the clusters in which they run.
-type enumeration struct {
-	*suite
-	test    run.Test
-	search  *orders.Search
-	rounds  int
-	tried   int    // the number of suspects that have run in a new cluster
-	problem string // why a cluster has ended early
-}
+// The numbers of orders that a group gets in the first round, and in each later one, and if time is short.
+const firstRound, laterRounds, shortRound = 24, 150, 6
 
 func (s *suite) hasOrders(g journey.Group) bool { return s.spec.Settings.Orders > 0 && !g.Retries() }
-
-// Enumerate implements search.Suite.
-func (s *suite) Enumerate(t run.Test) search.Enumeration {
-	g, _ := s.group(t.Name)
-	if !s.hasOrders(g) {
-		return nil
-	}
-	e := &enumeration{suite: s, test: t, search: &orders.Search{Requests: len(g.Steps), Limit: s.spec.Settings.Orders}}
-	s.enumerations = append(s.enumerations, e)
-	return e
-}
 
 // IsEnumerated implements search.Suite.
 func (*suite) IsEnumerated(choices explore.Choices) bool { return orders.IsOrder(choices) }
 
-func (e *enumeration) Start(ctx context.Context, _ run.Test, p overlay.Run, o run.Options) (run.Result, error) {
-	return e.start(ctx, e.test, p, o, e.search, equivalence.ManyOrders)
+// enumerator runs the orders of groups in rounds, so that each gets its likeliest orders before any gets all.
+type enumerator struct {
+	*suite
+	search.Enumeration
+	most  int           // orders of a group in this round
+	share time.Duration // its time for them: the round may take half of what is left
+
+	randomMu sync.Mutex
+	random   []string // the columns in which serial runs of new clusters have differed
 }
 
-// Continue implements search.Enumeration. It starts one cluster for many orders, and one for each new finding.
-func (e *enumeration) Continue(ctx context.Context, until time.Time) (part search.Enumerated) {
-	most := laterRounds
-	if e.rounds == 0 {
-		most = firstRound
-	}
-	e.rounds++
-	began, limit := time.Now(), min(time.Until(until), maxRoundTime)
-	e.search.Continues = func(runs int) bool { return runs == 0 || runs < most && time.Since(began) < limit }
-	reused := e.test
-	reused.Harness, reused.MaxSteps, reused.Timeout = e, 0, e.test.Timeout+limit
-	r, err := reused.Run(ctx, run.Options{})
-	if err != nil || r.Failure != nil || r.TimedOut || len(r.Skipped) > 0 {
-		e.search.Interrupted()
-		if err != nil {
-			e.problem = err.Error()
-		} else if r.Failure != nil {
-			e.problem = r.Failure.Message
+// Enumerate implements search.Suite.
+func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.Enumeration) {
+	s.searches = nil
+	for _, t := range tests {
+		if g, _ := s.group(t.Name); s.hasOrders(g) {
+			t = s.observed[g.Steps[0]].baseline.Configure(t)
+			s.searches = append(s.searches, newGroupSearch(g, t, s.spec.Settings))
 		}
 	}
-	for _, suspect := range e.search.Suspects[e.tried:] {
-		found := e.test.Try(ctx, suspect.Choices)
-		if found != nil {
-			part.Found = append(part.Found, *found)
-		}
-		if found == nil || found.Outcome.Failure.Key != suspect.Key {
-			e.search.Stop(orders.Irregular)
-		}
+	e := &enumerator{suite: s, Enumeration: config, most: firstRound}
+	if len(s.searches) < len(tests) { // The others have only random runs.
+		e.Until = e.Until.Add(-time.Until(e.Until) / 4)
 	}
-	e.tried, part.More = len(e.search.Suspects), e.search.HasMore()
-	if r.Failure == nil && e.search.Bound() != orders.Memory {
-		part.Assertions = r.Assertions
+	for e.runBatches(ctx, (*groupSearch).HasMore, e.runOrders) {
+		e.most = laterRounds
 	}
-	return part
+	e.runBatches(ctx, e.needsScreening, e.screen)
 }
 
-// Orders implements search.Enumeration.
-func (e *enumeration) Orders() search.Orders {
-	bound := e.search.Bound()
+// runBatches passes batches of the wanted groups to a function, which starts one cluster and returns the groups that
+// still need one. It reports whether there were any, and time is left.
+func (e *enumerator) runBatches(
+	ctx context.Context, isWanted func(*groupSearch) bool, runCluster func(context.Context, batch) batch,
+) bool {
+	hasTime := func() bool { return ctx.Err() == nil && time.Now().Before(e.Until) }
+	round := batches(e.searches, isWanted)
+	e.share = time.Until(e.Until) * time.Duration(e.Parallel) / time.Duration(2*len(slices.Concat(round...))+1)
+	e.InParallel(len(round), func(i int) {
+		for b := round[i]; len(b) > 0 && hasTime(); {
+			b = runCluster(ctx, b)
+		}
+	})
+	return len(round) > 0 && hasTime()
+}
+
+// runOrders runs those of the first groups of a batch.
+func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
+	c := e.newCluster(b, equivalence.ManyGroups)
+	if b[0].isolation == alone {
+		c.how = equivalence.ManyOrders
+	}
+	c.tap = e.newSequencer(c.begins, c.sequence()...)
+	r, err := c.run(ctx, run.Options{})
+	if err != nil {
+		b[c.current].Interrupted()
+		b[c.current].problem, r.Assertions = err.Error(), nil
+	}
+	if c.current == 0 && len(r.Skipped) > 0 { // Its preparation has failed in a new cluster.
+		b[0].isolation = alone
+	}
+	for i, g := range b[:c.current+1] {
+		part := search.Enumerated{Test: g.test}
+		if e.trusts(g) {
+			part.Found = g.confirm(ctx)
+		}
+		if !e.trusts(g) {
+			g.isolate(i)
+			rest = append(rest, g)
+		} else if i == 0 && g.Bound() != orders.Memory {
+			part.Seen = run.Baseline{
+				Assertions: r.Assertions, Notes: r.Notes, Warnings: gotest.WarningsOf(r.Guests),
+				Remedy: g.test.Remedy(r),
+			}
+		}
+		part.Orders = e.ordersOf(g)
+		e.Report(part)
+	}
+	return append(rest, b[c.current+1:]...)
+}
+
+func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
-		Count: e.search.Distinct(), All: bound == "", Bound: string(bound),
-		NeverMet: bound == orders.Sequential && e.oneAtATime, SharesData: e.search.SharesData,
+		Count: g.Distinct(), All: g.Bound() == "", Bound: string(g.Bound()),
+		NeverMet: g.Bound() == orders.Sequential && e.oneAtATime, RunsLeft: g.runsLeft(e.Seeds),
 	}
 }
 
-// describeOrders says which groups have run in all orders, and why the others have not.
-func (s *suite) describeOrders() (text string) {
-	const maxNames = 8
-	names, counts := map[string][]string{}, map[string]int{}
-	for _, e := range s.enumerations {
-		reason := string(e.search.Bound())
-		switch problem, _, _ := strings.Cut(strings.TrimSpace(e.problem), "\n"); {
-		case e.search.Bound() == orders.Sequential:
-			reason += "; start the service with more workers, or use --instances 2"
-		case e.search.Bound() == orders.Aborted && problem != "":
-			reason += fmt.Sprintf(" (%.200s)", problem)
-		}
-		names[reason] = append(names[reason], e.test.Name)
-		counts[reason] += e.search.Distinct()
+// trusts reports whether the results of a group stand. It learns from those that new clusters have checked.
+func (e *enumerator) trusts(g *groupSearch) bool {
+	e.randomMu.Lock()
+	defer e.randomMu.Unlock()
+	if g.isolation == alone {
+		e.random = appendNew(e.random, g.Random)
 	}
-	for _, reason := range slices.Sorted(maps.Keys(names)) {
-		groups := names[reason]
-		text += textfmt.Plural(len(groups), "group")
-		if reason == "" {
-			text += fmt.Sprintf(": all %d distinct orders of the statements were run\n", counts[reason])
+	return g.isTrusted(e.random)
+}
+
+// confirm runs each new suspect in a new cluster.
+func (g *groupSearch) confirm(ctx context.Context) (all []explore.Found) {
+	for _, suspect := range g.Suspects {
+		if slices.Contains(g.confirmed, suspect.Key) {
 			continue
 		}
-		if len(groups) > maxNames {
-			groups = append(groups[:maxNames], "and more; --json lists all")
+		found := g.test.Try(ctx, suspect.Choices)
+		if found != nil {
+			all, g.confirmed = append(all, *found), append(g.confirmed, found.Outcome.Failure.Key)
 		}
-		text += fmt.Sprintf(": %s, not all, because %s\n  %s\n",
-			textfmt.Plural(counts[reason], "order"), reason, strings.Join(groups, " "))
+		if found == nil || found.Outcome.Failure.Key != suspect.Key {
+			g.Stop(orders.Irregular)
+		}
 	}
-	return text
+	return all
 }

@@ -3,6 +3,7 @@ package races
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -150,7 +152,7 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 		searched[name] = true
 		return !g.Retries()
 	}))
-	others := slices.Clone(counts)
+	others := s.withDifferingOrders(counts)
 	list := func(heading string, key func(journey.Group) string) {
 		for _, g := range s.groups {
 			others = slices.DeleteFunc(others, func(count assertions.Count) bool {
@@ -169,5 +171,59 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 		text += fmt.Sprintf("not compared: calls of %s that are neither plain HTTP/1 nor SMTP, or exceed %d MiB\n",
 			host, maxCallBytes>>20)
 	}
-	return text + s.describeOrders(), others
+	return text + s.describeOrders(searched), others
+}
+
+// withDifferingOrders adds the orders in which only responses differ to the counts of the random runs.
+func (s *suite) withDifferingOrders(counts []assertions.Count) []assertions.Count {
+	counts = slices.Clone(counts)
+	for _, g := range s.searches {
+		key := g.group.Key(journey.ResponsesDiffer)
+		if at := slices.IndexFunc(counts, func(c assertions.Count) bool { return c.Name == key }); at >= 0 {
+			counts[at].Held += g.Differing()
+		} else if g.Differing() > 0 {
+			counts = append(counts, assertions.Count{Name: key, Held: g.Differing()})
+		}
+	}
+	return counts
+}
+
+// describeOrders says which of the searched groups have run in all orders, and why the others have not.
+func (s *suite) describeOrders(searched map[string]bool) (text string) {
+	const maxNames = 8
+	names, counts := map[string][]string{}, map[string]int{}
+	for _, e := range s.searches {
+		if !searched[e.test.Name] {
+			continue
+		}
+		reason := string(e.Bound())
+		switch problem, _, _ := strings.Cut(strings.TrimSpace(e.problem), "\n"); {
+		case e.Bound() == orders.Sequential:
+			reason += "; start the service with more workers, or use --instances 2"
+		case e.Bound() == orders.Aborted && problem != "":
+			reason += fmt.Sprintf(" (%.200s)", problem)
+		}
+		names[reason] = append(names[reason], e.test.Name)
+		counts[reason] += e.Distinct()
+	}
+	for _, e := range s.searches {
+		if e.suspected {
+			text += fmt.Sprintf("%s: a random run in a reused cluster has not passed; that is a failure only if one "+
+				"in a new cluster fails, too\n", e.test.Name)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(names)) {
+		groups := names[reason]
+		text += textfmt.Plural(len(groups), "group")
+		if reason == "" {
+			text += fmt.Sprintf(": all %d distinct orders of the statements were run\n", counts[reason])
+			continue
+		}
+		if len(groups) > maxNames {
+			groups = append(groups[:maxNames], "and more; --json lists all")
+		}
+		text += fmt.Sprintf(": %s, not all, because %s\n  %s\n",
+			textfmt.Plural(counts[reason], "order"), reason, strings.Join(groups, " "))
+	}
+	return text
 }

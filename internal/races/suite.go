@@ -37,10 +37,11 @@ type suite struct {
 	specFile string // where the driver reads spec
 	files    []nodes.File
 	groups   []journey.Group
-	idle     []dbwire.Statement // what the service sends without any request
+	observed map[string]observation // by the ID of a step
+	idle     []dbwire.Statement     // what the service sends without any request
 	// oneAtATime says that the service seems to have a single worker.
-	oneAtATime   bool
-	enumerations []*enumeration
+	oneAtATime bool
+	searches   []*groupSearch // those of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
@@ -49,7 +50,10 @@ type suite struct {
 
 // New returns the suite for the arguments of windtunnel races.
 func New(settings journey.Settings) search.Suite {
-	return &suite{spec: journey.Spec{Settings: settings}, verdicts: map[string]journey.Verdict{}}
+	return &suite{
+		spec: journey.Spec{Settings: settings}, verdicts: map[string]journey.Verdict{},
+		observed: map[string]observation{},
+	}
 }
 
 // SuiteOf returns the suite that can open a failure file.
@@ -99,25 +103,34 @@ func (s *suite) Rules(test string) run.Rules {
 
 // Start implements run.Harness.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
-	return s.start(ctx, t, p, o, orders.Replay(o.Chooser), equivalence.OneOrder)
-}
-
-// start runs the driver, and keeps its verdict. Without a director, the statements are not ordered.
-func (s *suite) start(
-	ctx context.Context, t run.Test, p overlay.Run, o run.Options, director orders.Director, how equivalence.Ordering,
-) (run.Result, error) {
-	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
 	g, isGroup := s.group(t.Name)
 	if isGroup {
-		p.Env = append(p.Env, g.Variable())
+		p.Env = append(p.Env, journey.Variable(g))
 	}
-	taps := s.newTaps()
-	if director != nil {
+	if director := orders.Replay(o.Chooser); director != nil {
+		q := s.newSequencer(nil, sequencer.Group{Director: director, Requests: len(g.Steps)})
+		r, err := s.start(ctx, t, p, o, equivalence.OneOrder, q)
+		q.Attribute(r.Guests)
+		return r, err
+	}
+	return s.start(ctx, t, p, o, equivalence.Unordered)
+}
+
+func (s *suite) newSequencer(begins func(int, time.Duration) bool, groups ...sequencer.Group) *sequencer.Sequencer {
+	return sequencer.New(sequencer.Config{
+		Groups: groups, Begins: begins, StandIns: s.spec.Settings.ComparedHosts(), Idle: s.idle,
+	})
+}
+
+// start runs the driver, and keeps its verdict.
+func (s *suite) start(
+	ctx context.Context, t run.Test, p overlay.Run, o run.Options, how equivalence.Ordering, taps ...nodes.Tap,
+) (run.Result, error) {
+	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
+	if how != equivalence.Unordered {
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
-		taps = append(taps, sequencer.New(sequencer.Config{
-			Director: director, Requests: len(g.Steps), StandIns: s.spec.Settings.ComparedHosts(), Idle: s.idle,
-		}))
 	}
+	taps = append(s.newTaps(), taps...)
 	r, err := t.StartService(ctx, p, o, &nodes.Service{Files: s.files, Taps: taps})
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
 	s.mu.Lock()

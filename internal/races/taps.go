@@ -52,18 +52,22 @@ func (c *callRecorder) Serve(_ *eventqueue.Queue, r control.Request, respond fun
 	return true
 }
 
-// portShifter is a nodes.Tap that changes the ports of clients, as a NAT does.
-type portShifter struct{ number uint64 }
+// forwarder is a nodes.Tap that lets connections reach a program that listens on loopback. When the driver asks for it,
+// it also changes the ports of clients, as a NAT does.
+type forwarder struct{ number uint64 }
 
-func (s *portShifter) Take(p nodes.Packet, send func(network.Frame)) {
+func (s *forwarder) Take(p nodes.Packet, send func(network.Frame)) {
 	const first, count, step = 1 << 15, 1 << 15, 1111
 	if p.Kind == shm.FrameDial && s.number > 0 {
 		p.From = first + (p.From+s.number*step)%count
 	}
+	if p.Kind == shm.FrameDial && p.Database.Kind == "" {
+		p.From |= shm.ReachesLoopback
+	}
 	send(p.Frame)
 }
 
-func (s *portShifter) Serve(_ *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
+func (s *forwarder) Serve(_ *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
 	if r.Action == control.ShiftPorts {
 		s.number = uint64(r.Number)
 		respond(control.Reply{})
@@ -73,7 +77,7 @@ func (s *portShifter) Serve(_ *eventqueue.Queue, r control.Request, respond func
 
 // newTaps returns those that every run has.
 func (s *suite) newTaps() []nodes.Tap {
-	taps := []nodes.Tap{&portShifter{}}
+	taps := []nodes.Tap{&forwarder{}}
 	for _, host := range s.spec.Settings.Hosts() {
 		taps = append(taps, &callRecorder{host: host, dialed: map[uint64]bool{}})
 	}

@@ -64,7 +64,7 @@ func (s *serviceCheck) isExcused(runner serialRunner, request int, order []int) 
 const longQuietPeriod = 6 * time.Minute
 
 // awaitsSlowWorker reports whether a verdict rests only on tables that still change after the default quiet period.
-func (s *serviceCheck) awaitsSlowWorker(v equivalence.Verdict) bool {
+func (s *serviceCheck) awaitsSlowWorker(runner serialRunner, v equivalence.Verdict) bool {
 	s.c.t.Helper()
 	if len(v.Mismatches) == 0 || v.Finding == equivalence.UnequalStarts || v.OnlyResponses() || s.c.service.quiet > 0 {
 		return false
@@ -76,7 +76,7 @@ func (s *serviceCheck) awaitsSlowWorker(v equivalence.Verdict) bool {
 		}
 	}
 	plan.Watch = true
-	watched, err := s.getShared(plan)
+	watched, err := runner(plan)
 	return err == nil && slices.ContainsFunc(v.Mismatches, func(m equivalence.Mismatch) bool {
 		return !slices.ContainsFunc(m.Differences, func(d equivalence.Difference) bool {
 			return d.Table != "" && !slices.Contains(watched.Restless, d.Table)

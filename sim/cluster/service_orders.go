@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -20,10 +18,10 @@ func (s *serviceCheck) ordering() equivalence.Ordering {
 	return equivalence.Unordered
 }
 
+func (s *serviceCheck) isOneOrder() bool { return s.ordering() == equivalence.OneOrder }
+
 // sendCatalog tells the host what it needs to decide which statements conflict.
 func (s *serviceCheck) sendCatalog() {
-	s.reader.connect()
-	s.c.service.idle = s.reader.session
 	results := s.reader.query(s.reader.db.selectDefinitions())
 	catalog := &control.Catalog{Isolation: results[0].Values[0][0]}
 	for _, result := range results[1:] {
@@ -65,77 +63,40 @@ func (s *serviceCheck) indexes() (all []int) {
 	return all
 }
 
-// runOrders runs as many orders as the host asks for.
-func (s *serviceCheck) runOrders(group equivalence.Reporter) {
-	s.reader.keepsSession = true
-	err := errUnreadTable
-	for errors.Is(err, errUnreadTable) { // Each further round reads at least one more table.
-		err = s.runOrdersOfCluster(group)
+// unordered sends requests whose statements the host lets pass, and waits for the work that directly follows them.
+func (s *serviceCheck) unordered(send func()) {
+	if s.ordering() == equivalence.ManyGroups {
+		s.c.do(control.Request{Action: control.BeginSerial})
+		defer s.c.do(control.Request{Action: control.EndSerial})
 	}
-	if err != nil {
-		s.c.t.Fatalf("a serial run has failed, or its data exceeds %d MiB", control.MaxShared>>20)
-	}
+	send()
+	time.Sleep(shortWait)
 }
 
-// runOrdersOfCluster starts the service once, and restores its data after each order. The serial runs with which the
-// orders are compared come from new clusters, so that nothing in the memory of the service can look like chance.
-func (s *serviceCheck) runOrdersOfCluster(group equivalence.Reporter) error {
-	s.clear()
-	s.setReporting(control.Mute)
-	run := equivalence.Run{Started: time.Now(), Responses: make([]equivalence.Response, len(s.requests))}
-	db := s.start(s.c)
-	time.Sleep(startTime)
-	run.Before = s.reader.begin(db, false)
-	s.sendCatalog()
-	saved := s.reader.save()
-	j := orderJudge{serviceCheck: s, group: group, comparison: s.newComparison(s.getShared)}
-	for s.sendInOrder(run.Responses) {
-		judgement, err := j.judge(run)
-		if err != nil {
-			return err
-		}
-		s.c.do(control.Request{Action: control.JudgeOrder, Judgement: judgement})
-		saved.restore()
-	}
-	return nil
-}
+// shortWait follows the responses of a service that has no background work.
+const shortWait = 100 * time.Millisecond
 
-// orderJudge compares the orders of one cluster.
-type orderJudge struct {
-	*serviceCheck
-	group      equivalence.Reporter
-	comparison *equivalence.Check
-	settled    []control.Judgement // those that data at rest has had
-}
-
-// judge reads the data after an order. It waits for the quiet period only if that may matter, as the service ages.
-func (j *orderJudge) judge(run equivalence.Run) (control.Judgement, error) {
-	const shortWait = 100 * time.Millisecond
-	if !j.order.Settles && j.c.service.quiet == 0 {
-		time.Sleep(shortWait)
-		run.After = j.reader.read(nil)
-		judgement, err := j.compare(run)
-		if err != nil || judgement.Equal || slices.Contains(j.settled, judgement) {
-			return judgement, err
-		}
-	}
+// settle reads the data of a run when it is at rest.
+func (s *serviceCheck) settle(run *equivalence.Run) {
 	time.Sleep(settleTime)
-	run.After, run.Restless = j.reader.readAtRest(cmp.Or(j.c.service.quiet, defaultQuietPeriod))
-	judgement, err := j.compare(run)
-	j.settled = append(j.settled, judgement)
-	return judgement, err
+	run.After, run.Restless = s.reader.readAtRest(cmp.Or(s.quiet, s.c.service.quiet, defaultQuietPeriod))
 }
 
-func (j *orderJudge) compare(run equivalence.Run) (control.Judgement, error) {
-	if err := j.reader.noteChanges(run); err != nil {
-		return control.Judgement{}, err
+// sendInPlace begins a serial run in the current cluster, from the saved data. The caller reads Run.After.
+func (s *serviceCheck) sendInPlace(p serialPlan) (equivalence.Run, error) {
+	if p.Number > 0 {
+		time.Sleep(time.Second) // What depends on the second differs.
 	}
-	j.excused = false
-	v, err := j.comparison.Concurrent(run, j.indexes())
-	if err != nil {
-		return control.Judgement{}, err
+	run := equivalence.Run{
+		Started: time.Now(), Before: s.saved.state, Responses: make([]equivalence.Response, len(s.requests)),
 	}
-	judgement := j.group.Judge(v)
-	judgement.Unchecked = judgement.Unchecked || j.excused
-	return judgement, nil
+	if err := s.saved.restore(); err != nil {
+		return run, err
+	}
+	if p.Kind == equivalence.Shifted {
+		s.reader.db.shiftSequences(&s.reader)
+		run.Before = s.reader.read(nil)
+	}
+	s.unordered(func() { s.sendSerially(p, run.Responses) })
+	return run, nil
 }

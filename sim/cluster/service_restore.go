@@ -6,12 +6,16 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // savedData puts the tables, sequences and keys of a cluster back as they were, also those that are not compared. Its
 // copies are temporary tables of the reader's session.
 type savedData struct {
 	*stateReader
+	state     equivalence.State
+	err       error // the first one of saving or restoring
 	parts     []savedPart
 	checksums [][]string // for each part
 	keys      [][]string // the result of saveKeys for each Redis
@@ -43,16 +47,18 @@ end
 return 0`
 )
 
-// save copies the current data. It leaves out the tables that are only counted: if one changes, the check begins again.
-func (r *stateReader) save() *savedData {
-	d := &savedData{stateReader: r}
-	d.parts = slices.DeleteFunc(r.db.prepareRestore(r), func(p savedPart) bool {
+// save copies the current data, whose state was just read. It leaves out the tables that are only counted: if one
+// changes, the check begins again.
+func (r *stateReader) save(state equivalence.State) *savedData {
+	r.saves++
+	d := &savedData{stateReader: r, state: state}
+	d.parts = slices.DeleteFunc(r.db.prepareRestore(r, fmt.Sprint("windtunnel_saved", r.saves)), func(p savedPart) bool {
 		return slices.Contains(r.unread, p.name)
 	})
 	d.checksums = d.readChecksums("")
-	for i, p := range d.parts {
-		if p.save != "" && d.checksums[i][0] != "0" {
-			r.query(p.save)
+	for i, checksum := range d.checksums {
+		if p := d.parts[i]; p.save != "" && checksum[0] != "0" {
+			d.ask(p.save)
 			d.parts[i].reset += ";" + p.fill
 		}
 	}
@@ -62,21 +68,22 @@ func (r *stateReader) save() *savedData {
 	return d
 }
 
-// readChecksums runs some statements first, each of which ends with a semicolon.
+// readChecksums runs some statements first, each of which ends with a semicolon. After an error it returns nil.
 func (d *savedData) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {
 		sql.WriteString(";" + p.checksum)
 	}
-	results := d.query(first + "SELECT 1" + sql.String())
-	for _, result := range results[len(results)-len(d.parts):] {
-		checksums = append(checksums, result.Values[0])
+	if results := d.ask(first + "SELECT 1" + sql.String()); d.err == nil {
+		for _, result := range results[len(results)-len(d.parts):] {
+			checksums = append(checksums, result.Values[0])
+		}
 	}
 	return checksums
 }
 
 // restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
-func (d *savedData) restore() {
+func (d *savedData) restore() error {
 	const maxRounds = 4
 	for i, server := range d.c.service.redis {
 		d.eval(server, restoreKeys, d.keys[i])
@@ -86,45 +93,53 @@ func (d *savedData) restore() {
 	for range maxRounds {
 		checksums := d.readChecksums(sql)
 		sql = ""
-		for i, p := range d.parts {
-			if !slices.Equal(checksums[i], d.checksums[i]) {
-				sql, name = sql+p.reset+";", p.name
+		for i, checksum := range checksums {
+			if !slices.Equal(checksum, d.checksums[i]) {
+				sql, name = sql+d.parts[i].reset+";", d.parts[i].name
 			}
 		}
-		if sql == "" {
-			return
+		if d.err != nil {
+			return fmt.Errorf("the data cannot be restored: %w", d.err)
+		} else if sql == "" {
+			return nil
 		}
 	}
-	d.c.t.Fatalf("%s cannot be restored", name)
+	return fmt.Errorf("%s cannot be restored", name)
 }
 
-func (d *savedData) eval(server control.Request, script string, args []string) []string {
-	address := (&Redis{&Node{d.c, server.Node}}).Address()
-	reply, err := askRedis(address, server.Args, append([]string{"EVAL", script, "0"}, args...)...)
-	if err != nil {
-		d.c.t.Fatalf("the keys of %s cannot be restored: %v", server.Node, err)
+func (d *savedData) ask(sql string) (results []dbwire.Rows) {
+	if d.err == nil {
+		results, d.err = d.session.ask(sql)
+	}
+	return results
+}
+
+func (d *savedData) eval(server control.Request, script string, args []string) (reply []string) {
+	if d.err == nil {
+		address := (&Redis{&Node{d.c, server.Node}}).Address()
+		reply, d.err = askRedis(address, server.Args, append([]string{"EVAL", script, "0"}, args...)...)
 	}
 	return reply
 }
 
 // A replica fires no triggers, and checks no foreign keys.
 const preparePostgresRestore = `SET session_replication_role = replica; SET lock_timeout = '5s';
-	CREATE TEMP TABLE windtunnel_saved (part int, content text);
+	CREATE TEMP TABLE %s (part int, content text);
 	SELECT oid::regclass, reltype::regtype, (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
 		WHERE attrelid = c.oid AND attnum > '0' AND NOT attisdropped AND attgenerated = '')
 		FROM pg_class c WHERE oid >= '16384' AND relkind = 'r' AND relpersistence <> 't' ORDER BY c.oid;
 	SELECT oid::regclass, oid FROM pg_class WHERE relkind = 'S' AND relpersistence <> 't' ORDER BY 2`
 
-func (*Postgres) prepareRestore(r *stateReader) (parts []savedPart) {
-	results := r.query(preparePostgresRestore)
+func (*Postgres) prepareRestore(r *stateReader, copies string) (parts []savedPart) {
+	results := r.query(fmt.Sprintf(preparePostgresRestore, copies))
 	for i, row := range results[0].Values {
 		name, rowType, columns := row[0], row[1], row[2]
 		parts = append(parts, savedPart{
 			name: name, reset: "DELETE FROM ONLY " + name,
 			checksum: "SELECT count(*), sum(hashtext(ROW(t.*)::text)) FROM ONLY " + name + " t",
-			save:     fmt.Sprintf("INSERT INTO windtunnel_saved SELECT %d, ROW(t.*)::text FROM ONLY %s t", i, name),
+			save:     fmt.Sprintf("INSERT INTO %s SELECT %d, ROW(t.*)::text FROM ONLY %s t", copies, i, name),
 			fill: fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM "+
-				"unnest(ARRAY(SELECT content::%s FROM windtunnel_saved WHERE part = %d))", name, columns, rowType, i),
+				"unnest(ARRAY(SELECT content::%s FROM %s WHERE part = %d))", name, columns, rowType, copies, i),
 		})
 	}
 	for _, row := range results[1].Values {
@@ -142,7 +157,7 @@ const prepareMySQLRestore = `SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VAL
 		WHERE IFNULL(generation_expression, '') = '' AND` + userDatabases + ` ORDER BY ordinal_position`
 
 // The sequences of MariaDB keep advancing, which the renaming of IDs allows for.
-func (m *MySQL) prepareRestore(r *stateReader) (parts []savedPart) {
+func (m *MySQL) prepareRestore(r *stateReader, copies string) (parts []savedPart) {
 	catalog, columns, conditions := m.readCatalog(r), map[string][]string{}, map[string]string{}
 	for _, row := range r.query(prepareMySQLRestore)[0].Values {
 		source := backquote(row[0]) + "." + backquote(row[1])
@@ -154,8 +169,8 @@ func (m *MySQL) prepareRestore(r *stateReader) (parts []savedPart) {
 		list := strings.Join(columns[source], ", ")
 		parts = append(parts, savedPart{
 			name: t.name, checksum: measureMySQL(t, source), reset: "DELETE FROM " + source,
-			save: fmt.Sprintf("CREATE TEMPORARY TABLE windtunnel_saved%d SELECT %s FROM %s", i, list, source),
-			fill: fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM windtunnel_saved%d", source, list, i),
+			save: fmt.Sprintf("CREATE TEMPORARY TABLE %s_%d SELECT %s FROM %s", copies, i, list, source),
+			fill: fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM %s_%d", source, list, copies, i),
 		})
 	}
 	for _, counter := range catalog.counters {

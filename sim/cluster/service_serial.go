@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -26,6 +25,8 @@ type serialPlan struct {
 	Latency time.Duration // Latency is that of the network while the requests are sent, unless it is 0.
 	// Watch makes the run wait for longQuietPeriod at its end. Run.Restless has the tables that change meanwhile.
 	Watch bool
+	// Repeats adds the repetitions of the opposite order to a shared run: see confirm.
+	Repeats bool `json:",omitempty"`
 }
 
 // A serialRunner makes a serial run.
@@ -33,6 +34,7 @@ type serialRunner func(serialPlan) (equivalence.Run, error)
 
 // newComparison returns a check that gets its serial runs from a runner.
 func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
+	runner = s.withSymmetry(runner)
 	runs := map[string]int{} // runs counts those of each order.
 	return &equivalence.Check{
 		Requests: s.names(), VerifyRequests: s.baseline,
@@ -66,19 +68,15 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	s.c.t.Helper()
 	s.clear()
 	time.Sleep(time.Duration(p.Number) * (time.Minute + time.Second)) // What depends on the minute or second differs.
-
-	if p.Number > 0 && s.isGroup() { // Ports and durations differ between real runs, too.
+	if p.Number > 0 && s.isGroup() {                                  // Ports differ between real runs, too.
 		s.c.do(control.Request{Action: control.ShiftPorts, Number: p.Number})
-		p.Latency = 500*time.Microsecond + time.Duration(p.Number)*307*time.Microsecond
 	}
 	run := s.run(p.Kind, p.Quiet, func(responses []equivalence.Response) {
-		if p.Latency > 0 {
-			s.c.Latency(p.Latency, p.Latency)
-			defer s.c.Latency(time.Millisecond, time.Millisecond)
+		if p.Repeats {
+			s.reader.reconnect()
+			s.saved = s.reader.save(s.reader.before)
 		}
-		for _, i := range p.Order {
-			responses[i] = responseOf(s.requests[i].Send())
-		}
+		s.sendSerially(p, responses)
 	}, func() {})
 	if p.Watch {
 		run.Restless = s.reader.watch(run.After, longQuietPeriod)
@@ -86,17 +84,67 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	return run, s.reader.noteChanges(run)
 }
 
+func (s *serviceCheck) sendSerially(p serialPlan, responses []equivalence.Response) {
+	if p.Number > 0 && s.isGroup() { // Durations differ between real runs, too.
+		p.Latency = 500*time.Microsecond + time.Duration(p.Number)*307*time.Microsecond
+	}
+	if p.Latency > 0 {
+		s.c.Latency(p.Latency, p.Latency)
+		defer s.c.Latency(time.Millisecond, time.Millisecond)
+	}
+	for _, i := range p.Order {
+		responses[i] = responseOf(s.requests[i].Send())
+	}
+}
+
+// withSymmetry lets one serial run stand for all orders of its length, if the requests are copies.
+func (s *serviceCheck) withSymmetry(runner serialRunner) serialRunner {
+	if group, ok := s.c.t.(equivalence.Reporter); !ok || !group.AreCopies() {
+		return runner
+	}
+	runs := map[string]equivalence.Run{}
+	return func(p serialPlan) (run equivalence.Run, err error) {
+		order := p.Order
+		p.Order = s.indexes()[:len(order)]
+		run, known := runs[fmt.Sprint(p)]
+		if !known {
+			if run, err = runner(p); err != nil {
+				return run, err
+			}
+			runs[fmt.Sprint(p)] = run
+		}
+		sent := run.Responses
+		run.Responses = make([]equivalence.Response, len(sent))
+		for position, request := range order {
+			run.Responses[request] = sent[position]
+		}
+		return run, nil
+	}
+}
+
 // sharedResult is a serial run, with the names of the requests that its own run of the test had.
 type sharedResult struct {
 	Requests []string
 	Run      equivalence.Run
+	// These are set by serialPlan.Repeats. Watched has the tables that change long after the last repetition.
+	Repetitions []equivalence.Run `json:",omitempty"`
+	Watched     []string          `json:",omitempty"`
 }
 
 // errNotShared says that there is no shared run: it is too large, it has failed, or it had other requests.
-var errNotShared = errors.New("the serial run is not shared")
+var errNotShared = fmt.Errorf("a serial run has failed, or its data exceeds %d MiB", control.MaxShared>>20)
 
 // getShared asks the host for a serial run.
 func (s *serviceCheck) getShared(p serialPlan) (equivalence.Run, error) {
+	s.c.t.Helper()
+	result, err := s.getSharedResult(p)
+	if err != nil {
+		return equivalence.Run{}, err
+	}
+	return result.Run, s.reader.noteChanges(result.Run)
+}
+
+func (s *serviceCheck) getSharedResult(p serialPlan) (sharedResult, error) {
 	s.c.t.Helper()
 	key, _ := json.Marshal(p) // Strings and numbers cannot fail.
 	reply := s.c.do(control.Request{
@@ -104,9 +152,9 @@ func (s *serviceCheck) getShared(p serialPlan) (equivalence.Run, error) {
 	})
 	var result sharedResult
 	if reply.Absent || json.Unmarshal(reply.Output, &result) != nil || !slices.Equal(result.Requests, s.names()) {
-		return equivalence.Run{}, errNotShared
+		return sharedResult{}, errNotShared
 	}
-	return result.Run, s.reader.noteChanges(result.Run)
+	return result, nil
 }
 
 // computeShared makes the serial run for which this process exists, and ends the test. Only the file counts, and
@@ -121,7 +169,11 @@ func (s *serviceCheck) computeShared(task control.SharedTask) {
 	s.setReporting(control.Mute)
 	s.reader.unread, s.reader.measured = p.Unread, true
 	run, _ := s.runSerially(p) // Each run that uses it notes its changes.
-	if text, err := json.Marshal(sharedResult{s.names(), run}); err == nil && len(text) <= control.MaxShared {
+	result := sharedResult{Requests: s.names(), Run: run}
+	if p.Repeats {
+		s.addRepetitions(p, &result)
+	}
+	if text, err := json.Marshal(result); err == nil && len(text) <= control.MaxShared {
 		_ = os.WriteFile(task.File, text, 0o600) // Without the file, each run makes serial runs of its own.
 	}
 	s.c.t.FailNow()

@@ -23,8 +23,9 @@ type database interface {
 	isUnchanged(r *stateReader, earlier *equivalence.State) bool
 	readTables(r *stateReader, state *equivalence.State)
 	selectDefinitions() string
-	// prepareRestore sets up the session for savedData, and returns the tables and sequences.
-	prepareRestore(r *stateReader) []savedPart
+	// prepareRestore sets up the session for savedData, and returns the tables and sequences. The names of its
+	// temporary tables begin with copies.
+	prepareRestore(r *stateReader, copies string) []savedPart
 }
 
 // A session is a connection to a database.
@@ -33,10 +34,14 @@ type session struct {
 	query func(sql string) ([]dbwire.Rows, error)
 }
 
+func (s *session) ask(sql string) ([]dbwire.Rows, error) {
+	_ = s.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
+	return s.query(sql)
+}
+
 // works reports whether the server has kept a session that was idle.
 func (s *session) works() bool {
-	_ = s.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
-	_, err := s.query("SELECT 1")
+	_, err := s.ask("SELECT 1")
 	return err == nil
 }
 
@@ -49,8 +54,7 @@ type stateReader struct {
 	// unread has the large tables that no request has changed so far. The first read of a state finds them.
 	unread   []string
 	measured bool
-	// keepsSession says that the session has savedData, and so stays open.
-	keepsSession bool
+	saves    int // saves counts the savedData. The session has them, and so stays open if there are any.
 
 	// The other fields belong to the current cluster.
 	db      database
@@ -96,19 +100,27 @@ func (r *stateReader) connect() {
 	r.session = r.db.openSession()
 }
 
+// reconnect opens a session that later reads use, too.
+func (r *stateReader) reconnect() {
+	r.connect()
+	r.c.service.idle = r.session
+}
+
+func (r *stateReader) disconnect() {
+	if r.saves > 0 {
+		r.c.service.idle = r.session
+	} else {
+		r.session.Close()
+	}
+}
+
 // readAtRest returns the state when it has not changed for the quiet period. If that does not happen, it also returns
 // the tables that keep changing.
 func (r *stateReader) readAtRest(quiet time.Duration) (state equivalence.State, restless []string) {
 	const maxPeriods = 5
 	r.c.t.Helper()
 	r.connect()
-	defer func() {
-		if r.keepsSession {
-			r.c.service.idle = r.session
-		} else {
-			r.session.Close()
-		}
-	}()
+	defer r.disconnect()
 	state = r.read(nil)
 	for range maxPeriods {
 		earlier := state
@@ -132,23 +144,26 @@ func (r *stateReader) watch(state equivalence.State, d time.Duration) []string {
 	r.c.t.Helper()
 	time.Sleep(d)
 	r.connect()
-	defer r.session.Close()
+	defer r.disconnect()
 	return equivalence.Changed(state.WithoutExpiring(), r.read(&state).WithoutExpiring())
 }
 
 // noteChanges returns errUnreadTable if a run has changed tables that were only counted. They are read from now on.
 func (r *stateReader) noteChanges(run equivalence.Run) error {
-	if len(r.unread) == 0 {
+	if !r.changesUnread(run) {
 		return nil
 	}
-	changed, count := equivalence.Changed(run.Before, run.After), len(r.unread)
+	changed := equivalence.Changed(run.Before, run.After)
 	r.unread = slices.DeleteFunc(slices.Clone(r.unread), func(name string) bool {
 		return slices.Contains(changed, name)
 	})
-	if len(r.unread) < count {
-		return errUnreadTable
-	}
-	return nil
+	return errUnreadTable
+}
+
+func (r *stateReader) changesUnread(run equivalence.Run) bool {
+	return len(r.unread) > 0 && slices.ContainsFunc(equivalence.Changed(run.Before, run.After), func(name string) bool {
+		return slices.Contains(r.unread, name)
+	})
 }
 
 // read returns the current state. It takes the tables from an earlier one if no transaction has written since.
@@ -173,8 +188,7 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 
 func (r *stateReader) query(sql string) []dbwire.Rows {
 	r.c.t.Helper()
-	_ = r.session.SetDeadline(time.Now().Add(maxQueryTime)) // The connection is open.
-	results, err := r.session.query(sql)
+	results, err := r.session.ask(sql)
 	if err != nil {
 		r.c.t.Fatalf("cluster: query %s: %v", r.db.Name(), err)
 	}

@@ -30,6 +30,8 @@ type Segment struct {
 	// Goroutine is the number of that goroutine, and Module the folder of its program's module. Both may be unknown.
 	Goroutine uint32
 	Module    string
+	// Request is the number, from 1, of the request of windtunnel races that has caused it; 0 if that is not known.
+	Request int
 	// Muted says that reports leave it out. It has what later segments build on, such as prepared statements.
 	Muted bool
 }

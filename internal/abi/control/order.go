@@ -5,11 +5,16 @@ import "time"
 // The actions by which the driver of windtunnel races lets the host order the statements of a service.
 const (
 	SetCatalog Action = "set catalog" // Request.Catalog, once for each start of the service
-	BeginOrder Action = "begin order" // Reply.Absent means that this cluster gets no further order.
+	BeginGroup Action = "begin group" // Reply.Absent means that the cluster ends before the group with Request.Number.
+	BeginOrder Action = "begin order" // Reply.Absent means that the group gets no further order in this cluster.
 	AwaitTurn  Action = "await turn"  // The reply comes when the request with Request.Number is to be sent.
 	Responded  Action = "responded"   // The request with Request.Number has ended.
 	EndOrder   Action = "end order"   // Reply.Order comes when the service has nothing left to do.
 	JudgeOrder Action = "judge order" // Request.Judgement is about the latest order.
+
+	// Between these, the driver sends requests one by one. Their statements are no background work.
+	BeginSerial Action = "begin serial"
+	EndSerial   Action = "end serial"
 )
 
 // Catalog is what an SQL server says about the names that statements may use.
@@ -50,4 +55,6 @@ type Judgement struct {
 	Equal     bool   // the data and the responses are those of a serial run
 	Key       string // the key of its finding, or empty
 	Unchecked bool   // it has neither passed nor failed
+	// Random has the columns that may have any value, because the serial runs differ in them.
+	Random []string
 }

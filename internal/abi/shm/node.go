@@ -66,6 +66,10 @@ const (
 	FramePause // from the host: if Port is 1, the goroutine that next reads data waits until one whose Port is 0
 )
 
+// ReachesLoopback is a bit of From in a FrameDial. If the receiver listens only on its loopback, the connection then
+// arrives there, as through a proxy on that node.
+const ReachesLoopback = 1 << 16
+
 // Connected is the Conn of a datagram from a connected socket.
 const Connected = 1
 

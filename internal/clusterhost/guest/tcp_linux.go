@@ -88,7 +88,7 @@ func (s *stack) listen(k *socket) unix.Errno {
 
 // dial adds a connection to those that a port accepts, and reports whether it listens.
 func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
-	from := endpointOf(addrOf(peerAddress), peerPort)
+	from := endpointOf(addrOf(peerAddress), peerPort&^shm.ReachesLoopback)
 	if from.addr().IsLoopback() {
 		return s.enqueue(id, from, endpointOf(loopback4, port), theHost)
 	}
@@ -97,6 +97,9 @@ func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	}
 	for _, k := range s.sockets {
 		if k.state == listening && k.own.Port == port && k.own.addr().IsLoopback() {
+			if peerPort&shm.ReachesLoopback != 0 {
+				return s.enqueue(id, endpointOf(k.own.addr(), from.Port), k.own, otherNode)
+			}
 			s.hidden[port] = true
 		}
 	}

@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"time"
+
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
@@ -21,6 +23,9 @@ type Packet struct {
 	Sender, Receiver string
 	Database         *dbwire.Database // that of the receiver; it has no Kind for other programs
 }
+
+// Elapsed returns the virtual time from the beginning of the run until the packet was sent.
+func (p Packet) Elapsed() time.Duration { return sinceEpoch(p.At) }
 
 func (r *Run) taps() []Tap {
 	if r.Local == nil || r.Local.Service == nil {

@@ -60,6 +60,7 @@ type Transaction struct {
 	ReplyLost bool
 	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
 	Goroutine uint32
+	Request   int // see overlay.Segment. The caller sets it.
 
 	previous *Transaction // the latest earlier one with the same Client and Goroutine; see linkGoroutines.
 }

@@ -386,3 +386,9 @@ func TestANumberThatMovesWithASequenceMayHaveGaps(t *testing.T) {
 	require.Equal(t, Different, reference.Compare(run(0, 3, "a|No5001; b|No5001")).Result)
 	require.Equal(t, Different, reference.Compare(run(0, 3, "a|No5001; b|No2")).Result)
 }
+
+func TestATokenDoesNotHideTheDifferenceOfALongValue(t *testing.T) {
+	same := strings.Repeat(" and so on", 30)
+	d := Difference{Actual: "727345e394126c71853a" + same + " open", Expected: "8cc6c6136d6041575b59" + same + " shut"}
+	require.Regexp(t, "open here, but .* shut there", d.Describe("here", "there"))
+}

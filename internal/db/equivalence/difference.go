@@ -164,10 +164,7 @@ func (d Difference) Describe(how, otherwise string) string {
 	if d.Column != "" {
 		subject += ": " + d.Column
 	}
-	first := 0
-	for a, b := []rune(d.Actual), []rune(d.Expected); first < min(len(a), len(b)) && a[first] == b[first]; {
-		first++
-	}
+	first := firstDifference(d.Actual, d.Expected)
 	actual, expected := excerpt(d.Actual, first, width), excerpt(d.Expected, first, width)
 	switch d.Kind {
 	case ExtraRow:
@@ -182,6 +179,24 @@ func (d Difference) Describe(how, otherwise string) string {
 	default:
 		return fmt.Sprintf("%s is %s %s, but %s %s", subject, actual, how, expected, otherwise)
 	}
+}
+
+// firstDifference returns the number of characters before two texts differ. It passes over words that may be fresh
+// tokens, if anything else differs.
+func firstDifference(actual, expected string) (position int) {
+	own, others := splitWords(actual), splitWords(expected)
+	i := 0
+	for i < min(len(own), len(others)) && (own[i] == others[i] || areTokens(own[i], others[i])) {
+		i++
+	}
+	if i == max(len(own), len(others)) {
+		i = 0
+	}
+	a, b := []rune(strings.Join(own[i:], "")), []rune(strings.Join(others[i:], ""))
+	for position < min(len(a), len(b)) && a[position] == b[position] {
+		position++
+	}
+	return len([]rune(actual)) - len(a) + position
 }
 
 // excerpt returns up to width characters of a text on one line, around a position.

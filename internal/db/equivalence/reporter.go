@@ -10,8 +10,10 @@ type Reporter interface {
 	// StandIns returns the nodes whose calls are compared, and patterns for the HOST/PATH of calls that are not.
 	StandIns() (hosts, ignored []string)
 	Ordering() Ordering
-	// Judge takes the place of Report for each of ManyOrders.
-	Judge(v Verdict) control.Judgement
+	// AreCopies reports whether the requests are interchangeable, so that one serial run stands for all their orders.
+	AreCopies() bool
+	// Judge takes the place of Report if a cluster runs many orders. random is Check.RandomPlaces.
+	Judge(v Verdict, random []string) control.Judgement
 }
 
 // Ordering says who decides the order of the statements in a run.
@@ -22,4 +24,8 @@ const (
 	Unordered  Ordering = ""     // random delays
 	OneOrder   Ordering = "one"  // the host
 	ManyOrders Ordering = "many" // the host, again and again from the same data
+	// ManyGroups is ManyOrders for one group after another. The serial runs take place in the same cluster.
+	ManyGroups Ordering = "groups"
+	// RandomGroups is ManyGroups with random delays in place of orders.
+	RandomGroups Ordering = "random"
 )

@@ -28,7 +28,7 @@ type Statements struct {
 // Statement is an SQL statement or a Redis command.
 type Statement struct {
 	At     time.Duration `json:"at"`     // virtual time of arrival at the server
-	Client string        `json:"client"` // the node, and its goroutine or connection if several are shown
+	Client string        `json:"client"` // the node, and its request, or else its goroutine or connection
 	Server string        `json:"server"`
 	Text   string        `json:"text"`
 	Result string        `json:"result,omitempty"` // empty if the server has not replied
@@ -203,9 +203,9 @@ func disruptionsOf(r overlay.Result) (hits []disruption) {
 	return hits
 }
 
-// clientNames names the senders of transactions, by the beginnings of these. If a client has several senders to one
-// server, they are numbered. A sender is a goroutine, whichever connections of a pool it gets. It is a connection if
-// the goroutine is not known, or has two transactions open at once.
+// clientNames names the senders of transactions, by the beginnings of these. Where no request is known, a client's
+// senders to one server are numbered. A sender is a goroutine, whichever connections of a pool it gets. It is a
+// connection if the goroutine is not known, or has two transactions open at once.
 func clientNames(all []*dbwire.Transaction) map[moment]string {
 	type sender struct {
 		goroutine uint32
@@ -228,7 +228,9 @@ func clientNames(all []*dbwire.Transaction) map[moment]string {
 	}
 	for _, tx := range all {
 		name := tx.Client
-		if own := senders[[2]string{tx.Client, tx.Server}]; len(own) > 1 {
+		if own := senders[[2]string{tx.Client, tx.Server}]; tx.Request > 0 {
+			name += fmt.Sprintf(" (request %d)", tx.Request)
+		} else if len(own) > 1 {
 			name += fmt.Sprint("#", 1+slices.Index(own, senderOf(tx)))
 		}
 		names[moment{tx.Conn, tx.Statements[0].At}] = name

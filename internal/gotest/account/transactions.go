@@ -44,6 +44,7 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
 	senders := map[moment]uint32{} // the goroutines of the requests that are not muted
+	requests := map[moment]int{}
 	for _, s := range g.Traffic {
 		switch {
 		case s.Data == nil:
@@ -55,11 +56,15 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 			log.Request(s.Conn, s.Client, s.Data, s.At)
 			if !s.Muted {
 				senders[moment{s.Conn, s.At}] = s.Goroutine
+				requests[moment{s.Conn, s.At}] = cmp.Or(requests[moment{s.Conn, s.At}], s.Request)
 			}
 		}
 	}
 	for _, t := range log.Transactions {
-		t.Goroutine = senders[moment{t.Conn, t.Statements[0].At}]
+		for _, s := range t.Statements {
+			t.Request = cmp.Or(t.Request, requests[moment{t.Conn, s.At}])
+		}
+		t.Goroutine = cmp.Or(senders[moment{t.Conn, t.Statements[0].At}], uint32(t.Request))
 		arrival, end := arrivals[moment{t.Conn, t.Last().Done}], ends[t.Conn]
 		t.ReplyLost = t.Last().Done != 0 && (arrival == 0 || end != 0 && end <= arrival)
 	}

@@ -1,28 +1,33 @@
 package search
 
 import (
-	"context"
-	"slices"
+	"cmp"
+	"runtime"
 	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// An Enumeration is the systematic search of one test, which precedes its random runs.
-type Enumeration interface {
-	// Continue does the next part of it, and begins nothing new after a moment.
-	Continue(ctx context.Context, until time.Time) Enumerated
-	Orders() Orders
+// Enumeration is what a Suite gets for its systematic search, which precedes the random runs.
+type Enumeration struct {
+	Base       uint64
+	Seeds      int
+	Until      time.Time // nothing new begins after it
+	Parallel   int       // the number of calls that InParallel makes at once
+	InParallel func(count int, do func(i int))
+	Report     func(Enumerated) // safe for concurrent use
 }
 
-// Enumerated is the result of a part of an Enumeration.
+// Enumerated is the progress of one test in an Enumeration.
 type Enumerated struct {
-	Found      []explore.Found
-	Assertions []overlay.Assertion
-	More       bool
+	Test   run.Test // with the limits of its runs
+	Orders Orders
+	Found  []explore.Found // since the last report
+	Passed int             // the number of random runs that have passed since then
+	Seen   run.Baseline    // has only assertions, notes, warnings and a remedy
 }
 
 // Orders says how far an Enumeration has come.
@@ -31,66 +36,56 @@ type Orders struct {
 	All   bool   `json:"all"`
 	Bound string `json:"bound,omitempty"` // why these are not all
 	// NeverMet says that the service seems to have one worker, so that no number of runs is enough.
-	NeverMet   bool `json:"never_met,omitempty"`
-	SharesData bool `json:"-"`
+	NeverMet bool `json:"never_met,omitempty"`
+	// RunsLeft is how many random runs follow if these are all, for the races that no order has.
+	RunsLeft int `json:"-"`
 }
 
-// randomRuns returns how many of its random runs a test still gets, for the races that no order has.
-func (o Orders) randomRuns(seeds int) int {
-	switch {
-	case !o.All:
-		return seeds
-	case !o.SharesData:
-		return seeds / 100
-	}
-	return (seeds + 9) / 10
-}
-
-// enumerate continues the enumerations of tests in rounds, so that each gets its likeliest orders before any gets all.
-func (s *scheduler) enumerate(tests []Searched, limit time.Duration) {
-	began, all := time.Now(), map[int]Enumeration{}
-	var open []int
-	for i, t := range tests {
-		if e := s.env.Suite.Enumerate(t.Test); e != nil {
-			all[i], open = e, append(open, i)
-		}
-	}
-	var mu sync.Mutex // guards open, parts, the roster and the watch
-	for parts := 0; len(open) > 0; {
-		round := slices.Sorted(slices.Values(open))
-		open = nil
-		inParallel(s.env.Parallel, len(round), func(i int) {
-			if time.Since(began) >= limit || s.env.ctx.Err() != nil {
-				return
-			}
-			part := all[round[i]].Continue(s.env.ctx, began.Add(limit))
+// enumerate runs the systematic search. It returns the tests that still get random runs, the incomplete ones first.
+func (s *scheduler) enumerate(tests []run.Test) []run.Test {
+	began := time.Now()
+	var mu sync.Mutex // guards the roster and the watch
+	s.env.Suite.Enumerate(s.env.ctx, tests, Enumeration{
+		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.left() * 9 / 10),
+		Parallel:   cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0)),
+		InParallel: func(count int, do func(int)) { inParallel(s.env.Parallel, count, do) },
+		Report: func(part Enumerated) {
 			mu.Lock()
 			defer mu.Unlock()
-			if part.More {
-				open = append(open, round[i])
-			}
-			parts++
-			s.noteEnumerated(tests[round[i]].Test.ScenarioName(), part)
-			s.watch.progress("orders have run in %s", textfmt.Plural(parts, "cluster"))
-		})
-	}
-	for i, e := range all {
-		s.roster.orders[tests[i].Test.ScenarioName()], tests[i].orders = e.Orders(), e.Orders()
-	}
+			s.noteEnumerated(part)
+			s.watch.progress("orders of %s have run", textfmt.Plural(len(s.roster.orders), s.env.traits.Noun))
+		},
+	})
 	s.took += time.Since(began)
+	var incomplete, complete []run.Test
+	for _, t := range tests {
+		switch o := s.roster.orders[t.ScenarioName()]; {
+		case !o.All:
+			incomplete = append(incomplete, t)
+		case o.RunsLeft > 0:
+			complete = append(complete, t)
+		default:
+			s.roster.admitWithoutRuns(t)
+		}
+	}
+	return append(incomplete, complete...)
 }
 
-func (s *scheduler) noteEnumerated(scenario string, part Enumerated) {
-	s.roster.tally.Add(part.Assertions)
-	s.roster.enumerated[scenario] = append(s.roster.enumerated[scenario], part.Found...)
-	if len(part.Found) == 0 { // A merge of shards takes a test without any run for one that was not searched.
+func (s *scheduler) noteEnumerated(part Enumerated) {
+	r, scenario := s.roster, part.Test.ScenarioName()
+	r.noteSeen(part.Test, part.Seen)
+	r.passed[scenario] += part.Passed
+	for range part.Passed {
+		s.watch.saw(explore.Ran{Scenario: scenario})
+	}
+	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
+	r.enumerated[scenario] = append(r.enumerated[scenario], part.Found...)
+	// A merge of shards takes a test without any run for one that was not searched.
+	if len(part.Found)+part.Passed == 0 && part.Orders.Count > 0 {
 		s.env.Recorder.Saw(explore.Ran{Scenario: scenario})
 	}
 	for _, found := range part.Found {
 		s.env.Recorder.Saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
-		first := s.roster.examined[scenario].Found
-		if first == nil || !first.Outcome.Failure.Same(found.Outcome.Failure) {
-			s.watch.newFailure(scenario, found)
-		}
+		s.watch.newFailure(scenario, found)
 	}
 }

@@ -25,6 +25,7 @@ type roster struct {
 	examined     map[string]run.Baseline    // their baselines
 	orders       map[string]Orders          // how far their enumerations have come
 	enumerated   map[string][]explore.Found // what these have found
+	passed       map[string]int             // see Enumerated
 	reports      []Report                   // their searches
 	tally        assertions.Tally
 	accounted    []Searchable // the tests whose outcome is known
@@ -73,24 +74,16 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 	r.env.printf("%s", r.build.localhost.Notices())
 	for _, c := range examined {
 		test, b := c.test, *c.baseline
-		r.tally.Add(b.Assertions)
-		if len(b.Notes) > 0 {
-			r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(),
-				strings.Join(slices.Compact(slices.Clone(b.Notes)), ", "))
-		}
-		for _, warning := range b.Warnings {
-			r.sayOnce(warning, "warning: "+warning)
-		}
+		r.noteSeen(test, b)
 		if b.Obstacle == run.AlwaysFails {
 			b = r.judgeBroken(test, b)
 		}
-		if b.Obstacle != run.NoObstacle {
+		if b.Obstacle != run.NoObstacle && len(r.enumerated[test.ScenarioName()]) > 0 {
+			r.admitWithoutRuns(test)
+			continue
+		} else if b.Obstacle != run.NoObstacle {
 			r.obstructed(test, b)
 			continue
-		}
-		if b.Remedy != "" && len(b.Skipped) == 0 { // The test passes although it has not found its server.
-			r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
-				test.ScenarioName(), b.Remedy))
 		}
 		test = b.Configure(test)
 		// A test that is known to fail under go test does not do so because of a goroutine that it leaves behind.
@@ -98,12 +91,33 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
-			r.reports = append(r.reports, Report{Report: explore.Report{Scenario: name}})
+			r.admitWithoutRuns(test)
 			continue
 		}
-		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before, Orders{}})
+		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before, r.orders[name]})
 	}
 	return searched
+}
+
+// noteSeen counts the assertions of a baseline, and prints its warnings.
+func (r *roster) noteSeen(test run.Test, b run.Baseline) {
+	r.tally.Add(b.Assertions)
+	if len(b.Notes) > 0 {
+		r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(),
+			strings.Join(slices.Compact(slices.Clone(b.Notes)), ", "))
+	}
+	for _, warning := range b.Warnings {
+		r.sayOnce(warning, "warning: "+warning)
+	}
+	if b.Obstacle == run.NoObstacle && b.Remedy != "" && len(b.Skipped) == 0 { // It passes without its server.
+		r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
+			test.ScenarioName(), b.Remedy))
+	}
+}
+
+// admitWithoutRuns lets a test count with what its baseline or its enumeration has shown.
+func (r *roster) admitWithoutRuns(test run.Test) {
+	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
 }
 
 // sayOnce prints a line, unless an earlier one had its topic.
@@ -273,6 +287,10 @@ func (r *roster) excuseSkips() bool {
 
 // unexamined accounts for a test whose first runs have not ended.
 func (r *roster) unexamined(c *candidate) {
+	if name := c.test.ScenarioName(); r.orders[name].Count+len(r.enumerated[name]) > 0 {
+		r.admitWithoutRuns(c.test)
+		return
+	}
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
 	if r.env.ctx.Err() != nil {
 		test.Reason = "the search was interrupted"
@@ -287,6 +305,7 @@ func (r *roster) unexamined(c *candidate) {
 // its enumeration, which replace those of random runs.
 func (r *roster) account(report *Report) {
 	baseline := r.examined[report.Scenario]
+	report.Runs += r.passed[report.Scenario]
 	unseeded := r.enumerated[report.Scenario]
 	if baseline.Found != nil {
 		unseeded = append([]explore.Found{*baseline.Found}, unseeded...)

@@ -48,7 +48,7 @@ func (s *scheduler) searchTests(all []run.Test) error {
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
 	s.watch.settleKnown(all)
-	waiting := s.candidates(all)
+	waiting := s.candidates(s.enumerate(all))
 	for first := true; len(waiting) > 0 && (first || s.left() > 0); first = false {
 		s.examine(waiting, first)
 		if s.env.ctx.Err() != nil {
@@ -69,13 +69,11 @@ func (s *scheduler) searchTests(all []run.Test) error {
 		untried := len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
 		untried += min(len(parts), max(len(searched), subtestShares))
 		limit := s.left()
-		if first {
+		if first && len(s.roster.orders) == 0 {
 			limit = max(limit, s.env.For/4)
 		}
 		limit = limit * time.Duration(len(searched)) / time.Duration(max(len(searched)+untried, 1))
-		until := time.Now().Add(limit)
-		s.enumerate(searched, limit*3/4)
-		if err := s.search(searched, max(time.Until(until), time.Millisecond)); err != nil {
+		if err := s.search(searched, max(limit, time.Millisecond)); err != nil {
 			return err
 		}
 		waiting = slices.DeleteFunc(append(waiting, parts...), func(c *candidate) bool {
@@ -235,7 +233,7 @@ func (s *scheduler) examine(tests []*candidate, first bool) {
 				b := c.test.Examine(s.env.ctx, limit)
 				c.baseline, c.limit = &b, limit
 				ran.Store(true)
-				s.watch.sawBaseline(b)
+				s.watch.sawBaseline(c.test, b)
 			}
 		})
 	}

@@ -26,8 +26,8 @@ type Suite interface {
 	Open(ctx context.Context, b *Build, file explore.File) error
 	// Arguments returns those of the command that searches packages, with flags that each have a space in front.
 	Arguments(packages, flags string) string
-	// Enumerate returns the systematic search of an examined test, or nil if it has none.
-	Enumerate(t run.Test) Enumeration
+	// Enumerate runs the systematic search of those tests that have one, before they are examined.
+	Enumerate(ctx context.Context, tests []run.Test, e Enumeration)
 	// IsEnumerated reports whether such a search has made the choices of a run. They need no shrinking.
 	IsEnumerated(choices explore.Choices) bool
 	// Describe adds what only the suite knows to a finding.
@@ -100,7 +100,7 @@ func (GoTests) Open(_ context.Context, b *Build, file explore.File) error {
 func (GoTests) Arguments(packages, flags string) string { return strings.TrimSpace(packages + flags) }
 
 // Enumerate implements Suite.
-func (GoTests) Enumerate(run.Test) Enumeration { return nil }
+func (GoTests) Enumerate(context.Context, []run.Test, Enumeration) {}
 
 // IsEnumerated implements Suite.
 func (GoTests) IsEnumerated(explore.Choices) bool { return false }

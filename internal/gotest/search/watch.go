@@ -44,13 +44,13 @@ func (w *searchWatch) progress(format string, args ...any) {
 func (w *searchWatch) elapsed() time.Duration { return time.Since(w.started).Round(time.Second) }
 
 // sawBaseline is called when the first runs of a test have ended.
-func (w *searchWatch) sawBaseline(b run.Baseline) {
+func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.baselines++
 	switch {
 	case !w.env.traits.ShowsFirstRuns:
-	case b.Found != nil:
+	case b.Found != nil && !w.noticed[test.Package.Path+" "+b.Found.Outcome.Failure.Key]:
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s\n", w.elapsed(), b.Found.Outcome.Failure.Key)
 	default:
 		w.progress("the first runs of %s are done", textfmt.Plural(w.baselines, w.env.traits.Noun))

@@ -19,32 +19,27 @@ import (
 
 var ordering = equivalence.Ordering(os.Getenv(journey.OrderingVariable))
 
-// groupTest is the test of a group. It implements equivalence.Reporter.
+// groupTest is the test of a group, or of several in one cluster. It implements equivalence.Reporter.
 type groupTest struct {
 	*testing.T
 	spec   journey.Spec
-	group  journey.Group
+	groups []journey.Group
+	group  journey.Group // the current one
 	script journey.Script
 
 	// The other fields belong to the latest start of the service.
 	service  *service
-	user     *user
+	common   *user    // as it is after the steps that prepare all groups
+	needs    []string // the steps that were sent since
+	user     *user    // as it is after those
 	requests []load.Target
 }
 
-// check runs a group once.
-func check(t *testing.T, spec journey.Spec, g journey.Group) {
-	script, err := spec.Journeys.Script(g)
-	if err != nil {
-		t.Fatal(err)
-	}
-	test := &groupTest{T: t, spec: spec, group: g, script: script}
-	var requests []cluster.Request
-	for i, step := range script.Steps {
-		requests = append(requests, cluster.Request{Name: step.String(), Send: func() (string, error) {
-			return test.user.sendInGroup(test.requests[i], test.service.routes[i%len(test.service.routes)])
-		}})
-	}
+// check runs groups once.
+func check(t *testing.T, spec journey.Spec, groups []journey.Group) {
+	test, g := &groupTest{T: t, spec: spec, groups: groups}, groups[0]
+	test.group, test.script = g, test.scriptOf(g)
+	requests := test.Requests()
 	onPostgres := func(c *cluster.Cluster) *cluster.Postgres { return test.start(c).postgres }
 	onMySQL := func(c *cluster.Cluster) *cluster.MySQL { return test.start(c).mysql }
 	hasMySQL := slices.ContainsFunc(spec.Servers, func(s journey.Server) bool { return s.Kind == control.MySQL })
@@ -60,18 +55,73 @@ func check(t *testing.T, spec journey.Spec, g journey.Group) {
 	}
 }
 
-// start starts the service, and sends the steps that lead to the state of the group.
-func (t *groupTest) start(c *cluster.Cluster) *service {
-	t.service = startService(t, c, t.spec)
-	var err error
-	if t.user, err = t.service.play(t.script.Journeys, func() {}, func(bool) {}); err == nil {
-		t.requests, err = t.user.FillAll(t.script.Steps)
-	}
+func (t *groupTest) scriptOf(g journey.Group) journey.Script {
+	script, err := t.spec.Journeys.Script(g)
 	if err != nil {
-		t.skip("before its requests, " + err.Error())
+		t.Fatal(err)
+	}
+	return script
+}
+
+// Requests returns those of the current group.
+func (t *groupTest) Requests() (requests []cluster.Request) {
+	for i, step := range t.script.Steps {
+		requests = append(requests, cluster.Request{Name: step.String(), Send: func() (string, error) {
+			return t.user.sendInGroup(t.requests[i], t.service.routes[i%len(t.service.routes)])
+		}})
+	}
+	return requests
+}
+
+// start starts the service, and sends the steps that lead to the state of the group. If there are several groups, it
+// leaves out their Needs.
+func (t *groupTest) start(c *cluster.Cluster) *service {
+	g := t.group
+	if len(t.groups) > 1 {
+		g.Needs = nil
+	}
+	t.service = startService(t, c, t.spec)
+	u, err := t.service.play(t.scriptOf(g).Journeys, func() {}, func(bool) {})
+	t.requirePrepared(err)
+	t.common, t.user, t.needs = u, u, g.Needs
+	if len(t.groups) == 1 {
+		t.fillRequests()
 	}
 	return t.service
 }
+
+// SelectGroup makes a group the current one. prepare sends its Needs, and is nil if they have been sent.
+func (t *groupTest) SelectGroup(number int) (prepare func()) {
+	t.group, t.script = t.groups[number], t.scriptOf(t.groups[number])
+	if slices.Equal(t.needs, t.group.Needs) {
+		t.fillRequests()
+		return nil
+	}
+	return func() {
+		t.user, t.needs = t.common.clone(), t.group.Needs
+		steps := t.script.Preparation()
+		for _, step := range steps[len(steps)-len(t.needs):] {
+			t.requirePrepared(t.service.take(t.user, step))
+		}
+		t.fillRequests()
+	}
+}
+
+// fillRequests uses a copy of the user, so that generated values do not depend on the groups before this one.
+func (t *groupTest) fillRequests() {
+	requests, err := t.user.Clone().FillAll(t.script.Steps)
+	t.requirePrepared(err)
+	t.requests = requests
+}
+
+func (t *groupTest) requirePrepared(err error) {
+	if err != nil {
+		t.skip("before its requests, " + err.Error())
+	}
+}
+
+// AreCopies implements equivalence.Reporter.
+func (t *groupTest) AreCopies() bool { return t.group.AreCopies() && t.spec.Settings.Instances == 1 }
 
 // StandIns implements equivalence.Reporter. After a fault, a correct service may have to repeat a call.
 func (t *groupTest) StandIns() (hosts, ignored []string) {
@@ -106,18 +156,18 @@ func (t *groupTest) Report(v equivalence.Verdict, description string) {
 func (*groupTest) Ordering() equivalence.Ordering { return ordering }
 
 // Judge implements equivalence.Reporter.
-func (t *groupTest) Judge(v equivalence.Verdict) control.Judgement {
-	rank, isFinding := rankOf(v)
-	switch {
+func (t *groupTest) Judge(v equivalence.Verdict, random []string) (j control.Judgement) {
+	responses := t.spec.Settings.Responses
+	j.Random = slices.DeleteFunc(random, func(s string) bool { return s == equivalence.ResponsePlace && !responses })
+	switch rank, isFinding := rankOf(v); {
 	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.NoEffect && t.mayCancelOut():
-		return control.Judgement{Equal: true, Unchecked: v.Throttled}
+		j.Equal, j.Unchecked = true, v.Throttled
 	case !isFinding:
-		return control.Judgement{Unchecked: true}
-	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
-		count(t.group.Key(rank))
-		return control.Judgement{}
+		j.Unchecked = true
+	case rank != journey.ResponsesDiffer || responses:
+		j.Key = t.group.Key(rank, findingOf(rank, v).Places...)
 	}
-	return control.Judgement{Key: t.group.Key(rank, findingOf(rank, v).Places...)}
+	return j
 }
 
 func findingOf(rank journey.Rank, v equivalence.Verdict) journey.Verdict {
@@ -131,7 +181,7 @@ func findingOf(rank journey.Rank, v equivalence.Verdict) journey.Verdict {
 // mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
 // write, and all data is compared, so a race between them would show.
 func (t *groupTest) mayCancelOut() bool {
-	return !t.group.Retries() && t.group.Steps[0] != t.group.Steps[1] && len(t.spec.Settings.Ignore) == 0
+	return !t.group.Retries() && !t.group.AreCopies() && len(t.spec.Settings.Ignore) == 0
 }
 
 // skip ends a run that has checked nothing. If that is the run without delays, the group counts as not searched.

@@ -26,28 +26,28 @@ func main() {
 		respondOK()
 	}
 	var spec journey.Spec
-	var group *journey.Group
+	var groups []journey.Group
 	text, err := os.ReadFile(os.Getenv(journey.SpecVariable))
 	if err == nil {
 		err = cmp.Or(json.Unmarshal(text, &spec),
-			json.Unmarshal([]byte(cmp.Or(os.Getenv(journey.GroupVariable), "null")), &group),
+			json.Unmarshal([]byte(cmp.Or(os.Getenv(journey.GroupVariable), "null")), &groups),
 			os.Unsetenv(journey.SpecVariable), os.Unsetenv(journey.GroupVariable)) // The service inherits the rest.
 	}
 	if err != nil {
 		log.Fatalf("this program is run by windtunnel races: %v", err)
 	}
-	testing.Main(regexp.MatchString, testsOf(spec, group), nil, nil)
+	testing.Main(regexp.MatchString, testsOf(spec, groups), nil, nil)
 }
 
-func testsOf(spec journey.Spec, g *journey.Group) (tests []testing.InternalTest) {
+func testsOf(spec journey.Spec, groups []journey.Group) (tests []testing.InternalTest) {
 	add := func(name string, run func(*testing.T)) {
 		tests = append(tests, testing.InternalTest{Name: name, F: func(t *testing.T) {
 			records.Exempt(true) // Only the service is delayed.
 			run(t)
 		}})
 	}
-	if g != nil {
-		add(g.Name(), func(t *testing.T) { check(t, spec, *g) })
+	if groups != nil {
+		add(groups[0].Name(), func(t *testing.T) { check(t, spec, groups) })
 		return tests
 	}
 	for _, j := range spec.Journeys {

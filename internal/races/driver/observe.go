@@ -54,8 +54,8 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 			_, _ = u.sendInGroup(request, s.routes[0])
 			ended.Store(true)
 		}()
+		time.Sleep(settleTime / 2) // One worker of several may accept both connections if they arrive together.
 	}
-	time.Sleep(settleTime)
 	if !ended.Load() {
 		records.Resumed.Send(step.ID, "")
 	}

@@ -102,14 +102,15 @@ func awaitListener(node, address string) (ip string, err error) {
 	const maxStart, interval = 2 * time.Minute, 100 * time.Millisecond
 	_, port, _ := net.SplitHostPort(address) // The command has checked it.
 	for deadline := time.Now().Add(maxStart); time.Now().Before(deadline); time.Sleep(interval) {
-		if conn, err := net.DialTimeout("tcp", net.JoinHostPort(node, port), maxStart); err == nil {
+		var conn net.Conn
+		if conn, err = net.DialTimeout("tcp", net.JoinHostPort(node, port), settleTime); err == nil {
 			ip, _, err = net.SplitHostPort(conn.RemoteAddr().String())
 			conn.Close()
 			return ip, err
 		}
 	}
-	return "", fmt.Errorf("the service accepts no connection on port %s within %v: it must listen on the port of the "+
-		"journey's target, and on all interfaces, as with :%[1]s and not 127.0.0.1:%[1]s", port, maxStart)
+	return "", fmt.Errorf("the service accepts no connection on port %s within %v (%w): it must listen on the port of "+
+		"the journey's target", port, maxStart, err)
 }
 
 // settleTime follows each step that is sent alone, for the work that the service does after its response.
@@ -126,15 +127,22 @@ func (s *service) play(journeys journey.Journeys, begins func(), sent func(newCo
 			begins()
 		}
 		for _, step := range j.Steps {
-			cookies := u.cookies.names()
-			if err := u.take(step, s.routes[0]); err != nil {
-				return nil, fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))
+			before := u.cookies
+			if err := s.take(u, step); err != nil {
+				return nil, err
 			}
-			time.Sleep(max(settleTime, step.Pause))
 			if isLast {
-				sent(u.cookies.names() > cookies)
+				sent(u.cookies.names() > before.names() || step.IsLogin() && len(u.cookies) > len(before))
 			}
 		}
 	}
 	return u, nil
+}
+
+func (s *service) take(u *user, step journey.Step) error {
+	if err := u.take(step, s.routes[0]); err != nil {
+		return fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))
+	}
+	time.Sleep(max(settleTime, step.Pause))
+	return nil
 }

@@ -31,6 +31,8 @@ func newUser(j journey.Journey, shared map[string]load.Value) *user {
 	return &user{Scope: journey.NewScope(j, shared), secrets: j.Secrets}
 }
 
+func (u *user) clone() *user { return &user{u.Clone(), slices.Clone(u.cookies), u.secrets} }
+
 func (u *user) mask(text string) string { return load.Target{Secrets: u.secrets}.Mask(text) }
 
 // take sends a step that must pass its checks, and keeps its values and cookies.
@@ -44,11 +46,7 @@ func (u *user) take(step journey.Step, route string) error {
 		return err
 	}
 	if answer.Outcome != stats.OK {
-		text := u.mask(textOf(answer)) // A secret that is cut off would not be recognized.
-		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
-			text = visibleText(text)
-		}
-		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", text, answer.Cause), ", "))
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", u.errorText(answer), answer.Cause), ", "))
 	}
 	u.NoteStatus(step, answer.Status)
 	extractor, err := loadhttp.NewExtractor(request.Provide)
@@ -72,11 +70,18 @@ func (u *user) sendInGroup(request load.Target, route string) (response string, 
 	} else if err != nil {
 		return "", errors.New(u.mask(err.Error()))
 	}
-	text := u.mask(textOf(answer))
 	if code := answer.Status; code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500 {
-		return "", statusError{"status " + text, code}
+		return "", statusError{"status " + u.errorText(answer), code}
 	}
-	return text, nil
+	return u.mask(textOf(answer)), nil
+}
+
+func (u *user) errorText(a loadhttp.Answer) string {
+	text := u.mask(textOf(a)) // A secret that is cut off would not be recognized.
+	if strings.Contains(a.Header.Get("Content-Type"), "html") {
+		return visibleText(text)
+	}
+	return text
 }
 
 // statusError is a response whose status makes it an error.

@@ -112,6 +112,7 @@ var (
 	sessionVerbs = wordsOf("begin start commit end abort rollback savepoint release show reset use deallocate discard")
 	// opaqueWords run SQL that is not known, or change a table for others before the commit.
 	opaqueWords     = wordsOf("execute truncate alter drop refresh dblink dblink_exec query_to_xml")
+	createIfMissing = wordsOf("create table if not exists")
 	serverFunctions = wordsOf("nextval setval get_lock release_lock release_all_locks is_free_lock is_used_lock")
 )
 
@@ -148,7 +149,7 @@ type use struct {
 
 func (x *expansion) addStatement(w words) {
 	switch {
-	case len(w) == 0:
+	case len(w) == 0, x.createsExistingTable(w):
 	case sessionVerbs.has(w[0]), w[0] == "set" && !w.has("select", "global"):
 		x.seesData = x.seesData || w.has("snapshot")
 		x.touchesLocks = x.touchesLocks || w.has("to", "chain") && w[0] != "set" || w.has("constraints")
@@ -162,6 +163,12 @@ func (x *expansion) addStatement(w words) {
 	default:
 		x.seesData, x.Footprint[everything] = true, Write
 	}
+}
+
+// createsExistingTable reports whether a statement does nothing. Some services check their schema so in each request.
+func (x *expansion) createsExistingTable(w words) bool {
+	n := len(createIfMissing)
+	return len(w) > n && slices.Equal(w[:n], createIfMissing) && x.catalog[w[n]] != nil && !w.has("select")
 }
 
 // addSource adds what SQL does to each of its names, and what its caller does to them.

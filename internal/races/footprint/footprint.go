@@ -75,6 +75,13 @@ func (f Footprint) Named() Footprint {
 // Writes reports whether the footprint conflicts with a copy of itself.
 func (f Footprint) Writes() bool { return f.Conflicts(f) }
 
+// Changes reports whether the footprint publishes or locks a table of another one.
+func (f Footprint) Changes(other Footprint) bool {
+	written := maps.Clone(f)
+	maps.DeleteFunc(written, func(_ string, mode Mode) bool { return mode == Read })
+	return written.Conflicts(other)
+}
+
 // MayWaitFor reports whether a statement may be blocked by a session whose transaction has some locks.
 func (f Footprint) MayWaitFor(locks Footprint) bool { return f[server] != 0 || f.Conflicts(locks) }
 

@@ -24,6 +24,9 @@ type Group struct {
 // Retries reports whether the group repeats one step under faults.
 func (g Group) Retries() bool { return len(g.Steps) == 1 }
 
+// AreCopies reports whether the group sends one request several times, with the same values.
+func (g Group) AreCopies() bool { return !g.Retries() && g.Steps[0] == g.Steps[1] }
+
 // Name returns the name of the group's test, such as "deposit,transfer" or "charge:retry".
 func (g Group) Name() string {
 	if g.Retries() {
@@ -32,9 +35,9 @@ func (g Group) Name() string {
 	return strings.Join(g.Steps, ",")
 }
 
-// Variable returns the group as an environment variable of the driver, NAME=VALUE.
-func (g Group) Variable() string {
-	text, _ := json.Marshal(g) // Strings cannot fail.
+// Variable returns groups as an environment variable of the driver, NAME=VALUE.
+func Variable(groups ...Group) string {
+	text, _ := json.Marshal(groups) // Strings cannot fail.
 	return GroupVariable + "=" + string(text)
 }
 
@@ -57,6 +60,9 @@ type Script struct {
 	Journeys Journeys
 	Steps    []Step
 }
+
+// Preparation returns the steps of the group's own journey that are sent before it.
+func (s Script) Preparation() []Step { return s.Journeys[len(s.Journeys)-1].Steps }
 
 // Whole returns the script that sends all steps of a journey, and has no group.
 func (all Journeys) Whole(j Journey) (s Script) {

@@ -3,6 +3,7 @@ package journey
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"regexp"
@@ -218,6 +219,13 @@ func NewScope(j Journey, shared map[string]load.Value) *Scope {
 		s.values[v.Name], _ = v.Define(s.lookup) // A name without a value stays a placeholder.
 	}
 	return s
+}
+
+// Clone returns a scope that continues independently.
+func (s *Scope) Clone() *Scope {
+	clone := *s
+	clone.values, clone.shared, clone.responses = maps.Clone(s.values), maps.Clone(s.shared), slices.Clone(s.responses)
+	return &clone
 }
 
 // Provide adds a value from the response to a step.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
@@ -14,7 +16,7 @@ import (
 type Effect struct {
 	Statements []dbwire.Statement
 	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
-	NewCookie  bool // NewCookie says that the response has set a cookie that the user did not have.
+	NewCookie  bool // NewCookie says that the response has set a new cookie, or any at a login.
 }
 
 // Plan is the groups of a journey.
@@ -158,8 +160,12 @@ func (j Journey) group(c candidate, all []footprint, episodes []episode, copies 
 		return g
 	}
 	needed := maps.Clone(all[c.second].uses)
-	for i := c.first + 1; i < c.second; i++ {
-		if !all[i].uses[c.first] && !endsBetween(episodes, i, c.second) && all[i].createsRowsOf(all[c.second]) {
+	for i := c.second - 1; i > c.first; i-- {
+		createsRows := all[i].createsRowsOf(all[c.second])
+		for later := range needed { // A login needs its account.
+			createsRows = createsRows || later > i && j.Steps[later].IsLogin() && all[i].createsRowsOf(all[later])
+		}
+		if !all[i].uses[c.first] && !endsBetween(episodes, i, c.second) && createsRows {
 			needed[i] = true
 			maps.Copy(needed, all[i].uses)
 		}
@@ -191,13 +197,17 @@ func (j Journey) footprints(effects []Effect) []footprint {
 		f.statements = slices.DeleteFunc(slices.Clone(effects[i].Statements), func(s dbwire.Statement) bool {
 			return bookkeeping[Shape(s.Text)]
 		})
-		isSafe := slices.Contains([]string{"GET", "HEAD", "OPTIONS"}, step.Request.Method)
+		isSafe := step.isSafe()
 		f.opaque = effects[i].Wrote && !isSafe && !slices.ContainsFunc(f.statements, isWrite)
 		f.writes = f.opaque || slices.ContainsFunc(f.statements, isWrite)
 		f.mayWrite = f.writes || !isSafe
 		providers := map[int]bool{}
 		for _, name := range step.Request.IterationPlaceholders() {
 			providers[j.provider(i, name)] = true
+		}
+		// The page after a form shows the ID of what that has created.
+		if isSafe && i > 0 && slices.ContainsFunc(step.Request.Provide, isID) && all[i-1].createsRowsOf(f) {
+			providers[i-1] = true
 		}
 		// An administrator who locks an account needs no cookie of its login, and may race with that.
 		needsCookies := !slices.ContainsFunc(step.Request.Headers, isAuthorization)
@@ -214,8 +224,8 @@ func (j Journey) footprints(effects []Effect) []footprint {
 
 // bookkeeping returns the shapes of the writes that most routes have, such as that of the time of the last login.
 func (j Journey) bookkeeping(effects []Effect) map[string]bool {
-	const minRoutes = 4
-	all, routesOf := map[string]bool{}, map[string]map[string]bool{}
+	const minRoutes, minSafeRoutes = 4, 3
+	all, routesOf := map[string]bool{}, map[string]map[string]bool{} // with true for the safe ones
 	for i, step := range j.Steps {
 		all[step.route()] = true
 		for _, s := range effects[i].Statements {
@@ -223,16 +233,23 @@ func (j Journey) bookkeeping(effects []Effect) map[string]bool {
 				if routesOf[shape] == nil {
 					routesOf[shape] = map[string]bool{}
 				}
-				routesOf[shape][step.route()] = true
+				routesOf[shape][step.route()] = step.isSafe()
 			}
 		}
 	}
 	common := map[string]bool{}
 	for shape, routes := range routesOf {
-		common[shape] = len(routes) >= minRoutes && 4*len(routes) > 3*len(all)
+		count := len(routes)
+		maps.DeleteFunc(routes, func(_ string, isSafe bool) bool { return !isSafe })
+		// The pages before a login lack such a write.
+		common[shape] = count >= minRoutes && (4*count > 3*len(all) || 2*count > len(all) && len(routes) >= minSafeRoutes)
 	}
 	return common
 }
+
+var idName = regexp.MustCompile(`(^id|_id|I[dD])(-\d+)?$`)
+
+func isID(p load.Provide) bool { return idName.MatchString(p.Name) }
 
 func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
 
@@ -284,10 +301,21 @@ var (
 // Shape returns the text of a statement without its constants.
 func Shape(statement string) string { return constant.ReplaceAllString(statement, "?") }
 
-// route returns the method and the path of a step, without the parts that look like IDs.
+// route returns the method and the path of a step, without the parts that look like IDs. Words in the query count if
+// they select the handler.
 func (s Step) route() string {
-	return s.Request.Method + " " + pathVariable.ReplaceAllString(s.withoutQuery(), "*")
+	path := pathVariable.ReplaceAllString(s.withoutQuery(), "*")
+	return strings.Join(append([]string{s.Request.Method, path}, urlroute.Selectors(s.Path())...), " ")
 }
+
+func (s Step) isSafe() bool {
+	return slices.Contains([]string{"GET", "HEAD", "OPTIONS"}, s.Request.Method)
+}
+
+var loginRoute = regexp.MustCompile(`(?i)^POST .*\b((log|sign)[-_]?in|sessions?)/?$`)
+
+// IsLogin reports whether the route of the step is named like one that begins a session.
+func (s Step) IsLogin() bool { return loginRoute.MatchString(s.route()) }
 
 func (s Step) withoutQuery() string {
 	path, _, _ := strings.Cut(s.Path(), "?")

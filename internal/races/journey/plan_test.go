@@ -254,3 +254,29 @@ func TestCurlEncodesValuesAndStopsAtAFailedStep(t *testing.T) {
 		require.Contains(t, script.Curl("it", "t.c"), want)
 	}
 }
+
+func TestPlanOfAJourneyThroughForms(t *testing.T) {
+	page := func(name string, provides ...string) load.Step {
+		s := step(name, "/?action="+name, provides...)
+		s.Target.Method = "GET"
+		return s
+	}
+	form := func(name, query string) load.Step { return step(name, "/?action="+name+query) }
+	const seen = "UPDATE visits"
+	login := effect("SELECT users")
+	login.NewCookie = true
+	j := journeysOf(t, form("contact", ""), form("register", ""), form("login", ""), page("home"), page("new"),
+		form("save", ""), page("board", "task_id"), form("close", "&id=${task_id}"))[0]
+	plan := j.Plan([]Effect{
+		effect("INSERT mails"), effect("INSERT users"), login, effect(seen), effect(seen),
+		effect(seen, "INSERT tasks"), effect(seen, "SELECT tasks"), effect(seen, "UPDATE tasks"),
+	}, Settings{Copies: 2})
+	require.Equal(t, 4, plan.Writers, "a page that notes a visit does not write")
+	require.Zero(t, plan.Similar, "the query has the route")
+	needs := map[string][]string{}
+	for _, g := range plan.Groups {
+		needs[g.Name()] = g.Needs
+	}
+	require.NotContains(t, needs, "save,close", "the page between them shows the new ID")
+	require.Equal(t, []string{"register", "login"}, needs["contact,save"])
+}

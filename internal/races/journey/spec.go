@@ -11,9 +11,9 @@ import (
 // SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON.
 const SpecVariable = "WINDTUNNEL_JOURNEY"
 
-// GroupVariable is the environment variable with the driver's only test, a Group in JSON. A run so does not depend on
-// which other groups a search has. Without it, each journey is a test that is sent once, with Marks. The name of that
-// test is the ID of its first step.
+// GroupVariable is the environment variable with the driver's only test, a list of Groups in JSON that have the same
+// first step. A run so does not depend on which other groups a search has. Without it, each journey is a test that is
+// sent once, with Marks. The name of that test is the ID of its first step.
 const GroupVariable = "WINDTUNNEL_GROUP"
 
 // OrderingVariable is the environment variable with the equivalence.Ordering of the driver's group.

@@ -22,21 +22,26 @@ const (
 
 // Search is the Director that runs all orders of a group, in one cluster after another.
 //
-// The data is restored between the orders, but not the memory of the service. So each cluster begins and ends with a
-// serial order, its controls. Both must have the result of a new cluster, and the same conflicting statements.
+// The data is restored between the orders, but not the memory of the service. So in each cluster the group begins and
+// ends with a serial order, its controls. Both must have the data of the serial runs, and the same conflicting statements.
 type Search struct {
 	Requests int
 	Limit    int // the most orders that it runs
 	// Continues is asked before each order, with the number of those that this cluster has run.
-	Continues  func(runs int) bool
-	Suspects   []Suspect
-	SharesData bool // two of the requests have had conflicting statements
+	Continues func(runs int) bool
+	Suspects  []Suspect
+	// Doubtful says that something was seen that may come from the reuse of a cluster, or may affect later orders.
+	Doubtful   bool
+	Random     []string // see control.Judgement
+	SharesData bool     // two of the requests have had conflicting statements
 
 	tree           *tree // nil until the order in lockstep has run
 	bound          Bound
 	stopped        bool
 	runs, restarts int
 	touched        footprint.Footprint
+	differing      int  // the number of orders in which only responses differ
+	noisy          bool // responses differ in a control, too
 	unambiguous    bool // some order was not Trace.Ambiguous
 
 	// These belong to the current cluster.
@@ -71,6 +76,14 @@ func (s *Search) Distinct() int {
 	return s.tree.distinct
 }
 
+// Differing returns in how many orders only the responses differ from a serial run, because of the order.
+func (s *Search) Differing() int {
+	if s.noisy || s.bound == Memory {
+		return 0
+	}
+	return s.differing
+}
+
 // HasMore reports whether a further cluster would run an order.
 func (s *Search) HasMore() bool {
 	return !s.stopped && (s.tree == nil || len(s.tree.open) > 0 && s.tree.distinct < s.Limit &&
@@ -93,7 +106,9 @@ func (s *Search) Bound() Bound {
 }
 
 // Stop ends the search. An earlier bound remains, as it is the likely cause.
-func (s *Search) Stop(b Bound) { s.stopped, s.bound = true, cmp.Or(s.bound, b) }
+func (s *Search) Stop(b Bound) {
+	s.stopped, s.bound, s.Doubtful = true, cmp.Or(s.bound, b), s.Doubtful || b != TooLong
+}
 
 // Started implements Director.
 func (s *Search) Started() {
@@ -137,10 +152,16 @@ func (s *Search) Next(age time.Duration) (_ Picker, isLast bool) {
 // Judge implements Director.
 func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.noteBounds(t, j)
+	s.Random = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Random, j.Random))))
+	onlyResponses := !j.Equal && !j.Unchecked && j.Key == ""
+	if onlyResponses {
+		s.differing, s.noisy = s.differing+1, s.noisy || s.phase != exploring
+	}
 	switch {
 	case s.phase == exploring:
 		s.explore(t, j)
-	case !j.Equal || s.phase == closing && s.bound == "" && !slices.Equal(s.labels(s.opening), s.labels(t.Steps)):
+	case !j.Equal && !onlyResponses, s.phase == closing && t.Lacking,
+		s.phase == closing && s.bound == "" && !slices.Equal(s.labels(s.opening), s.labels(t.Steps)):
 		s.phase = closed
 		if s.bound == Irregular || s.bound == Unchecked {
 			s.bound = ""
@@ -156,6 +177,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 
 func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
+	s.Doubtful = s.Doubtful || t.Bound == Background || j.Unchecked
 	touched, leases := make([]footprint.Footprint, s.Requests), make([]bool, s.Requests)
 	for _, step := range t.Steps {
 		touched[step.Request] = touched[step.Request].Plus(step.Footprint.Named())
@@ -168,7 +190,8 @@ func (s *Search) noteBounds(t Trace, j control.Judgement) {
 				continue
 			}
 			s.SharesData = true
-			if step.Caveat != Timed || leases[other] {
+			// Others see all of a single statement or nothing, so only a write can come between its parts.
+			if (step.Caveat != Timed || leases[other]) && (step.Caveat != Compound || f.Changes(step.Footprint)) {
 				s.bound = cmp.Or(s.bound, step.Caveat)
 			}
 		}
@@ -207,7 +230,7 @@ func (s *Search) explore(t Trace, j control.Judgement) {
 	case s.restarts < maxRestarts:
 		s.tree, s.restarts = newTree(), s.restarts+1
 	default:
-		s.bound = Irregular
+		s.bound, s.Doubtful = Irregular, true
 	}
 }
 

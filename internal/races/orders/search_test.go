@@ -118,7 +118,7 @@ func TestADoubtRulesOutAllOrders(t *testing.T) {
 		change func(run int, t *Trace, j *control.Judgement)
 	}{
 		{TooMany, func(int, *Trace, *control.Judgement) {}},
-		{Memory, func(run int, _ *Trace, j *control.Judgement) { j.Equal = run == 1 }},
+		{Memory, func(run int, _ *Trace, j *control.Judgement) { j.Equal, j.Unchecked = run == 1, run > 1 }},
 		{Memory, func(run int, t *Trace, _ *control.Judgement) { t.Steps[3].Label = fmt.Sprint(run == 1) }},
 		{Unchecked, func(run int, _ *Trace, j *control.Judgement) { j.Unchecked = run == 3 }},
 		{Compound, func(_ int, t *Trace, _ *control.Judgement) { t.Steps[0].Caveat = Compound }},

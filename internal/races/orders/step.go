@@ -37,14 +37,17 @@ type Trace struct {
 	Overlapped bool // two requests have had statements under way at once
 	// Ambiguous says that a write which the idle service also sends has come while a request was running.
 	Ambiguous bool
+	// Lacking says that a request has so far left out a statement that it had sent in a new cluster. An earlier group
+	// may have changed the memory of the service.
+	Lacking bool
 }
 
 // A Director decides which orders a cluster runs: a Search, or a Replay.
 type Director interface {
-	// Started notes that the service has started anew.
+	// Started notes that the group begins in another cluster.
 	Started()
-	// Next returns the next order, or nil. age is the virtual time since Started. After the last order, the service is
-	// watched for work that it does later.
+	// Next returns the next order, or nil. age is that of the cluster, in virtual time. After the last order, the
+	// service is watched for work that it does later.
 	Next(age time.Duration) (pick Picker, isLast bool)
 	// Judge takes the result of that order.
 	Judge(Trace, control.Judgement)

@@ -27,8 +27,10 @@ type conn struct {
 	decoder  *dbwire.Connection
 	open     *dbwire.Transaction // nil outside of a transaction of SQL
 	tx       footprint.Transaction
-	awaited  *dbwire.Statement // the latest statement, until it has its reply
-	exchange *exchange         // nil while replies pass
+	awaited  *dbwire.Statement   // the latest statement, until it has its reply
+	poll     *dbwire.Statement   // a periodic one, until it has its reply
+	polled   footprint.Footprint // that of poll
+	exchange *exchange           // nil while replies pass
 }
 
 // defaultIsolation stands for that of the catalog, which is read after the service has connected.
@@ -52,6 +54,9 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 		}
 	case p.Kind == shm.FrameData:
 		c.noteRequest(p.Frame)
+		if c.exchange != nil {
+			q.order.noteSender(p, c.exchange.request)
+		}
 	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
 		c.noteClose(p.At)
 		delete(q.conns, p.Conn)
@@ -116,10 +121,7 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 		e = footprint.OfCommand(c.server, s)
 	}
 	if c.q.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
-		c.q.periodic = c.q.periodic.Plus(e.Footprint)
-		if c.q.isOrdering() && e.Writes() {
-			c.q.order.Ambiguous = true
-		}
+		c.notePeriodic(s, e)
 		return
 	}
 	touched := e.Footprint
@@ -133,12 +135,27 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 		return
 	}
 	c.exchange.compound = c.exchange.compound || e.Compound
+	c.q.noteSent(c.exchange.request, s)
 	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
 	switch {
 	case isPipelined:
 		c.q.order.step().Caveat = orders.Parallel
 	case e.Lease:
 		c.q.order.step().Caveat = orders.Timed
+	}
+}
+
+// notePeriodic takes a statement that the idle service sends, too. A poll of an SQL database counts only if it finds
+// rows, or if a request may have sent it.
+func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
+	q := c.q
+	if q.isOrdering() && e.Writes() {
+		q.order.Ambiguous = true
+	}
+	if !c.log.Database.SQL || c.poll != nil || q.isOrdering() && q.order.running != nil && q.order.running.isSilent() {
+		q.periodic = q.periodic.Plus(e.Footprint)
+	} else {
+		c.poll, c.polled = s, e.Footprint
 	}
 }
 
@@ -160,6 +177,12 @@ func (c *conn) noteReply(f network.Frame) {
 	}
 	if c.open != nil {
 		c.followTransaction(f.At)
+	}
+	if s := c.poll; s != nil && s.Done != 0 {
+		c.poll = nil
+		if s.Rows > 0 || s.Failed {
+			c.q.periodic = c.q.periodic.Plus(c.polled)
+		}
 	}
 	if s := c.awaited; s != nil && s.Done != 0 {
 		c.awaited = nil
@@ -197,7 +220,7 @@ func (c *conn) noteClose(at int64) {
 // touch adds a footprint to the current step, and has the next reply held.
 func (c *conn) touch(verb string, f footprint.Footprint, at int64) {
 	switch {
-	case len(f) == 0:
+	case len(f) == 0, c.q.isSerial:
 	case !c.q.isOrdering():
 		c.q.late = c.q.late.Plus(f)
 	default:

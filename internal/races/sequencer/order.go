@@ -35,6 +35,7 @@ type order struct {
 	pick     orders.Picker
 	requests []*request
 	seen     control.Order
+	senders  map[uint64][]sender // by connection
 
 	running *request // that of the latest step, until the step is complete
 	began   int64    // when that step began
@@ -96,7 +97,7 @@ func (r *request) resume(at int64, all bool) {
 }
 
 func newOrder(clock *eventqueue.Queue, pick orders.Picker, requests int) *order {
-	o := &order{clock: clock, pick: pick}
+	o := &order{clock: clock, pick: pick, senders: map[uint64][]sender{}}
 	for range requests {
 		o.requests = append(o.requests, &request{repeated: map[string]int{}})
 	}

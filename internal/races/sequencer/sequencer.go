@@ -10,6 +10,7 @@
 package sequencer
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
@@ -19,10 +20,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/races/orders"
 )
 
-// Config describes a group.
-type Config struct {
+// Group is some requests whose orders a cluster runs.
+type Group struct {
 	Director orders.Director
 	Requests int
+	// Expected has for some of the requests what they have sent in a new cluster. See orders.Trace.Lacking.
+	Expected [][]dbwire.Statement
+}
+
+// Config describes a cluster.
+type Config struct {
+	Groups []Group
+	// Begins decides whether a group runs. age is the virtual time since the service was ready.
+	Begins   func(number int, age time.Duration) bool
 	StandIns []string           // nodes whose HTTP calls are ordered like statements
 	Idle     []dbwire.Statement // what the service sends without any request
 }
@@ -39,7 +49,11 @@ type Sequencer struct {
 	catalog   footprint.Catalog // nil until the requests are prepared
 	isolation string
 	started   int64
-	order     *order // the latest one, or nil
+	isSerial  bool // see control.BeginSerial
+
+	group  Group
+	unsent []map[string]footprint.Footprint // what is left of Group.Expected, by labelOf
+	order  *order                           // the latest one, or nil
 	// These are what the steps have touched, the statements of Config.Idle, and others between the orders.
 	ordered, periodic, late footprint.Footprint
 }
@@ -48,6 +62,7 @@ type Sequencer struct {
 func New(config Config) *Sequencer {
 	q := &Sequencer{
 		config: config, idle: map[string]bool{}, logs: map[string]*dbwire.Log{}, conns: map[uint64]*conn{},
+		group: config.Groups[0],
 	}
 	for i := range config.Idle {
 		q.idle[shapeOf(&config.Idle[i])] = true
@@ -63,12 +78,20 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 		return false
 	case control.SetCatalog:
 		q.catalog, q.isolation, q.started = footprint.NewCatalog(r.Catalog.Definitions), r.Catalog.Isolation, clock.Now
-		q.config.Director.Started()
+		respond(control.Reply{})
+	case control.BeginGroup:
+		begins := q.config.Begins(r.Number, time.Duration(clock.Now-q.started))
+		if begins {
+			q.beginGroup(q.config.Groups[r.Number])
+		}
+		respond(control.Reply{Absent: !begins})
+	case control.BeginSerial, control.EndSerial:
+		q.isSerial = r.Action == control.BeginSerial
 		respond(control.Reply{})
 	case control.BeginOrder:
-		pick, isLast := q.config.Director.Next(time.Duration(clock.Now - q.started))
+		pick, isLast := q.group.Director.Next(time.Duration(clock.Now - q.started))
 		if pick != nil {
-			q.order = newOrder(clock, pick, q.config.Requests)
+			q.order = newOrder(clock, pick, q.group.Requests)
 			q.order.seen.Settles = isLast
 		}
 		respond(control.Reply{Absent: pick == nil})
@@ -90,12 +113,54 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 		} else if q.hasBackgroundWork() && q.order.Bound != orders.TooLong {
 			q.order.Bound = orders.Background
 		}
-		q.config.Director.Judge(q.order.Trace, r.Judgement)
+		q.order.Lacking = q.lacksStatements()
+		q.group.Director.Judge(q.order.Trace, r.Judgement)
 		respond(control.Reply{})
 	default:
 		return false
 	}
 	return true
+}
+
+func (q *Sequencer) beginGroup(g Group) {
+	q.group, q.order, q.ordered, q.periodic, q.late, q.unsent = g, nil, nil, nil, nil, nil
+	for _, statements := range g.Expected {
+		unsent := map[string]footprint.Footprint{}
+		for i := range statements {
+			label, f := q.labelOf(&statements[i])
+			unsent[label] = f
+		}
+		q.unsent = append(q.unsent, unsent)
+	}
+	g.Director.Started()
+}
+
+// labelOf returns the verb and the tables of a statement, which do not depend on its values or its server.
+func (q *Sequencer) labelOf(s *dbwire.Statement) (string, footprint.Footprint) {
+	e := q.catalog.Of(s)
+	if s.Names == nil {
+		e = footprint.OfCommand("", s)
+	}
+	return e.Verb + " " + e.String(), e.Footprint
+}
+
+func (q *Sequencer) noteSent(r *request, s *dbwire.Statement) {
+	if i := slices.Index(q.order.requests, r); i < len(q.unsent) && len(q.unsent[i]) > 0 {
+		label, _ := q.labelOf(s)
+		delete(q.unsent[i], label)
+	}
+}
+
+// lacksStatements reports whether an expected statement that may matter has not come in any order.
+func (q *Sequencer) lacksStatements() bool {
+	for _, unsent := range q.unsent {
+		for _, f := range unsent {
+			if f.Writes() || f.Conflicts(q.ordered) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (q *Sequencer) isOrdering() bool {

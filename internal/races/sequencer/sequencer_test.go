@@ -51,14 +51,18 @@ func (w *world) run(conn int, commands string, then func()) {
 type handler func(w *world, request int, respond func())
 
 // searchOf runs the orders of two requests. The idle service sends LPOP jobs.
-func searchOf(handle handler) *orders.Search {
+func searchOf(handle handler, expected ...[]dbwire.Statement) *orders.Search {
 	s := &orders.Search{Requests: 2, Limit: 100, Continues: func(int) bool { return true }}
-	w := &world{Sequencer: New(Config{Director: s, Requests: 2, Idle: []dbwire.Statement{{Text: "LPOP jobs"}}})}
+	w := &world{Sequencer: New(Config{
+		Groups: []Group{{s, 2, expected}}, Idle: []dbwire.Statement{{Text: "LPOP jobs"}},
+		Begins: func(int, time.Duration) bool { return true },
+	})}
 	for conn := range 4 {
 		w.send(shm.FrameDial, conn, "app", "redis", "", func() {})
 	}
 	ignore, isOver := func(control.Reply) {}, false
 	w.ask(control.SetCatalog, 0, ignore)
+	w.ask(control.BeginGroup, 0, ignore)
 	for {
 		w.ask(control.BeginOrder, 0, func(r control.Reply) { isOver = r.Absent })
 		if isOver {
@@ -114,4 +118,13 @@ func TestWhatCannotBeOrderedIsABound(t *testing.T) {
 	} {
 		require.Equal(t, test.want, searchOf(test.handle).Bound())
 	}
+}
+
+func TestARequestThatLeavesOutAWriteOfANewClusterIsDoubted(t *testing.T) {
+	handle := func(w *world, i int, respond func()) { w.run(i, []string{"SET k 1", "DEL k"}[i], respond) }
+	set, del := []dbwire.Statement{{Text: "SET other 2"}}, []dbwire.Statement{{Text: "DEL k"}}
+	require.Empty(t, searchOf(handle, set, del).Bound())
+	s := searchOf(handle, set, set)
+	require.Equal(t, orders.Memory, s.Bound(), "only the other request sends it")
+	require.True(t, s.Doubtful)
 }

@@ -110,7 +110,7 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	require.NotContains(t, printed, "one at a time")
 	require.Contains(t, printed, `"redeem" twice: wrong data`)
 	require.Contains(t, printed, "SELECT used FROM vouchers")
-	require.Contains(t, printed, " of 3 runs", "the first run and an order find it, and do not end the search")
+	require.Regexp(t, `1 group: all \d+ distinct orders`, printed, "a finding does not end the search")
 }
 
 func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
@@ -131,6 +131,13 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
 	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
 	require.Contains(t, printed, "because the service keeps state outside its databases\n  join,join\n")
+	require.Regexp(t, `service \(request 2\) → postgres .* SELECT FROM available`, printed)
+
+	printed = windtunnel(1, "races", "memory.yaml", "--run=buy,close|buy,double|print-1,print-2", "--seeds=1",
+		"--shrink=0", "--", ".")
+	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
+	require.Contains(t, printed, `"buy" with "double": wrong data`)
+	require.Contains(t, printed, `"print-1" with "print-2": wrong data`)
 
 	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*lend*.json"))
 	require.NoError(t, err)

@@ -243,8 +243,15 @@ func nodeEnds(f *shm.Frame) (from, to memoryEnd) {
 // nodeAccept answers another node that dials.
 func nodeAccept(f *shm.Frame) {
 	client, server := nodeEnds(f)
+	client.port &^= shm.ReachesLoopback
 	memoryNetwork.Lock()
 	listener := memoryFind("tcp", client, server)
+	for _, ip := range []IP{{127, 0, 0, 1}, IPv6loopback} {
+		if listener == nil && f.From&shm.ReachesLoopback != 0 {
+			client.ip, server.ip = ip, ip
+			listener = memoryFind("tcp", client, server)
+		}
+	}
 	memoryNetwork.Unlock()
 	if listener == nil {
 		seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: f.Conn, Peer: f.Peer}, nil)

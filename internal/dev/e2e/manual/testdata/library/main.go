@@ -52,5 +52,20 @@ func main() {
 	})
 	var members atomic.Int64
 	route("join", func(*http.Request) { rows("INSERT INTO cards VALUES ($1)", members.Add(1)) })
-	log.Fatal(http.ListenAndServe(":8080", nil))
+	var closed atomic.Bool // It outlasts the group that sets it, and then hides the race of "double".
+	route("buy", func(*http.Request) { rows("UPDATE books SET copies = copies + 1") })
+	route("close", func(*http.Request) { closed.Store(rows("SELECT FROM books") == rows("UPDATE books SET id = id")) })
+	route("open", func(*http.Request) { closed.Store(false) })
+	route("double", func(*http.Request) {
+		if !closed.Load() {
+			rows("UPDATE books SET copies = $1", 2*rows("SELECT generate_series(1, copies) FROM books"))
+		}
+	})
+	var buffer atomic.Value
+	route("print", func(r *http.Request) { // No order of statements has its race, and no serial run shows its state.
+		buffer.Store(r.URL.RawQuery)
+		time.Sleep(5 * time.Millisecond)
+		rows("INSERT INTO cards VALUES ($1)", buffer.Load())
+	})
+	log.Fatal(http.ListenAndServe("localhost:8080", nil))
 }

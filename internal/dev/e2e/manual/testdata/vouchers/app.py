@@ -34,4 +34,4 @@ if os.environ.get("LIMIT"):
         return ("slow down", 429) if len(requests) > 1 else None
 
 
-app.run(host="0.0.0.0", port=8080, threaded=not os.environ.get("ONE_WORKER"))
+app.run(host="127.0.0.1", port=8080, threaded=not os.environ.get("ONE_WORKER"))

@@ -1,0 +1,221 @@
+package manual_test
+
+import (
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// Each statement names the column spare. With conflictingColumn in its place, the search takes the statement for one
+// with an advisory lock. All statements then conflict, and so the search is brute force.
+const conflictingColumn = "no_advisory_lock"
+
+var generatedStatements = []string{
+	"SELECT n AS spare FROM a WHERE id = ID",
+	"SELECT n AS spare FROM b WHERE id = ID",
+	"SELECT n AS spare FROM a WHERE id = ID FOR UPDATE",
+	"SELECT n AS spare FROM total",
+	"SELECT peek() AS spare",
+	"SELECT max(a.n + b.n) AS spare FROM a, b",
+	"SELECT count(*) AS spare FROM child",
+	"UPDATE a SET n = (3 * n + VALUE!) % 997 WHERE id = ID AND spare IS NULL",
+	"UPDATE b SET n = VALUE! WHERE id = ID AND spare IS NULL",
+	"INSERT INTO logged (n, spare) VALUES (VALUE!, NULL)",
+	"INSERT INTO child (n, spare) VALUES (ID, NULL)",
+	"INSERT INTO parent (id, spare) VALUES (ID, NULL)",
+	"DELETE FROM parent WHERE id = ID AND spare IS NULL",
+}
+
+const generatedSchema = `
+CREATE TABLE a (id int PRIMARY KEY, n int, SPARE); INSERT INTO a (id, n) VALUES (1, 1), (2, 2);
+CREATE TABLE b (id int PRIMARY KEY, n int, SPARE); INSERT INTO b (id, n) VALUES (1, 3), (2, 4);
+CREATE TABLE parent (id int PRIMARY KEY, SPARE); INSERT INTO parent (id) VALUES (1), (2);
+CREATE TABLE child (n int, SPARE, FOREIGN KEY (n) REFERENCES parent (id) ON DELETE CASCADE);
+INSERT INTO child (n) VALUES (1), (2);
+CREATE TABLE logged (n int, SPARE);
+CREATE TABLE guard (id int PRIMARY KEY); INSERT INTO guard VALUES (1);
+CREATE TABLE events (id serial PRIMARY KEY, content text, position bigint);
+CREATE VIEW total AS SELECT sum(n) AS n FROM a;
+CREATE VIEW state AS SELECT concat_ws(' ', (SELECT sum(n * id * id) FROM a), (SELECT sum(n * id * id) FROM b),
+	(SELECT sum(id) FROM parent), (SELECT sum(n) FROM child)) AS content;
+`
+
+// generatedServer is a database for generated services. The search must not recognize readState as a read.
+type generatedServer struct {
+	example, module, driver, source, setup, schema, readState string
+	journeys                                                  int // at night
+}
+
+var generatedServers = map[string]generatedServer{
+	"postgres": {
+		example: "examples/shop", module: "github.com/jackc/pgx/v5/stdlib", driver: "pgx", journeys: 18,
+		source: "postgres://postgres@localhost/postgres", setup: "psql -q -v ON_ERROR_STOP=1",
+		schema: `CREATE FUNCTION peek() RETURNS int LANGUAGE sql AS 'SELECT n FROM b WHERE id = 1';
+			CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql
+				AS 'BEGIN UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1; RETURN NEW; END';
+			CREATE TRIGGER bump AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION bump();`,
+		readState: `SELECT * FROM U&"\0073tate"`,
+	},
+	"mysql": {
+		example: "examples/mysql", module: "github.com/go-sql-driver/mysql", driver: "mysql", journeys: 5,
+		source: "root@tcp(localhost)/test", setup: "mariadb -uroot test",
+		schema: `CREATE FUNCTION peek() RETURNS int READS SQL DATA RETURN (SELECT n FROM b WHERE id = 1);
+			CREATE TRIGGER bump AFTER INSERT ON logged FOR EACH ROW
+				UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1;
+			CREATE VIEW mysql.hidden AS SELECT * FROM test.state;`,
+		readState: "SELECT * FROM mysql.hidden",
+	},
+}
+
+// generatedHandler is the type handler of testdata/generated.
+type generatedHandler struct {
+	Isolation  sql.IsolationLevel
+	Statements []string
+	Refusal    int
+	Calls      bool
+	Last       string
+}
+
+func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
+
+func generateHandler(random *rand.Rand) (h generatedHandler) {
+	h.Isolation = oneOf(random, 0, 0, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable)
+	for i := range oneOf(random, 1, 2, 2, 2, 3) {
+		text := strings.ReplaceAll(oneOf(random, generatedStatements...), "ID", oneOf(random, "1", "1", "2"))
+		if i > 0 {
+			text = oneOf(random, "", "", "", "IF ") + text
+		}
+		h.Statements = append(h.Statements, text)
+	}
+	return h
+}
+
+// locked returns a handler that is correct, and that stores or does something that may look like a race.
+func (h generatedHandler) locked(random *rand.Rand) generatedHandler {
+	lock, content := "SELECT id FROM guard FOR UPDATE", oneOf(random, "", "TOKEN!", "NOW!", "NOW!", "PEER!", "TOOK!")
+	h.Isolation, h.Calls = sql.LevelReadCommitted, random.IntN(4) == 0
+	if random.IntN(4) == 0 {
+		lock, h.Refusal = lock+" NOWAIT", oneOf(random, 200, 400, 409, 423)
+	}
+	h.Statements = slices.Concat([]string{lock}, h.Statements, []string{
+		"INSERT INTO events (content) VALUES ('VALUE! by " + content + "')",
+		"UPDATE events SET position = id + 10000 WHERE position IS NULL",
+	}[:1+random.IntN(2)])
+	return h
+}
+
+// generatedGroup is what a search has seen of two handlers.
+type generatedGroup struct {
+	Count    int
+	All      bool
+	outcomes []string
+}
+
+// search runs a journey of handlers, which must have no finding, and returns its groups by name.
+func (g generatedServer) search(
+	t *testing.T, s exampleCopy, handlers []generatedHandler, column string, args ...string,
+) map[string]generatedGroup {
+	journey := "name: generated\ntarget: http://localhost:8080\nworkflows:\n- name: all\n  steps:\n"
+	schema := strings.ReplaceAll(generatedSchema, "SPARE", "spare int, "+conflictingColumn+" int") + g.schema
+	for i, h := range handlers {
+		name := strings.Repeat("h", 1+i)
+		schema += fmt.Sprintf("\nCREATE TABLE %s (n int);", name) // Each request has an effect that is compared.
+		h.Last = "INSERT INTO " + name + " VALUES (1)"
+		body, err := json.Marshal(h)
+		require.NoError(t, err)
+		journey += fmt.Sprintf("  - {name: %s, http: {method: POST, url: /%[1]s, body: %q}}\n",
+			name, strings.ReplaceAll(string(body), "spare", column))
+	}
+	for name, text := range map[string]string{
+		"journey.yaml": journey, "schema.sql": schema, "driver.go": fmt.Sprintf("package main\nimport _ %q", g.module),
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600))
+	}
+	flags := strings.Fields("races journey.yaml --json --seed=1 --seeds=1 --for=10h --shrink=0")
+	command := exec.Command(s.windtunnel, slices.Concat(flags, []string{"--setup=" + g.setup + "<schema.sql"}, args)...)
+	messages, groups := &strings.Builder{}, map[string]generatedGroup{}
+	command.Dir, command.Stderr = s.folder, messages
+	printed, err := command.Output()
+	require.NoError(t, err, "%s%s%s", journey, messages, printed)
+	for text := range strings.Lines(string(printed)) {
+		var line struct {
+			Type, Test, Name string
+			Orders           generatedGroup
+		}
+		require.NoError(t, json.Unmarshal([]byte(text), &line))
+		if parts := strings.Split(line.Name, "; "); line.Type == "test" {
+			groups[line.Test] = line.Orders
+		} else if len(parts) > 2 {
+			group := groups[parts[0]+","+parts[2]]
+			group.outcomes = append(group.outcomes, line.Name)
+			groups[parts[0]+","+parts[2]] = group
+		}
+	}
+	return groups
+}
+
+// A service is a pair of generated handlers. A journey of nine handlers has 45 such pairs.
+func TestGeneratedServicesOnRealServers(t *testing.T) {
+	need.Postgres(t)
+	need.MySQL(t)
+	for kind, server := range generatedServers {
+		s := copyExample(t, server.example)
+		s.folder = filepath.Join(s.folder, "generated")
+		require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/generated")))
+		command := []string{"--with=" + kind, "--", ".", server.driver, server.source}
+		for seed := range need.AtFull(1, server.journeys) {
+			random := rand.New(rand.NewPCG(uint64(seed), uint64(len(kind))))
+			var racy, correct []generatedHandler
+			for i := range need.AtFull(3, 9) {
+				racy = append(racy, generateHandler(random))
+				correct = append(correct, racy[i].locked(random))
+			}
+			t.Run(fmt.Sprintf("%s-%d has no false alarm", kind, seed), func(t *testing.T) {
+				groups := server.search(t, s, correct, "spare", append([]string{"--node=post.test"}, command...)...)
+				complete := 0
+				for _, g := range groups {
+					if g.All {
+						complete++
+					}
+				}
+				t.Logf("%d of %d services are complete", complete, len(groups))
+				require.Greater(t, 2*complete, len(groups))
+			})
+			t.Run(fmt.Sprintf("%s-%d has the outcomes of brute force", kind, seed), func(t *testing.T) {
+				args := slices.Concat([]string{"--ignore=a,b,parent,child,logged"}, command, []string{server.readState})
+				compareWithBruteForce(t, racy,
+					server.search(t, s, racy, "spare", args...), server.search(t, s, racy, conflictingColumn, args...))
+			})
+		}
+	}
+}
+
+func compareWithBruteForce(t *testing.T, handlers []generatedHandler, reduced, all map[string]generatedGroup) {
+	var complete, orders, allOrders, outcomes int
+	for name, g := range reduced {
+		if !g.All {
+			continue
+		}
+		first, second, _ := strings.Cut(name, ",")
+		require.NotEmpty(t, all[name].outcomes, name)
+		assert.Subset(t, g.outcomes, all[name].outcomes, "%+v\n%+v", handlers[len(first)-1], handlers[len(second)-1])
+		complete, orders, allOrders = complete+1, orders+g.Count, allOrders+all[name].Count
+		outcomes += len(g.outcomes)
+	}
+	t.Logf("%d of %d services are complete, with %d outcomes in %d orders; brute force has %d",
+		complete, len(reduced), outcomes, orders, allOrders)
+	require.Greater(t, 2*complete, len(reduced))
+	require.Greater(t, allOrders, orders)
+}

@@ -1,0 +1,133 @@
+// Command generated is a service whose handlers come in the bodies of its requests. It runs in a copy of an example,
+// to which the test adds a file that imports the driver. Its arguments are the driver, its source, and a query.
+package main
+
+import (
+	"crypto/rand"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"log"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/assert"
+)
+
+type handler struct {
+	Isolation  sql.IsolationLevel // 0 for no transaction
+	Statements []string           // each may begin with "IF ", and then depends on what was read
+	Refusal    int                // the status if the first statement fails, unless it is 0
+	Calls      bool               // it sends what it has read to a stand-in
+	Last       string             // follows the transaction
+}
+
+type session interface {
+	Exec(string, ...any) (sql.Result, error)
+	QueryRow(string, ...any) *sql.Row
+}
+
+var db *sql.DB
+
+// run returns the results of the statements, up to the first error.
+func (h handler) run(r *http.Request) (results []int64, err error) {
+	s, commit, began, value := session(db), func() error { return nil }, time.Now(), int64(len(r.URL.Path))
+	if h.Isolation != 0 {
+		tx, err := db.BeginTx(r.Context(), &sql.TxOptions{Isolation: h.Isolation})
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer tx.Rollback()
+		s, commit = tx, tx.Commit
+	}
+	for _, text := range h.Statements {
+		text, isConditional := strings.CutPrefix(text, "IF ")
+		if isConditional && value%2 == 0 {
+			continue
+		}
+		text = strings.NewReplacer("VALUE!", fmt.Sprint(value), "TOKEN!", rand.Text(), "PEER!", r.RemoteAddr,
+			"TOOK!", time.Since(began).String(), "NOW!", time.Now().Format(time.RFC3339Nano)).Replace(text)
+		n, err := ask(s, text)
+		if err != nil {
+			return results, err
+		}
+		results, value = append(results, n), (7*value+n)%997
+	}
+	if h.Calls {
+		response, err := http.Post("http://post.test/", "text/plain", strings.NewReader(fmt.Sprint(value)))
+		if err != nil {
+			log.Fatal(err)
+		}
+		response.Body.Close()
+	}
+	return results, commit()
+}
+
+func ask(s session, text string) (n int64, err error) {
+	if strings.HasPrefix(text, "SELECT") {
+		err = s.QueryRow(text).Scan(&n)
+		return n, err
+	}
+	result, err := s.Exec(text)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+// episode has the requests that follow each other closely.
+var episode struct {
+	sync.Mutex
+	begun   int
+	results []string
+}
+
+// reportOutcome tells the test what a pair of requests has read and left behind.
+func reportOutcome() {
+	episode.Lock()
+	defer episode.Unlock()
+	if len(episode.results) < episode.begun {
+		return
+	}
+	if episode.begun == 2 && len(os.Args) > 3 {
+		var state string
+		if err := db.QueryRow(os.Args[3]).Scan(&state); err != nil {
+			log.Fatal(err)
+		}
+		slices.Sort(episode.results)
+		assert.Reachable(strings.Join(append(episode.results, state), "; "))
+	}
+	episode.begun, episode.results = 0, nil
+}
+
+func serve(w http.ResponseWriter, r *http.Request) {
+	var h handler
+	if err := json.NewDecoder(r.Body).Decode(&h); err != nil {
+		log.Fatal(err)
+	}
+	episode.Lock()
+	episode.begun++
+	episode.Unlock()
+	results, err := h.run(r)
+	if err != nil && results == nil && h.Refusal != 0 {
+		http.Error(w, `{"error": "busy"}`, h.Refusal)
+	} else if _, err := db.Exec(h.Last); err != nil {
+		log.Fatal(err)
+	}
+	episode.Lock()
+	defer episode.Unlock()
+	episode.results = append(episode.results, fmt.Sprint(r.URL.Path[1:], "; ", results, err == nil))
+	time.AfterFunc(60*time.Millisecond, reportOutcome)
+}
+
+func main() {
+	var err error
+	if db, err = sql.Open(os.Args[1], os.Args[2]); err != nil {
+		log.Fatal(err)
+	}
+	log.Fatal(http.ListenAndServe("[::1]:8080", http.HandlerFunc(serve)))
+}

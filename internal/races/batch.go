@@ -1,0 +1,95 @@
+package races
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
+)
+
+// This file decides which groups share a start of the service. Their data is restored, but not the memory of the
+// service. So any doubt about a group discards its orders, and it begins again with more isolation.
+
+type isolation int
+
+const (
+	shared  isolation = iota // Other groups may have run in its cluster.
+	leading                  // It is the first group of its cluster.
+	alone                    // It has a cluster of its own, and so has each of its serial runs.
+)
+
+// groupSearch is the search for the orders of one group.
+type groupSearch struct {
+	*orders.Search
+	group     journey.Group
+	test      run.Test
+	isolation isolation
+	confirmed []string // the keys of its findings
+	problem   string   // why its cluster has ended early
+
+	screened, passed int  // its random runs in a shared cluster, and those of them that have passed
+	suspected        bool // one of them has had a new finding
+}
+
+func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *groupSearch {
+	s := &groupSearch{Search: &orders.Search{Requests: len(g.Steps), Limit: settings.Orders}, group: g, test: t}
+	if settings.Quiet > 0 { // The user expects background work.
+		s.isolation = alone
+	}
+	return s
+}
+
+// isTrusted reports whether the results so far stand. A counter in memory looks random within one cluster, so only
+// new clusters can show which columns are.
+func (g *groupSearch) isTrusted(random []string) bool {
+	return g.isolation == alone || !g.Doubtful && isSubset(g.Random, random)
+}
+
+// isolate discards the orders of a group that had some position in its cluster.
+func (g *groupSearch) isolate(position int) {
+	g.isolation = leading
+	if position == 0 {
+		g.isolation = alone
+	}
+	g.Search, g.problem = &orders.Search{Requests: g.Requests, Limit: g.Limit}, ""
+}
+
+// maxBatch keeps the unlikely groups of one step from taking the time of another step's likely ones.
+const maxBatch = 10
+
+// A batch has groups with the same first step, whose preparations differ only in their Needs.
+type batch []*groupSearch
+
+// batches divides the wanted groups. The likeliest batches come first.
+func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []batch) {
+	for _, g := range searches {
+		at := slices.IndexFunc(all, func(b batch) bool {
+			first := b[0].group
+			return len(b) < maxBatch && first.Steps[0] == g.group.Steps[0] && slices.Equal(first.Omits, g.group.Omits)
+		})
+		switch {
+		case !isWanted(g):
+		case at < 0:
+			all = append(all, batch{g})
+		default:
+			all[at] = append(all[at], g)
+		}
+	}
+	for _, b := range all { // Neighbours with the same Needs send them once.
+		slices.SortStableFunc(b, func(x, y *groupSearch) int {
+			return cmp.Or(cmp.Compare(y.isolation, x.isolation), slices.Compare(x.group.Needs, y.group.Needs))
+		})
+	}
+	return all
+}
+
+// sharers returns the groups at the beginning that may run in one cluster.
+func (b batch) sharers() batch {
+	n := 1
+	for b[0].isolation != alone && n < len(b) && b[n].isolation == shared {
+		n++
+	}
+	return b[:n]
+}
