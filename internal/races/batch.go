@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/orders"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // This file decides which groups share a start of the service. Their data is restored, but not the memory of the
@@ -26,15 +27,18 @@ type groupSearch struct {
 	group     journey.Group
 	test      run.Test
 	isolation isolation
-	confirmed []string // the keys of its findings
-	problem   string   // why its cluster has ended early
+	confirmed map[string]explore.Found // its findings, by key
+	problem   string                   // why its cluster has ended early
 
-	screened, passed int  // its random runs in a shared cluster, and those of them that have passed
-	suspected        bool // one of them has had a new finding
+	// These belong to its random runs in a shared cluster.
+	passed    int
+	repeated  []explore.Found // the confirmed finding of each that has had one
+	suspected bool            // one has had another finding
 }
 
 func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *groupSearch {
 	s := &groupSearch{Search: &orders.Search{Requests: len(g.Steps), Limit: settings.Orders}, group: g, test: t}
+	s.confirmed = map[string]explore.Found{}
 	if settings.Quiet > 0 { // The user expects background work.
 		s.isolation = alone
 	}

@@ -124,12 +124,12 @@ func (e *enumerator) trusts(g *groupSearch) bool {
 // confirm runs each new suspect in a new cluster.
 func (g *groupSearch) confirm(ctx context.Context) (all []explore.Found) {
 	for _, suspect := range g.Suspects {
-		if slices.Contains(g.confirmed, suspect.Key) {
+		if _, known := g.confirmed[suspect.Key]; known {
 			continue
 		}
 		found := g.test.Try(ctx, suspect.Choices)
 		if found != nil {
-			all, g.confirmed = append(all, *found), append(g.confirmed, found.Outcome.Failure.Key)
+			all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
 		}
 		if found == nil || found.Outcome.Failure.Key != suspect.Key {
 			g.Stop(orders.Irregular)

@@ -85,6 +85,11 @@ func (c signature) size() int { return len(c.places) + len(c.statements) }
 // explains reports whether another finding has the cause of this one.
 func (c signature) explains(other signature) bool {
 	switch {
+	case c.anomaly != other.anomaly && c.group == other.group && len(c.places) > 0 && len(other.places) > 0:
+		// Check-then-act is the general form of the other anomalies, and the order decides which one shows.
+		return (c.anomaly == dbwire.CheckThenAct || other.anomaly == dbwire.CheckThenAct) &&
+			(isSubset(c.places, other.places) || isSubset(other.places, c.places)) &&
+			isSubset(tablesOf(other.places), tablesOf(c.places))
 	case c.rank != other.rank || c.anomaly != other.anomaly:
 		return false
 	case c.group == other.group && len(c.allPlaces) > len(c.places) && slices.Equal(c.allPlaces, other.allPlaces) &&

@@ -106,3 +106,12 @@ func TestAWriteSkewIsOneFindingWhicheverOrderIsClosest(t *testing.T) {
 		require.Equal(t, all[1:2], merged)
 	}
 }
+
+func TestCheckThenActIsTheCauseOfAWriteSkewInItsColumn(t *testing.T) {
+	skew := signature{group: "a,a", anomaly: dbwire.WriteSkew, places: []string{"notes", "notes.count"}}
+	stale := signature{group: "a,a", anomaly: dbwire.CheckThenAct, places: []string{"notes.count"}}
+	require.True(t, skew.explains(stale))
+	require.True(t, stale.explains(skew))
+	stale.places = []string{"notes.title"}
+	require.False(t, skew.explains(stale))
+}

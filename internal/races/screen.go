@@ -2,7 +2,6 @@ package races
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
@@ -36,7 +35,8 @@ func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 	for _, g := range b[:c.current+1] {
 		g.suspected = g.suspected || !e.trusts(g)
 		e.Report(search.Enumerated{
-			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Seen: run.Baseline{Assertions: r.Assertions},
+			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Found: g.repeated,
+			Seen: run.Baseline{Assertions: r.Assertions},
 		})
 		r.Assertions = nil
 	}
@@ -74,12 +74,12 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 
 func (g *groupSearch) noteScreened(j control.Judgement) {
 	g.Random = appendNew(g.Random, j.Random)
-	switch {
+	switch found, known := g.confirmed[j.Key]; {
 	case j.Unchecked:
 	case j.Key == "":
-		g.screened, g.passed = g.screened+1, g.passed+1
-	case slices.Contains(g.confirmed, j.Key):
-		g.screened++
+		g.passed++
+	case known:
+		g.repeated = append(g.repeated, found)
 	default:
 		g.suspected = true
 	}
@@ -91,7 +91,7 @@ func (g *groupSearch) runsLeft(seeds int) int {
 	case g.suspected:
 		return seeds
 	case !g.SharesData:
-		return seeds/100 - g.screened
+		return seeds/100 - g.passed - len(g.repeated)
 	}
-	return (seeds+9)/10 - g.screened
+	return (seeds+9)/10 - g.passed - len(g.repeated)
 }

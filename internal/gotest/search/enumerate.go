@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,7 +26,7 @@ type Enumeration struct {
 type Enumerated struct {
 	Test   run.Test // with the limits of its runs
 	Orders Orders
-	Found  []explore.Found // since the last report
+	Found  []explore.Found // one for each run that has failed since the last report
 	Passed int             // the number of random runs that have passed since then
 	Seen   run.Baseline    // has only assertions, notes, warnings and a remedy
 }
@@ -57,9 +58,11 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 		},
 	})
 	s.took += time.Since(began)
-	var incomplete, complete []run.Test
+	var unsearched, incomplete, complete []run.Test
 	for _, t := range tests {
 		switch o := s.roster.orders[t.ScenarioName()]; {
+		case o.Count == 0:
+			unsearched = append(unsearched, t)
 		case !o.All:
 			incomplete = append(incomplete, t)
 		case o.RunsLeft > 0:
@@ -68,7 +71,7 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 			s.roster.admitWithoutRuns(t)
 		}
 	}
-	return append(incomplete, complete...)
+	return slices.Concat(unsearched, incomplete, complete)
 }
 
 func (s *scheduler) noteEnumerated(part Enumerated) {
@@ -79,13 +82,16 @@ func (s *scheduler) noteEnumerated(part Enumerated) {
 		s.watch.saw(explore.Ran{Scenario: scenario})
 	}
 	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
-	r.enumerated[scenario] = append(r.enumerated[scenario], part.Found...)
 	// A merge of shards takes a test without any run for one that was not searched.
 	if len(part.Found)+part.Passed == 0 && part.Orders.Count > 0 {
 		s.env.Recorder.Saw(explore.Ran{Scenario: scenario})
 	}
 	for _, found := range part.Found {
-		s.env.Recorder.Saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
-		s.watch.newFailure(scenario, found)
+		s.watch.saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
+		isSame := func(f explore.Found) bool { return f.Outcome.Failure.Same(found.Outcome.Failure) }
+		if !slices.ContainsFunc(r.enumerated[scenario], isSame) {
+			s.watch.newFailure(scenario, found)
+		}
+		r.enumerated[scenario] = append(r.enumerated[scenario], found)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
@@ -205,10 +204,6 @@ func (j Journey) footprints(effects []Effect) []footprint {
 		for _, name := range step.Request.IterationPlaceholders() {
 			providers[j.provider(i, name)] = true
 		}
-		// The page after a form shows the ID of what that has created.
-		if isSafe && i > 0 && slices.ContainsFunc(step.Request.Provide, isID) && all[i-1].createsRowsOf(f) {
-			providers[i-1] = true
-		}
 		// An administrator who locks an account needs no cookie of its login, and may race with that.
 		needsCookies := !slices.ContainsFunc(step.Request.Headers, isAuthorization)
 		for earlier := range i {
@@ -246,10 +241,6 @@ func (j Journey) bookkeeping(effects []Effect) map[string]bool {
 	}
 	return common
 }
-
-var idName = regexp.MustCompile(`(^id|_id|I[dD])(-\d+)?$`)
-
-func isID(p load.Provide) bool { return idName.MatchString(p.Name) }
 
 func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
 

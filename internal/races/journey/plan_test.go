@@ -277,6 +277,5 @@ func TestPlanOfAJourneyThroughForms(t *testing.T) {
 	for _, g := range plan.Groups {
 		needs[g.Name()] = g.Needs
 	}
-	require.NotContains(t, needs, "save,close", "the page between them shows the new ID")
 	require.Equal(t, []string{"register", "login"}, needs["contact,save"])
 }

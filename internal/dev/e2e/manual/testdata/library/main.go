@@ -61,6 +61,11 @@ func main() {
 			rows("UPDATE books SET copies = $1", 2*rows("SELECT generate_series(1, copies) FROM books"))
 		}
 	})
+	go func() { // A periodic job that finds no work keeps no group from being complete.
+		for range time.Tick(7 * time.Second) {
+			rows("SELECT FROM books WHERE id < 0")
+		}
+	}()
 	var buffer atomic.Value
 	route("print", func(r *http.Request) { // No order of statements has its race, and no serial run shows its state.
 		buffer.Store(r.URL.RawQuery)

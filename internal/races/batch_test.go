@@ -1,0 +1,48 @@
+package races
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func searchOf(name string, needs ...string) *groupSearch {
+	g := journey.Group{Steps: strings.Split(name, ","), Needs: needs}
+	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
+}
+
+func TestADoubtedGroupGetsMoreIsolationEachTime(t *testing.T) {
+	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
+	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
+	require.Equal(t, batch{ab, aa, ac}, first())
+	ac.isolate(2)
+	require.Equal(t, batch{ac, ab, aa}, first())
+	ac.isolate(0)
+	require.Equal(t, batch{ac}, first())
+}
+
+func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
+	e, first, second := &enumerator{}, searchOf("a,a"), searchOf("a,b")
+	second.Random = []string{"visits.port"}
+	require.False(t, e.trusts(second))
+	first.isolation, first.Random = alone, second.Random
+	require.True(t, e.trusts(first))
+	require.True(t, e.trusts(second))
+}
+
+func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
+	g := searchOf("a,a")
+	g.SharesData, g.confirmed["known"] = true, explore.Found{}
+	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Unchecked: true}} {
+		g.noteScreened(j)
+	}
+	require.Equal(t, 3, g.runsLeft(50), "a run that has checked nothing does not count")
+	g.noteScreened(control.Judgement{Key: "new"})
+	require.Equal(t, 50, g.runsLeft(50))
+}
