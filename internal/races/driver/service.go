@@ -103,7 +103,7 @@ func awaitListener(node, address string) (ip string, err error) {
 	_, port, _ := net.SplitHostPort(address) // The command has checked it.
 	for deadline := time.Now().Add(maxStart); time.Now().Before(deadline); time.Sleep(interval) {
 		var conn net.Conn
-		if conn, err = net.DialTimeout("tcp", net.JoinHostPort(node, port), settleTime); err == nil {
+		if conn, err = net.DialTimeout("tcp", net.JoinHostPort(node, port), maxStart); err == nil {
 			ip, _, err = net.SplitHostPort(conn.RemoteAddr().String())
 			conn.Close()
 			return ip, err

@@ -120,6 +120,8 @@ func seededServe() {
 				seededSignalled(frame.Port)
 			case frame.Kind != shm.FrameSignal && seededDeliver != nil:
 				seededDeliver(frame, data)
+			case frame.Kind == shm.FrameDial: // Nothing listens before package net is initialised.
+				seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: frame.Conn, Peer: frame.Peer}, nil)
 			}
 		}
 	}

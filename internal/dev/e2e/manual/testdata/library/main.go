@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	_ "github.com/windtunnel/windtunnel/examples/shop/library/early"
 )
 
 var db = must(pgxpool.New(context.Background(), "postgres://postgres@localhost/postgres"))
