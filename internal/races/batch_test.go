@@ -38,6 +38,7 @@ func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 
 func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
 	g := searchOf("a,a")
+	require.Zero(t, g.runsLeft(50), "its requests share no data")
 	g.SharesData, g.confirmed["known"] = true, explore.Found{}
 	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Unchecked: true}} {
 		g.noteScreened(j)

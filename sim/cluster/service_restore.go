@@ -52,9 +52,8 @@ return 0`
 func (r *stateReader) save(state equivalence.State) *savedData {
 	r.saves++
 	d := &savedData{stateReader: r, state: state}
-	d.parts = slices.DeleteFunc(r.db.prepareRestore(r, fmt.Sprint("windtunnel_saved", r.saves)), func(p savedPart) bool {
-		return slices.Contains(r.unread, p.name)
-	})
+	d.parts = r.db.prepareRestore(r, fmt.Sprint("windtunnel_saved", r.saves))
+	d.parts = slices.DeleteFunc(d.parts, func(p savedPart) bool { return slices.Contains(r.unread, p.name) })
 	d.checksums = d.readChecksums("")
 	for i, checksum := range d.checksums {
 		if p := d.parts[i]; p.save != "" && checksum[0] != "0" {

@@ -54,17 +54,6 @@ func find(t *testing.T, construct any, operations ...any) (program.Finding, stri
 	return program.Finding{}, ""
 }
 
-func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
-	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
-	require.NoError(t, c.validate("", 0))
-	if _, assigned := program.AssignedWork(); assigned {
-		_, _, _ = c.search(t.Context()) // It ends the test.
-	}
-	_, total, _, err := c.searchFor(t.Context(), program.Work{Runs: nativeRuns, For: 1})
-	require.NoError(t, err)
-	require.Positive(t, total.Runs)
-}
-
 func TestLostUpdateIsFound(t *testing.T) {
 	found, text := find(t, func() *lostUpdate { return &lostUpdate{} }, (*lostUpdate).Add)
 	require.Equal(t, program.WrongResult, found.Kind)

@@ -1,5 +1,8 @@
 // Package urlroute finds the part of a query that selects a handler, for applications that serve all pages from one
 // path, as in /index.php?controller=task&action=close.
+//
+// The recorder names steps after these selectors, and the plan of windtunnel races counts them as part of a route.
+// They are recognized by the usual names of their parameters, so an application with other names has none.
 package urlroute
 
 import (

@@ -29,5 +29,6 @@ func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
 		n.pattern.walk(func(p *pattern) { found = found || p.origin == random || tokensRepeat && p.origin == token })
 	}
-	return found || n.unstable || slices.ContainsFunc(n.children, func(c *node) bool { return c.isRandom(tokensRepeat) })
+	return found || n.unstable ||
+		slices.ContainsFunc(n.children, func(c *node) bool { return c.isRandom(tokensRepeat) })
 }

@@ -237,7 +237,8 @@ func (j Journey) bookkeeping(effects []Effect) map[string]bool {
 		count := len(routes)
 		maps.DeleteFunc(routes, func(_ string, isSafe bool) bool { return !isSafe })
 		// The pages before a login lack such a write.
-		common[shape] = count >= minRoutes && (4*count > 3*len(all) || 2*count > len(all) && len(routes) >= minSafeRoutes)
+		common[shape] = count >= minRoutes &&
+			(4*count > 3*len(all) || 2*count > len(all) && len(routes) >= minSafeRoutes)
 	}
 	return common
 }

@@ -23,7 +23,8 @@ const (
 // Search is the Director that runs all orders of a group, in one cluster after another.
 //
 // The data is restored between the orders, but not the memory of the service. So in each cluster the group begins and
-// ends with a serial order, its controls. Both must have the data of the serial runs, and the same conflicting statements.
+// ends with a serial order, its controls. Both must have the data of the serial runs, and the same statements as far as
+// these conflict.
 type Search struct {
 	Requests int
 	Limit    int // the most orders that it runs
