@@ -46,4 +46,5 @@ func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
 	require.Equal(t, 3, g.runsLeft(50), "a run that has checked nothing does not count")
 	g.noteScreened(control.Judgement{Key: "new"})
 	require.Equal(t, 50, g.runsLeft(50))
+	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
 }

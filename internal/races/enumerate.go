@@ -69,7 +69,7 @@ func (e *enumerator) runBatches(
 	return len(round) > 0 && hasTime()
 }
 
-// runOrders runs those of the first groups of a batch.
+// runOrders starts one cluster for the orders of the first groups of a batch.
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	c := e.newCluster(b, equivalence.ManyGroups)
 	if b[0].isolation == alone {
@@ -92,11 +92,12 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 		if !e.trusts(g) {
 			g.isolate(i)
 			rest = append(rest, g)
-		} else if i == 0 && g.Bound() != orders.Memory {
+		} else if g.Bound() != orders.Memory {
 			part.Seen = run.Baseline{
-				Assertions: r.Assertions, Notes: r.Notes, Warnings: gotest.WarningsOf(r.Guests),
-				Remedy: g.test.Remedy(r),
+				Took: e.observed[g.group.Steps[0]].baseline.Took, Assertions: r.Assertions, Notes: r.Notes,
+				Warnings: gotest.WarningsOf(r.Guests), Remedy: g.test.Remedy(r),
 			}
+			r.Assertions = nil // They count once for a cluster.
 		}
 		part.Orders = e.ordersOf(g)
 		e.Report(part)
@@ -106,7 +107,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 
 func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
-		Count: g.Distinct(), All: g.Bound() == "", Bound: string(g.Bound()),
+		Count: g.Distinct(), All: g.Bound() == "", Bound: string(g.Bound()), Suspected: g.suspected,
 		NeverMet: g.Bound() == orders.Sequential && e.oneAtATime, RunsLeft: g.runsLeft(e.Seeds),
 	}
 }

@@ -147,7 +147,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 	a.Clean = max(0, result.Runs()-a.Failed-a.Times)
 	for _, test := range result.Tests {
 		a.Clean = max(0, a.Clean-test.Throttled)
-		if test.Orders.All {
+		if test.Orders.Suffice() {
 			a.Orders = test.Orders.Count
 		}
 		switch {

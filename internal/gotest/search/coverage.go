@@ -25,7 +25,7 @@ func (r Result) Coverage() Coverage {
 			c.Not++
 		case s.Orders.NeverMet:
 			c.Hardly++
-		case s.Orders.All:
+		case s.Orders.Suffice():
 			c.Searched++
 		case runs >= enoughRuns, s.Alone: // a single schedule is known when the test has been examined
 			c.Searched++

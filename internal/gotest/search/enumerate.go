@@ -28,7 +28,7 @@ type Enumerated struct {
 	Orders Orders
 	Found  []explore.Found // one for each run that has failed since the last report
 	Passed int             // the number of random runs that have passed since then
-	Seen   run.Baseline    // has only assertions, notes, warnings and a remedy
+	Seen   run.Baseline    // has only a duration, assertions, notes, warnings and a remedy
 }
 
 // Orders says how far an Enumeration has come.
@@ -38,9 +38,14 @@ type Orders struct {
 	Bound string `json:"bound,omitempty"` // why these are not all
 	// NeverMet says that the service seems to have one worker, so that no number of runs is enough.
 	NeverMet bool `json:"never_met,omitempty"`
+	// Suspected says that a random run has not passed, and cannot be replayed.
+	Suspected bool `json:"suspected,omitempty"`
 	// RunsLeft is how many random runs follow if these are all, for the races that no order has.
 	RunsLeft int `json:"-"`
 }
+
+// Suffice reports whether the orders let a test count as searched, however few random runs it has.
+func (o Orders) Suffice() bool { return o.All && !o.Suspected }
 
 // enumerate runs the systematic search. It returns the tests that still get random runs, the incomplete ones first.
 func (s *scheduler) enumerate(tests []run.Test) []run.Test {
@@ -58,11 +63,11 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 		},
 	})
 	s.took += time.Since(began)
-	var unsearched, incomplete, complete []run.Test
+	var urgent, incomplete, complete []run.Test
 	for _, t := range tests {
 		switch o := s.roster.orders[t.ScenarioName()]; {
-		case o.Count == 0:
-			unsearched = append(unsearched, t)
+		case o.Count == 0, o.Suspected:
+			urgent = append(urgent, t)
 		case !o.All:
 			incomplete = append(incomplete, t)
 		case o.RunsLeft > 0:
@@ -71,12 +76,15 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 			s.roster.admitWithoutRuns(t)
 		}
 	}
-	return slices.Concat(unsearched, incomplete, complete)
+	return slices.Concat(urgent, incomplete, complete)
 }
 
 func (s *scheduler) noteEnumerated(part Enumerated) {
 	r, scenario := s.roster, part.Test.ScenarioName()
 	r.noteSeen(part.Test, part.Seen)
+	if part.Seen.Took > 0 { // The test may get no baseline of its own.
+		r.examined[scenario] = part.Seen
+	}
 	r.passed[scenario] += part.Passed
 	for range part.Passed {
 		s.watch.saw(explore.Ran{Scenario: scenario})

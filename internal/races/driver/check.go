@@ -109,7 +109,7 @@ func (t *groupTest) SelectGroup(number int) (prepare func()) {
 
 // fillRequests uses a copy of the user, so that generated values do not depend on the groups before this one.
 func (t *groupTest) fillRequests() {
-	requests, err := t.user.Clone().FillAll(t.script.Steps)
+	requests, err := t.user.clone().FillAll(t.script.Steps)
 	t.requirePrepared(err)
 	t.requests = requests
 }

@@ -152,10 +152,12 @@ func (g generatedServer) search(
 	for text := range strings.Lines(string(printed)) {
 		var line struct {
 			Type, Test, Name string
+			Seconds          float64
 			Orders           generatedGroup
 		}
 		require.NoError(t, json.Unmarshal([]byte(text), &line))
 		if parts := strings.Split(line.Name, "; "); line.Type == "test" {
+			require.Positive(t, line.Seconds, line.Test)
 			groups[line.Test] = line.Orders
 		} else if len(parts) > 2 {
 			group := groups[parts[0]+","+parts[2]]
