@@ -43,6 +43,10 @@ const (
 	Resumed Kind = Held + 18
 	// Uncompared has the name of a stand-in whose calls could not all be read.
 	Uncompared Kind = Held + 19
+	// Request has as its name the number, from 1, of the request of a group that its goroutine sends.
+	Request Kind = Held + 20
+	// Random has the name of a column that differs between serial runs of new clusters.
+	Random Kind = Held + 21
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.
@@ -52,6 +56,7 @@ const Protocol Kind = 1 << 17
 type Entry struct {
 	Kind       Kind
 	At         time.Duration // At is the virtual time since the run began.
+	Goroutine  uint64
 	Name, Text string
 	Stack      []Frame // Failed, Skipped, Exit and Recovered have one, the innermost frame first.
 }

@@ -60,7 +60,7 @@ func decode(data []byte) (entries []Entry, err error) {
 		}
 		entries = append(entries, Entry{
 			Kind: Kind(e.Kind), At: time.Duration(e.At), Name: string(parts[0]), Text: string(parts[1]),
-			Stack: stackOf(parts[2]),
+			Goroutine: e.Goroutine, Stack: stackOf(parts[2]),
 		})
 	}
 	return entries, nil

@@ -40,6 +40,8 @@ type Frame struct {
 	Port uint64 // the port of the receiver, unless the kind says otherwise
 	From uint64 // the port of the sender
 	Size uint64
+	// Thread is the goroutine or thread that has sent it, and Parent the goroutine that has started that, or 0.
+	Thread, Parent uint64
 }
 
 // The kinds of frames.

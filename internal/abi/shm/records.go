@@ -29,6 +29,7 @@ type Records struct {
 type Entry struct {
 	Kind                       uint64
 	At                         uint64 // ns of virtual time since the run began
+	Goroutine                  uint64
 	NameLen, TextLen, StackLen uint64
 }
 

@@ -14,6 +14,7 @@ type Event struct {
 	Data []byte
 
 	Address, Port, From uint32        // the Peer, Port and From of the frame
+	Thread              int32         // of a FrameData of the guest: the task that has written last
 	Timeouts            shm.Timeouts  // of a FrameTimeouts
 	Patience            time.Duration // of a FrameDial: how long the guest waits for the reply
 	// ReportsCommit asks for a call of Config.Commit if PostgreSQL commits because of this data.

@@ -140,7 +140,7 @@ func (s *stack) receive(e Event) bool {
 func (s *stack) exchange() {
 	for k, r := range s.requests {
 		if r.kind == requestSendBytes && k != nil {
-			s.sendBytes(k, r.data)
+			s.sendBytes(k, r)
 		}
 	}
 	s.flushConns()

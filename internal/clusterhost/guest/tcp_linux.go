@@ -15,6 +15,7 @@ type conn struct {
 	peer   peerKind
 
 	unsent   []byte // that the guest has written since the last exchange
+	writer   int32  // the ID of the task that has written last
 	withheld []byte // that has arrived, and for which the inbox has no room yet
 	ending   bool   // the peer sends nothing after that
 
@@ -275,9 +276,9 @@ func (s *stack) end(c *conn, err unix.Errno) {
 	s.notify(k, stateEdge)
 }
 
-func (s *stack) sendBytes(k *socket, data []byte) {
+func (s *stack) sendBytes(k *socket, r pendingRequest) {
 	if c := s.bySocket[k]; c != nil {
-		c.unsent = append(c.unsent, data...)
+		c.unsent, c.writer = append(c.unsent, r.data...), s.m.world.tasks[r.task].id
 	}
 }
 
@@ -312,7 +313,7 @@ func (s *stack) flushConn(c *conn) {
 		k.taken = 0
 	}
 	if len(c.unsent) > 0 {
-		s.emit(c, Event{Kind: shm.FrameData, Data: c.unsent})
+		s.emit(c, Event{Kind: shm.FrameData, Data: c.unsent, Thread: c.writer})
 		c.unsent = nil
 		if c.peer == theHost {
 			s.confirm(k, k.inFlight)

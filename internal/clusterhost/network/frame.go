@@ -22,7 +22,8 @@ type Frame struct {
 	From uint64
 	Data []byte
 
-	Event uint64 // the ID of its sending, in a run that is recorded
+	Thread, Parent uint64 // see shm.Frame
+	Event          uint64 // the ID of its sending, in a run that is recorded
 }
 
 // IsDatagram reports whether the frame belongs to no connection: it may be lost, and overtake others.
@@ -44,7 +45,7 @@ func BytesOf[T shm.Frame | shm.Timeouts](value *T) []byte {
 func (f Frame) Encode(b []byte) []byte {
 	copy(b, BytesOf(&shm.Frame{
 		Kind: f.Kind, At: uint64(f.At), Conn: f.Conn, Peer: f.Peer, Port: f.Port, From: f.From,
-		Size: uint64(len(f.Data)),
+		Size: uint64(len(f.Data)), Thread: f.Thread, Parent: f.Parent,
 	}))
 	copy(b[frameHead:], f.Data)
 	return b[f.Size():]
@@ -55,7 +56,7 @@ func DecodeFrame(b []byte) (Frame, []byte) {
 	var head shm.Frame
 	copy(BytesOf(&head), b)
 	f := Frame{Kind: head.Kind, At: int64(head.At), Conn: head.Conn, Peer: head.Peer, Port: head.Port, From: head.From}
-	f.Data = append(f.Data, b[frameHead:][:head.Size]...)
+	f.Thread, f.Parent, f.Data = head.Thread, head.Parent, append(f.Data, b[frameHead:][:head.Size]...)
 	return f, b[f.Size():]
 }
 

@@ -47,7 +47,7 @@ func (gs *guests) requestSegment(client *node, f frame) overlay.Segment {
 		return s
 	}
 	gs.callers[f.Conn] = waiting[1:]
-	s.Goroutine = uint32(waiting[0].Port) // The runtime has put it there.
+	s.Goroutine = uint32(waiting[0].Thread)
 	if client.binary != "" {
 		s.Module = gs.run.Programs.moduleOf(client.binary)
 	}

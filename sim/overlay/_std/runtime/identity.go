@@ -4,7 +4,8 @@ package runtime
 
 // seededG is what the scheduler knows of a goroutine.
 type seededG struct {
-	id uint32 // see seededIdentify
+	id     uint32 // see seededIdentify
+	parent uint32 // the id of the goroutine that has started it, or 0
 	// These are counted from the beginning of the test.
 	children uint32
 	timers   uint32
@@ -71,7 +72,9 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		starter.seeded.children++
 		gp.seeded.name(seededID(starter.seeded.id, starter.seeded.children))
 	}
+	gp.seeded.parent = 0
 	if starter != nil {
+		gp.seeded.parent = starter.seeded.id
 		gp.seeded.exempt, gp.seeded.nested = starter.seeded.exempt, starter.seeded.nested
 		gp.seeded.inClient, gp.seeded.ofClient = false, seededServesClient(gp, starter)
 		seededNoteParent(gp, starter)

@@ -185,11 +185,9 @@ func seededSend(frame *shm.Frame, data []byte) {
 	if !seededSecondModel() {
 		seededStartServing() // A package that is being initialised may wait for the reply.
 	}
-	if frame.Kind == shm.FrameCallers {
-		frame.Port = uint64(getg().seeded.id)
-	}
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))
 	frame.At, frame.Size = uint64(seeded.bubble.now), uint64(len(data))
+	frame.Thread, frame.Parent = uint64(getg().seeded.id), uint64(getg().seeded.parent)
 	if node.Sent+size+frame.Size+8 > shm.MaxFrameBytes {
 		throw("windtunnel: this node sends more than 128 MiB within a millisecond")
 	}

@@ -72,6 +72,7 @@ func seededRecord(kind uint64, name, text string) {
 	}
 	entry := shm.Entry{
 		Kind: kind, At: uint64(seeded.bubble.now - shm.Epoch), NameLen: uint64(len(name)), TextLen: uint64(len(text)),
+		Goroutine: uint64(getg().seeded.id),
 	}
 	size := uint64(unsafe.Sizeof(entry))
 	end := begins + size
