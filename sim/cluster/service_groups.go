@@ -95,9 +95,11 @@ func (r *groupRunner) runOrders() error {
 		if r.inPlace { // Earlier times are the same in the serial runs, and so need no tolerance.
 			run.Started = time.Now()
 		}
+		run.Busy.From = time.Now()
 		if !r.send(run.Responses, isFirst) {
 			return nil
 		}
+		run.Busy.To = time.Now()
 		judgement, err := r.judge(run)
 		if err != nil {
 			return err

@@ -97,6 +97,6 @@ func (s *serviceCheck) sendInPlace(p serialPlan) (equivalence.Run, error) {
 		s.reader.db.shiftSequences(&s.reader)
 		run.Before = s.reader.read(nil)
 	}
-	s.unordered(func() { s.sendSerially(p, run.Responses) })
+	s.unordered(func() { run.Busy = timed(func() { s.sendSerially(p, run.Responses) }) })
 	return run, nil
 }

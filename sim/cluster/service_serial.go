@@ -32,6 +32,11 @@ type serialPlan struct {
 // A serialRunner makes a serial run.
 type serialRunner func(serialPlan) (equivalence.Run, error)
 
+// slowLatencies are those of the repetitions that show durations.
+var slowLatencies = map[equivalence.Repetition]time.Duration{
+	equivalence.Slow: 505 * time.Millisecond, equivalence.LessSlow: 101 * time.Millisecond,
+}
+
 // newComparison returns a check that gets its serial runs from a runner.
 func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
 	runner = s.withSymmetry(runner)
@@ -42,6 +47,9 @@ func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
 			plan := s.plan(order)
 			plan.Kind, plan.Number = kind, runs[fmt.Sprint(order)]
 			runs[fmt.Sprint(order)]++
+			if latency, isSlow := slowLatencies[kind]; isSlow {
+				plan.Latency, plan.Number = latency, 0
+			}
 			return runner(plan)
 		},
 		IsExcused: func(request int, order []int) (bool, error) {

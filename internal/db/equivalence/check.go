@@ -74,6 +74,7 @@ type serialOrder struct {
 	order      []int
 	needsPlain bool
 	plainRuns  int
+	slowed     bool
 }
 
 // Concurrent judges a run in which all requests were sent at about the same time. ended lists them in the order in
@@ -143,6 +144,9 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 				return Verdict{}
 			}
 		}
+	}
+	if slices.ContainsFunc(orders, func(order []int) bool { return c.matchesWithSeconds(run, c.serial(order)) }) {
+		return Verdict{}
 	}
 	v := Verdict{Finding: NoOrder}
 	for _, order := range orders {

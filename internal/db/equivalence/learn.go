@@ -69,7 +69,7 @@ func (l *learner) learnText(p *pattern, text string) {
 
 // learnFrame handles a text whose random part has punctuation of its own, such as a password.
 func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
-	if l.kind == Shifted {
+	if l.kind != Plain {
 		l.unexplained = true
 		return
 	}
@@ -84,6 +84,8 @@ func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
 
 func (l *learner) learnWord(p *pattern, text string) {
 	switch {
+	case l.kind == Slow:
+		l.learnSeconds(p, text)
 	case p.origin == sequence, p.origin == derived, p.origin == random:
 	case p.origin == token:
 		if l.kind == Plain && !areTokens(p.text, text) {

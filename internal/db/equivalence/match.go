@@ -110,6 +110,8 @@ func (m *matcher) matchText(p *pattern, text string) bool {
 	switch p.origin {
 	case computed, clock:
 		return p.text == text || m.matchTimes(p, text)
+	case elapsed, remaining:
+		return m.matchSeconds(p, text)
 	case sequence:
 		return m.matchID(p, text)
 	case derived:

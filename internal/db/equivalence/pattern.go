@@ -8,15 +8,17 @@ import (
 type origin int
 
 const (
-	computed origin = iota // Only the same text matches, or a corresponding time.
-	clock                  // a time that is known to move with the clock
-	sequence               // an ID, which is renamed within its sequence
-	derived                // an ID plus a constant, which is renamed among such numbers
-	token                  // a random and unique value, which is renamed
-	random                 // a random value that may repeat by chance; any text matches
-	words                  // parts from splitWords
-	numbers                // parts from splitDigits
-	framed                 // one part between a constant prefix and suffix
+	computed  origin = iota // Only the same text matches, or a corresponding time.
+	clock                   // a time that is known to move with the clock
+	elapsed                 // a number of seconds that grows if the requests take longer
+	remaining               // one that shrinks then
+	sequence                // an ID, which is renamed within its sequence
+	derived                 // an ID plus a constant, which is renamed among such numbers
+	token                   // a random and unique value, which is renamed
+	random                  // a random value that may repeat by chance; any text matches
+	words                   // parts from splitWords
+	numbers                 // parts from splitDigits
+	framed                  // one part between a constant prefix and suffix
 )
 
 // A pattern is a text of a reference, with what is known about its fresh parts.

@@ -127,18 +127,20 @@ func (r *Reference) row(id rowID) *node {
 // Repetition says how a serial run differs from the first one of its order.
 type Repetition int
 
-// The repetitions. Each has other random numbers than the first run, and begins at least a minute after it.
+// The repetitions. Each has other random numbers than the first run, and Shifted and Plain begin later.
 const (
 	First Repetition = iota
 	// Shifted is a run in which each sequence has jumped ahead by another large distance, just before Run.Before was
 	// read. Requests that name a new ID behave differently in it.
 	Shifted
 	Plain
+	Slow     // Each round trip takes a second.
+	LessSlow // Each takes a fifth of that.
 )
 
-// Learn marks the values that differ in a repetition as fresh. It reports whether a Shifted one has left differences
-// that only a Plain one can explain.
-func (r *Reference) Learn(repeated Run, kind Repetition) (needsPlain bool) {
+// Learn marks the values that differ in a repetition as fresh. It reports whether another one is needed: a Shifted one
+// has left differences that only a Plain one can explain, or the requests have ended otherwise in a Slow one.
+func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 	l := &learner{reference: r, other: &repeated, kind: kind}
 	r.probed = r.probed || kind == Shifted
 	sections := slices.Concat(r.sections(before, &repeated), r.sections(after, &repeated))
@@ -146,6 +148,9 @@ func (r *Reference) Learn(repeated Run, kind Repetition) (needsPlain bool) {
 		return a.Outcome == b.Outcome
 	})
 	l.behavesAlike = sameOutcomes && !slices.ContainsFunc(sections, (*section).differsInSize)
+	if kind == Slow && !l.behavesAlike {
+		return true
+	}
 	if kind == Plain && !l.behavesAlike {
 		r.unstable = r.Compare(repeated).Differences
 		return false

@@ -42,7 +42,8 @@ func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {
 			}
 		}
 		switch {
-		case slices.Equal(rest.Responses, run.Responses) || !c.matches(rest, c.serial(order), 1):
+		case slices.Equal(rest.Responses, run.Responses):
+		case !c.matches(rest, c.serial(order), 1) && !c.matchesWithSeconds(rest, c.serial(order)):
 		case m.Differences == nil:
 			return Verdict{}
 		case !v.OnlyResponses():

@@ -12,6 +12,7 @@ import (
 // Run is what one start of a service and some requests have led to.
 type Run struct {
 	Started       time.Time // Started is when the service began to start.
+	Busy          Period
 	Before, After State
 	Responses     []Response // Responses has one element for each request, also for those that were not sent.
 	Restless      []string   // Restless names the tables that were still changing when After was read.

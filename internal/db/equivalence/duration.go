@@ -1,0 +1,86 @@
+package equivalence
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A duration in whole seconds is the same in all repetitions, and differs only if requests are delayed, or run while a
+// second ends. A Slow repetition shows which numbers count seconds. Such a number may then differ by as many as have
+// passed, and so a lost update of a token bucket is still found in a run that is fast.
+
+// Period is the time from the sending of the first request until the last response.
+type Period struct{ From, To time.Time }
+
+// secondsOver returns by how many whole seconds a duration may be longer than in another period.
+func (p Period) secondsOver(other Period) int64 {
+	const minDelay = 150 * time.Millisecond // It may decide a rounding, or the age of a row.
+	seconds := p.To.Unix() - p.From.Unix()
+	if longer := p.To.Sub(p.From) - other.To.Sub(other.From); longer >= minDelay {
+		return max(seconds, int64(longer/time.Second)+1)
+	}
+	return seconds
+}
+
+// growth returns the difference of two words that are whole numbers, such as "3", "3s" or "3.0".
+func growth(from, to string) (_ int64, ok bool) {
+	parse := func(word string) (int64, error) {
+		number, fraction, _ := strings.Cut(strings.TrimSuffix(word, "s"), ".")
+		if strings.Trim(fraction, "0") != "" {
+			return 0, strconv.ErrSyntax
+		}
+		return strconv.ParseInt(number, 10, 32)
+	}
+	a, errA := parse(from)
+	b, errB := parse(to)
+	return b - a, errA == nil && errB == nil
+}
+
+// learnSeconds marks a number that a Slow repetition has changed.
+func (l *learner) learnSeconds(p *pattern, text string) {
+	switch by, ok := growth(p.text, text); {
+	case !ok, p.origin != computed, l.followsClock(p.text, text):
+	case by > 0:
+		p.origin = elapsed
+	case by < 0:
+		p.origin = remaining
+	}
+}
+
+func (m *matcher) matchSeconds(p *pattern, text string) bool {
+	by, ok := growth(p.text, text)
+	if p.origin == remaining {
+		by = -by
+	}
+	own, other := m.reference.run.Busy, m.other.Busy
+	return ok && by <= other.secondsOver(own) && -by <= own.secondsOver(other)
+}
+
+// mayCountSeconds reports whether time may explain a difference of a run, so that a Slow repetition is worth its cost.
+func (r *Reference) mayCountSeconds(run Run) bool {
+	most := max(run.Busy.secondsOver(r.run.Busy), r.run.Busy.secondsOver(run.Busy))
+	return most > 0 && slices.ContainsFunc(r.Compare(run).Differences, func(d Difference) bool {
+		expected, actual := splitWords(d.Expected), splitWords(d.Actual)
+		for i := range min(len(expected), len(actual)) {
+			if by, ok := growth(expected[i], actual[i]); ok && by != 0 && max(by, -by) <= most {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// matchesWithSeconds is the last attempt to explain a run by an order. If requests time out in the Slow repetition, it
+// tries one that is less slow.
+func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
+	if s.slowed || !s.mayCountSeconds(run) {
+		return false
+	}
+	s.slowed = true
+	if s.Learn(c.run(s.order, Slow), Slow) {
+		s.Learn(c.run(s.order, LessSlow), Slow)
+	}
+	return s.Compare(run).Result == Equal
+}

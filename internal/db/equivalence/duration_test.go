@@ -1,0 +1,49 @@
+package equivalence
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestANumberOfSecondsMayDifferByAsManyAsHavePassed(t *testing.T) {
+	const fast, delayed = 20 * time.Millisecond, 1020 * time.Millisecond
+	timed := func(value string, took time.Duration) Run {
+		run := runOf(0, "", "k|"+value, Response{Outcome: Responded}, Response{Outcome: Responded})
+		run.Busy = Period{run.Before.At, run.Before.At.Add(took)}
+		return run
+	}
+	for name, test := range map[string]struct {
+		serial, slow, lessSlow, run string // Without slow, a request times out.
+		took                        time.Duration
+		want                        Finding
+	}{
+		"a duration":                     {"0", "7", "", "1", delayed, Equivalent},
+		"a duration within a text":       {"took 0s", "took 7s", "", "took 1s", delayed, Equivalent},
+		"a duration within JSON":         {`{"t":0.0}`, `{"t":7.0}`, "", `{"t":1.0}`, delayed, Equivalent},
+		"the time that is left":          {"60", "53", "", "59", delayed, Equivalent},
+		"a service with a timeout":       {"0", "", "2", "1", delayed, Equivalent},
+		"a counter":                      {"2", "2", "", "1", delayed, NoOrder},
+		"a counter beside a duration":    {"2 in 0s", "2 in 7s", "", "1 in 1s", delayed, NoOrder},
+		"more than the delay":            {"0", "7", "", "5", delayed, NoOrder},
+		"less in spite of the delay":     {"4", "11", "", "3", delayed, NoOrder},
+		"a token bucket without a delay": {"8", "9", "", "9", fast, NoOrder},
+	} {
+		check := Check{Requests: []string{"a", "b"}, Serial: func(_ []int, kind Repetition) (Run, error) {
+			value, isSlow := map[Repetition]string{Slow: test.slow, LessSlow: test.lessSlow}[kind]
+			if !isSlow {
+				return timed(test.serial, fast), nil
+			}
+			assert.NotEqual(t, fast, test.took, "%s needs no further run", name)
+			run := timed(value, 7*time.Second)
+			if value == "" {
+				run.Responses[0].Outcome = Errored
+			}
+			return run, nil
+		}}
+		v, err := check.Concurrent(timed(test.run, test.took), []int{0, 1})
+		assert.NoError(t, err)
+		assert.Equal(t, test.want, v.Finding, name)
+	}
+}
