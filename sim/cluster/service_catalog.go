@@ -21,11 +21,18 @@ func (*Postgres) selectDefinitions() string {
 			UNION ALL SELECT adrelid, 'write', replace(pg_get_expr(adbin, adrelid), 'nextval', '') FROM pg_attrdef
 			UNION ALL SELECT conrelid, 'write', pg_get_expr(conbin, conrelid) FROM pg_constraint
 				WHERE contype = 'c' AND conrelid >= '16384'
-			UNION ALL SELECT conrelid, 'write', confrelid::regclass::text FROM pg_constraint WHERE contype = 'f'
+			UNION ALL SELECT conrelid, 'refers', confrelid::regclass::text FROM pg_constraint WHERE contype = 'f'
 			UNION ALL SELECT confrelid, 'update', concat(CASE WHEN confupdtype NOT IN ('a', 'r') THEN 'update ' END,
 				conrelid::regclass) FROM pg_constraint WHERE contype = 'f'
 			UNION ALL SELECT confrelid, 'delete', concat(CASE WHEN confdeltype NOT IN ('a', 'r') THEN 'update delete '
 				END, conrelid::regclass) FROM pg_constraint WHERE contype = 'f'
+			UNION ALL SELECT attrelid, 'column', string_agg(attname, ' ') FROM pg_attribute
+				WHERE attrelid >= '16384' AND attnum > '0' AND NOT attisdropped
+					AND attrelid IN (SELECT oid FROM pg_class WHERE relkind = 'r') GROUP BY attrelid
+			UNION ALL SELECT indrelid, 'key', attname::text FROM pg_index JOIN pg_attribute
+				ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indisunique AND indrelid >= '16384'
+			UNION ALL SELECT attrelid, 'coupled', '' FROM pg_attribute WHERE attrelid >= '16384' AND attgenerated <> ''
+			UNION ALL SELECT tgrelid, 'coupled', '' FROM pg_trigger WHERE NOT tgisinternal
 		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`
 }
 
@@ -45,5 +52,13 @@ func (*MySQL) selectDefinitions() string {
 		SELECT referenced_table_name, 'update', CONCAT(IF(update_rule IN ('RESTRICT', 'NO ACTION'), '', 'update '),
 			table_name) FROM information_schema.referential_constraints;
 		SELECT referenced_table_name, 'delete', CONCAT(IF(delete_rule IN ('RESTRICT', 'NO ACTION'), '',
-			'update delete '), table_name) FROM information_schema.referential_constraints`
+			'update delete '), table_name) FROM information_schema.referential_constraints;
+		SELECT table_name, 'column', column_name FROM information_schema.columns WHERE` + userDatabases + `;
+		SELECT table_name, 'key', column_name FROM information_schema.statistics
+			WHERE column_name IS NOT NULL AND` + userDatabases + `;
+		SELECT table_name, 'coupled', '' FROM information_schema.columns
+			WHERE (extra LIKE '%on update%' OR generation_expression <> '') AND` + userDatabases + `;
+		SELECT table_name, 'coupled', '' FROM information_schema.tables
+			WHERE table_type <> 'BASE TABLE' AND` + userDatabases + `;
+		SELECT event_object_table, 'coupled', '' FROM information_schema.triggers`
 }

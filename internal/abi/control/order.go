@@ -41,6 +41,11 @@ const (
 	OnWrite  Use = "write"  // a trigger, a default, or the check of a foreign key
 	OnUpdate Use = "update" // the action of a foreign key
 	OnDelete Use = "delete"
+	Refers   Use = "refers" // the check of a foreign key that does not wait for updates of plain columns
+
+	HasColumns Use = "column"  // The source lists columns of the table.
+	HasKey     Use = "key"     // A foreign key may refer to these columns.
+	IsCoupled  Use = "coupled" // An update may change columns that it does not name.
 )
 
 // Order is what the host has seen of an order that has ended.

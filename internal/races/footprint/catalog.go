@@ -22,6 +22,11 @@ type Effect struct {
 	touchesLocks bool // it may release or check what its transaction holds
 }
 
+// IsSingleWrite reports whether it is one statement that may change data, and cannot commit by itself.
+func (e Effect) IsSingleWrite() bool {
+	return e.Writes() && e.Footprint[everything] == 0 && e.Verb != "call"
+}
+
 func (e Effect) isPlainRead() bool {
 	for name, mode := range e.Footprint {
 		if mode != Read || name == unlisted {
@@ -67,7 +72,9 @@ type action uint8
 
 const (
 	shares action = 1 << iota
+	refers
 	locks
+	revises // updates plain columns
 	inserts
 	updates
 	deletes
@@ -103,6 +110,10 @@ func (a action) mode() Mode {
 		return Lock
 	case a&shares != 0:
 		return Share
+	case a&revises != 0:
+		return Revise
+	case a&refers != 0:
+		return Refer
 	}
 	return Read
 }
@@ -124,9 +135,19 @@ func (c Catalog) Of(s *dbwire.Statement) Effect {
 		return Effect{}
 	}
 	x := expansion{catalog: c, done: map[use]bool{}, Effect: Effect{Footprint: Footprint{}, Verb: w[0]}}
-	for part := range strings.SplitSeq(text, ";") {
-		x.addStatement(wordsOf(part))
+	t := make(tokens, len(s.Names))
+	for i, name := range s.Names {
+		t[i] = strings.ToLower(name)
 	}
+	if table, columns := c.plainUpdate(t); len(columns) > 0 {
+		x.seesData = true
+		x.addPlainUpdate(w, table, columns)
+	} else {
+		for part := range strings.SplitSeq(text, ";") {
+			x.addStatement(wordsOf(part))
+		}
+	}
+	x.addReadColumns(t, w)
 	if strings.HasSuffix(text, sqltext.Ellipsis) || strings.Contains(text, ";") && len(x.Footprint) > 0 {
 		x.Footprint[everything] = Write
 	}
@@ -140,6 +161,7 @@ type expansion struct {
 	catalog          Catalog
 	done             map[use]bool
 	queries, changes bool
+	isIndirect       bool // a view, a function or a policy is involved
 }
 
 type use struct {
@@ -194,16 +216,22 @@ func (x *expansion) addName(name string, a action) {
 		return
 	}
 	x.done[use{name, a}] = true
+	writes := a&(changes|revises) != 0
 	for _, d := range x.catalog[name] {
+		x.isIndirect = x.isIndirect || d.use == control.IsView || d.use == control.OnUse
 		switch {
 		case d.use == control.IsTable:
 			x.Footprint[name] |= a.mode()
-			x.changes = x.changes || a&changes != 0
+			x.changes = x.changes || writes
+		case d.use == control.IsView && a&revises != 0: // It has the name of a table, or is a partition.
+			x.addSource(d.source, updates)
 		case d.use == control.IsView:
 			x.addSource(d.source, a)
 		case d.use == control.OnUse && a == 0:
 			x.addSource(d.source, 0)
-		case d.use == control.OnUse, d.use == control.OnWrite && a&changes != 0,
+		case d.use == control.Refers && writes:
+			x.addSource(d.source, refers)
+		case d.use == control.OnUse, d.use == control.OnWrite && writes,
 			d.use == control.OnUpdate && a&updates != 0, d.use == control.OnDelete && a&deletes != 0:
 			x.addSource(d.source, shares)
 		}

@@ -2,7 +2,8 @@
 //
 // It must never miss a conflict, and so does not parse SQL. A statement touches each table whose name is one of its
 // words, and all that the server's catalog connects with these words: views, functions, triggers, policies and foreign
-// keys. A statement that is not understood touches everything. Rows are not told apart, and a Redis is one table.
+// keys. A statement that is not understood touches everything. Rows are not told apart, columns only in the simplest
+// statements, and a Redis is one table.
 //
 //simvet:outside it describes the traffic of real programs
 package footprint
@@ -24,12 +25,16 @@ const (
 	Share                    // takes or releases a shared lock, or sees what is not committed
 	Lock                     // takes or releases an exclusive lock
 	Publish                  // makes a change visible
+	Refer                    // takes or releases the lock by which PostgreSQL keeps the target of a foreign key
+	Revise                   // takes or releases the lock of an update that changes only plain columns
 
 	Write = Lock | Publish
 )
 
 func (m Mode) conflicts(other Mode) bool {
-	affects := func(a, b Mode) bool { return a&Publish != 0 && b != 0 || a&Lock != 0 && b&(Share|Lock) != 0 }
+	affects := func(a, b Mode) bool {
+		return a&Publish != 0 && b != 0 || a&Lock != 0 && b&^Read != 0 || a&Revise != 0 && b&(Share|Revise) != 0
+	}
 	return affects(m, other) || affects(other, m)
 }
 
@@ -40,7 +45,7 @@ const (
 	server     = "(server)"   // advisory locks, and other state that no transaction guards
 )
 
-// Footprint has the modes by table. It is not changed once it is shared.
+// Footprint has the modes by table and column. It is not changed once it is shared.
 type Footprint map[string]Mode
 
 // Plus returns the union of two footprints.
@@ -85,8 +90,10 @@ func (f Footprint) Changes(other Footprint) bool {
 // MayWaitFor reports whether a statement may be blocked by a session whose transaction has some locks.
 func (f Footprint) MayWaitFor(locks Footprint) bool { return f[server] != 0 || f.Conflicts(locks) }
 
-// String lists the names.
-func (f Footprint) String() string { return strings.Join(slices.Sorted(maps.Keys(f)), ",") }
+// String lists the tables.
+func (f Footprint) String() string {
+	return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(f)), isColumn), ",")
+}
 
 // Transaction follows one of an SQL database. The zero value has had no statement.
 type Transaction struct {

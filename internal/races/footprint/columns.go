@@ -1,0 +1,165 @@
+package footprint
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// This file lets a plain UPDATE commute with a plain SELECT of other columns, such as that of the time of a last visit.
+// Both must have a form that is recognized here. Any other statement touches all columns of its tables.
+
+// anyColumn is written by each such UPDATE, and read by each statement that may see more columns than it names.
+const anyColumn = "*"
+
+// column returns the name of a column in a Footprint.
+func column(table, name string) string { return table + "." + name }
+
+func isColumn(name string) bool { return strings.Contains(name, ".") }
+
+func (c Catalog) defines(table string, use control.Use, word string) bool {
+	return slices.ContainsFunc(c[table], func(d definition) bool { return d.use == use && d.source.has(word) })
+}
+
+// isPlain reports whether a change of a column affects nothing else.
+func (c Catalog) isPlain(table, name string) bool {
+	return c.defines(table, control.HasColumns, name) && !c.defines(table, control.HasKey, name) &&
+		!slices.ContainsFunc(c[table], func(d definition) bool { return d.use == control.IsCoupled })
+}
+
+// tokens are those of a statement without its constants, in lower case. Names keep their quotes.
+type tokens []string
+
+func (t tokens) at(i int) string {
+	if i < 0 || i >= len(t) {
+		return ""
+	}
+	return t[i]
+}
+
+// name returns the word by which the catalog knows a token, or nothing for a symbol.
+func (t tokens) name(i int) string { return tokens(wordsOf(t.at(i))).at(0) }
+
+// plainUpdate recognizes "UPDATE table SET" with plain columns. Otherwise it returns no columns.
+func (c Catalog) plainUpdate(t tokens) (table string, columns words) {
+	set := slices.Index(t, "set")
+	if t.at(0) != "update" || set != 2 && (set != 4 || t[2] != ".") || words(t).has("$", "@") ||
+		wordsOf(strings.Join(t[1:], " ")).action() != 0 {
+		return "", nil
+	}
+	table = t.name(set - 1)
+	depth, isTarget := 0, true
+	for i := set + 1; i < len(t) && (depth != 0 || t[i] != "where" || t[i-1] == "."); i++ {
+		switch token := t[i]; {
+		case token == "(", token == "[":
+			depth++
+		case token == ")", token == "]":
+			depth--
+		case depth == 0 && (token == "," || token == "="):
+			isTarget = token == ","
+		case isTarget && (t.name(i) != table || t.at(i+1) != "." || c.isPlain(table, table)):
+			columns = append(columns, wordsOf(token)...)
+		}
+	}
+	if slices.ContainsFunc(columns, func(name string) bool { return !c.isPlain(table, name) }) {
+		return "", nil
+	}
+	return table, columns
+}
+
+var (
+	// wholeRowWords read columns without naming them, or show that a row has a new version.
+	wholeRowWords = wordsOf("natural table only xmin xmax cmin cmax ctid")
+	// clauseWords are reserved, and so are no aliases.
+	clauseWords = wordsOf("where join left right inner full cross on using order group having limit union and or from")
+)
+
+// aliases returns the names that may stand for rows: those of tables, and what follows one or a join in parentheses.
+// It is not ok if a list of columns follows, which renames them.
+func (c Catalog) aliases(t tokens) (all words, ok bool) {
+	hasJoin := slices.Contains(t, "join")
+	for i := range t {
+		if c[t.name(i)] == nil && (t[i] != ")" || !hasJoin) {
+			continue
+		}
+		next := i + 1
+		if t.at(next) == "as" {
+			next++
+		}
+		if t.name(next) == "" || clauseWords.has(t.at(next)) {
+			continue
+		}
+		if t.at(next+1) == "(" {
+			return nil, false
+		}
+		all = append(all, t.name(next))
+	}
+	return all, true
+}
+
+// wholeTables returns those of its tables of which a SELECT may see columns that it does not name.
+func (c Catalog) wholeTables(t tokens, tables words) (whole words) {
+	aliases, ok := c.aliases(t)
+	if !ok || words(t).has(wholeRowWords...) || slices.Contains(t, "$") {
+		return tables
+	}
+	declared := map[string]bool{}
+	for i, token := range t {
+		name, owner, isQualified := t.name(i), t.name(i-2), t.at(i-1) == "."
+		switch {
+		case token == "*" && t.at(i-1) == "(" && t.at(i+1) == ")": // count(*)
+		case token == "*" && isQualified && tables.has(owner) && !aliases.has(owner):
+			whole = append(whole, owner)
+		case token == "*", wholeRowWords.has(name):
+			return tables
+		case isQualified && !tables.has(name) && !c.isColumnOf(tables, name): // In PostgreSQL, row.f is f(row).
+			return tables
+		case t.at(i+1) == ".", !tables.has(name) && (isQualified || !aliases.has(name)):
+		case declared[name]: // One occurrence may be the row as a value, as in to_json(row).
+			return tables
+		default:
+			declared[name] = true
+		}
+	}
+	return whole
+}
+
+func (c Catalog) isColumnOf(tables words, name string) bool {
+	return slices.ContainsFunc(tables, func(table string) bool { return c.defines(table, control.HasColumns, name) })
+}
+
+// addReadColumns completes the footprint of a statement. Any lock of a table conflicts with an update already.
+func (x *expansion) addReadColumns(t tokens, w words) {
+	var tables words
+	for name, mode := range x.Footprint {
+		if mode&Read != 0 && x.catalog[name] != nil {
+			tables = append(tables, name)
+		}
+	}
+	whole := tables
+	if w[0] == "select" && !x.isIndirect {
+		whole = x.catalog.wholeTables(t, tables)
+	}
+	for _, table := range tables {
+		if whole.has(table) {
+			x.Footprint[column(table, anyColumn)] |= Read
+			continue
+		}
+		for _, word := range w {
+			if x.catalog.isPlain(table, word) {
+				x.Footprint[column(table, word)] |= Read
+			}
+		}
+	}
+}
+
+// addPlainUpdate takes the result of plainUpdate. MySQL locks what its subqueries read.
+func (x *expansion) addPlainUpdate(w words, table string, columns words) {
+	x.addName(table, revises)
+	for _, name := range append(columns, anyColumn) {
+		x.Footprint[column(table, name)] |= Publish
+	}
+	x.addSource(w[1:], shares)
+	x.queries = x.queries || w.has("from")
+}
