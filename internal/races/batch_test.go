@@ -28,7 +28,7 @@ func TestADoubtedGroupGetsMoreIsolationEachTime(t *testing.T) {
 }
 
 func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
-	e, first, second := &enumerator{}, searchOf("a,a"), searchOf("a,b")
+	e, first, second := &enumerator{suite: &suite{}}, searchOf("a,a"), searchOf("a,b")
 	second.Random = []string{"visits.port"}
 	require.False(t, e.trusts(second))
 	first.isolation, first.Random = alone, second.Random

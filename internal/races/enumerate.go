@@ -3,7 +3,6 @@ package races
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
@@ -29,9 +28,6 @@ type enumerator struct {
 	search.Enumeration
 	most  int           // orders of a group in this round
 	share time.Duration // its time for them: the round may take half of what is left
-
-	randomMu sync.Mutex
-	random   []string // the columns in which serial runs of new clusters have differed
 }
 
 // Enumerate implements search.Suite.
@@ -114,8 +110,8 @@ func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 
 // trusts reports whether the results of a group stand. It learns from those that new clusters have checked.
 func (e *enumerator) trusts(g *groupSearch) bool {
-	e.randomMu.Lock()
-	defer e.randomMu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if g.isolation == alone {
 		e.random = appendNew(e.random, g.Random)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -175,6 +176,12 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 	for _, host := range slices.Sorted(slices.Values(s.uncompared)) {
 		text += fmt.Sprintf("not compared: calls of %s that are neither plain HTTP/1 nor SMTP, or exceed %d MiB\n",
 			host, maxCallBytes>>20)
+	}
+	random := slices.DeleteFunc(slices.Sorted(slices.Values(s.random)), func(place string) bool {
+		return place == equivalence.ResponsePlace && !s.spec.Settings.Responses
+	})
+	if len(random) > 0 {
+		text += "not compared: the values that differ between serial runs, in " + strings.Join(random, ", ") + "\n"
 	}
 	return text + s.describeOrders(searched), others
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races/attribution"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/orders"
 	"github.com/windtunnel/windtunnel/internal/races/sequencer"
@@ -46,6 +47,7 @@ type suite struct {
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
 	uncompared []string                   // stand-ins with calls that could not be read
+	random     []string                   // the columns in which serial runs of new clusters have differed
 }
 
 // New returns the suite for the arguments of windtunnel races.
@@ -109,9 +111,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	}
 	if director := orders.Replay(o.Chooser); director != nil {
 		q := s.newSequencer(nil, sequencer.Group{Director: director, Requests: len(g.Steps)})
-		r, err := s.start(ctx, t, p, o, equivalence.OneOrder, q)
-		q.Attribute(r.Guests)
-		return r, err
+		return s.start(ctx, t, p, o, equivalence.OneOrder, q)
 	}
 	return s.start(ctx, t, p, o, equivalence.Unordered)
 }
@@ -130,13 +130,21 @@ func (s *suite) start(
 	if how != equivalence.Unordered {
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
 	}
-	taps = append(s.newTaps(), taps...)
-	r, err := t.StartService(ctx, p, o, &nodes.Service{Files: s.files, Taps: taps})
+	service := &nodes.Service{Files: s.files, Taps: append(s.newTaps(), taps...)}
+	var causes attribution.Log
+	if p.Describe {
+		service.Observe = causes.Note
+	}
+	r, err := t.StartService(ctx, p, o, service)
+	causes.Apply(r.Records, r.Guests)
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range r.Records.All(records.Uncompared) {
 		s.uncompared = appendNew(s.uncompared, []string{e.Name})
+	}
+	for _, e := range r.Records.All(records.Random) {
+		s.random = appendNew(s.random, []string{e.Name})
 	}
 	if key, v, ok := journey.ReadVerdict(r.Records); ok {
 		s.verdicts[key] = v

@@ -150,7 +150,11 @@ func (c *cluster) grant(n *node) {
 	memory.Value.Now = uint64(n.resumed)
 	memory.Value.Until = uint64(until)
 	memory.Value.Skew = n.skew
-	c.record.granted(n, pending[:len(pending)-len(n.Pending)], until)
+	received := pending[:len(pending)-len(n.Pending)]
+	c.record.granted(n, received, until)
+	for _, f := range received {
+		c.observe(n, f, false)
+	}
 	n.Ran = until
 	n.process.link.run()
 }
@@ -193,6 +197,7 @@ func (c *cluster) route(n *node) {
 	c.followLocal(n)
 	c.starts.countOperations()
 	for _, f := range n.process.memory.sent() {
+		c.observe(n, f, true)
 		to := f.Peer
 		f.Peer = n.Address
 		switch receiver := c.roster.byAddress[to]; {

@@ -24,8 +24,27 @@ type Packet struct {
 	Database         *dbwire.Database // that of the receiver; it has no Kind for other programs
 }
 
-// Elapsed returns the virtual time from the beginning of the run until the packet was sent.
-func (p Packet) Elapsed() time.Duration { return sinceEpoch(p.At) }
+// Transfer says that a node has sent or received a frame.
+type Transfer struct {
+	Node                       string
+	Sent                       bool
+	At                         time.Duration    // since the beginning of the run
+	Kind, Conn, Thread, Parent uint64           // see shm.Frame
+	IsGoroutine                bool             // The node is a Go program.
+	Database                   *dbwire.Database // that of the other node; it has no Kind for other programs
+}
+
+// observe passes a frame of a node to Service.Observe, unless its peer is the host or does not exist.
+func (c *cluster) observe(n *node, f frame, sent bool) {
+	if c.run.Local == nil || c.run.Local.Service == nil || c.run.Local.Service.Observe == nil {
+		return
+	}
+	if peer := c.roster.byAddress[f.Peer]; peer != nil {
+		c.run.Local.Service.Observe(Transfer{
+			n.Name, sent, sinceEpoch(f.At), f.Kind, f.Conn, f.Thread, f.Parent, n.program.Guest == nil, peer.database(),
+		})
+	}
+}
 
 func (r *Run) taps() []Tap {
 	if r.Local == nil || r.Local.Service == nil {

@@ -29,6 +29,8 @@ type Database struct {
 	LockFile   string         // a file that prevents a start if a power cut has left it empty
 	DialTime   time.Duration  // to accept a connection on localhost
 	NewTracker func() Tracker // nil if each reply belongs to the latest request
+	// DeferCommit divides a request with one statement outside of a transaction. It is nil if the protocol cannot.
+	DeferCommit func(request []byte) (_ Deferred, ok bool)
 
 	SQL                 bool // tables, logins and migrations; otherwise keys and a password
 	AnyPassword         bool // The simulated server checks no password.
@@ -38,6 +40,13 @@ type Database struct {
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
 	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
+}
+
+// Deferred is a request in two parts. The server has the result of the statement after the first.
+type Deferred struct {
+	Run, Commit []byte
+	// Translate turns each part of the replies into what the client would have got for its own request.
+	Translate func(reply []byte) []byte
 }
 
 // Protocol is how clients find a database and talk to it. Requests and replies should begin with a message.

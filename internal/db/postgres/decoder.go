@@ -146,7 +146,7 @@ func (d *decoder) Reply(data []byte, at time.Duration) {
 			return
 		case len(d.pending) == 0:
 		case kind == gotReady:
-			d.ready(string(body) == idle)
+			d.ready(string(body) == idle, at)
 		case kind == gotError:
 			d.fail(body.errorFields(), at)
 		default:
@@ -229,11 +229,14 @@ func (d *decoder) endOfBatch() int {
 	return last + 1
 }
 
-func (d *decoder) ready(outsideTransaction bool) {
+func (d *decoder) ready(outsideTransaction bool, at time.Duration) {
 	d.pending = d.pending[d.endOfBatch():]
 	if outsideTransaction && d.Open != nil {
 		last := d.Open.Last()
 		d.Open.Committed = !last.Failed && last.Result != "ROLLBACK"
+		if d.Open.Committed { // Others see its effect only now, if the Sync has come late.
+			last.Done = at
+		}
 		d.Open = nil
 	}
 	d.beginNext()

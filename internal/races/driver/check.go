@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -67,6 +68,9 @@ func (t *groupTest) scriptOf(g journey.Group) journey.Script {
 func (t *groupTest) Requests() (requests []cluster.Request) {
 	for i, step := range t.script.Steps {
 		requests = append(requests, cluster.Request{Name: step.String(), Send: func() (string, error) {
+			if !t.group.Retries() && (ordering == equivalence.Unordered || ordering == equivalence.OneOrder) {
+				records.Request.Send(strconv.Itoa(i+1), "") // Only these runs have reports.
+			}
 			return t.user.sendInGroup(t.requests[i], t.service.routes[i%len(t.service.routes)])
 		}})
 	}

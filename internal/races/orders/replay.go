@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A failure file has an order as choices: one that turns the ordering on, and one for each preemption. A preemption is
-// named after the statement before it, so it still applies when a request gets statements for other tables.
+// A failure file has an order as choices: one that turns the ordering on, and one for each preemption and deferred
+// commit. These are named after their statements, so they still apply when a request gets statements for other tables.
 
 // enabling returns the question whether a run is ordered. Its answer is the version of this encoding.
 func enabling() choice.Choice {
@@ -36,11 +36,23 @@ func (q questions) after(steps []Step) choice.Choice {
 	}
 }
 
+// deferral returns the question whether the commit of a statement is deferred.
+func (q questions) deferral(statement string) choice.Choice {
+	label := fmt.Sprintf("order/deferred commit (%s)", statement)
+	q[label]++
+	return choice.Choice{
+		Kind: choice.Config, Stream: choice.NewStream(choice.Config, label), N: q[label] - 1, Alternatives: 2,
+	}
+}
+
 func choicesOf(steps []Step) map[string]int {
 	choices, asked := map[string]int{enabling().Key(): 1}, questions{}
 	for i, step := range steps {
 		if question := asked.after(steps[:i]); step.Request != serial(steps[:i], step.Enabled) {
 			choices[question.Key()] = step.Request + 1
+		}
+		if step.Commit == Deferred {
+			choices[asked.deferral(step.Label).Key()] = 1
 		}
 	}
 	return choices
@@ -52,18 +64,23 @@ func Replay(chooser choice.Chooser) Director {
 	if schedule, _, _ := choice.ScheduleOf(chooser); !IsOrder(schedule.Answers) || chooser.Choose(enabling()) == 0 {
 		return nil
 	}
-	return replay{chooser}
+	return replay{chooser, questions{}}
 }
 
-type replay struct{ chooser choice.Chooser }
+type replay struct {
+	chooser choice.Chooser
+	asked   questions
+}
 
 func (replay) Started()                       {}
 func (replay) Judge(Trace, control.Judgement) {}
 
+func (r replay) Defers(label string) bool { return r.chooser.Choose(r.asked.deferral(label)) != 0 }
+
 func (r replay) Next(time.Duration) (Picker, bool) {
-	asked := questions{}
+	clear(r.asked)
 	return func(steps []Step, enabled []int) int {
-		if request := r.chooser.Choose(asked.after(steps)) - 1; slices.Contains(enabled, request) {
+		if request := r.chooser.Choose(r.asked.after(steps)) - 1; slices.Contains(enabled, request) {
 			return request
 		}
 		return serial(steps, enabled)

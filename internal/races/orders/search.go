@@ -41,9 +41,10 @@ type Search struct {
 	stopped        bool
 	runs, restarts int
 	touched        footprint.Footprint
-	differing      int  // the number of orders in which only responses differ
-	noisy          bool // responses differ in a control, too
-	unambiguous    bool // some order was not Trace.Ambiguous
+	deferred       []string // the labels of the statements whose commits are steps
+	differing      int      // the number of orders in which only responses differ
+	noisy          bool     // responses differ in a control, too
+	unambiguous    bool     // some order was not Trace.Ambiguous
 
 	// These belong to the current cluster.
 	phase   phase
@@ -150,6 +151,37 @@ func (s *Search) Next(age time.Duration) (_ Picker, isLast bool) {
 	}, false
 }
 
+// Defers implements Director. The controls do not depend on what is learned between them.
+func (s *Search) Defers(label string) bool {
+	return s.phase == exploring && slices.Contains(s.deferred, label)
+}
+
+// deferCommits looks for a statement that reads and then writes, and a write that may come between its parts. If their
+// commits were no steps so far, they now are, and the enumeration begins again.
+func (s *Search) deferCommits(steps []Step) {
+	known := len(s.deferred)
+	for other := range s.Requests {
+		var all, compound footprint.Footprint
+		for _, step := range steps {
+			if step.Request == other {
+				all = all.Plus(step.Footprint)
+			}
+			if step.Request == other && step.Compound {
+				compound = compound.Plus(step.Footprint.Named())
+			}
+		}
+		for _, step := range steps {
+			if step.Request != other && step.Commit == Deferrable && !slices.Contains(s.deferred, step.Label) &&
+				(step.Compound && all.Changes(step.Footprint.Named()) || step.Footprint.Changes(compound)) {
+				s.deferred = append(s.deferred, step.Label)
+			}
+		}
+	}
+	if len(s.deferred) > known && s.tree != nil {
+		s.tree = newTree()
+	}
+}
+
 // Judge implements Director.
 func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.noteBounds(t, j)
@@ -173,6 +205,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	default:
 		s.phase = closed
 	}
+	s.deferCommits(t.Steps)
 	s.walk, s.running = nil, nil
 }
 

@@ -56,7 +56,10 @@ func (p program) run(pick Picker) (steps []Step, class string) {
 		if mode == footprint.Write {
 			writes[table]++
 		}
-		steps = append(steps, Step{r, enabled, statement, footprint.Footprint{table: mode}, after[r], ""})
+		steps = append(steps, Step{
+			Request: r, Enabled: enabled, Label: statement, Footprint: footprint.Footprint{table: mode},
+			After: after[r],
+		})
 	}
 }
 
@@ -145,4 +148,28 @@ func TestStoredChoicesRepeatAnOrderAfterAnEdit(t *testing.T) {
 	_, class := program{"baA", "aA"}.run(pick)
 	require.Equal(t, "[[0 0 0] [0 1]]", class, "both read before either writes")
 	require.Nil(t, Replay(choice.NewSeeded(1)))
+}
+
+func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
+	write := func(request int, label, table string, compound bool) Step {
+		return Step{
+			Request: request, Enabled: []int{request}, Label: label, Compound: compound, Commit: Deferrable,
+			Footprint: footprint.Footprint{table: footprint.Write},
+		}
+	}
+	steps := []Step{
+		write(0, "insert a", "a", true), write(0, "insert b", "b", true), write(0, "update c", "c", false),
+		write(1, "update a", "a", false), write(1, "update c", "c", false),
+	}
+	s := &Search{Requests: 2, Limit: 9, tree: &tree{distinct: 3}}
+	s.deferCommits(steps)
+	require.ElementsMatch(t, []string{"insert a", "update a"}, s.deferred)
+	require.True(t, s.HasMore(), "the earlier orders have lacked these steps")
+
+	steps[0].Commit = Deferred
+	stored := map[string]int{"config order 0": 1, "config order/deferred commit (insert a) 0": 1}
+	require.Equal(t, stored, choicesOf(steps))
+	replay := Replay(choice.NewReplayer(stored, nil))
+	require.False(t, replay.Defers("update a"))
+	require.True(t, replay.Defers("insert a"))
 }

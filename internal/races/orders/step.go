@@ -25,7 +25,18 @@ type Step struct {
 	Footprint footprint.Footprint
 	After     []int // the indexes of steps that have unblocked the request
 	Caveat    Bound // applies if the step conflicts with another request, which for Timed has that caveat, too
+	Compound  bool  // see footprint.Effect
+	Commit    Commit
 }
+
+// Commit says when a write outside of a transaction commits.
+type Commit uint8
+
+// The zero value is for all other steps, and for a commit that cannot be deferred.
+const (
+	Deferrable Commit = iota + 1 // in the same step
+	Deferred                     // in the next step of the request
+)
 
 // A Picker returns which of the enabled requests takes the next step. The earlier steps no longer change.
 type Picker func(steps []Step, enabled []int) int
@@ -49,6 +60,8 @@ type Director interface {
 	// Next returns the next order, or nil. age is that of the cluster, in virtual time. After the last order, the
 	// service is watched for work that it does later.
 	Next(age time.Duration) (pick Picker, isLast bool)
+	// Defers reports whether the Deferrable statement with a label gets a second step in that order.
+	Defers(label string) bool
 	// Judge takes the result of that order.
 	Judge(Trace, control.Judgement)
 }

@@ -31,6 +31,9 @@ type conn struct {
 	poll     *dbwire.Statement   // a periodic one, until it has its reply
 	polled   footprint.Footprint // that of poll
 	exchange *exchange           // nil while replies pass
+
+	translate func([]byte) []byte // see dbwire.Deferred; nil before the first one
+	removed   uint64              // bytes that translate has removed, and that the client has not confirmed
 }
 
 // defaultIsolation stands for that of the catalog, which is read after the service has connected.
@@ -43,19 +46,25 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 	switch c := q.conns[p.Conn]; {
 	case p.Kind == shm.FrameDial:
 		q.noteDial(p)
-	case c == nil, p.IsDatagram(), p.Kind == shm.FrameTaken:
+	case c == nil, p.IsDatagram():
+	case p.Kind == shm.FrameTaken:
+		if p.Sender != c.server {
+			p.Port, c.removed = p.Port+c.removed, 0
+		}
 	case p.Sender == c.server:
 		if p.Kind == shm.FrameData {
+			p.Data = c.translateReply(p.Data)
 			c.noteReply(p.Frame)
 		}
-		if x := c.exchange; x != nil && x.replied {
+		if x := c.exchange; x != nil && (x.replied || len(x.held) > 0) {
 			x.held, x.send = append(x.held, p.Frame), append(x.send, send)
 			return
 		}
 	case p.Kind == shm.FrameData:
+		wasIdle := c.exchange == nil
 		c.noteRequest(p.Frame)
-		if c.exchange != nil {
-			q.order.noteSender(p, c.exchange.request)
+		if wasIdle && c.exchange != nil {
+			p.Frame = c.deferCommit(p.Frame, send)
 		}
 	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
 		c.noteClose(p.At)
@@ -92,6 +101,8 @@ func (c *conn) observedLog(at int64) *dbwire.Log {
 func (c *conn) noteRequest(f network.Frame) {
 	if x := c.exchange; x != nil && x.step < len(c.q.order.Steps)-1 {
 		c.q.order.abandon(x, orders.Multiplexed, f.At)
+	} else if x != nil && x.commit != nil {
+		c.q.order.abandon(x, orders.Parallel, f.At)
 	}
 	if c.log != nil {
 		c.observedLog(f.At).Request(c.id, "", f.Data, time.Duration(f.At))
@@ -135,6 +146,8 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 		return
 	}
 	c.exchange.compound = c.exchange.compound || e.Compound
+	c.exchange.commitsAlone = e.IsSingleWrite() && c.open != nil && len(c.open.Statements) == 1
+	c.q.order.step().Compound = c.q.order.step().Compound || e.Compound
 	c.q.noteSent(c.exchange.request, s)
 	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
 	switch {

@@ -35,7 +35,6 @@ type order struct {
 	pick     orders.Picker
 	requests []*request
 	seen     control.Order
-	senders  map[uint64][]sender // by connection
 
 	running *request // that of the latest step, until the step is complete
 	began   int64    // when that step began
@@ -56,19 +55,24 @@ type request struct {
 
 // exchange is a statement of a request, or several that were sent together, until their reply is released.
 type exchange struct {
-	conn      *conn
-	request   *request
-	step      int
-	footprint footprint.Footprint
-	compound  bool // see footprint.Effect
-	replied   bool
-	held      []network.Frame
-	send      []func(network.Frame) // for each of held
+	conn         *conn
+	request      *request
+	step         int
+	footprint    footprint.Footprint
+	compound     bool           // see footprint.Effect; unset if its commit can be deferred
+	commitsAlone bool           // it is a write outside of a transaction
+	commit       func(at int64) // set while its commit is deferred
+	replied      bool
+	held         []network.Frame
+	send         []func(network.Frame) // for each of held
 }
 
 func (x *exchange) hasReply() bool { return x.replied }
 
 func (x *exchange) release(at int64) {
+	if x.commit != nil {
+		x.commit(at)
+	}
 	x.conn.exchange = nil
 	x.request.exchanges = slices.DeleteFunc(x.request.exchanges, func(other *exchange) bool { return other == x })
 	for i, f := range x.held {
@@ -88,7 +92,7 @@ func (r *request) resume(at int64, all bool) {
 	if r.send != nil {
 		r.send()
 	}
-	r.send, r.after = nil, nil
+	r.send = nil
 	for _, x := range slices.Clone(r.exchanges) {
 		if x.replied || all {
 			x.release(at)
@@ -97,7 +101,7 @@ func (r *request) resume(at int64, all bool) {
 }
 
 func newOrder(clock *eventqueue.Queue, pick orders.Picker, requests int) *order {
-	o := &order{clock: clock, pick: pick, senders: map[uint64][]sender{}}
+	o := &order{clock: clock, pick: pick}
 	for range requests {
 		o.requests = append(o.requests, &request{repeated: map[string]int{}})
 	}
@@ -198,7 +202,10 @@ func (o *order) advance() {
 		next := o.pick(o.Steps, enabled)
 		o.running, o.began = o.requests[next], o.clock.Now
 		o.Steps = append(o.Steps, orders.Step{Request: next, Enabled: enabled, After: o.running.after})
-		o.running.resume(o.clock.Now, false)
+		o.running.after = nil
+		if !o.commitDeferred() {
+			o.running.resume(o.clock.Now, false)
+		}
 		o.noteEvent(o.clock.Now)
 	case o.onEnd != nil: // Otherwise a timer has yet to fire, such as that of a deadlock.
 		if o.isOtherBusy(nil) {

@@ -4,7 +4,7 @@
 // statement belongs to the request that has got the reply, in any language and behind any pool. A statement without a
 // reply is blocked by a lock. Where that reasoning fails, the order still runs, and its trace has an orders.Bound.
 //
-// No byte is changed, so the service sees nothing that a slow network could not cause.
+// The service sees nothing that a slow network or a slow commit could not cause.
 //
 //simvet:outside it is a part of the host of other processes
 package sequencer

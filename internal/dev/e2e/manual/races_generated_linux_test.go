@@ -22,6 +22,12 @@ import (
 // with an advisory lock. All statements then conflict, and so the search is brute force.
 const conflictingColumn = "no_advisory_lock"
 
+// These prepare the JSON of a handler. For brute force, each command of Redis follows a write without an effect.
+var (
+	reduced    = strings.NewReplacer()
+	bruteForce = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
+)
+
 var generatedStatements = []string{
 	"SELECT n AS spare FROM a WHERE id = ID",
 	"SELECT n AS spare FROM b WHERE id = ID",
@@ -36,7 +42,48 @@ var generatedStatements = []string{
 	"INSERT INTO child (n, spare) VALUES (ID, NULL)",
 	"INSERT INTO parent (id, spare) VALUES (ID, NULL)",
 	"DELETE FROM parent WHERE id = ID AND spare IS NULL",
+	"SELECT m AS spare FROM a WHERE id = ID",
+	"SELECT count(*) AS spare FROM parent WHERE m = 0",
+	"UPDATE a SET m = VALUE! WHERE id = ID AND spare IS NULL",
+	"UPDATE parent SET m = VALUE! WHERE id = ID AND spare IS NULL",
 }
+
+// Only PostgreSQL has its commits deferred, so these keep a group on MySQL from being complete.
+var compoundStatements = []string{
+	"UPDATE a SET n = (SELECT max(n) + VALUE! FROM a) % 997 WHERE id = ID AND spare IS NULL",
+	"INSERT INTO child (n, spare) SELECT ID, NULL WHERE (SELECT count(*) FROM child) < 3",
+}
+
+// No read of the keys would escape the search, so each write returns what it has found. A semicolon separates requests.
+var redisStatements = []string{
+	"REDIS GET kID",
+	"REDIS MGET k1 k2",
+	"REDIS LLEN list",
+	"REDIS HGET hash ID",
+	"REDIS SET kID VALUE! GET",
+	"REDIS INCRBY kID VALUE!",
+	"REDIS GETDEL kID",
+	"REDIS RPUSH list VALUE!",
+	"REDIS LPOP list",
+	"REDIS HINCRBY hash ID VALUE!",
+	"REDIS GET k1\nINCR k2",
+	`REDIS EVAL "return redis.call('INCR', 'kID')" 0`,
+	"REDIS WATCH kID\nGET kID;REDIS MULTI\nSET kID VALUE! GET\nEXEC",
+	"REDIS MULTI\nGET kID;REDIS EXEC",
+	"SELECT n AS spare FROM a WHERE id = 1",
+	"UPDATE a SET n = (3 * n + VALUE!) % 997 WHERE id = 1 AND spare IS NULL",
+}
+
+// hiddenColumns is a service in which each read sees an update, although it does not name the updated column.
+var hiddenColumns = []generatedHandler{{Statements: []string{
+	"UPDATE a SET n = 5 WHERE spare IS NULL",
+	"UPDATE doubled SET n = 5 WHERE spare IS NULL",
+	"UPDATE stamped SET n = 5 WHERE spare IS NULL",
+}}, {Statements: []string{
+	"SELECT twice AS spare FROM doubled",
+	"SELECT m AS spare FROM stamped",
+	"SELECT count(*) AS spare FROM (SELECT * FROM a UNION SELECT * FROM copy) x",
+}}}
 
 const generatedSchema = `
 CREATE TABLE a (id int PRIMARY KEY, n int, SPARE); INSERT INTO a (id, n) VALUES (1, 1), (2, 2);
@@ -44,38 +91,56 @@ CREATE TABLE b (id int PRIMARY KEY, n int, SPARE); INSERT INTO b (id, n) VALUES 
 CREATE TABLE parent (id int PRIMARY KEY, SPARE); INSERT INTO parent (id) VALUES (1), (2);
 CREATE TABLE child (n int, SPARE, FOREIGN KEY (n) REFERENCES parent (id) ON DELETE CASCADE);
 INSERT INTO child (n) VALUES (1), (2);
+CREATE TABLE copy AS SELECT * FROM a;
+CREATE TABLE doubled (n int, twice int GENERATED ALWAYS AS (2 * n) STORED, SPARE); INSERT INTO doubled (n) VALUES (1);
+CREATE TABLE stamped (n int, SPARE); INSERT INTO stamped (n) VALUES (1);
 CREATE TABLE logged (n int, SPARE);
 CREATE TABLE guard (id int PRIMARY KEY); INSERT INTO guard VALUES (1);
 CREATE TABLE events (id serial PRIMARY KEY, content text, position bigint);
 CREATE VIEW total AS SELECT sum(n) AS n FROM a;
 CREATE VIEW state AS SELECT concat_ws(' ', (SELECT sum(n * id * id) FROM a), (SELECT sum(n * id * id) FROM b),
-	(SELECT sum(id) FROM parent), (SELECT sum(n) FROM child)) AS content;
+	(SELECT sum(m * id) FROM a), (SELECT sum(id * (1 + m)) FROM parent), (SELECT sum(n) FROM child)) AS content;
 `
 
 // generatedServer is a database for generated services. The search must not recognize readState as a read.
 type generatedServer struct {
 	example, module, driver, source, setup, schema, readState string
 	journeys                                                  int // at night
+	with, statements                                          []string
 }
 
 var generatedServers = map[string]generatedServer{
 	"postgres": {
-		example: "examples/shop", module: "github.com/jackc/pgx/v5/stdlib", driver: "pgx", journeys: 18,
+		example: "examples/shop", module: "github.com/jackc/pgx/v5/stdlib", driver: "pgx", journeys: 14,
+		with: []string{"--with=postgres"}, statements: slices.Concat(generatedStatements, compoundStatements),
 		source: "postgres://postgres@localhost/postgres", setup: "psql -q -v ON_ERROR_STOP=1",
 		schema: `CREATE FUNCTION peek() RETURNS int LANGUAGE sql AS 'SELECT n FROM b WHERE id = 1';
 			CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql
 				AS 'BEGIN UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1; RETURN NEW; END';
-			CREATE TRIGGER bump AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION bump();`,
+			CREATE TRIGGER bump AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION bump();
+			CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.m = 1; RETURN NEW; END';
+			CREATE TRIGGER stamp BEFORE UPDATE ON stamped FOR EACH ROW EXECUTE FUNCTION stamp();`,
 		readState: `SELECT * FROM U&"\0073tate"`,
 	},
 	"mysql": {
 		example: "examples/mysql", module: "github.com/go-sql-driver/mysql", driver: "mysql", journeys: 5,
+		with: []string{"--with=mysql"}, statements: generatedStatements,
 		source: "root@tcp(localhost)/test", setup: "mariadb -uroot test",
 		schema: `CREATE FUNCTION peek() RETURNS int READS SQL DATA RETURN (SELECT n FROM b WHERE id = 1);
 			CREATE TRIGGER bump AFTER INSERT ON logged FOR EACH ROW
 				UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1;
+			CREATE TRIGGER stamp BEFORE UPDATE ON stamped FOR EACH ROW SET NEW.m = 1;
 			CREATE VIEW mysql.hidden AS SELECT * FROM test.state;`,
 		readState: "SELECT * FROM mysql.hidden",
+	},
+	"redis": {
+		example: "examples/shop", module: "github.com/jackc/pgx/v5/stdlib", driver: "pgx", journeys: 5,
+		with: []string{"--with=postgres", "--with=redis"}, statements: redisStatements,
+		source: "postgres://postgres@localhost/postgres", setup: "psql -q -v ON_ERROR_STOP=1",
+		// The search takes this table for the server, so that in brute force SQL conflicts with Redis, too.
+		schema: "CREATE TABLE redis (); CREATE FUNCTION " + conflictingColumn +
+			"() RETURNS int LANGUAGE sql AS 'SELECT 1 FROM redis FOR UPDATE';",
+		readState: `SELECT * FROM U&"\0073tate"`,
 	},
 }
 
@@ -90,21 +155,22 @@ type generatedHandler struct {
 
 func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
 
-func generateHandler(random *rand.Rand) (h generatedHandler) {
+func (g generatedServer) generateHandler(random *rand.Rand) (h generatedHandler) {
 	h.Isolation = oneOf(random, 0, 0, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable)
 	for i := range oneOf(random, 1, 2, 2, 2, 3) {
-		text := strings.ReplaceAll(oneOf(random, generatedStatements...), "ID", oneOf(random, "1", "1", "2"))
-		if i > 0 {
+		text := strings.ReplaceAll(oneOf(random, g.statements...), "ID", oneOf(random, "1", "1", "2"))
+		if i > 0 && !strings.Contains(text, ";") {
 			text = oneOf(random, "", "", "", "IF ") + text
 		}
-		h.Statements = append(h.Statements, text)
+		h.Statements = append(h.Statements, strings.Split(text, ";")...)
 	}
 	return h
 }
 
 // locked returns a handler that is correct, and that stores or does something that may look like a race.
 func (h generatedHandler) locked(random *rand.Rand) generatedHandler {
-	lock, content := "SELECT id FROM guard FOR UPDATE", oneOf(random, "", "TOKEN!", "NOW!", "NOW!", "PEER!", "TOOK!")
+	lock := "SELECT id FROM guard FOR UPDATE"
+	content := oneOf(random, "", "TOKEN!", "NOW!", "SECONDS!", "PEER!", "TOOK!")
 	h.Isolation, h.Calls = sql.LevelReadCommitted, random.IntN(4) == 0
 	if random.IntN(4) == 0 {
 		lock, h.Refusal = lock+" NOWAIT", oneOf(random, 200, 400, 409, 423)
@@ -125,10 +191,11 @@ type generatedGroup struct {
 
 // search runs a journey of handlers, which must have no finding, and returns its groups by name.
 func (g generatedServer) search(
-	t *testing.T, s exampleCopy, handlers []generatedHandler, column string, args ...string,
+	t *testing.T, s exampleCopy, handlers []generatedHandler, form *strings.Replacer, args ...string,
 ) map[string]generatedGroup {
 	journey := "name: generated\ntarget: http://localhost:8080\nworkflows:\n- name: all\n  steps:\n"
-	schema := strings.ReplaceAll(generatedSchema, "SPARE", "spare int, "+conflictingColumn+" int") + g.schema
+	schema := strings.ReplaceAll(generatedSchema, "SPARE", "m int DEFAULT 0, spare int, "+conflictingColumn+" int")
+	schema += g.schema
 	for i, h := range handlers {
 		name := strings.Repeat("h", 1+i)
 		schema += fmt.Sprintf("\nCREATE TABLE %s (n int);", name) // Each request has an effect that is compared.
@@ -136,7 +203,7 @@ func (g generatedServer) search(
 		body, err := json.Marshal(h)
 		require.NoError(t, err)
 		journey += fmt.Sprintf("  - {name: %s, http: {method: POST, url: /%[1]s, body: %q}}\n",
-			name, strings.ReplaceAll(string(body), "spare", column))
+			name, form.Replace(string(body)))
 	}
 	for name, text := range map[string]string{
 		"journey.yaml": journey, "schema.sql": schema, "driver.go": fmt.Sprintf("package main\nimport _ %q", g.module),
@@ -172,20 +239,32 @@ func (g generatedServer) search(
 func TestGeneratedServicesOnRealServers(t *testing.T) {
 	need.Postgres(t)
 	need.MySQL(t)
+	need.Redis(t)
 	for kind, server := range generatedServers {
 		s := copyExample(t, server.example)
 		s.folder = filepath.Join(s.folder, "generated")
 		require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/generated")))
-		command := []string{"--with=" + kind, "--", ".", server.driver, server.source}
+		command := slices.Concat(server.with, []string{"--", ".", server.driver, server.source})
+		compare := func(t *testing.T, handlers []generatedHandler, flags ...string) {
+			ignore := "--ignore=a,b,parent,child,logged" + strings.Repeat(",redis:*", len(server.with)-1)
+			args := slices.Concat(flags, []string{ignore}, command, []string{server.readState})
+			compareWithBruteForce(t, handlers,
+				server.search(t, s, handlers, reduced, args...), server.search(t, s, handlers, bruteForce, args...))
+		}
+		if kind != "redis" {
+			t.Run(kind+" shows the columns that no statement names", func(t *testing.T) {
+				compare(t, hiddenColumns, "--run=^h,hh$")
+			})
+		}
 		for seed := range need.AtFull(1, server.journeys) {
 			random := rand.New(rand.NewPCG(uint64(seed), uint64(len(kind))))
 			var racy, correct []generatedHandler
 			for i := range need.AtFull(3, 9) {
-				racy = append(racy, generateHandler(random))
+				racy = append(racy, server.generateHandler(random))
 				correct = append(correct, racy[i].locked(random))
 			}
 			t.Run(fmt.Sprintf("%s-%d has no false alarm", kind, seed), func(t *testing.T) {
-				groups := server.search(t, s, correct, "spare", append([]string{"--node=post.test"}, command...)...)
+				groups := server.search(t, s, correct, reduced, append([]string{"--node=post.test"}, command...)...)
 				complete := 0
 				for _, g := range groups {
 					if g.All {
@@ -196,17 +275,15 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 				require.Greater(t, 2*complete, len(groups))
 			})
 			t.Run(fmt.Sprintf("%s-%d has the outcomes of brute force", kind, seed), func(t *testing.T) {
-				args := slices.Concat([]string{"--ignore=a,b,parent,child,logged"}, command, []string{server.readState})
-				compareWithBruteForce(t, racy,
-					server.search(t, s, racy, "spare", args...), server.search(t, s, racy, conflictingColumn, args...))
+				compare(t, racy)
 			})
 		}
 	}
 }
 
-func compareWithBruteForce(t *testing.T, handlers []generatedHandler, reduced, all map[string]generatedGroup) {
+func compareWithBruteForce(t *testing.T, handlers []generatedHandler, some, all map[string]generatedGroup) {
 	var complete, orders, allOrders, outcomes int
-	for name, g := range reduced {
+	for name, g := range some {
 		if !g.All {
 			continue
 		}
@@ -217,7 +294,7 @@ func compareWithBruteForce(t *testing.T, handlers []generatedHandler, reduced, a
 		outcomes += len(g.outcomes)
 	}
 	t.Logf("%d of %d services are complete, with %d outcomes in %d orders; brute force has %d",
-		complete, len(reduced), outcomes, orders, allOrders)
-	require.Greater(t, 2*complete, len(reduced))
+		complete, len(some), outcomes, orders, allOrders)
+	require.Greater(t, 2*complete, len(some))
 	require.Greater(t, allOrders, orders)
 }

@@ -109,7 +109,7 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	printed = races(1, "--env=LOCK=")
 	require.NotContains(t, printed, "one at a time")
 	require.Contains(t, printed, `"redeem" twice: wrong data`)
-	require.Contains(t, printed, "SELECT used FROM vouchers")
+	require.Regexp(t, `service \(request 2\) → postgres .*SELECT used FROM vouchers`, printed)
 	require.Regexp(t, `1 group: all \d+ distinct orders`, printed, "a finding does not end the search")
 }
 
@@ -132,12 +132,22 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
 	require.Contains(t, printed, "because the service keeps state outside its databases\n  join,join\n")
 	require.Regexp(t, `service \(request 2\) → postgres .* SELECT FROM available`, printed)
+	require.Contains(t, printed, "not compared: the values that differ between serial runs, in visits.")
 
 	printed = windtunnel(1, "races", "memory.yaml", "--run=buy,close|buy,double|print-1,print-2", "--seeds=1",
 		"--shrink=0", "--", ".")
 	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
 	require.Contains(t, printed, `"buy" with "double": wrong data`)
 	require.Contains(t, printed, `"print-1" with "print-2": wrong data`)
+	require.Regexp(t, `service \(request 2\) → postgres .* INSERT INTO cards`, printed, "a random run has found it")
+
+	printed = windtunnel(1, "races", "single.yaml", "--run=reserve|queue|buy,.*triple", "--seeds=1", "--shrink=0",
+		"--", ".")
+	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
+	require.Contains(t, printed, `"reserve" twice: wrong data`)
+	require.Contains(t, printed, `"stock-buy" with "stock-triple": wrong data`)
+	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
+	require.NotContains(t, printed, "a random run in a reused cluster", "orders have found both")
 
 	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*lend*.json"))
 	require.NoError(t, err)

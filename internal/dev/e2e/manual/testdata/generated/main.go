@@ -44,14 +44,17 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 		defer tx.Rollback()
 		s, commit = tx, tx.Commit
 	}
+	var cache redis
+	defer cache.close()
 	for _, text := range h.Statements {
 		text, isConditional := strings.CutPrefix(text, "IF ")
 		if isConditional && value%2 == 0 {
 			continue
 		}
 		text = strings.NewReplacer("VALUE!", fmt.Sprint(value), "TOKEN!", rand.Text(), "PEER!", r.RemoteAddr,
+			"SECONDS!", fmt.Sprint(time.Now().Unix()-began.Unix()),
 			"TOOK!", time.Since(began).String(), "NOW!", time.Now().Format(time.RFC3339Nano)).Replace(text)
-		n, err := ask(s, text)
+		n, err := ask(s, &cache, text)
 		if err != nil {
 			return results, err
 		}
@@ -67,7 +70,10 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 	return results, commit()
 }
 
-func ask(s session, text string) (n int64, err error) {
+func ask(s session, cache *redis, text string) (n int64, err error) {
+	if commands, ok := strings.CutPrefix(text, "REDIS "); ok {
+		return cache.ask(commands), nil
+	}
 	if strings.HasPrefix(text, "SELECT") {
 		err = s.QueryRow(text).Scan(&n)
 		return n, err

@@ -52,6 +52,17 @@ func main() {
 		}
 		must(0, tx.Commit(r.Context()))
 	})
+	route("reserve", func(*http.Request) { // Its race lies within one statement, which is a simple query.
+		rows("INSERT INTO cards SELECT 7 WHERE NOT EXISTS (SELECT FROM cards)")
+	})
+	route("triple", func(*http.Request) { rows("UPDATE books SET copies = $1 * (SELECT max(copies) FROM books)", 3) })
+	route("queue", func(r *http.Request) { // It is correct, and takes a whole second only if it has to wait.
+		tx, began := must(db.Begin(r.Context())), time.Now()
+		must(tx.Exec(r.Context(), "SELECT FROM books FOR UPDATE"))
+		time.Sleep(600 * time.Millisecond)
+		must(tx.Exec(r.Context(), "INSERT INTO cards VALUES ($1)", int(time.Since(began).Seconds())))
+		must(0, tx.Commit(r.Context()))
+	})
 	var members atomic.Int64
 	route("join", func(*http.Request) { rows("INSERT INTO cards VALUES ($1)", members.Add(1)) })
 	var closed atomic.Bool // It outlasts the group that sets it, and then hides the race of "double".
