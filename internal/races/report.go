@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -66,6 +67,10 @@ type signature struct {
 	statements []string // lines and shapes of the statements in the report
 }
 
+// generatedName matches the names that drivers and ORMs number, or draw at random.
+var generatedName = regexp.MustCompile(
+	`(?i)^((?:release |rollback to )?savepoint|release|rollback to|prepare|declare|close|fetch .*from) \S+`)
+
 func signatureOf(f explain.Finding, v journey.Verdict) signature {
 	c := signature{group: f.Test, rank: v.Rank, places: v.Places, allPlaces: v.AllPlaces}
 	// Wrong data without an anomaly has its group in place of statements, because any of them may be the cause.
@@ -74,7 +79,8 @@ func signatureOf(f explain.Finding, v journey.Verdict) signature {
 	}
 	c.anomaly = f.Statements.Anomaly
 	for _, s := range f.Statements.Shown {
-		c.statements = append(c.statements, fmt.Sprintln(s.Place, journey.Shape(s.Text)))
+		shape := journey.Shape(generatedName.ReplaceAllString(s.Text, "$1"))
+		c.statements = append(c.statements, fmt.Sprintln(s.Place, shape))
 	}
 	slices.Sort(c.statements)
 	c.statements = slices.Compact(c.statements)

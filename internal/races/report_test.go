@@ -115,3 +115,12 @@ func TestCheckThenActIsTheCauseOfAWriteSkewInItsColumn(t *testing.T) {
 	stale.places = []string{"notes.title"}
 	require.False(t, skew.explains(stale))
 }
+
+func TestGeneratedNamesDoNotMakeAnotherCause(t *testing.T) {
+	finding := func(test, name string) explain.Finding {
+		return wrongData(test, "t.v", "SAVEPOINT "+name, "FETCH 9 FROM "+name, "RELEASE SAVEPOINT "+name, "set")
+	}
+	all := []explain.Finding{finding("a,a", `"s1403_x1"`), finding("b,b", "sp0x1f")}
+	_, merged := mergeCauses(all, signatureInGroup)
+	require.Equal(t, all[1:], merged)
+}

@@ -49,6 +49,7 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 		return nil
 	}
 	selected := selectTransactions(all, f.Message, disruptionsOf(r))
+	selected.Transactions = withLastWrites(selected.Transactions, all, f.Key)
 	result := &Statements{Anomaly: selected.Kind, TestLog: testLog(string(r.Output), f.Message)}
 	for _, tx := range all {
 		result.Total += len(tx.Statements)

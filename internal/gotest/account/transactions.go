@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/db"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/db/sqltext"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -70,7 +71,10 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	}
 	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {
 		_, reported := senders[moment{t.Conn, t.Last().At}]
-		return !reported || len(t.Statements) == 1 && probe.MatchString(t.Last().Text)
+		t.Statements = slices.DeleteFunc(t.Statements, func(s *dbwire.Statement) bool {
+			return !s.Failed && sqltext.Verb(s.Text) == "deallocate" // PDO sends one after each statement.
+		})
+		return !reported || len(t.Statements) == 0 || len(t.Statements) == 1 && probe.MatchString(t.Last().Text)
 	})
 }
 
@@ -148,6 +152,32 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 		best.Transactions = append(best.Transactions, t)
 	}
 	return best
+}
+
+// withLastWrites adds the last change of each table that the key of a failure ends with, unless one is selected.
+// An anomaly may explain only some of the tables with wrong data.
+func withLastWrites(selected, all []*dbwire.Transaction, key string) []*dbwire.Transaction {
+	words := wordsOf(key[strings.LastIndex(key, ":")+1:])
+	for _, table := range words {
+		lacks := func(t *dbwire.Transaction) bool {
+			changes := func(s *dbwire.Statement) bool { return s.Rows > 0 && slices.Contains(s.Written, table) }
+			return !t.Committed || !t.Database.SQL || !slices.ContainsFunc(t.Statements, changes)
+		}
+		writers := slices.DeleteFunc(slices.Clone(all), lacks)
+		ofColumn := slices.DeleteFunc(slices.Clone(writers), func(t *dbwire.Transaction) bool {
+			return !writesNamedColumn(t, words)
+		})
+		if len(ofColumn) > 0 {
+			writers = ofColumn
+		}
+		isSelected := func(t *dbwire.Transaction) bool { return slices.Contains(selected, t) }
+		if len(writers) > 0 && !slices.ContainsFunc(writers, isSelected) {
+			selected = append(selected, slices.MaxFunc(writers, func(a, b *dbwire.Transaction) int {
+				return cmp.Compare(a.Last().Done, b.Last().Done)
+			}))
+		}
+	}
+	return selected
 }
 
 // writesNamedColumn reports whether a transaction writes a table and one of its columns that are both among some words.

@@ -230,7 +230,7 @@ func (e *evidence) spread(unbroken bool, kinds ...[]link) {
 				}
 			}
 		}
-		if requests = slices.Compact(requests); len(requests) == 1 && (!unbroken || len(directions) == 2) {
+		if len(slices.Compact(requests)) == 1 && (!unbroken || len(directions) == 2) {
 			for _, i := range set {
 				e.messages[i].request = requests[0]
 			}
