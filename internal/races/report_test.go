@@ -124,3 +124,10 @@ func TestGeneratedNamesDoNotMakeAnotherCause(t *testing.T) {
 	_, merged := mergeCauses(all, signatureInGroup)
 	require.Equal(t, all[1:], merged)
 }
+
+func TestALostUpdateIsNotTheCommonCauseOfServerErrors(t *testing.T) {
+	edit := signature{rank: journey.ServerError, group: "edit,remove", anomaly: dbwire.LostUpdate}
+	add := edit
+	add.group = "add,remove"
+	require.False(t, edit.explains(add))
+}
