@@ -117,6 +117,7 @@ func (c *Check) Retried(run Run) (Verdict, error) {
 		order[i] = i
 	}
 	run.Responses = make([]Response, len(order))
+	run.Busy = Period{} // A slow network makes a service retry, too, so a double charge would pass for a duration.
 	serial := c.serial(order).run.Responses
 	for i, response := range serial {
 		// A request that works alone may be refused because of an earlier one, as a second withdrawal is.

@@ -11,7 +11,7 @@ import (
 // second ends. A Slow repetition shows which numbers count seconds. Such a number may then differ by as many as have
 // passed, and so a lost update of a token bucket is still found in a run that is fast.
 
-// Period is the time from the sending of the first request until the last response.
+// Period is the time from the sending of the first request until the last response. The zero value excuses nothing.
 type Period struct{ From, To time.Time }
 
 // secondsOver returns by how many whole seconds a duration may be longer than in another period.
@@ -75,7 +75,7 @@ func (r *Reference) mayCountSeconds(run Run) bool {
 // matchesWithSeconds is the last attempt to explain a run by an order. If requests time out in the Slow repetition, it
 // tries one that is less slow.
 func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
-	if s.slowed || !s.mayCountSeconds(run) {
+	if s.slowed || run.Busy == (Period{}) || !s.mayCountSeconds(run) {
 		return false
 	}
 	s.slowed = true

@@ -47,3 +47,17 @@ func TestANumberOfSecondsMayDifferByAsManyAsHavePassed(t *testing.T) {
 		assert.Equal(t, test.want, v.Finding, name)
 	}
 }
+
+func TestADoubleChargeAfterATimeoutIsNoDuration(t *testing.T) {
+	once, twice := runOf(0, "", "k|1", Response{Outcome: Responded}), runOf(0, "", "k|2", Response{Outcome: Responded})
+	twice.Busy = Period{twice.Before.At, twice.After.At}
+	check := Check{Requests: []string{"charge"}, Serial: func(_ []int, kind Repetition) (Run, error) {
+		if kind == Slow {
+			return twice, nil
+		}
+		return once, nil
+	}}
+	v, err := check.Retried(twice)
+	assert.NoError(t, err)
+	assert.Equal(t, NoOrder, v.Finding)
+}

@@ -162,7 +162,8 @@ func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 		write(1, "update a", "a", false), write(1, "update c", "c", false),
 	}
 	s := &Search{Requests: 2, Limit: 9, tree: &tree{distinct: 3}}
-	s.deferCommits(steps)
+	s.Started()
+	s.Judge(Trace{Steps: steps}, control.Judgement{Equal: true})
 	require.ElementsMatch(t, []string{"insert a", "update a"}, s.deferred)
 	require.True(t, s.HasMore(), "the earlier orders have lacked these steps")
 
