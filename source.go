@@ -19,4 +19,6 @@ var driverSource embed.FS
 
 // DriverSource returns the source of the driver of `windtunnel races`, as it was when this program was built. It is for
 // windtunnel's own use, and which files it has may change.
+//
+// Deprecated: only the command has a use for it. Read the source from the module's folder, which `go list -m` names.
 func DriverSource() fs.FS { return driverSource }

@@ -6,4 +6,4 @@ resources:
 images:
   - name: windtunnel
     newName: registry.example.com/windtunnel
-    newTag: 78240dc7
+    newTag: f39a7f30

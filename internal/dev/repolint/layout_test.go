@@ -31,19 +31,33 @@ func TestTheRootTestsOnlyTheReadme(t *testing.T) {
 	}
 }
 
-func TestTheRootCommentClassifiesEveryPublicPackage(t *testing.T) {
+// listedPackages returns the patterns of packages in doc.go: the supported API, and the rest.
+func listedPackages(t *testing.T) (supported, own []string) {
 	text, err := os.ReadFile("doc.go")
 	require.NoError(t, err)
-	var listed []string
-	for line := range strings.Lines(string(text)) {
-		if patterns, isList := strings.CutPrefix(line, "//\t"); isList {
-			listed = append(listed, strings.Fields(patterns)...)
+	patterns := func(section string) (listed []string) {
+		for line := range strings.Lines(section) {
+			if list, isList := strings.CutPrefix(line, "//\t"); isList {
+				listed = append(listed, strings.Fields(list)...)
+			}
 		}
+		return listed
 	}
+	first, second, found := strings.Cut(string(text), "// # For windtunnel's own use")
+	require.True(t, found)
+	return patterns(first), patterns(second)
+}
+
+// public reports whether the file is a part of a package that is not internal.
+func (s source) public() bool {
+	return !s.test && !s.overlaid() && !slices.Contains(strings.Split(s.folder(), "/"), "internal")
+}
+
+func TestTheRootCommentClassifiesEveryPublicPackage(t *testing.T) {
+	listed := slices.Concat(listedPackages(t))
 	var public []string
 	for _, s := range ours(t) {
-		isInternal := slices.Contains(strings.Split(s.folder(), "/"), "internal")
-		if !s.test && !isInternal && !s.overlaid() && s.folder() != "." && !slices.Contains(public, s.folder()) {
+		if s.public() && s.folder() != "." && !slices.Contains(public, s.folder()) {
 			public = append(public, s.folder())
 		}
 	}

@@ -11,9 +11,7 @@ import (
 
 // A template that follows the latest version would bring its users changes that they have not read.
 func TestTemplatesPinTheLatestReleaseOnce(t *testing.T) {
-	changelog, err := os.ReadFile("CHANGELOG.md")
-	require.NoError(t, err)
-	release := string(regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindSubmatch(changelog)[1])
+	release := latestRelease(t)
 	installs := regexp.MustCompile(`cmd/windtunnel@|newTag:`)
 	pinned := 0
 	for _, name := range files() {

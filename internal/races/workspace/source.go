@@ -13,9 +13,14 @@ import (
 	"github.com/windtunnel/windtunnel"
 )
 
+// builtSource returns the source of the driver as it was when this command was built.
+func builtSource() fs.FS {
+	return windtunnel.DriverSource() //nolint:staticcheck // deprecated for users; only the root package can embed it
+}
+
 // checkSource returns an error unless a folder has the source of the driver that belongs to this command.
 func checkSource(folder string) error {
-	changed, err := changedFile(windtunnel.DriverSource(), os.DirFS(folder))
+	changed, err := changedFile(builtSource(), os.DirFS(folder))
 	if err != nil || changed == "" {
 		return err
 	}

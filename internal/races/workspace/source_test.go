@@ -9,8 +9,6 @@ import (
 	"testing/fstest"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/windtunnel/windtunnel"
 )
 
 func TestOnlyAChangeToTheDriverIsRefused(t *testing.T) {
@@ -35,7 +33,7 @@ func TestTheCommandHasEveryPackageOfTheDriver(t *testing.T) {
 	require.Contains(t, string(listed), module+"/sim/cluster")
 	for path := range strings.FieldsSeq(string(listed)) {
 		if folder, own := strings.CutPrefix(path, module+"/"); own {
-			if files, _ := fs.Glob(windtunnel.DriverSource(), folder+"/*.go"); len(files) == 0 {
+			if files, _ := fs.Glob(builtSource(), folder+"/*.go"); len(files) == 0 {
 				t.Errorf("add %s/*.go to source.go in the root of the module", folder)
 			}
 		}

@@ -31,7 +31,9 @@ func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, re
 
 func TestNodesOfTheFourthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
 
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "78240dc7")) }
+func TestNodesOfTheFifthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "78240dc7")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "f39a7f30")) }
 
 // The gate is what stores jobs: it is upgraded under a job with steps.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
