@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -44,8 +45,8 @@ func (s stage) String() string {
 	return text
 }
 
-// shares returns the weight of some stages, by which they divide the time.
-func shares(stages ...stage) (sum time.Duration) {
+// weightOf returns the weight of some stages, by which they divide the time.
+func weightOf(stages ...stage) (sum float64) {
 	for _, s := range stages {
 		switch {
 		case s.whole, s.delays == long:
@@ -110,6 +111,7 @@ func searchWith(
 	ctx context.Context, c search.Config, packages []string, targets []Target, do searcher,
 ) (total search.Result, failed error) {
 	total.Base = c.Base
+	c.Exhaustive, c.KnownToFail, c.CallerPrints, c.MeasureRate, c.MinShrink = true, true, true, true, 2*c.Shrink
 	var conclusions []string
 	for i, t := range targets {
 		own := c
@@ -167,21 +169,21 @@ func (h *hunt) run(ctx context.Context, c search.Config, do searcher) {
 
 // pass makes stages until the failure is found, and returns those that have had all their runs.
 func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
-	before, failed := h.result.Took, map[bool]bool{} // by stage.whole
+	before, impossible := h.result.Took, map[string]bool{} // the patterns whose tests cannot be searched
 	for i, s := range stages {
 		if ctx.Err() != nil || slices.ContainsFunc(h.result.Findings, h.isWanted) {
 			return nil
 		}
-		if failed[s.whole] {
+		if impossible[h.pattern(s.whole)] {
 			continue
 		}
 		fmt.Fprintf(c.Out, "searching %s with %v\n", h.Test, s)
 		own, left := h.configOf(s, c), c.For-(h.result.Took-before)
-		share := max(left/shares(stages[i:]...), c.For/shares(stages...))
-		if len(quick) > 0 { // Their time is kept for the second pass.
-			share = c.For / shares(stages...)
+		seconds := c.For.Seconds() * weightOf(s) / weightOf(stages...)
+		if len(quick) == 0 { // Otherwise the time that is left over is kept for the second pass.
+			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
 		}
-		own.For, own.Base = max((share*shares(s)).Round(time.Second), time.Second), explore.SeedAt(c.Base, i)
+		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
 		r, err := do(own)
 		add(&h.result, r)
 		if err == nil {
@@ -192,7 +194,9 @@ func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do sea
 			continue
 		}
 		h.err, h.untried = cmp.Or(h.err, err), append(h.untried, fmt.Sprintf("%v (%v)", s, err))
-		failed[s.whole] = !s.race
+		if !s.race { // With --race, only the race detector may be unavailable.
+			impossible[own.Pattern] = true
+		}
 		// Only a subtest that needs the others has a chance in a later stage.
 		if len(h.tried) == 0 && (s.whole || h.Test == topOf(h.Test) || !hasSubtest(r)) {
 			return nil

@@ -20,7 +20,7 @@ const (
 
 // addRates adds to the file of a reduced failure how often further runs have it, within a time.
 func (r *reducer) addRates(file explore.File, e explain.Explanation, limit time.Duration) explore.File {
-	if r.env.StopAt != nil && !e.Test.Programs { // The search has ended at its first failure, which says little.
+	if r.env.MeasureRate && !e.Test.Programs {
 		rate := evidence.RateOf(file)
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
 		file = evidence.Rate{Failed: rate.Failed + more.Failed, Runs: rate.Runs + more.Runs}.AddTo(file)

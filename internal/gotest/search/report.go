@@ -125,10 +125,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	slices.SortFunc(all, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	began, total := time.Now(), r.env.For*2/3
-	if r.env.StopAt != nil { // The explanation is the purpose of such a search.
-		total = max(total, 2*r.env.Shrink)
-	}
+	began, total := time.Now(), max(r.env.For*2/3, r.env.MinShrink)
 	var reduced []explain.Finding
 	for i, f := range found {
 		if len(found) > 1 && r.env.ctx.Err() == nil {

@@ -87,7 +87,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		}
 		test = b.Configure(test)
 		// A test that is known to fail under go test does not do so because of a goroutine that it leaves behind.
-		test.EndsAll = b.EndsAll && (r.env.StopAt == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
+		test.EndsAll = b.EndsAll && (!r.env.KnownToFail || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
@@ -165,7 +165,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	remark, fails := r.plainly(test, b)
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
-	if fails && r.env.StopAt != nil && test.Name == topOf(test.Name) && !b.Divisible {
+	if fails && r.env.KnownToFail && test.Name == topOf(test.Name) && !b.Divisible {
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {
 			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)

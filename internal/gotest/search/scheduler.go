@@ -107,8 +107,7 @@ func (s *scheduler) search(tests []Searched, limit time.Duration) error {
 		Base: s.env.Base, Seeds: s.env.Seeds, For: limit, Parallel: s.env.Parallel,
 		Each: s.watch.saw, NewFailure: s.watch.newFailure, Tally: &s.roster.tally,
 		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.round.Until,
-		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner,
-		Exhaustive: s.env.StopAt != nil || s.round.Seeds > 0,
+		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner, Exhaustive: s.env.Exhaustive,
 	}.Explore(s.env.ctx, tests)
 	if err != nil {
 		return err

@@ -96,7 +96,7 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 		w.noticed[place] = true
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
-		if w.env.StopAt == nil { // No single command makes such a search.
+		if !w.env.CallerPrints { // No single command makes such a search.
 			fmt.Fprintf(w.env.Err, "  repeat it: %s\n", repeat)
 		}
 	}
@@ -121,9 +121,6 @@ func (w *searchWatch) settleKnown(tests []run.Test) {
 }
 
 func (w *searchWatch) isSettled(test run.Test) bool {
-	if w.env.StopAt == nil {
-		return false
-	}
 	_, settled := w.settled.Load(w.splitter.owner(test.ScenarioName()))
 	return settled
 }
