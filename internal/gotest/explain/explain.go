@@ -41,9 +41,9 @@ const endlessSteps = 200_000
 
 // Explain reduces several runs with the same failure within a time, one after the other, and returns the clearest
 // explanation: which delays a run has, and which of them can be removed, depends on its seed. The first run was
-// recorded, others are seeds. The error is that of the first run.
+// recorded, the others not yet. The error is that of the first run.
 func (x Explainer) Explain(
-	ctx context.Context, t run.Test, first explore.Found, others []uint64, limit time.Duration,
+	ctx context.Context, t run.Test, first explore.Found, others []run.Planned, limit time.Duration,
 ) (Explanation, error) {
 	until := time.Now().Add(limit)
 	best, err := x.reduce(ctx, t, first, limit*2/3)
@@ -53,13 +53,13 @@ func (x Explainer) Explain(
 	if best.Account.Program != nil {
 		others = nil
 	}
-	for i, seed := range others {
+	for i, planned := range others {
 		left := time.Until(until)
 		if best.clear() || i+1 == maxExplained || left < limit/10 || ctx.Err() != nil {
 			break
 		}
-		found, ok := again(ctx, t, seed)
-		if !ok || !found.Outcome.Failure.Same(first.Outcome.Failure) {
+		found := planned.Record(ctx)
+		if found.Diverged != nil || found.Outcome.Failure.Blocked {
 			continue
 		}
 		if other, failed := x.reduce(ctx, t, found, left*2/3); failed == nil && other.clearer(best) {
@@ -108,17 +108,6 @@ func (x Explainer) complete(ctx context.Context, t run.Test, e Explanation) Expl
 		}
 	}
 	return e
-}
-
-// again records the run of a seed.
-func again(ctx context.Context, t run.Test, seed uint64) (explore.Found, bool) {
-	reports, err := explore.Campaign{
-		Scenarios: []explore.Scenario{t.Scenario(ctx)}, Base: seed, Seeds: 1, TwinEvery: -1,
-	}.Explore(ctx)
-	if err != nil || len(reports[0].Found) == 0 || reports[0].Found[0].Diverged != nil {
-		return explore.Found{}, false
-	}
-	return reports[0].Found[0], true
 }
 
 // clear reports whether an explanation needs no better one.

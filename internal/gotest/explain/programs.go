@@ -34,6 +34,7 @@ func reduceProgram(
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	only := t
+	only.CommonStarts = !run.MayNeedOwnStart(found.File.Choices)
 	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{only.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,

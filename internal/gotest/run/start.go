@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -20,8 +19,7 @@ const (
 	programStream     = "program"
 	commonStartStream = "common-start"
 
-	firstOwnStarts = 8  // The first seeds of a search have their own starts, so that a short search varies them, too.
-	ownStartEvery  = 64 // So has one in this many later seeds.
+	ownStartEvery = 64 // With Test.CommonStarts, one in this many seeds still has its own start.
 	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time.
 	ownStartEveryTimed = 8
 )
@@ -45,38 +43,19 @@ func chooseSeed(chooser choice.Chooser) uint64 {
 	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seeds, nil))
 }
 
-// chooseCommonStart reports whether the run with a seed of chooseSeed has the common start.
-func (t Test) chooseCommonStart(chooser choice.Chooser, seed uint64) bool {
+// chooseCommonStart reports whether a run has the common start.
+func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	if t.model != currentModel || t.Cluster || t.With != nil {
 		return false
 	}
 	weights := []uint32{1, ownStartEvery - 1}
 	switch {
-	case t.OwnStarts || !t.start.Shareable || t.Plans.isEarly(seed):
+	case !t.CommonStarts || !t.start.Shareable:
 		weights[1] = 0 // A replay still gets its recorded answer.
 	case t.start.UsesClock && t.start.TestUsesClock:
 		weights[1] = ownStartEveryTimed - 1
 	}
 	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
-}
-
-// noteSeed remembers the first seeds of a search.
-func (p *Plans) noteSeed(seed uint64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.early) < firstOwnStarts && !slices.Contains(p.early, seed) {
-		p.early = append(p.early, seed)
-	}
-}
-
-// isEarly reports whether a seed is one of those. All are until the search has had enough.
-func (p *Plans) isEarly(seed uint64) bool {
-	if p == nil || p.Continues {
-		return p == nil
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.early) < firstOwnStarts || slices.Contains(p.early, seed)
 }
 
 // usualTimeChooser draws no other time of day, but replays one. A common start that has read the clock needs it: the
@@ -98,7 +77,7 @@ func firstKey(kind choice.Kind, stream string) string {
 
 // withStart returns a process with its kind of start, its conditions and its work.
 func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
-	common, chooser := t.chooseCommonStart(o.Chooser, p.Seed), o.Chooser
+	common, chooser := t.chooseCommonStart(o.Chooser), o.Chooser
 	if common && t.start.UsesClock {
 		chooser = usualTimeChooser{chooser}
 	}
@@ -143,14 +122,9 @@ func MayNeedOwnStart(choices explore.Choices) bool {
 
 // RepeatsBySeed reports whether a search that begins with the seed of a failing run has that failure at once.
 func (t Test) RepeatsBySeed(ctx context.Context, found explore.Found) bool {
-	if t.Plans.Has(found.Seed) {
-		return false
+	if found.Index == 0 || found.Outcome.Failure.Blocked { // No plan changes the first run. A blocked run takes long.
+		return found.Index == 0
 	}
-	chooser := choice.NewSeeded(found.Seed)
-	if !t.chooseCommonStart(chooser, chooseSeed(chooser)) {
-		return true
-	}
-	t.OwnStarts = true
-	r, err := t.Run(ctx, Options{Chooser: chooser})
+	r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(found.Seed)})
 	return err == nil && r.Failure.Same(found.Outcome.Failure)
 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -42,12 +41,11 @@ func TestRunServer(t *testing.T) {
 // searched returns an examined test whose search has had its first seeds.
 func searched(t *testing.T, p gotest.Package, name string, args ...string) Test {
 	t.Helper()
-	test := Test{Package: p, Name: name, Args: args, Plans: &Plans{}, RunServers: &runserver.Pool{}}
+	test := Test{Package: p, Name: name, Args: args, RunServers: &runserver.Pool{}}
 	t.Cleanup(test.RunServers.Close)
-	for seed := range uint64(firstOwnStarts) {
-		test.Plans.Add(^seed, guide.Plan{Seed: ^seed})
-	}
-	return test.Examine(t.Context(), time.Minute).Configure(test)
+	test = test.Examine(t.Context(), time.Minute).Configure(test)
+	test.CommonStarts = true
+	return test
 }
 
 func runSeed(t *testing.T, test Test, seed uint64) Result {

@@ -6,34 +6,31 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestLaterSeedsMostlyHaveTheCommonStart(t *testing.T) {
-	test := Test{Plans: &Plans{}, Profile: Profile{Programs: true, start: Start{Shareable: true}}}
+	test := Test{CommonStarts: true, Profile: Profile{Programs: true, start: Start{Shareable: true}}}
 	own, environments := 0, map[string]bool{}
 	for seed := range uint64(20 * ownStartEvery) {
-		test.Plans.Add(seed, guide.Plan{Seed: seed})
 		o := Options{Chooser: choice.NewSeeded(seed)}
 		p := test.process(o)
 		if !p.Sharing.CommonStart {
 			own++
 			continue
 		}
-		require.GreaterOrEqual(t, seed, uint64(firstOwnStarts))
 		require.Len(t, p.Sharing.Variable, len(p.Env[0]))
 		require.Equal(t, test.work(p.Seed, Play{}).Variable(), strings.TrimSpace(p.Sharing.Variable))
 		environments[p.Env[0]] = true
 
 		old, cluster, verified := test, test, test
-		old.model, cluster.Cluster, verified.OwnStarts = thirdModel, true, true
+		old.model, cluster.Cluster, verified.CommonStarts = thirdModel, true, false
 		for _, other := range []Test{old, cluster, verified} {
 			require.False(t, other.process(o).Sharing.CommonStart)
 		}
 	}
-	require.InDelta(t, firstOwnStarts+20, own, 12)
+	require.InDelta(t, 20, own, 12)
 	require.Len(t, environments, 1)
 }
 

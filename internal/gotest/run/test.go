@@ -31,11 +31,10 @@ type Test struct {
 	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
 	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
-	Plans        *Plans               // those of the search, kept beyond its end; may be nil
 	Shared       *SharedResults       // If it is nil, each run computes them again.
 
 	RunServers   *runserver.Pool // If it is nil, each run is a new process.
-	OwnStarts    bool            // no seed draws the common start
+	CommonStarts bool            // most seeds draw the common start
 	newProcesses bool            // RunServers only learns from the runs
 }
 

@@ -42,8 +42,6 @@ type Build struct {
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
 	pool      *runserver.Pool
-	ownStarts bool // see run.Test.OwnStarts
-	continues bool // see run.Plans
 }
 
 // Config returns the settings of the search.
@@ -191,9 +189,8 @@ func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Rac
 // Test returns a test with the flags of this search, whose nodes run its programs.
 func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
-	test.Plans, test.Cover, test.With = &run.Plans{Continues: b.continues}, b.counters, b.localhost
+	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
-	test.RunServers, test.OwnStarts = b.runServers(), b.ownStarts
 	if b.env.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}

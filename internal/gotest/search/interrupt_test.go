@@ -23,8 +23,7 @@ func TestInterruptKeepsFailures(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	c := Campaign{Seeds: 10, For: time.Hour, Parallel: 1, NewFailure: func(string, explore.Found) { interrupt() }}
-	reports, err := c.Explore(ctx, []Searched{{Test: run.Test{Name: "TestA", Harness: exiting{}}}})
-	require.NoError(t, err)
+	reports := c.Explore(ctx, []Searched{{Test: run.Test{Name: "TestA", Harness: exiting{}}}})
 	require.Len(t, reports[0].Found, 1)
 	require.Nil(t, reports[0].Found[0].Diverged)
 	require.NotNil(t, reports[0].Found[0].File.Choices)

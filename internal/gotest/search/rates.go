@@ -53,7 +53,7 @@ func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p evidenc
 func (r *reducer) measure(e explain.Explanation, c Campaign) (rate evidence.Rate) {
 	long := explain.NeedsLongDelays(e.Cause, e.File.Choices) // Engine.SearchAgain decides in the same way.
 	c.Parallel, c.LongDelays, c.Busy = r.env.Parallel, long && r.env.LongDelays, long && c.Busy
-	c.Each = func(ran explore.Ran) {
+	c.Each = func(ran run.Planned) {
 		rate.Runs++
 		if f := ran.Outcome.Failure; f != nil && f.Key == e.Cause.Key {
 			rate.Failed++
@@ -64,9 +64,7 @@ func (r *reducer) measure(e explain.Explanation, c Campaign) (rate evidence.Rate
 		if c.For <= 0 || r.env.ctx.Err() != nil {
 			break
 		}
-		e.Test.Plans = &run.Plans{Continues: true}
-		reports, err := c.Explore(r.env.ctx, []Searched{{Test: e.Test}})
-		if err != nil || reports[0].Diverged != nil {
+		if c.Explore(r.env.ctx, []Searched{{Test: e.Test}})[0].Diverged != nil {
 			return evidence.Rate{}
 		}
 	}

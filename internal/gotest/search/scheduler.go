@@ -26,11 +26,12 @@ type scheduler struct {
 	known     *findings.ByCause[knownFailure]
 	knowledge *Knowledge
 
-	memory map[string]Memory // what earlier calls know of each package
-	round  Round             // the zero value, except in Engine.SearchAgain
-	began  time.Time         // when Config.For began
-	built  time.Duration     // the time spent on building programs by then
-	took   time.Duration     // the time of the campaigns
+	ownStarts int               // see Campaign
+	memory    map[string]Memory // what earlier calls know of each package
+	round     Round             // the zero value, except in Engine.SearchAgain
+	began     time.Time         // when Config.For began
+	built     time.Duration     // the time spent on building programs by then
+	took      time.Duration     // the time of the campaigns
 }
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
@@ -40,7 +41,7 @@ func (s *scheduler) left() time.Duration {
 
 // searchTests examines tests and searches those that can be searched. If the time is too short to examine all at once,
 // those that wait keep their share of it. Time that a search does not need goes to them, and then to slow ones.
-func (s *scheduler) searchTests(all []run.Test) error {
+func (s *scheduler) searchTests(all []run.Test) {
 	s.began, s.built = time.Now(), s.build.Programs.Took()
 	s.env.Recorder.OnSave(func() error {
 		s.env.Recorder.CountAssertions(s.roster.tally.Counts(nil))
@@ -73,9 +74,7 @@ func (s *scheduler) searchTests(all []run.Test) error {
 			limit = max(limit, s.env.For/4)
 		}
 		limit = limit * time.Duration(len(searched)) / time.Duration(max(len(searched)+untried, 1))
-		if err := s.search(searched, max(limit, time.Millisecond)); err != nil {
-			return err
-		}
+		s.search(searched, max(limit, time.Millisecond))
 		waiting = slices.DeleteFunc(append(waiting, parts...), func(c *candidate) bool {
 			return s.splitter.isPart(c.test) && s.watch.isSettled(c.test)
 		})
@@ -83,7 +82,6 @@ func (s *scheduler) searchTests(all []run.Test) error {
 	for _, c := range waiting {
 		s.roster.unexamined(c)
 	}
-	return nil
 }
 
 // subtestShares is how many times the time of one suite its subtests get. Beside many tests, all subtests get half.
@@ -101,21 +99,17 @@ func (s *scheduler) describe(examined []*candidate, searched []Searched) {
 }
 
 // search runs tests under many schedules, for some time.
-func (s *scheduler) search(tests []Searched, limit time.Duration) error {
+func (s *scheduler) search(tests []Searched, limit time.Duration) {
 	started := time.Now()
-	reports, err := Campaign{
+	reports := Campaign{
 		Base: s.env.Base, Seeds: s.env.Seeds, For: limit, Parallel: s.env.Parallel,
-		Each: s.watch.saw, NewFailure: s.watch.newFailure, Tally: &s.roster.tally,
+		Each: s.watch.sawPlanned, NewFailure: s.watch.newFailure, Tally: &s.roster.tally, OwnStarts: s.ownStarts,
 		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.round.Until,
 		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner, Exhaustive: s.env.Exhaustive,
 	}.Explore(s.env.ctx, tests)
-	if err != nil {
-		return err
-	}
 	s.took += time.Since(started)
 	s.roster.reports = append(s.roster.reports, reports...)
 	s.remember(reports)
-	return nil
 }
 
 // recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.

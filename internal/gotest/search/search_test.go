@@ -65,7 +65,7 @@ func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 		Warn: func(err error) { problems.WriteString(err.Error()) },
 	})
 	s.roster.tests["example.com/a.TestX"] = test
-	require.NoError(t, s.scheduler.search([]Searched{{Test: test}}, time.Minute))
+	s.scheduler.search([]Searched{{Test: test}}, time.Minute)
 	result, err := s.finish(s.conclude())
 	require.NoError(t, err)
 	require.True(t, result.Failed())

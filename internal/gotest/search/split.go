@@ -106,7 +106,6 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 		}
 		for i, sub := range d.list.Subtests {
 			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub)}
-			p.test.Plans = &run.Plans{}
 			s.parts[p.test.ScenarioName()], d.parts, parts = p, append(d.parts, p), append(parts, p.test)
 		}
 	}

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -68,6 +67,14 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 	}
 }
 
+// sawPlanned is called with each run of a campaign.
+func (w *searchWatch) sawPlanned(ran run.Planned) {
+	if ran.Outcome.Failure != nil {
+		w.failing.add(ran)
+	}
+	w.saw(ran.Ran)
+}
+
 // saw is called with each run.
 func (w *searchWatch) saw(ran explore.Ran) {
 	w.runs++
@@ -76,7 +83,6 @@ func (w *searchWatch) saw(ran explore.Ran) {
 	w.env.Recorder.Saw(recorded)
 	if ran.Outcome.Failure != nil {
 		w.failed++
-		w.failing.add(ran)
 	}
 	w.progress("%s, %d of them failed", textfmt.Plural(w.runs, "run"), w.failed)
 }
@@ -125,30 +131,22 @@ func (w *searchWatch) isSettled(test run.Test) bool {
 	return settled
 }
 
-// failingRuns has the seeds of failing runs, by test and key.
-type failingRuns map[string][]failingRun
-
-type failingRun struct {
-	seed   uint64
-	delays int
-}
+// failingRuns has some failing runs, by test and key.
+type failingRuns map[string][]run.Planned
 
 // maxFailingRuns is how many are kept of each failure: those with the fewest delays, which are the easiest to reduce.
 const maxFailingRuns = 4
 
-func (f failingRuns) add(ran explore.Ran) {
+func (f failingRuns) add(ran run.Planned) {
 	key := ran.Scenario + " " + ran.Outcome.Failure.Key
-	runs := slices.Concat(f[key], []failingRun{{ran.Seed, ran.Outcome.NonDefault}})
-	slices.SortStableFunc(runs, func(a, b failingRun) int { return cmp.Compare(a.delays, b.delays) })
+	runs := slices.Concat(f[key], []run.Planned{ran})
+	slices.SortFunc(runs, compareRuns)
 	f[key] = runs[:min(len(runs), maxFailingRuns)]
 }
 
-// others returns the seeds of other runs with a failure.
-func (f failingRuns) others(scenario string, found explore.Found) (seeds []uint64) {
-	for _, run := range f[scenario+" "+found.Outcome.Failure.Key] {
-		if run.seed != found.Seed {
-			seeds = append(seeds, run.seed)
-		}
-	}
-	return seeds
+// others returns the other runs with a failure.
+func (f failingRuns) others(scenario string, found explore.Found) []run.Planned {
+	return slices.DeleteFunc(slices.Clone(f[scenario+" "+found.Outcome.Failure.Key]), func(ran run.Planned) bool {
+		return ran.Seed == found.Seed
+	})
 }

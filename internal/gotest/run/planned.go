@@ -1,0 +1,93 @@
+package run
+
+import (
+	"context"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Planned is a run of a search, with the plan that repeats it. Its seed alone may not.
+type Planned struct {
+	Test Test
+	Plan guide.Plan
+	explore.Ran
+}
+
+// twinEvery says how many runs of a test there are for each that is made twice, beginning with the first.
+const twinEvery = 64
+
+// Make makes the run and sets its Outcome. diverged is set if the run was made twice, with different traces.
+func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Divergence) {
+	body := p.Test.body(ctx, p, func(made Result) {
+		if r.Took == 0 {
+			r = made
+		}
+	})
+	if p.Index%twinEvery == 0 {
+		diverged = p.explore(body, 1).Diverged
+	} else {
+		p.Outcome = body(choice.NewSeeded(p.Seed), false)
+	}
+	return r, diverged
+}
+
+// Record repeats a run that has failed, and records its choices.
+func (p Planned) Record(ctx context.Context) explore.Found {
+	body := p.Test.body(ctx, &p, func(Result) {})
+	found := p.explore(func(chooser choice.Chooser, keep bool) explore.Outcome {
+		if !keep { // Make has made that run.
+			return p.Outcome
+		}
+		return body(chooser, keep)
+	}, -1).Found[0]
+	found.Index = p.Index
+	return found
+}
+
+// explore runs a campaign of this one run, for its comparison of twins and its record of a failure.
+func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
+	reports, _ := explore.Campaign{ // The campaign is valid.
+		Scenarios: []explore.Scenario{{Name: p.Scenario, Body: body}}, Base: p.Seed, Seeds: 1, Parallel: 1,
+		TwinEvery: twinEvery, Each: func(ran explore.Ran) { p.Outcome = ran.Outcome },
+	}.Explore(context.Background())
+	return reports[0]
+}
+
+// applyTo returns the options with which a run follows the plan.
+func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options {
+	plan := p.Plan
+	// The nodes of a cluster have many points: only the runs that delays are added to pay for recording them.
+	o.visits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
+	if !plan.Blind() || plan.Seed != p.Seed {
+		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, answered}, scheduleOf(plan), !plan.Blind()
+		o.Describe, o.targets = o.Describe || plan.NeedsEvents(), plan.Targets
+	}
+	return o
+}
+
+// plannedChooser answers by a plan, and tells the chooser of the run: a failure file then needs no plan.
+type plannedChooser struct {
+	plan     guide.Plan
+	answered func(choice.Choice, int)
+}
+
+func (p plannedChooser) Choose(c choice.Choice) int {
+	answer := p.plan.Choose(c)
+	if answer != 0 {
+		p.answered(c, answer)
+	}
+	return answer
+}
+
+// scheduleOf returns the delays of a plan.
+func scheduleOf(plan guide.Plan) *choice.Schedule {
+	schedule := &choice.Schedule{Seed: plan.DelaySeed(), Answers: map[string]int{}}
+	for _, d := range plan.Delays {
+		schedule.Answers[gotest.ChoiceOf(overlay.Delay(d)).Key()] = int(d.Kind)
+	}
+	return schedule
+}
