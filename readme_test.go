@@ -25,7 +25,7 @@ func TestReadmeIsShort(t *testing.T) {
 // The tests of internal/dev/e2e/manual run the example of a failure.
 func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	need.Compiler(t)
-	const command = "go run ./cmd/windtunnel demo"
+	const command = "go run ./cmd/demo"
 	require.Contains(t, readme(t), "\n"+command+" ")
 	words := strings.Fields(command)
 	printed, err := exec.Command(words[0], words[1:]...).CombinedOutput()

@@ -184,7 +184,7 @@ func collectorWithOpen(tb testing.TB, open int) *Collector {
 
 func sketchOf(bins int) (s Sketch) {
 	for i := range bins {
-		s.Add(time.Duration(index.Value(700 + i)))
+		s.Add(time.Duration(valueOf(700 + i)))
 	}
 	return s
 }

@@ -5,8 +5,6 @@ import (
 	"math"
 	"math/bits"
 	"time"
-
-	"github.com/DataDog/sketches-go/ddsketch/mapping"
 )
 
 const (
@@ -17,24 +15,13 @@ const (
 	MaxBins = 2048
 )
 
-// index maps a duration to its bin. It is read-only.
-var index = newMapping() //simvet:allow read-only: the library's constructor is not a constant expression
-
-func newMapping() *mapping.CubicallyInterpolatedMapping {
-	m, err := mapping.NewCubicallyInterpolatedMapping(RelativeError)
-	if err != nil {
-		panic("stats: the relative error is a constant in range: " + err.Error())
-	}
-	return m
-}
-
 // Sketch is a distribution of durations: a DDSketch (Masson, Rim, Lee, VLDB 2019) with a relative error of 1 %, and
 // the exact count, sum, minimum and maximum. The zero value is empty.
 //
-// The bins come from the library's mapping, but not the store: the library's counts are float64, which are exact
-// only up to 2^53, and its dense store collapses low bins when the range exceeds 2,048 bins. Here counts are uint64
-// in a fixed range of bins, so a merge is an addition of integers: merging in any order or grouping gives the same
-// Sketch and the same bytes.
+// The bins are the same as in Datadog's sketches-go, but the store is not: the library's counts are float64, which are
+// exact only up to 2^53, and its dense store collapses low bins when the range exceeds 2,048 bins. Here counts are
+// uint64 in a fixed range of bins, so a merge is an addition of integers: merging in any order or grouping gives the
+// same Sketch and the same bytes.
 //
 // A Sketch holds at most 16 KiB. It is not safe for concurrent use; copy one with Clone.
 type Sketch struct {
@@ -62,7 +49,7 @@ func (s *Sketch) Add(d time.Duration) {
 		s.zeros++
 		return
 	}
-	i := min(index.Index(float64(d)), MaxBins-1)
+	i := min(binOf(d), MaxBins-1)
 	if at := i - s.first; uint(at) < uint(len(s.bins)) {
 		s.bins[at]++
 		return
@@ -166,7 +153,7 @@ func (s *Sketch) Quantile(q float64) time.Duration {
 	for i, n := range s.bins {
 		seen += n
 		if seen > rank {
-			value := time.Duration(math.Round(index.Value(s.first + i)))
+			value := time.Duration(math.Round(valueOf(s.first + i)))
 			return min(max(value, s.min), s.max)
 		}
 	}
@@ -189,7 +176,7 @@ func (s *Sketch) AtMost(d time.Duration) uint64 {
 		return s.zeros
 	}
 	n := s.zeros
-	for _, bin := range s.bins[:min(max(0, index.Index(float64(d))-s.first+1), len(s.bins))] {
+	for _, bin := range s.bins[:min(max(0, binOf(d)-s.first+1), len(s.bins))] {
 		n += bin
 	}
 	return n
@@ -202,7 +189,7 @@ func (s *Sketch) Bins() iter.Seq2[time.Duration, uint64] {
 			return
 		}
 		for i, n := range s.bins {
-			if n > 0 && !yield(max(1, time.Duration(math.Round(index.Value(s.first+i)))), n) {
+			if n > 0 && !yield(max(1, time.Duration(math.Round(valueOf(s.first+i)))), n) {
 				return
 			}
 		}

@@ -28,7 +28,7 @@ func TestASketchThatNobodyWroteIsRefused(t *testing.T) {
 	s.Add(1)
 	s.Add(2)
 	s.Add(2)
-	at := byte(index.Index(2))
+	at := byte(binOf(2))
 	good := raw{0, 0, 5, 1, 2, []byte{0, at + 1, 1, 0, at - 2, 2}}
 	require.Equal(t, bytesOf(t, &s), wire.Marshal(&good))
 

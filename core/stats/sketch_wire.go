@@ -141,7 +141,7 @@ func near(d time.Duration, bin int) bool {
 	if d == 0 || bin == zeroBin {
 		return d == 0 && bin == zeroBin
 	}
-	off := min(index.Index(float64(d)), MaxBins-1) - bin
+	off := min(binOf(d), MaxBins-1) - bin
 	return -1 <= off && off <= 1
 }
 

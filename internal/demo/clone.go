@@ -38,7 +38,7 @@ func Open(folder string) (Clone, error) {
 		if filepath.Dir(root) == root {
 			return Clone{}, fmt.Errorf("the demo rebuilds windtunnel's source, and %s is not in a clone of it; run\n"+
 				"  git clone https://github.com/windtunnel/windtunnel\n"+
-				"  cd windtunnel && go run ./cmd/windtunnel demo", folder)
+				"  cd windtunnel && go run ./cmd/demo", folder)
 		}
 		root = filepath.Dir(root)
 	}

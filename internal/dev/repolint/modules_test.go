@@ -3,6 +3,7 @@ package repolint
 import (
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,4 +34,22 @@ func TestLibrariesForTestsDoNotLinkTheGoTools(t *testing.T) {
 	linked, err := exec.Command("go", "list", "-deps", "./sim/simtest", "./sim/cluster", "./sim/ops").Output()
 	require.NoError(t, err)
 	require.NotContains(t, string(linked), "golang.org/x/tools", "each user's go.mod would require it")
+}
+
+// A new user waits until these are compiled: the demo, and the player that it builds.
+func TestTheDemoLinksNoLargeLibrary(t *testing.T) {
+	const foreign = `{{if and .Module (not .Module.Main)}}{{.ImportPath}}{{end}}`
+	linked, err := exec.Command("go", "list", "-deps", "-f", foreign, "./cmd/demo", "./internal/demo/player").Output()
+	require.NoError(t, err)
+	require.NotEmpty(t, linked)
+	small := []string{
+		"github.com/anishathalye/porcupine", "github.com/theory/jsonpath/...", "golang.org/x/text/...",
+		"golang.org/x/tools/txtar", "google.golang.org/protobuf/encoding/protowire",
+		"google.golang.org/protobuf/internal/errors", "google.golang.org/protobuf/internal/detrand",
+	}
+	for name := range strings.FieldsSeq(string(linked)) {
+		if !matchesAny(small, name) {
+			t.Errorf("the demo links %s: keep it out of scenarios, and of the packages that they import", name)
+		}
+	}
 }

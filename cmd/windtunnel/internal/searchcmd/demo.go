@@ -1,13 +1,9 @@
 package searchcmd
 
 import (
-	"errors"
-	"os"
-
 	"golang.org/x/term"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/demo"
 )
 
@@ -27,24 +23,6 @@ func (*DemoCommand) Help() string {
 
 // Run executes the command.
 func (d *DemoCommand) Run(c *console.Console) error {
-	faults, err := demo.Select(d.Fault)
-	if err != nil {
-		return exitcode.With(exitcode.Usage, err)
-	}
-	clone, err := demo.Open(".")
-	if err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
-	}
 	c.StopWithReader()
-	screen := &demo.Screen{Out: c.Out}
-	screen.Terminal = c.Terminal != nil && term.IsTerminal(int(c.Terminal.Fd())) && os.Getenv("TERM") != "dumb"
-	screen.Color = screen.Terminal && os.Getenv("NO_COLOR") == ""
-	err = clone.Show(c.Ctx, screen, faults)
-	switch {
-	case c.Ctx.Err() != nil:
-		return exitcode.With(exitcode.Cancelled, nil)
-	case errors.Is(err, demo.ErrUnexpected):
-		return exitcode.With(exitcode.Failed, err)
-	}
-	return err
+	return demo.Execute(c.Ctx, d.Fault, c.Out, c.Terminal != nil && term.IsTerminal(int(c.Terminal.Fd())))
 }
