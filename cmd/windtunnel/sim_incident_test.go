@@ -59,6 +59,17 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).end())
 		})
 	}
+	t.Run("a failure file of f39a7f30", func(t *testing.T) {
+		file, err := filepath.Abs("../../testdata/released/f39a7f30/failures/incident.json")
+		require.NoError(t, err)
+		replay := exec.CommandContext(t.Context(), program, "replay", file)
+		replay.Dir, replay.Env = t.TempDir(), append(os.Environ(), switches["gate-job-never-handed-over"])
+		printed, _ := replay.CombinedOutput()
+		require.Equal(t, exitcode.Failed, replay.ProcessState.ExitCode(), "%s", printed)
+		require.Contains(t, string(printed), `"a job ends after its load" broken`)
+		code, out, problems := windtunnel(t, "replay", file)
+		require.Zero(t, code, "without the bug:\n%s%s", out, problems)
+	})
 }
 
 // buildWithBugs builds the command with mutants, and returns the variable of the environment that activates each.

@@ -9,10 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The results of a job with steps, as its client has written them, and as its gate has kept them.
-func TestResultsWithStepsOfTheReleasedVersionAreReadAndWritten(t *testing.T) {
-	for _, name := range []string{"results.json", "results/j65dbpvp.json"} {
-		path := filepath.Join("../../../testdata/released/dec3f642", name)
+// The results of a job with steps, as its client has written them and as its gate has kept them, and a result with the
+// record of an incident.
+func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
+	names := []string{"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json"}
+	for _, name := range names {
+		path := filepath.Join("../../../testdata/released", name)
 		old, err := os.ReadFile(path)
 		require.NoError(t, err)
 		matches(t, old)

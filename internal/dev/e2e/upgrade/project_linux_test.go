@@ -15,7 +15,7 @@ import (
 
 const (
 	present  = "present"
-	previous = "78240dc7"
+	previous = "f39a7f30"
 )
 
 // The folders of this module, and of the versions that the tests share.
@@ -68,8 +68,13 @@ func commandOf(t *testing.T, version string) string {
 	return binary
 }
 
-// sample returns a folder of the previous release in testdata.
-func sample(name string) string { return filepath.Join(root, "testdata", "released", previous, name) }
+// stored returns a folder that a release has left in testdata.
+func stored(version, name string) string {
+	return filepath.Join(root, "testdata", "released", version, name)
+}
+
+// sample returns one of the projects in testdata, which were first searched by 78240dc7.
+func sample(name string) string { return stored("78240dc7", name) }
 
 // project is the folder of a user, with the command that its CI has installed.
 type project struct {

@@ -39,28 +39,37 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 	}
 }
 
-func TestStoredFindingsOfThePreviousReleaseStayKnown(t *testing.T) {
+func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	need.Compiler(t)
-	p := newProject(t, sample("module"), present, present)
-	p.copy(sample("merged"), "merged")
-	n := p.runNight("test . --seeds 1")
-	require.Equal(t, "known known known known", n.statuses())
-	require.Equal(t, map[string]string{
-		"TestPasses": "searched", "TestSkips": "skipped",
-		"TestCheck": "failed", "TestAssertion": "failed", "TestType": "failed", "TestCluster": "failed",
-	}, n.Tests)
+	for _, version := range []string{"78240dc7", previous} {
+		p := newProject(t, sample("module"), present, present)
+		p.copy(stored(version, "merged"), "merged")
+		n := p.runNight("test . --seeds 1")
+		require.Equal(t, "known known known known", n.statuses(), version)
+		require.Equal(t, map[string]string{
+			"TestPasses": "searched", "TestSkips": "skipped",
+			"TestCheck": "failed", "TestAssertion": "failed", "TestType": "failed", "TestCluster": "failed",
+		}, n.Tests, version)
+	}
+}
+
+func TestAStoredFailureOfABusyMachineReplays(t *testing.T) {
+	need.Compiler(t)
+	p := newProject(t, stored("f39a7f30", "flaky"), present, present)
+	out := p.expect(exitcode.Failed, "test --replay", p.only("testdata/failures/*.json"))
+	require.Contains(t, out, "no receipt after 30ms")
 }
 
 // Until 0a92090c, the key of a failure in a helper did not name its caller. A new version may also move the schedule,
 // so that the replay passes and only the search finds the failure.
 func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 	need.Compiler(t)
-	const stored, oldKey = "*-34-*.json", "depot_test.go:26"
+	const pattern, oldKey = "*-34-*.json", "depot_test.go:26"
 	for _, folder := range []string{"merged", "testdata/failures"} {
 		for _, replays := range []bool{true, false} {
 			p := newProject(t, sample("module"), present, present)
 			p.copy(sample("merged"), "merged")
-			name, record := p.only("merged/"+stored), "merged/record/merged.json"
+			name, record := p.only("merged/"+pattern), "merged/record/merged.json"
 			file, err := explore.ReadFile(p.path(name))
 			require.NoError(t, err)
 			p.write(record, strings.ReplaceAll(p.read(record), file.Failure.Key, oldKey))
@@ -71,14 +80,14 @@ func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 			text, err := file.Encode()
 			require.NoError(t, err)
 			p.write(name, string(text))
-			p.accept(stored, folder)
+			p.accept(pattern, folder)
 			require.Equal(t, "accepted known known known", p.runNight("test . --run Check --seeds 30").statuses(),
 				"accepted in %s; it replays: %t", folder, replays)
 		}
 	}
 }
 
-// The previous release has named the race after the line that starts its goroutine, which the second race shares.
+// Release 78240dc7 has named the race after the line that starts its goroutine, which the second race shares.
 func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 	need.CC(t)
 	const search = "test . --race --seeds 1"
