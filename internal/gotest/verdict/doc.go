@@ -1,7 +1,10 @@
 // Package verdict decides how a run of a test has ended. It is a pure function of the records that the patched runtime
 // and the patched package testing have written (package records). What the test has printed may be quoted in a message,
-// but it decides neither whether the run has failed, nor how, nor the key of the failure. The one exception is the
-// line of a data race: the printed report says which of the recorded frames is the access.
+// but it decides neither whether the run has failed, nor how, nor the key of the failure. There are three exceptions:
+//
+//   - The printed report of a data race says which of the recorded frames is the access.
+//   - plain.go looks for a known failure in the output of plain go test, which has no records.
+//   - released.go reads the messages of old releases of sim/cluster and sim/ops, which send no records.
 //
 // The first of these that applies is the failure of a run:
 //
