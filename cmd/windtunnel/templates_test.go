@@ -1,0 +1,66 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A commit cannot name itself, so the templates in deploy install the latest release of the changelog. Neither they nor
+// the sections of the manual that lead to them may use a command or a flag that this release lacks.
+func TestTemplatesAndTheirPagesNeedNoLaterRelease(t *testing.T) {
+	read := func(name string) string {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		return string(text)
+	}
+	require.Contains(t, usesLater(t, "78240dc7")("windtunnel test --flaky TestA --seed 1"), "test --flaky")
+
+	release := regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindStringSubmatch(read("../../CHANGELOG.md"))[1]
+	later := usesLater(t, release)
+	templates, err := filepath.Glob("../../deploy/*/*")
+	require.NoError(t, err)
+	require.NotEmpty(t, templates)
+	for _, name := range templates {
+		require.Empty(t, later(read(name)), "%s installs %s", name, release)
+	}
+	pages, err := filepath.Glob("../../docs/*/*.md")
+	require.NoError(t, err)
+	require.NotEmpty(t, pages)
+	for _, name := range pages {
+		for section := range strings.SplitSeq(read(name), "\n## ") {
+			if strings.Contains(section, "](../../deploy") {
+				require.Empty(t, later(section), "%s leads to a template that installs %s", name, release)
+			}
+		}
+	}
+}
+
+// usesLater returns a function that lists the commands and flags in a text that a release does not have. A flag counts
+// only if the text also names its command.
+func usesLater(t *testing.T, release string) func(text string) []string {
+	var then map[string][]string
+	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &then))
+	now, word := commandLine(t), regexp.MustCompile(`[\w-]+`)
+	return func(text string) (later []string) {
+		words := word.FindAllString(text, -1)
+		for command, names := range now {
+			if _, existed := then[command]; !existed && strings.Contains(text, "windtunnel "+command) {
+				later = append(later, command)
+			}
+			for _, name := range names {
+				isNewFlag := strings.HasPrefix(name, "--") && !slices.Contains(then[command], name)
+				if isNewFlag && slices.Contains(words, command) && slices.Contains(words, name) {
+					later = append(later, command+" "+name)
+				}
+			}
+		}
+		return later
+	}
+}
