@@ -162,8 +162,8 @@ func addressOf(listen string) string {
 
 // ManagerCommand runs one datacenter's manager.
 type ManagerCommand struct {
-	Datacenter string `help:"The datacenter that it manages." required:""`
-	Name       string `help:"The node's name; manager-DATACENTER when not given."`
+	Datacenter string `help:"The datacenter that it manages." placeholder:"NAME" required:""`
+	Name       string `help:"The node's name; manager-DATACENTER when not given." placeholder:"NAME"`
 	Listen     string `help:"Address, host:port." default:"127.0.0.1:7410"`
 	Gate       string `help:"The gate's address, or A,B of several." default:"127.0.0.1:7400"`
 
@@ -227,7 +227,7 @@ func placeOf(listen string) string {
 
 // WorkerCommand runs one worker.
 type WorkerCommand struct {
-	Name    string   `help:"The node's name, unique in the cluster." required:""`
+	Name    string   `help:"The node's name, unique in the cluster." placeholder:"NAME" required:""`
 	Listen  string   `help:"Address, host:port; port 0 for any." default:"127.0.0.1:0"`
 	Manager []string `help:"Addresses of the datacenter's managers, A,B." default:"127.0.0.1:7410"`
 	Cores   uint32   `help:"Cores that it offers, 1 to 65536." default:"1"`
