@@ -104,7 +104,7 @@ type inputs struct {
 	words   map[string]bool
 }
 
-// inputsOf returns those of the tests of a package.
+// inputsOf returns the files and folders on which a package's tests may depend.
 func (g importGraph) inputsOf(tested string) inputs {
 	binary := g[tested+".test"]
 	if binary == nil || binary.Incomplete || binary.folder == "" { // broken, or unknown to git

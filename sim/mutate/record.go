@@ -145,16 +145,16 @@ func RunAgainst(ctx context.Context, config Config, mutants []Mutant, record Rec
 	if err != nil {
 		return nil, err
 	}
-	var doubtful []Mutant
+	var repeated []Mutant
 	for _, r := range results {
-		if record.doubts(r) {
-			doubtful = append(doubtful, r.Mutant)
+		if record.needsMoreSeeds(r) {
+			repeated = append(repeated, r.Mutant)
 		}
 	}
-	if len(doubtful) == 0 {
+	if len(repeated) == 0 {
 		return results, nil
 	}
-	again, err := Run(ctx, config, doubtful)
+	again, err := Run(ctx, config, repeated)
 	if err != nil {
 		return nil, err
 	}
@@ -166,8 +166,8 @@ func RunAgainst(ctx context.Context, config Config, mutants []Mutant, record Rec
 	return results, nil
 }
 
-// doubts reports whether a result from a few base seeds is bad enough to be repeated with more.
-func (record Record) doubts(r Result) bool {
+// needsMoreSeeds reports whether a result from a few base seeds is bad enough to be repeated with more.
+func (record Record) needsMoreSeeds(r Result) bool {
 	if len(r.Scores) == 0 {
 		return false // there is only a verdict, which more base seeds do not change
 	}

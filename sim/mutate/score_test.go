@@ -192,7 +192,7 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 	require.Regexp(t, `^\{"mutant":"tested",.*"test":"./bank TestDrainEmpties"\}\n$`, string(text))
 }
 
-func TestFewBaseSeedsCastDoubtAndManyDecide(t *testing.T) {
+func TestABadResultOfFewBaseSeedsIsRepeatedWithMany(t *testing.T) {
 	need.Compiler(t)
 	config := Config{Root: toy, Package: "./bank", Bases: 8, Schedules: 200}
 	mutants := mutantsNamed(t, "caught", "survives", "tested")
@@ -206,7 +206,7 @@ func TestFewBaseSeedsCastDoubtAndManyDecide(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		before  Recorded
-		doubted bool
+		repeats bool
 		want    Verdict
 	}{
 		"as it was":                 {NewRecord(full)["caught"], false, Caught},
@@ -216,7 +216,7 @@ func TestFewBaseSeedsCastDoubtAndManyDecide(t *testing.T) {
 		"not measured":              {Recorded{}, false, Caught},
 	} {
 		record := Record{"caught": c.before}
-		require.Equal(t, c.doubted, record.doubts(quick[0]), name)
+		require.Equal(t, c.repeats, record.needsMoreSeeds(quick[0]), name)
 		judged := full[0]
 		record.compare(&judged)
 		require.Equal(t, c.want, judged.Verdict, name)

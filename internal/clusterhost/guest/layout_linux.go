@@ -67,10 +67,10 @@ const (
 
 // What a task waits for, unless that is the address of a futex.
 const (
-	awaitsDescriptors = iota // of the kernel, and perhaps simulated sockets
-	awaitsNothing            // but time or a signal
+	awaitsDescriptors = iota // descriptors of the kernel, and perhaps simulated sockets
+	awaitsNothing            // only its deadline or a signal wakes the task
 	awaitsChildren
-	awaitsSockets // that are simulated, or the result of a request
+	awaitsSockets // simulated sockets, or the result of a request
 )
 
 // A child is a process for which its parent has not waited yet.

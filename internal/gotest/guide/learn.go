@@ -99,7 +99,9 @@ func (g *Guide) relevance(m mutation, r *run, simplest bool) float64 {
 		return 1
 	}
 	relevance := max(m.proximity, minProximity)
-	if g.causedByFault(m) { // A retry is as rare as what it repeats, although the run has had both.
+	if g.causedByFault(m) {
+		// The fault has caused a retry, so the run counts the original message and its repetition. That must not make
+		// the message seem frequent: weigh it by its count in the baseline, or by its count since the fault.
 		relevance = inverseFrequency(max(g.baseline[m.feature], m.times-m.trigger.Before)) / inverseFrequency(m.times)
 	}
 	if newCode {
@@ -137,7 +139,9 @@ func (g *Guide) consider(m mutation, r *run, context uint64) {
 	}
 	mayStall := g.options.LongDelays || g.options.Busy && !parent.hasLongDelay() && m.places[0].least <= MaxBusyStall
 	if mayStall && a == pairArm && m.arm != pairArm {
-		if m.arm == siteArm { // A site may race with a timeout, which makes no pair and guards frequent sites, too.
+		if m.arm == siteArm {
+			// A site may race with a timeout. That race shows as no pair of sites, and a frequent site can have it as
+			// well as a rare one, so the weight of a long delay ignores the site's frequency.
 			m.weight = m.longWeight
 		}
 		m.weight /= float64(1 + 4*parent.cost()) // A sleep in a test is outlasted without any other change.

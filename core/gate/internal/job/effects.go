@@ -22,7 +22,7 @@ type Effects struct {
 
 // Promise is what may be done only once the ledger has the state after the step.
 type Promise struct {
-	Answer Message // to the event, unless Err is
+	Answer Message // the reply to the event, if Err is nil
 	Err    error
 	Calls  []Call
 	Ended  bool // the job's targets and memory are free; earlier, a restarted gate would find two jobs at one target
