@@ -14,7 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -118,8 +118,10 @@ func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	found, err := explore.ReadFile(onlyFailure(t, "testdata/failures"))
 	require.NoError(t, err)
-	require.Greater(t, evidence.RateOf(found).Failed, 1, "the rate does not rest on the first failure")
-	file, err := evidence.Rate{Failed: 1, Runs: 50}.AddTo(found).Write(t.TempDir())
+	require.Greater(t, settings.Read(found.Config).Rate.Failed, 1, "the rate does not rest on the first failure")
+	rare := found
+	rare.Config = settings.Config{Rate: settings.Rate{Failed: 1, Runs: 50}}.AddTo(found.Config)
+	file, err := rare.Write(t.TempDir())
 	require.NoError(t, err)
 	r.verifyEdits(file, "a_test.go", buggy, []edit{
 		{"fixed", []string{race, fix}, exitcode.OK, `covers the \d{3} runs with delays at a_test.go:\d+-\d+\n`},

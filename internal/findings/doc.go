@@ -1,10 +1,10 @@
-// Package findings is what happens to a failure after a search has found it. Package simtest, `windtunnel sim` and
-// `windtunnel test` use it in this order, but the latter shrinks in package gotest/explain:
+// Package findings is the way of a failure from a search to its file and its report. Package simtest and `windtunnel
+// sim` use a Pipeline. `windtunnel test` uses its parts, because it shrinks and recognizes failures by further runs of
+// other processes.
 //
-//	Read, Kept.Replay   replay the failure files that earlier searches have kept
-//	ByCause             keep one failure for each cause
-//	Shrink              remove the choices that a failure does not need
-//	Failure.Write       write its file
+//	Pipeline.Replay     replay the files that earlier searches have kept, by Kept.Replay
+//	Pipeline.Search     search, and keep one failure for each cause, in a ByCause
+//	Pipeline.Finish     shrink it, and write its file with its evidence, by Failure.Write
 //	Picture.Write       draw its HTML page, or export its trace
 //	Report              write JUnit XML, Markdown and GitHub annotations
 //	package shards      record all that in a folder, and merge the folders of many machines

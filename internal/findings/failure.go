@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -15,40 +14,6 @@ type Failure struct {
 	File  explore.File
 	Story story.Story
 	Path  string // of the file; empty until it is written
-}
-
-// AsFound returns a failure of the campaign with a base seed, without shrinking it.
-func AsFound(base uint64, found explore.Found) Failure {
-	return Failure{File: found.File, Story: story.Of(base, found, "")}
-}
-
-// maxShrunk is how many failures of one cause are shrunk to find the smallest.
-const maxShrunk = 3
-
-// Shrink shrinks failures of one cause, each for at most shrinking.For, and returns the one with the fewest choices. If
-// that time is 0, or ctx has ended, they stay as they were found. ok is false if none of them repeats.
-func Shrink(
-	ctx context.Context, shrinking explore.Shrinking, body explore.Body, base uint64, same ...explore.Found,
-) (smallest Failure, ok bool) {
-	tried := 0
-	for _, found := range same {
-		if found.Diverged != nil || tried == maxShrunk {
-			continue
-		}
-		tried++
-		f := AsFound(base, found)
-		switch {
-		case shrinking.For == 0:
-		case ctx.Err() != nil:
-			f.Story.Remark = fmt.Sprintf("not shrunk: %v", context.Cause(ctx))
-		default:
-			f.File, f.Story = story.Reduce(ctx, shrinking, body, base, found)
-		}
-		if tried == 1 || len(f.File.Choices) < len(smallest.File.Choices) {
-			smallest = f
-		}
-	}
-	return smallest, tried > 0
 }
 
 // Write replaces the file at Path or, if that is empty, writes a new one to a folder. The story then has the command

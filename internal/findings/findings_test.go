@@ -31,16 +31,18 @@ func TestDamagedFailureFilesAreReported(t *testing.T) {
 		"half.json":    string(text[:len(text)/2]), // a full disk
 		"empty.json":   "",
 		"newer.json":   strings.Replace(string(text), `"format": 1`, `"format": 99`, 1),
+		"unknown.json": strings.Replace(string(text), `"seed"`, `"config": {"machine features": "warp"}, "seed"`, 1),
 	} {
 		require.NoError(t, os.WriteFile(folder+"/"+name, []byte(content), 0o600))
 	}
 	kept, unreadable = findings.Read(folder)
 	require.Len(t, kept, 1)
 	require.Equal(t, path, kept[0].Path)
-	require.Len(t, unreadable, 3)
-	for i, name := range []string{"empty.json", "half.json", "newer.json"} {
+	require.Len(t, unreadable, 4)
+	for i, name := range []string{"empty.json", "half.json", "newer.json", "unknown.json"} {
 		require.ErrorContains(t, unreadable[i], name)
 	}
+	require.ErrorContains(t, unreadable[3], `its run had the feature "warp"`)
 }
 
 func TestCausesAreKeysAndFunctionsNotMessages(t *testing.T) {
@@ -76,10 +78,10 @@ func TestInterruptedReplayDoesNotSayThatAFailureIsGone(t *testing.T) {
 	kept := findings.Kept{Path: "a.json", File: explore.NewFile("s", "random", 1, failed, explore.Choices{})}
 	passes := func(choice.Chooser, bool) explore.Outcome { return explore.Outcome{} }
 	ctx, cancel := context.WithCancel(t.Context())
-	replayed, err := kept.Replay(ctx, passes, 2)
+	replayed, err := kept.Replay(ctx, passes, 2, nil)
 	require.NoError(t, err)
 	require.Equal(t, explore.Gone, replayed.Verdict)
 	cancel()
-	_, err = kept.Replay(ctx, passes, 2)
+	_, err = kept.Replay(ctx, passes, 2, nil)
 	require.ErrorIs(t, err, context.Canceled)
 }

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
@@ -69,9 +71,12 @@ type Replayed struct {
 }
 
 // Replay runs the failure again. If its choices pass now, it tries up to nearby similar schedules. A replay that is
-// interrupted before then has an error: its failure may still exist.
-func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int) (Replayed, error) {
-	answer, err := explore.ReplayNearby(ctx, k.File, body, nearby)
+// interrupted before then has an error: its failure may still exist. progress may be nil.
+func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progress io.Writer) (Replayed, error) {
+	printf := everySecond(progress, time.Now)
+	answer, err := explore.Nearness{Runs: nearby, Progress: func(tried int) {
+		printf("the recorded choices pass; tried %d of %d similar schedules\n", tried, nearby)
+	}}.Replay(ctx, k.File, body)
 	if err == nil && answer.Verdict == explore.Gone {
 		err = ctx.Err()
 	}
@@ -84,6 +89,13 @@ func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int) (Replay
 // Failure returns the replay with its report, which names a command that repeats it.
 func (r Replayed) Failure(command string) Failure {
 	return Failure{File: r.File, Story: story.OfReplay(r.File, r.Answer, command), Path: r.Path}
+}
+
+// Explained is like Failure, and adds the closest run that passes and the moments that have decided the outcome.
+func (r Replayed) Explained(ctx context.Context, body explore.Body, command string) Failure {
+	f := Failure{File: r.File, Story: story.Explain(ctx, body, r.File, r.Answer), Path: r.Path}
+	f.Story.Replay = command
+	return f
 }
 
 // Found returns a replay that has failed as if a search had found it, so that it can be shrunk.

@@ -15,16 +15,22 @@ type Picture struct {
 	Format string // of an export; empty for the HTML page
 }
 
-// ParseExport returns the picture for the value of a flag: FORMAT=FILE. The error names the flag.
-func ParseExport(flag, value string) (Picture, error) {
-	format, path, _ := strings.Cut(value, "=")
-	if err := timeline.CheckFormat(format); err != nil {
-		return Picture{}, fmt.Errorf("%s: %w", flag, err)
+// Pictures returns the HTML page at a path, if that is not empty, and an export for each value of a flag: FORMAT=FILE.
+func Pictures(page, flag string, exports ...string) (all []Picture, _ error) {
+	if page != "" {
+		all = append(all, Picture{Path: page})
 	}
-	if path == "" {
-		return Picture{}, fmt.Errorf("%s %s: must be FORMAT=FILE, such as chrome=run.json", flag, value)
+	for _, value := range exports {
+		format, path, _ := strings.Cut(value, "=")
+		if err := timeline.CheckFormat(format); err != nil {
+			return nil, fmt.Errorf("%s: %w", flag, err)
+		}
+		if path == "" {
+			return nil, fmt.Errorf("%s %s: must be FORMAT=FILE, such as chrome=run.json", flag, value)
+		}
+		all = append(all, Picture{Path: path, Format: format})
 	}
-	return Picture{Path: path, Format: format}, nil
+	return all, nil
 }
 
 // Write draws a run. After an error, an earlier file is unchanged.

@@ -44,9 +44,9 @@ func Variant(f *explore.Failure) string {
 	return ""
 }
 
-// OnlyVariant returns a body in which the other variants of a failure have another key. Shrinking then cannot turn one
+// onlyVariant returns a body in which the other variants of a failure have another key. Shrinking then cannot turn one
 // bug into another.
-func OnlyVariant(body explore.Body, cause *explore.Failure) explore.Body {
+func onlyVariant(body explore.Body, cause *explore.Failure) explore.Body {
 	variant := Variant(cause)
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := body(chooser, keep)

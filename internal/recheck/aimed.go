@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
 )
 
 // Aimed describes those of the new runs that have delays at the code at which the failure has needed them.
 type Aimed struct {
 	Places  []string      `json:"places,omitempty"` // none if the failure has needed no delay
-	Before  evidence.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
+	Before  settings.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
 	Runs    int           `json:"runs"`
 	Decides bool          `json:"decides,omitempty"` // The confidence rests on these runs, not on the fresh ones.
 }
@@ -23,8 +23,8 @@ const similarBeforeAimed = 10
 // equal ones, it is the wider. If there is none, no rate is known.
 func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 	test, isTest := s.subject.(goTest)
-	stored := evidence.ProvocationOf(s.File)
-	for scope := range evidence.Scopes {
+	stored := settings.Read(s.File.Config).Provocation
+	for scope := range settings.Scopes {
 		rate := stored.Rates[scope]
 		if !isTest || !rate.IsKnown() ||
 			aimed.Before.IsKnown() && standard.needed(aimed.Before) < standard.needed(rate) {

@@ -3,7 +3,7 @@ package recheck
 import (
 	"math"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
 const (
@@ -24,17 +24,17 @@ type Standard struct {
 // The measured rate is itself uncertain, so this compares two samples. If the rate is unchanged, each of the k failures
 // falls into the n earlier runs, and not into the N new ones, with the probability n/(n+N). That all of them do has the
 // probability (n/(n+N))^k, which must be below the risk.
-func (s Standard) runsToExclude(before evidence.Rate) float64 {
+func (s Standard) runsToExclude(before settings.Rate) float64 {
 	risk := 1 - s.Confidence/100
 	return float64(before.Runs) * (math.Pow(risk, -1/float64(before.Failed)) - 1)
 }
 
 // needed returns the number of clean runs that show a fix. The rate must be known.
-func (s Standard) needed(before evidence.Rate) int {
+func (s Standard) needed(before settings.Rate) int {
 	return int(min(max(math.Ceil(s.Rarer*s.runsToExclude(before)), minRuns), maxRuns))
 }
 
 // shown returns how many times rarer some clean runs show the bug to be, at least. Below 1, they show nothing.
-func (s Standard) shown(before evidence.Rate, clean int) float64 {
+func (s Standard) shown(before settings.Rate, clean int) float64 {
 	return float64(clean) / s.runsToExclude(before)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -16,20 +17,20 @@ import (
 
 // tracker follows the lines of a failure to another version of the code.
 type tracker struct {
-	lines     []evidence.Line
+	lines     []settings.Line
 	invariant bool // The failing line states an invariant or an assertion.
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	// replacement is the line that the user has named in place of the checks that no longer exist. locate adds its
 	// function and text.
-	replacement evidence.Line
+	replacement settings.Line
 
 	module  string
 	found   []move
-	removed []evidence.Line // checks that no longer exist; any other line may be what a fix has changed
+	removed []settings.Line // checks that no longer exist; any other line may be what a fix has changed
 }
 
 // move is a line before and after an edit.
-type move struct{ from, to evidence.Line }
+type move struct{ from, to settings.Line }
 
 // linesOf returns a tracker for all lines of a failure.
 func linesOf(file explore.File) tracker {
@@ -41,22 +42,22 @@ func linesOf(file explore.File) tracker {
 // some racing code is no reason for doubt; that it adds the check is one.
 func checksOf(file explore.File) tracker {
 	t := linesOf(file)
-	t.lines = slices.DeleteFunc(t.lines, func(l evidence.Line) bool { return l.Text == "" || !t.isCheck(l) })
+	t.lines = slices.DeleteFunc(t.lines, func(l settings.Line) bool { return l.Text == "" || !t.isCheck(l) })
 	return t
 }
 
-func (t *tracker) isCheck(l evidence.Line) bool {
-	return l.Role == evidence.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
+func (t *tracker) isCheck(l settings.Line) bool {
+	return l.Role == settings.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
 }
 
 // locate finds the lines in the module in a folder, and returns those to watch.
 func (t *tracker) locate(module string) (watched []probe.Line) {
 	t.module = module
 	if t.replacement.File != "" {
-		t.replacement = t.replacement.Read(module)
+		t.replacement, _ = evidence.Read(module, t.replacement)
 	}
 	for _, l := range t.lines {
-		now, ok := l.Find(module)
+		now, ok := evidence.Find(module, l)
 		if !ok && t.isCheck(l) && t.hasReplacement() {
 			now, ok = t.replacement, true
 		}
@@ -107,7 +108,7 @@ func (t *tracker) removedChecks() (d Doubts) {
 }
 
 // describeLine names a line without its number if it can, so that doubts about two commits can be compared.
-func describeLine(l evidence.Line) string {
+func describeLine(l settings.Line) string {
 	if l.Text == "" {
 		return l.String()
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -16,8 +16,8 @@ func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 	const source = "package a\n\nfunc TestA() {\n\t// wait\n\teventually(closed)\n}\n"
 	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
 	located := func(number int) *tracker {
-		old := evidence.Line{Role: evidence.Failing, File: "a_test.go", Number: 9, Function: "TestA", Text: "must()"}
-		lines := &tracker{lines: []evidence.Line{old}, replacement: evidence.Line{File: "a_test.go", Number: number}}
+		old := settings.Line{Role: settings.Failing, File: "a_test.go", Number: 9, Function: "TestA", Text: "must()"}
+		lines := &tracker{lines: []settings.Line{old}, replacement: settings.Line{File: "a_test.go", Number: number}}
 		lines.locate(module)
 		return lines
 	}

@@ -13,12 +13,13 @@ import (
 // Question says which failure is looked for, and how.
 type Question struct {
 	File explore.File
-	// Seen is the failure as an earlier Answer has reported it, or nil. It replaces that of File, whose key may be of a
-	// released version.
+	// Seen is the failure as an earlier Answer has reported it, or nil. It replaces the failure of File, whose key may
+	// be of a released version.
 	Seen *explore.FileFailure
 	// Package and Pattern select, as for go test, the test of package simtest that has the scenario of File. They are
 	// empty for the failure of an ordinary test.
 	Package, Pattern string
+	Source           string // a file with that test, which is added to Package; empty if it has the test
 	Tags             string
 	With             run.With // With replaces the servers of File, if it is set.
 	Seed             uint64

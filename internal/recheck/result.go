@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -34,7 +34,7 @@ type Result struct {
 	Failures []Failure `json:"failures,omitempty"`
 	// File is the failure file of a new run. It is empty if none has failed.
 	File   string        `json:"file,omitempty"`
-	Before evidence.Rate `json:"before,omitzero"`
+	Before settings.Rate `json:"before,omitzero"`
 	Runs   int           `json:"runs"`                  // Runs counts the new runs.
 	Needed int           `json:"runs_needed,omitempty"` // That many must pass. It is 0 if the rate is not known.
 	Orders int           `json:"orders,omitempty"`      // see Answer
@@ -51,7 +51,7 @@ type Failure struct {
 // observed is all that the result of a verification follows from.
 type observed struct {
 	Standard
-	before         evidence.Rate
+	before         settings.Rate
 	aimed          Aimed
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -22,7 +22,7 @@ func TestTheConfidenceHoldsAlthoughTheRateIsMeasured(t *testing.T) {
 			const searches = 2000
 			missed := 0.0
 			for range searches {
-				var before evidence.Rate
+				var before settings.Rate
 				for before.Failed < failures {
 					before.Runs += 1 + int(math.Log(1-random.Float64())/math.Log(1-rate))
 					before.Failed++
@@ -35,20 +35,20 @@ func TestTheConfidenceHoldsAlthoughTheRateIsMeasured(t *testing.T) {
 }
 
 func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
-	rate, failure := evidence.Rate{Failed: 10, Runs: 100}, explore.FileFailure{Key: "a_test.go:7", Message: "lost"}
+	rate, failure := settings.Rate{Failed: 10, Runs: 100}, explore.FileFailure{Key: "a_test.go:7", Message: "lost"}
 	other := Answer{Failed: 1, Doubts: Doubts{Failures: []explore.FileFailure{{Key: "deadlock"}}}}
 	const needed = 585
 	clean, found := Answer{Clean: needed}, Answer{Found: &failure, Times: 1, Clean: 5}
 	doubted := func(d Doubts) Answer { return Answer{Clean: needed, Doubts: d} }
 	none := Answer{}
 	for _, c := range []struct {
-		before         evidence.Rate
+		before         settings.Rate
 		replay, search Answer
 		want           string
 	}{
 		{rate, none, clean, `^fixed, with 99% confidence\n.* 585 new runs pass\n  before, 10 of 100 .*\n.* 10 times`},
 		{rate, none, Answer{Clean: needed - 1}, `^cannot tell\n.* 585 are needed\n.*\n.* 9 times rarer\n  use --for`},
-		{evidence.Rate{}, none, clean, `^cannot tell\n.* does not say how often .*\n.* --before COMMIT`},
+		{settings.Rate{}, none, clean, `^cannot tell\n.* does not say how often .*\n.* --before COMMIT`},
 		{rate, Answer{Found: &failure}, none, `^still fails\n  the replay, .*\n  a_test.go:7: lost\n$`},
 		{rate, other, found, `^still fails\n.* 1 of 6 new runs had it`},
 		{rate, other, clean, `^fails in another way\n.* 585 new runs .*\n  deadlock`},
@@ -67,17 +67,17 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 }
 
 func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
-	rare, frequent := evidence.Rate{Failed: 1, Runs: 100}, evidence.Rate{Failed: 10, Runs: 20}
+	rare, frequent := settings.Rate{Failed: 1, Runs: 100}, settings.Rate{Failed: 10, Runs: 20}
 	const aimed, fresh = 117, 300
 	for _, c := range []struct {
-		before, aimedBefore evidence.Rate
+		before, aimedBefore settings.Rate
 		aimed, fresh        int
 		want                string
 	}{
 		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* 117 runs .* a.go:7\n.* other 300`},
 		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell(?s).* aimed runs fail at least 9 times`},
 		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
-		{rare, evidence.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},
+		{rare, settings.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},
 		{frequent, rare, minRuns, 117, `^fixed.*\n.*\n  before, 10 of 20 runs failed\n.* rarer\n$`},
 	} {
 		o := observed{Standard: usual, before: c.before, search: Answer{Clean: c.aimed + c.fresh}}

@@ -26,7 +26,8 @@ func same(a, b explore.FileFailure) bool {
 		(equalWithout(lineInKey) || equalWithout(fileInKey))
 }
 
-// wording returns that of the first line of a message that has words. Libraries of assertions begin with a position.
+// wording returns the wording of the first line of a message that has words. Libraries of assertions begin with a
+// position.
 func wording(message string) string {
 	for line := range strings.Lines(message) {
 		if words := findings.Wording(line); words != "" {

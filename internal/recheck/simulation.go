@@ -78,6 +78,13 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 	if err != nil {
 		return nil, err
 	}
+	if s.Source != "" {
+		added := filepath.Join(s.scratch, "added_test.go")
+		replace[filepath.Join(folder, "windtunnel_added_test.go")] = added
+		if err := os.WriteFile(added, []byte(s.Source), 0o600); err != nil {
+			return nil, err
+		}
+	}
 	build.Overlay, err = gotool.WriteOverlay(replace, s.scratch)
 	if err == nil {
 		_, err = goOnPackage("test", "-c", "-vet=off", "-o="+m.binary)

@@ -85,8 +85,8 @@ func (t goTest) search(_ context.Context, r round) Answer {
 	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
 }
 
-// skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only those of the
-// run without delays, but a test may skip itself in just the runs that would fail.
+// skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only the skips of
+// the run without delays, but a test may skip itself in just the runs that would fail.
 type skipLog struct {
 	// ofGroup reports that the test is a group of windtunnel races. Its driver skips a run that could check nothing.
 	// That is no edit of the user, so other runs can make up for it.
@@ -114,7 +114,7 @@ func (l *skipLog) note(v verdict.Verdict) {
 	}
 }
 
-// addTo adds the skips to the doubts of an answer, or takes those of a group from its clean runs.
+// addTo adds the skips to the doubts of an answer, or takes the skips of a group from its clean runs.
 func (l *skipLog) addTo(a Answer) Answer {
 	l.mu.Lock()
 	defer l.mu.Unlock()

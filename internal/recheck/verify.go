@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -32,10 +33,10 @@ const (
 type Verification struct {
 	Question
 	Standard
-	Before   evidence.Rate // Before is the rate of the failure without the fix.
+	Before   settings.Rate // Before is the rate of the failure without the fix.
 	Corpus   string        // folder that may have the corpus of the search that found the failure
 	Out      string        // folder for the file of a new run that fails
-	Check    evidence.Line // the position of the check that replaces a removed one, or the zero value
+	Check    settings.Line // the position of the check that replaces a removed one, or the zero value
 	Progress io.Writer
 	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
 	SearchRuns int
@@ -62,11 +63,9 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 		return fmt.Errorf("none of %s has the failure: name a commit that has it, or use a longer --for",
 			textfmt.Plural(a.runs(), "run"))
 	}
-	v.Before, v.Seen = evidence.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
+	v.Before, v.Seen = settings.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
-		found := v.File
-		found.Failure = *a.Found
-		v.File.Config = evidence.AddLines(found, s.module).Config
+		v.File.Config = settings.Config{Lines: evidence.Lines(*a.Found, s.module, "")}.AddTo(v.File.Config)
 	}
 	return nil
 }
@@ -75,7 +74,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 // does not build, that Check is no line of it, or that ctx has ended.
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
 	lines := linesOf(v.File)
-	lines.replacement, v.isAimed = v.Check, evidence.ProvocationOf(v.File).IsKnown()
+	lines.replacement, v.isAimed = v.Check, settings.Read(v.File.Config).Provocation.IsKnown()
 	s, err := v.open(ctx, scratch, lines, false)
 	if err != nil {
 		return Result{}, cmp.Or(ctx.Err(), err)
@@ -121,7 +120,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 		}, isDone)
 		e.aimed.Runs = e.search.runs()
 		if e.search.OnTarget == 0 && e.search.Found == nil { // The code no longer has such operations.
-			e.aimed.Before = evidence.Rate{}
+			e.aimed.Before = settings.Rate{}
 		}
 	}
 	if left := v.For - time.Since(began); e.search.Found == nil && e.search.Problem == nil && left > 0 {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -34,7 +35,8 @@ type File struct {
 	Go        string `json:"go"`
 	Arch      string `json:"arch"`
 	Commit    string `json:"commit,omitempty"`
-	// Config is the configuration that the run drew. It is informative only: Choices determines it.
+	// Config has the settings that the run drew, which Choices determines. It also says which simulated machine,
+	// servers or incident a replay needs, and how often and at which lines the run has failed.
 	Config map[string]string `json:"config,omitempty"`
 	// Choices holds every choice that did not get the default answer 0, one line per stream, as "number=answer"
 	// words.
@@ -73,19 +75,24 @@ func NewFile(scenario, strategy string, seed uint64, o Outcome, choices Choices)
 			Who: f.Who, Step: f.Step, At: f.At.String(),
 		},
 		TraceHash: fmt.Sprintf("%016x", o.Hash), Steps: o.Steps,
-		Choices: choices,
+		Config: o.config(), Choices: choices,
 	}
 	file.Go, file.Arch, file.Commit = build()
 	if o.Go != "" {
 		file.Go = o.Go
 	}
-	for _, setting := range o.Config {
-		if file.Config == nil {
-			file.Config = map[string]string{}
-		}
-		file.Config[setting.Name] = setting.Value
-	}
 	return file
+}
+
+// config returns the settings of a run as a file has them.
+func (o Outcome) config() (config map[string]string) {
+	for _, setting := range o.Config {
+		if config == nil {
+			config = map[string]string{}
+		}
+		config[setting.Name] = setting.Value
+	}
+	return config
 }
 
 // failure returns the recorded failure in the form that runs report.
@@ -180,8 +187,8 @@ func ReadFile(path string) (File, error) {
 	return f, nil
 }
 
-// Decode parses a failure file strictly: an unknown field, a missing field or trailing text is an error that
-// names it.
+// Decode parses a failure file strictly: an unknown field or feature, a missing field or trailing text is an error
+// that names it.
 func Decode(data []byte) (File, error) {
 	var f File
 	decoder := json.NewDecoder(bytes.NewReader(data))
@@ -220,7 +227,8 @@ func (f File) validate() error {
 	if f.Choices == nil {
 		return errors.New("choices is missing")
 	}
-	return nil
+	_, err := settings.ReadFeatures(f.Config)
+	return err
 }
 
 func (f File) hash() (uint64, error) {

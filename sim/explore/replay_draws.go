@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -49,18 +51,23 @@ func (w *drawWatcher) Choose(c choice.Choice) int {
 	return w.Replayer.Choose(c)
 }
 
+// address matches a pointer or a function as package fmt prints it, which differs from build to build.
+var address = regexp.MustCompile(`0x[0-9a-f]{5,}`)
+
 // unfit returns the draws whose settings the file lacks, or has with another value than the run.
-func (w *drawWatcher) unfit(settings []Setting) (unfit []draw) {
+func (w *drawWatcher) unfit(now []Setting) (unfit []draw) {
 	for _, d := range w.draws[:w.due] {
 		recorded, isRecorded := w.file.Config[d.setting]
-		isShown := slices.ContainsFunc(settings, func(s Setting) bool { return s.Name == d.setting })
-		isAddress := strings.Contains(recorded, "0x") // addresses differ from build to build
-		if isShown && (!isRecorded || !isAddress && !slices.Contains(settings, Setting{d.setting, recorded})) {
+		isShown := slices.ContainsFunc(now, func(s Setting) bool { return s.Name == d.setting })
+		isEqual := slices.ContainsFunc(now, func(s Setting) bool {
+			return s.Name == d.setting && slices.Equal(address.Split(s.Value, -1), address.Split(recorded, -1))
+		})
+		if isShown && (!isRecorded || !isEqual) {
 			unfit = append(unfit, d)
 		}
 	}
-	for _, s := range settings { // A model is the version of a part of the simulation.
-		if strings.HasSuffix(s.Name, " model") && w.file.Config[s.Name] != s.Value {
+	for _, s := range now {
+		if settings.IsModel(s.Name) && w.file.Config[s.Name] != s.Value {
 			unfit = append(unfit, draw{setting: s.Name})
 		}
 	}

@@ -2,7 +2,8 @@ package explore
 
 import (
 	"fmt"
-	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
 // platformChanges returns a sentence for each part of the platform in which a replay differs from its file.
@@ -18,9 +19,11 @@ func platformChanges(f File, replay Outcome) (changes []string) {
 	_, arch, _ := build()
 	compare("this machine is", arch, f.Arch)
 	compare("the test is built by", replay.Go, f.Go)
-	for _, s := range replay.Config {
-		if node, isServer := strings.CutPrefix(s.Name, "server "); isServer {
-			compare("node "+node+" runs", s.Value, f.Config[s.Name])
+	for _, now := range settings.Read(replay.config()).Servers {
+		for _, then := range settings.Read(f.Config).Servers {
+			if now.Node == then.Node {
+				compare("node "+now.Node+" runs", now.Program, then.Program)
+			}
 		}
 	}
 	return changes

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -56,6 +57,7 @@ type suite struct {
 	bodies    []func(*check.Run) // of the scenarios; nil: a replay cannot stop in the middle
 	demands   []explore.Demands  // of each scenario
 	tests     []string           // the name of each scenario's test; nil: the calling test
+	pipeline  *findings.Pipeline
 }
 
 // finding is a suite's result for one scenario: a report, and what is wrong, as text.
@@ -89,16 +91,11 @@ func (f finding) reportTo(t *testing.T) {
 // returned.
 func (s suite) search(t *testing.T) []finding {
 	t.Helper()
+	s.pipeline = s.newPipeline(t.Name())
 	findings := make([]finding, len(s.scenarios))
 	var searched []int
 	for i, scenario := range s.scenarios {
-		findings[i].report = explore.Report{Scenario: scenario.Name, Base: s.options.Base}
-		var err error
-		findings[i].failures, findings[i].keptKey, err = replayKept(
-			t.Context(), scenario, s.test(t, i), s.options.AllowUnjudged)
-		if err != nil {
-			t.Fatal(err)
-		}
+		findings[i] = s.replayKept(t, scenario)
 		if len(findings[i].failures) == 0 {
 			searched = append(searched, i)
 		}
@@ -136,7 +133,7 @@ func (s suite) campaign(t *testing.T, searched []int, findings []finding) {
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	reports, err := c.Explore(ctx)
+	reports, err := s.pipeline.Search(ctx, c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,25 +163,6 @@ func (s suite) requireJudged(f *finding) {
 		f.failures = append(f.failures, fmt.Sprintf("the history %v: %s; or set AllowUnjudged\n",
 			unjudged, explore.UnjudgedAdvice))
 	}
-}
-
-// failuresOf returns the failures in a report, as text, and writes failure files.
-func (s suite) failuresOf(t *testing.T, i int, r explore.Report) (wrong []string, shrinking reportShrinking) {
-	t.Helper()
-	if r.Diverged != nil {
-		wrong = append(wrong, s.diverged(t, i, r.Diverged))
-	}
-	for _, found := range r.Found {
-		if found.Diverged != nil {
-			wrong = append(wrong, fmt.Sprintf("failed at first (%s), but %s",
-				found.Outcome.Failure.Key, s.diverged(t, i, found.Diverged)))
-			continue
-		}
-		var text string
-		text, shrinking = reportFound(t, s.scenarios[i].Body, r.Base, found, s.test(t, i))
-		wrong = append(wrong, text)
-	}
-	return wrong, shrinking
 }
 
 func (s suite) test(t *testing.T, i int) string {

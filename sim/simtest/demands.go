@@ -87,7 +87,7 @@ func (s suite) runFurther(t *testing.T, again []int, c explore.Campaign, finding
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	reports, err := c.Explore(ctx)
+	reports, err := s.pipeline.Search(ctx, c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,12 +37,7 @@ func (s suite) diverged(t *testing.T, i int, d *explore.Divergence) string {
 	if d.Mutated { // the doctor can only examine seeds
 		return fmt.Sprintln(d)
 	}
-	folder := "."
-	if root, err := moduleRoot(); err == nil {
-		folder = packageFolder(root)
-	}
-	next := fmt.Sprintf("go test %s -run '%s' -sim.doctor -sim.seed=%d",
-		folder, runPattern(s.test(t, i)), d.Seed)
+	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(s.test(t, i)), d.Seed)
 	if s.options.Strategy != "" {
 		next += " -sim.strategy=" + s.options.Strategy
 	}

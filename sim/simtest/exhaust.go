@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -44,17 +45,18 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 		return explore.Exhausted{Scenario: o.Scenario} // the request is for another check: it names seeds
 	}
 	scenario, end := check.Repeated(o.Scenario, body)
-	s := suite{scenarios: []explore.Scenario{scenario}}
+	s := suite{options: Options{AllowUnjudged: o.Partial}, scenarios: []explore.Scenario{scenario}}
+	end = sync.OnceFunc(end)
+	defer end()
 	if *simFlags.replay != "" {
-		defer end()
 		s.replay(t)
 		return explore.Exhausted{Scenario: o.Scenario}
 	}
-	f := finding{report: explore.Report{Scenario: o.Scenario, Strategy: explore.ExhaustiveName}}
+	s.pipeline = s.newPipeline(t.Name())
+	f := s.replayKept(t, scenario)
 	var done explore.Exhausted
 	var err error
-	f.failures, f.keptKey, err = replayKept(t.Context(), scenario, t.Name(), o.Partial)
-	if err == nil && len(f.failures) == 0 {
+	if len(f.failures) == 0 {
 		done, err = s.exhaust(t, o, &f)
 	}
 	end()
@@ -85,7 +87,8 @@ func (s suite) exhaust(t *testing.T, o ExhaustOptions, f *finding) (explore.Exha
 	switch {
 	case done.Found != nil:
 		f.report.Found = []explore.Found{*done.Found}
-		f.failures, f.shrinking = s.failuresOf(t, 0, f.report)
+		untilFound := explore.Report{Scenario: o.Scenario, Runs: done.Found.Index + 1, Found: f.report.Found}
+		f.failures, f.shrinking = s.failuresOf(t, 0, untilFound)
 	case done.Unjudged > 0 && !o.Partial:
 		f.failures = []string{fmt.Sprintf("%v; %s; or say Partial\n", done, explore.UnjudgedAdvice)}
 	case !done.Complete && !o.Partial:

@@ -2,7 +2,6 @@ package simtest
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,62 +11,67 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/stop"
-	"github.com/windtunnel/windtunnel/sim/story"
 )
 
-// reportFound shrinks a failure, writes its file and returns its description. If the file cannot be written, the
-// description says so, because the failure is more important.
-func reportFound(t *testing.T, body explore.Body, base uint64, found explore.Found, test string) (
-	text string, shrinking reportShrinking,
-) {
-	f := findings.AsFound(base, found)
-	if found.Outcome.Failure.Blocked {
-		f.Story.Replay = seedCommand(test, found)
-		return f.Story.Text(), shrinking
-	}
-	limit := *simFlags.shrink
-	if fuzzing() {
-		limit = min(limit, maxShrinkWhileFuzzing)
-	}
-	if limit > 0 {
-		began := time.Now()
-		ctx, cancel := searchContext(t)
-		defer cancel()
-		f, _ = findings.Shrink(ctx, explore.Shrinking{For: limit}, body, base, found) // it repeats
-		shrinking = reportShrinking{
-			Before: len(found.File.Choices), After: len(f.File.Choices), Unverified: f.File.Unverified,
-			Runs: f.Story.Runs, Milliseconds: time.Since(began).Milliseconds(),
+// newPipeline returns the pipeline for the failures of the scenarios. caller is the test that has no subtests for them.
+func (s suite) newPipeline(caller string) *findings.Pipeline {
+	testOf := func(scenario string) string {
+		if s.tests == nil {
+			return caller
 		}
+		return s.tests[s.indexOf(scenario)]
 	}
-	f.File = withEvidence(f.File, found)
-	folder, err := outFolder(t)
-	if err == nil {
-		err = f.Write(folder, func(path string) string { return replayCommand(test, path) })
+	p := &findings.Pipeline{
+		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: s.options.AllowUnjudged,
+		ReplayCommand: func(scenario, path string) string { return replayCommand(testOf(scenario), path) },
+		SeedCommand:   func(found explore.Found) string { return seedCommand(testOf(found.File.Scenario), found) },
 	}
-	if err != nil {
-		return f.Story.Text() + fmt.Sprintf("no failure file: %v\n", err), shrinking
+	p.Source, _ = os.Getwd() // Without it, a file has no lines.
+	if fuzzing() {
+		p.Shrink = min(p.Shrink, maxShrinkWhileFuzzing)
 	}
-	return f.Story.Text() + draw(f), shrinking
+	return p
 }
 
-// withEvidence adds to the file of a failure what `windtunnel verify` judges a fix by. A search ends at its first
-// failure, and the runs of go test's fuzzer are not counted.
-func withEvidence(file explore.File, found explore.Found) explore.File {
-	if !fuzzing() {
-		file = evidence.Rate{Failed: 1, Runs: found.Index + 1}.AddTo(file)
+func (s suite) indexOf(scenario string) int {
+	return slices.IndexFunc(s.scenarios, func(c explore.Scenario) bool { return c.Name == scenario })
+}
+
+// failuresOf shrinks the failure of a report, writes its file, and returns what is wrong, as text.
+func (s suite) failuresOf(t *testing.T, i int, r explore.Report) (wrong []string, shrinking reportShrinking) {
+	t.Helper()
+	if r.Diverged != nil {
+		wrong = append(wrong, s.diverged(t, i, r.Diverged))
 	}
-	module, noModule := moduleRoot()
-	folder, noFolder := os.Getwd()
-	switch {
-	case noModule != nil || noFolder != nil:
-		return file
-	case file.Failure.Invariant:
-		return evidence.AddLines(file, module, evidence.Naming(module, folder, file.Failure.Key)...)
+	if len(r.Found) == 0 {
+		return wrong, shrinking
 	}
-	return evidence.AddLines(file, module)
+	var err error
+	if s.pipeline.Folder, err = outFolder(t); err != nil {
+		t.Error(err)
+	}
+	ctx, cancel := searchContext(t)
+	defer cancel()
+	causes := s.pipeline.Finish(ctx, s.scenarios[i].Body, r)
+	c := causes[len(causes)-1]
+	text := c.Story.Text()
+	switch failure := c.Story.Outcome.Failure; {
+	case c.Diverged != nil:
+		text = fmt.Sprintf("failed at first (%s), but %s", failure.Key, s.diverged(t, i, c.Diverged))
+	case c.Err != nil: // The failure is more important.
+		text += fmt.Sprintf("no failure file: %v\n", c.Err)
+	case !failure.Blocked:
+		text += draw(c.Failure)
+	}
+	if c.Story.Shrunk > 0 {
+		shrinking = reportShrinking{
+			Before: len(r.Found[0].File.Choices), After: len(c.File.Choices), Unverified: c.File.Unverified,
+			Runs: c.Story.Runs, Milliseconds: c.Took.Milliseconds(),
+		}
+	}
+	return append(wrong, text), shrinking
 }
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
@@ -111,7 +115,7 @@ func (s suite) replay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(s.scenarios, func(c explore.Scenario) bool { return c.Name == file.Scenario })
+	at := s.indexOf(file.Scenario)
 	if at < 0 {
 		t.Fatalf("-sim.replay: %s is a failure of %s, and this is %s: choose the test with -run",
 			*simFlags.replay, file.Scenario, t.Name())
@@ -129,69 +133,47 @@ func (s suite) replay(t *testing.T) {
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	lastProgress := time.Now()
-	answer, err := explore.Nearness{Runs: nearbyReplay, Progress: func(tried int) {
-		if tried == 0 || time.Since(lastProgress) > time.Second { // go test -v shows it immediately
-			lastProgress = time.Now()
-			fmt.Fprintf(t.Output(), "the replay passes; %d of at most %d schedules next to it were tried\n",
-				tried, nearbyReplay)
-		}
-	}}.Replay(ctx, file, s.scenarios[at].Body)
+	body, command := s.scenarios[at].Body, replayCommand(s.test(t, at), path)
+	r, err := findings.Kept{Path: path, File: file}.Replay(ctx, body, nearbyReplay, t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
-	fmt.Fprintln(t.Output(), answer.Explain(file))
-	if err := appendReplay(file, answer); err != nil {
+	fmt.Fprintln(t.Output(), r.Explain(file))
+	if err := appendReplay(file, r.Answer); err != nil {
 		t.Error(err)
 	}
-	if answer.Verdict != explore.Gone {
-		runStory := story.OfReplay(file, answer, "")
-		if *simFlags.explain {
-			runStory = story.Explain(ctx, s.scenarios[at].Body, file, answer)
-		}
-		runStory.Replay = replayCommand(s.test(t, at), path)
-		finding{failures: []string{runStory.Text() + draw(findings.Failure{File: file, Story: runStory})}}.reportTo(t)
-	} else {
+	if r.Verdict == explore.Gone {
 		hint(t)
+		return
 	}
+	f := r.Failure(command)
+	if *simFlags.explain {
+		f = r.Explained(ctx, body, command)
+	}
+	finding{failures: []string{f.Story.Text() + draw(f)}}.reportTo(t)
 }
 
-// replayKept replays the failures that are kept for a scenario. It returns descriptions of those that have returned,
-// and the key of the first. With allowUnjudged, a history that is not judged in time does not count.
-func replayKept(ctx context.Context, scenario explore.Scenario, test string, allowUnjudged bool) (
-	returned []string, key string, err error,
-) {
-	files, err := keptFiles()
-	if err != nil {
-		return nil, "", err
+// replayKept replays the files that a scenario has in testdata/failures of the package and of the module. The finding
+// has the failures that have returned.
+func (s suite) replayKept(t testing.TB, scenario explore.Scenario) finding {
+	t.Helper()
+	here := s.pipeline.Source
+	kept, errs := findings.Read(filepath.Join(here, "testdata", "failures"))
+	if root := findings.ModuleOf(here); root != "" && root != here {
+		more, unreadable := findings.Read(filepath.Join(root, "testdata", "failures"))
+		kept, errs = append(kept, more...), append(errs, unreadable...)
 	}
-	for _, kept := range files {
-		if kept.File.Scenario != scenario.Name {
-			continue
+	replayed, undecided := s.pipeline.Replay(t.Context(), scenario, kept)
+	if err := errors.Join(append(errs, undecided...)...); err != nil {
+		t.Fatal(err)
+	}
+	f := finding{report: explore.Report{Scenario: scenario.Name, Base: s.options.Base}}
+	for _, r := range replayed {
+		if r.Verdict != explore.Gone {
+			f.keptKey = cmp.Or(f.keptKey, r.Outcome.Failure.Key)
+			text := r.Failure(s.pipeline.ReplayCommand(scenario.Name, r.Path)).Story.Text()
+			f.failures = append(f.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
-		r, err := kept.Replay(ctx, scenario.Body, nearbyKept)
-		if err != nil {
-			return nil, "", err
-		}
-		if r.Verdict != explore.Gone && !(allowUnjudged && r.Unjudged()) {
-			key = cmp.Or(key, r.Outcome.Failure.Key)
-			text := r.Failure(replayCommand(test, r.Path)).Story.Text()
-			returned = append(returned, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
-		}
 	}
-	return returned, key, nil
-}
-
-// keptFiles returns the files in testdata/failures of the package and of the module.
-func keptFiles() ([]findings.Kept, error) {
-	here, err := os.Getwd()
-	if err != nil {
-		return nil, err
-	}
-	kept, unreadable := findings.Read(filepath.Join(here, "testdata", "failures"))
-	if root, err := moduleRoot(); err == nil && root != here {
-		more, moreUnreadable := findings.Read(filepath.Join(root, "testdata", "failures"))
-		kept, unreadable = append(kept, more...), append(unreadable, moreUnreadable...)
-	}
-	return kept, errors.Join(unreadable...)
+	return f
 }

@@ -53,17 +53,12 @@ func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	}
 	z := &fuzzer{}
 	for _, s := range scenarios {
-		scenario := check.Scenario(s.Name, s.Body)
-		z.scenarios, z.bodies = append(z.scenarios, scenario), append(z.bodies, s.Body)
+		z.scenarios, z.bodies = append(z.scenarios, check.Scenario(s.Name, s.Body)), append(z.bodies, s.Body)
 		z.tests = append(z.tests, f.Name())
-		if fuzzing() || *simFlags.replay != "" {
-			continue
-		}
-		returned, _, err := replayKept(f.Context(), scenario, f.Name(), false)
-		if err != nil {
-			f.Fatal(err)
-		}
-		if len(returned) > 0 {
+	}
+	z.pipeline = z.newPipeline(f.Name())
+	for i := 0; i < len(scenarios) && !fuzzing() && *simFlags.replay == ""; i++ {
+		if returned := z.replayKept(f, z.scenarios[i]).failures; len(returned) > 0 {
 			f.Fatal(strings.Join(returned, "\n"))
 		}
 	}
@@ -78,10 +73,10 @@ func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 		return
 	}
 	seed, deviations := explore.FromBytes(data)
-	reports, err := explore.Campaign{
+	reports, err := z.pipeline.Search(t.Context(), explore.Campaign{
 		Scenarios: z.scenarios[i : i+1], Base: seed, Seeds: 1, Parallel: 1, TwinEvery: -1,
 		Strategy: deviating(deviations),
-	}.Explore(t.Context())
+	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,6 +85,9 @@ func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 	}
 	wrong, isNew := z.reported.Add(z.scenarios[i].Name, reports[0].Found[0].Outcome.Failure)
 	if isNew {
+		if fuzzing() {
+			reports[0].Runs = 0 // The runs of the fuzzer are not counted, so the failure has no rate.
+		}
 		*wrong, _ = z.failuresOf(t, i, reports[0])
 	}
 	finding{failures: *wrong}.reportTo(t)

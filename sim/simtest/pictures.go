@@ -9,15 +9,10 @@ import (
 
 // pictures returns what the flags -sim.trace and -sim.export ask for.
 func pictures() ([]findings.Picture, error) {
-	var wanted []findings.Picture
-	if *simFlags.trace != "" {
-		wanted = append(wanted, findings.Picture{Path: *simFlags.trace})
-	}
 	if *simFlags.export == "" {
-		return wanted, nil
+		return findings.Pictures(*simFlags.trace, "")
 	}
-	export, err := findings.ParseExport("-sim.export", *simFlags.export)
-	return append(wanted, export), err
+	return findings.Pictures(*simFlags.trace, "-sim.export", *simFlags.export)
 }
 
 // draw draws a failure as requested by the flags. It returns lines with the paths, or with the errors, which
@@ -37,10 +32,7 @@ func draw(f findings.Failure) string {
 			fmt.Fprintf(&lines, "no picture: %v\n", err)
 			continue
 		}
-		if root, err := moduleRoot(); err == nil {
-			picture.Path = relativeToRoot(root, picture.Path)
-		}
-		fmt.Fprintf(&lines, "see: %s\n", picture.Path)
+		fmt.Fprintf(&lines, "see: %s\n", relativeToRoot(picture.Path))
 	}
 	return lines.String()
 }

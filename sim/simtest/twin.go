@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -85,5 +86,5 @@ func (s suite) confirmElsewhere(t *testing.T, i int, strategy explore.Strategy, 
 
 // rerunArgs returns the arguments with which the test binary reaches the rerunRequest of a test.
 func rerunArgs(test string) []string {
-	return []string{"-test.run=" + runPattern(test), "-test.count=1"}
+	return []string{"-test.run=" + gotool.RunPattern(test), "-test.count=1"}
 }

@@ -106,3 +106,8 @@ func absolute(folder, path string) string {
 	}
 	return filepath.Join(folder, path)
 }
+
+// RunPattern returns the value for go test -run that matches only one test or subtest.
+func RunPattern(test string) string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
+}

@@ -51,7 +51,7 @@ func importRules() []importRule {
 				"internal/abi/handshake",
 				"internal/db/...", "internal/base/eventtext", "internal/findings",
 				"internal/abi/program", "internal/abi/shm",
-				"internal/findings/evidence", "internal/process/firewall",
+				"internal/findings/settings", "internal/process/firewall",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
 				"internal/base/textfmt", "internal/base/gotool",
 			},
@@ -146,7 +146,7 @@ func toolRules() []importRule {
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
 	"sim/internal/frames",
-	"internal/base/eventtext",
+	"internal/base/eventtext", "internal/findings/settings",
 }
 
 const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"

@@ -1,8 +1,8 @@
-// Package evidence stores in a failure file what a later fix is judged by: how often the failure has happened, and the
-// lines of source that it needs.
+// Package evidence reads the lines of a failure from the source, and finds them again after an edit. A fix is judged by
+// them, and package settings stores them.
 //
-// Both are entries of the file's "config", which no replay reads. A field of their own would make the file unreadable
-// for the released versions of package simtest, which read all files of a folder.
+// A line is identified by its function and its text, so it survives an edit that moves it. A line that was rewritten is
+// not found.
 //
 //simvet:outside it reads source files
 package evidence

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -31,7 +32,6 @@ func other() {
 
 // stored is the kept sample: later versions must read these entries.
 var stored = map[string]string{
-	"failure rate":   "3/500",
 	"failing line 1": `bank/a_test.go:10 TestAdd: t.Fatal("lost: one")`,
 	"racing line 1":  "bank/a_test.go:4 account.add: a.mu.Lock()",
 }
@@ -44,22 +44,17 @@ func moduleWith(t *testing.T, name, text string) string {
 	return module
 }
 
-func TestAFileKeepsTheRateAndTheLinesOfItsModule(t *testing.T) {
+func TestAFileKeepsTheLinesOfItsModule(t *testing.T) {
 	module := moduleWith(t, "a_test.go", bank)
-	file := explore.File{Failure: explore.FileFailure{Key: "bank/a_test.go:10"}}
-	file = AddLines(Rate{3, 500}.AddTo(file), module,
-		Line{Role: Racing, File: "bank/a_test.go", Number: 4}, Line{Role: Racing, File: "bank/a_test.go", Number: 4},
-		Line{Role: Racing, File: "../a.go", Number: 1}, Line{Role: Racing, File: "b@v1.0.0/b.go", Number: 1})
-	require.Equal(t, stored, file.Config)
-	require.Equal(t, Rate{3, 500}, RateOf(file))
-	require.Equal(t, []Line{{Failing, "bank/a_test.go", 8, "TestAdd", `hold("no money is lost")`}},
-		Naming(module, filepath.Join(module, "bank"), "no money is lost"))
-}
-
-func TestARateThatCannotBeIsNotKnown(t *testing.T) {
-	for _, text := range []string{"", "0/10", "-1/10", "11/10", "often"} {
-		require.Zero(t, RateOf(explore.File{Config: map[string]string{rateSetting: text}}), text)
+	racing := func(file string, number int) settings.Line {
+		return settings.Line{Role: settings.Racing, File: file, Number: number}
 	}
+	lines := Lines(explore.FileFailure{Key: "bank/a_test.go:10"}, module, "",
+		racing("bank/a_test.go", 4), racing("bank/a_test.go", 4), racing("../a.go", 1), racing("b@v1.0.0/b.go", 1))
+	require.Equal(t, stored, settings.Config{Lines: lines}.AddTo(nil))
+	lines = Lines(explore.FileFailure{Key: "no money is lost", Invariant: true}, module, filepath.Join(module, "bank"))
+	require.Equal(t, map[string]string{"failing line 1": `bank/a_test.go:8 TestAdd: hold("no money is lost")`},
+		settings.Config{Lines: lines}.AddTo(nil))
 }
 
 func TestLinesAreFoundAfterAnEdit(t *testing.T) {
@@ -75,7 +70,7 @@ func TestLinesAreFoundAfterAnEdit(t *testing.T) {
 		module := moduleWith(t, c.file, strings.Replace(bank, c.old, c.new, 1))
 		var found []string
 		for _, l := range lines {
-			now, ok := l.Find(module)
+			now, ok := Find(module, l)
 			found = append(found, map[bool]string{true: now.String(), false: "-"}[ok])
 		}
 		require.Equal(t, c.want, strings.Join(found, " "), name)
@@ -84,8 +79,10 @@ func TestLinesAreFoundAfterAnEdit(t *testing.T) {
 
 func TestAFileOfAReleasedVersionHasThePositionsOfItsKey(t *testing.T) {
 	const key = "a_test.go:7 called from b/a_test.go:70"
-	require.Equal(t, []Line{{Failing, "a_test.go", 7, "", ""}, {Failing, "b/a_test.go", 70, "", ""}},
-		LinesOf(explore.File{Failure: explore.FileFailure{Key: key}}))
+	require.Equal(t, []settings.Line{
+		{Role: settings.Failing, File: "a_test.go", Number: 7},
+		{Role: settings.Failing, File: "b/a_test.go", Number: 70},
+	}, LinesOf(explore.File{Failure: explore.FileFailure{Key: key}}))
 	require.Equal(t, "c_test.go:9 called from b/a_test.go:70",
 		MoveKey(key, map[string]string{"a_test.go:7": "c_test.go:9"}))
 }

@@ -2,149 +2,104 @@ package evidence
 
 import (
 	"cmp"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-// Role says what a line has to do with a failure.
-type Role string
-
-// The roles.
-const (
-	Failing Role = "failing" // The line has noticed the failure, or has crashed.
-	Racing  Role = "racing"  // A goroutine is delayed at the line, or it has sent one of the statements that conflict.
-)
-
-// maxLines is the number of lines of one role that a file keeps.
-const maxLines = 6
-
-// Line is a line of a module's source. Its function and text identify it after an edit; they are empty if only its
-// position is known.
-type Line struct {
-	Role     Role
-	File     string // relative to the module, with slashes
-	Number   int
-	Function string
-	Text     string
-}
-
-// String returns the position of the line.
-func (l Line) String() string { return fmt.Sprintf("%s:%d", l.File, l.Number) }
 
 var (
 	position     = regexp.MustCompile(`(\S+\.go):(\d+)`)
 	testFunction = regexp.MustCompile(`\bTest\w*$`)
-	storedLine   = regexp.MustCompile(`^(.+?\.go):(\d+) (\S*): (.*)$`)
 )
 
-// stored returns the line as a failure file has it.
-func (l Line) stored() string { return fmt.Sprintf("%v %s: %s", l, l.Function, l.Text) }
-
-func parseLine(role Role, stored string) (_ Line, ok bool) {
-	parts := storedLine.FindStringSubmatch(stored)
-	if parts == nil {
-		return Line{}, false
+// Lines returns the lines that the key of a failure names, and more lines, of which the positions are enough. The line
+// of an invariant is looked for in the folder of its package. Lines that are no part of the module are left out.
+func Lines(f explore.FileFailure, module, folder string, more ...settings.Line) (lines []settings.Line) {
+	if f.Invariant && !slices.ContainsFunc(more, func(l settings.Line) bool { return l.Role == settings.Failing }) {
+		more = append(naming(module, folder, f.Key), more...)
 	}
-	number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
-	return Line{role, parts[1], number, parts[3], parts[4]}, true
-}
-
-func lineSetting(role Role, index int) string { return fmt.Sprintf("%s line %d", role, index+1) }
-
-// AddLines returns a failure file with the lines that its key names, and with more lines, of which the positions are
-// enough. Those that are no part of the module in a folder are left out.
-func AddLines(file explore.File, module string, more ...Line) explore.File {
-	var added []Line
-	counts := map[Role]int{}
-	for _, l := range append(linesInKey(file.Failure), more...) {
-		isAdded := func(other Line) bool { return other.String() == l.String() }
-		if counts[l.Role] == maxLines || slices.ContainsFunc(added, isAdded) {
+	counts := map[settings.Role]int{}
+	for _, l := range append(linesInKey(f), more...) {
+		isAdded := func(other settings.Line) bool { return other.String() == l.String() }
+		if counts[l.Role] == settings.MaxLines || slices.ContainsFunc(lines, isAdded) {
 			continue
 		}
-		all := readLines(module, l.File)
-		if l.Number < 1 || l.Number > len(all) {
-			continue
+		if read, exists := Read(module, l); exists {
+			lines = append(lines, read)
+			counts[l.Role]++
 		}
-		file = withSetting(file, lineSetting(l.Role, counts[l.Role]), all[l.Number-1].stored())
-		added = append(added, l)
-		counts[l.Role]++
-	}
-	return file
-}
-
-// LinesOf returns the lines of a failure. A file of a released version has only the positions in its key.
-func LinesOf(file explore.File) (lines []Line) {
-	for _, role := range []Role{Failing, Racing} {
-		for i := range maxLines {
-			if l, ok := parseLine(role, file.Config[lineSetting(role, i)]); ok {
-				lines = append(lines, l)
-			}
-		}
-	}
-	if len(lines) == 0 {
-		return linesInKey(file.Failure)
 	}
 	return lines
 }
 
-func linesInKey(f explore.FileFailure) (lines []Line) {
+// LinesOf returns the lines of a failure. A file of a released version has only the positions in its key.
+func LinesOf(file explore.File) []settings.Line {
+	if lines := settings.Read(file.Config).Lines; len(lines) > 0 {
+		return lines
+	}
+	return linesInKey(file.Failure)
+}
+
+func linesInKey(f explore.FileFailure) (lines []settings.Line) {
 	if f.Invariant {
 		return nil
 	}
 	for _, parts := range position.FindAllStringSubmatch(f.Key, -1) {
 		number, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
-		lines = append(lines, Line{Role: Failing, File: parts[1], Number: number})
+		lines = append(lines, settings.Line{Role: settings.Failing, File: parts[1], Number: number})
 	}
 	return lines
 }
 
-// Naming returns the line of a package that states the name of an invariant, if there is exactly one.
-func Naming(module, folder, invariant string) []Line {
+// naming returns the line of a package that states the name of an invariant, if there is exactly one.
+func naming(module, folder, invariant string) []settings.Line {
 	folder, err := filepath.Rel(module, folder)
 	if err != nil {
 		return nil
 	}
-	lines := slices.DeleteFunc(readFolder(module, filepath.ToSlash(folder)), func(l Line) bool {
+	lines := slices.DeleteFunc(readFolder(module, filepath.ToSlash(folder)), func(l settings.Line) bool {
 		return !strings.Contains(l.Text, strconv.Quote(invariant)) || strings.HasPrefix(l.Text, "//")
 	})
 	if len(lines) != 1 {
 		return nil
 	}
-	lines[0].Role = Failing
+	lines[0].Role = settings.Failing
 	return lines
 }
 
-// Read returns the line with the function and text that its position has in the module in a folder, if it exists.
-func (l Line) Read(module string) Line {
-	if all := readLines(module, l.File); l.Number >= 1 && l.Number <= len(all) {
-		l.Function, l.Text = all[l.Number-1].Function, all[l.Number-1].Text
+// Read returns a line with the function and text that its position has in the module in a folder.
+func Read(module string, l settings.Line) (_ settings.Line, exists bool) {
+	all := readLines(module, l.File)
+	if l.Number < 1 || l.Number > len(all) {
+		return l, false
 	}
-	return l
+	l.Function, l.Text = all[l.Number-1].Function, all[l.Number-1].Text
+	return l, true
 }
 
-// Find returns where the line is now in the module in a folder. It may have moved within its function, or to another
+// Find returns where a line is now in the module in a folder. It may have moved within its function, or to another
 // file of its package, and its function may have been renamed.
-func (l Line) Find(module string) (now Line, ok bool) {
+func Find(module string, l settings.Line) (now settings.Line, ok bool) {
 	if l.Text == "" {
-		return l, l.Number >= 1 && l.Number <= len(readLines(module, l.File))
+		_, ok = Read(module, l)
+		return l, ok
 	}
-	return l.among(readFolder(module, filepath.ToSlash(filepath.Dir(l.File))))
+	return among(l, readFolder(module, filepath.ToSlash(filepath.Dir(l.File))))
 }
 
-// among returns the line of a package that the line has become.
-func (l Line) among(all []Line) (now Line, ok bool) {
-	hasFunction := slices.ContainsFunc(all, func(other Line) bool { return other.Function == l.Function })
-	equal := slices.DeleteFunc(slices.Clone(all), func(other Line) bool { return other.Text != l.Text })
-	inFunction := slices.DeleteFunc(slices.Clone(equal), func(other Line) bool { return other.Function != l.Function })
+// among returns the line of a package that l has become.
+func among(l settings.Line, all []settings.Line) (now settings.Line, ok bool) {
+	hasFunction := slices.ContainsFunc(all, func(other settings.Line) bool { return other.Function == l.Function })
+	equal := slices.DeleteFunc(slices.Clone(all), func(other settings.Line) bool { return other.Text != l.Text })
+	inFunction := slices.DeleteFunc(slices.Clone(equal), func(o settings.Line) bool { return o.Function != l.Function })
 	switch {
 	case len(inFunction) > 0:
-		now = slices.MinFunc(inFunction, func(a, b Line) int { return cmp.Compare(l.distance(a), l.distance(b)) })
+		now = slices.MinFunc(inFunction, func(a, b settings.Line) int { return distance(l, a) - distance(l, b) })
 	case len(equal) == 1 && hasFunction && testFunction.MatchString(equal[0].Function): // Another test has a copy.
 		return l, false
 	case len(equal) == 1 && (!hasFunction || strings.Contains(l.Text, `"`)): // Other lines are too common to tell.
@@ -156,7 +111,7 @@ func (l Line) among(all []Line) (now Line, ok bool) {
 	return now, true
 }
 
-func (l Line) distance(other Line) int {
+func distance(l, other settings.Line) int {
 	const otherFile = 1 << 20
 	distance := max(l.Number-other.Number, other.Number-l.Number)
 	if other.File != l.File {

@@ -11,10 +11,11 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
 // readFolder returns the lines of the Go files in a folder of a module.
-func readFolder(module, folder string) (lines []Line) {
+func readFolder(module, folder string) (lines []settings.Line) {
 	entries, _ := os.ReadDir(filepath.Join(module, filepath.FromSlash(folder))) // A missing folder has no lines.
 	for _, entry := range entries {
 		lines = append(lines, readLines(module, path.Join(folder, entry.Name()))...)
@@ -23,7 +24,7 @@ func readFolder(module, folder string) (lines []Line) {
 }
 
 // readLines returns the lines of a Go file of a module, or none if there is no such file.
-func readLines(module, file string) []Line {
+func readLines(module, file string) []settings.Line {
 	if module == "" || !filepath.IsLocal(filepath.FromSlash(file)) || path.Ext(file) != ".go" {
 		return nil
 	}
@@ -35,9 +36,10 @@ func readLines(module, file string) []Line {
 }
 
 // linesOf splits a file into lines, and gives each its function. It normalizes white space, which gofmt changes.
-func linesOf(file, text string) (lines []Line) {
+func linesOf(file, text string) (lines []settings.Line) {
 	for line := range strings.Lines(text) {
-		lines = append(lines, Line{File: file, Number: len(lines) + 1, Text: strings.Join(strings.Fields(line), " ")})
+		line = strings.Join(strings.Fields(line), " ")
+		lines = append(lines, settings.Line{File: file, Number: len(lines) + 1, Text: line})
 	}
 	positions := token.NewFileSet()
 	syntax, err := gotool.ParseFile(positions, file, []byte(text), parser.SkipObjectResolution)

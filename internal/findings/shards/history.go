@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
@@ -143,19 +143,19 @@ func commitBefore(nights []triage.Night, commit string) string {
 // RateOf returns how often the merges that have seen a finding have had it, and the runs of the latest of them. path is
 // its file in the merged folder. The file itself has the rate in one shard, which is too high if most shards have not
 // met the failure.
-func RateOf(path string) (_ evidence.Rate, latestRuns int, _ error) {
+func RateOf(path string) (_ settings.Rate, latestRuns int, _ error) {
 	var m Merged
 	if _, err := readRecord(filepath.Dir(path), mergedFile, &m); err != nil {
-		return evidence.Rate{}, 0, err
+		return settings.Rate{}, 0, err
 	}
 	at := slices.IndexFunc(m.Findings, func(f Finding) bool { return f.File == filepath.Base(path) })
 	if at < 0 {
-		return evidence.Rate{}, 0, nil
+		return settings.Rate{}, 0, nil
 	}
 	f := m.Findings[at]
 	if f.Last.Rate.Total == 0 { // A released version has merged the folder.
 		f.Last = m.encounter(f, triage.Night{})
 	}
 	rate := f.pooledRate()
-	return evidence.Rate{Failed: rate.Count, Runs: rate.Total}, f.Last.Rate.Total, nil
+	return settings.Rate{Failed: rate.Count, Runs: rate.Total}, f.Last.Rate.Total, nil
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
 func TestTheRatesOfNightsAddUpWhileTheyAgree(t *testing.T) {
@@ -19,7 +19,7 @@ func TestTheRatesOfNightsAddUpWhileTheyAgree(t *testing.T) {
 		last = mergeInto(t, out, sampleNight(t, c.night, last, []sampleBug{bug})...)
 		rate, latest, err := RateOf(filepath.Join(out, last.Findings[0].File))
 		require.NoError(t, err)
-		require.Equal(t, evidence.Rate{Failed: c.failed, Runs: c.nights * runs}, rate, "night %d", c.night)
+		require.Equal(t, settings.Rate{Failed: c.failed, Runs: c.nights * runs}, rate, "night %d", c.night)
 		require.Equal(t, runs, latest)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
@@ -21,7 +22,7 @@ import (
 const libraryPrefix = "$GOROOT/src/"
 
 // AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or one has no stack.
-func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
+func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	if len(r.Delays) > shm.MaxTargets {
 		return nil, false
 	}
@@ -32,8 +33,8 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
 		}); at >= 0 {
 			d.Stack = points[at].Stack // That of the delay may be cut.
 		}
-		a := evidence.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
-		for scope := range evidence.Scopes {
+		a := settings.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
+		for scope := range settings.Scopes {
 			spans, ok := spansOf(p, a, scope)
 			if !ok {
 				return nil, false
@@ -47,7 +48,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []evidence.Aim, ok bool) {
 
 // anchorsOf returns the innermost line of a stack outside of the standard library, and its next caller in the module.
 // For a goroutine of the standard library, it returns the innermost line that is no part of the operation itself.
-func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []evidence.Anchor) {
+func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anchor) {
 	for _, f := range stack {
 		if len(anchors) == len(shm.Target{}.Spans) || p.Standard(f.File) {
 			continue
@@ -68,12 +69,12 @@ func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []evidence.Anch
 // A span is a range of lines in the code as it is now.
 type span struct {
 	path        string
-	first, last evidence.Line
+	first, last settings.Line
 }
 
-func spansOf(p gotest.Package, a evidence.Aim, scope evidence.Scope) (spans []span, ok bool) {
+func spansOf(p gotest.Package, a settings.Aim, scope settings.Scope) (spans []span, ok bool) {
 	for _, anchor := range a.Stack {
-		first, last, ok := anchor.Span(p.Module, scope)
+		first, last, ok := evidence.Span(p.Module, anchor, scope)
 		if !ok {
 			return nil, false
 		}
@@ -125,7 +126,7 @@ type target struct {
 }
 
 // NewPlanner finds the aims of a failure, which has some choices, in a package. It is not ok if one of them is gone.
-func NewPlanner(p gotest.Package, aims []evidence.Aim, scope evidence.Scope, choices explore.Choices) (Planner, bool) {
+func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, choices explore.Choices) (Planner, bool) {
 	planner := Planner{choices: choices}
 	for _, a := range aims {
 		spans, ok := spansOf(p, a, scope)

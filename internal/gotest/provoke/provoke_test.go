@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -21,7 +21,7 @@ func plannerFor(t *testing.T, kind overlay.Kind, file string) Planner {
 		Stack: []overlay.Frame{{File: "/go/src/sync/mutex.go", Line: 1}, {File: file, Line: 7}},
 	}}})
 	require.True(t, ok)
-	p, ok := NewPlanner(gotest.Package{Library: "/ci/go/src", ModuleCache: "/ci/mod"}, aims, evidence.AtLines, nil)
+	p, ok := NewPlanner(gotest.Package{Library: "/ci/go/src", ModuleCache: "/ci/mod"}, aims, settings.AtLines, nil)
 	require.True(t, ok)
 	return p
 }

@@ -1,45 +1,55 @@
 package run
 
-import "github.com/windtunnel/windtunnel/sim/explore"
+import (
+	"cmp"
+	"slices"
 
-// model is the version of the simulated machine, which failure files have among their settings. A change that gives
-// delays or power cuts other numbers needs a new one, and replays of older files keep the machine that they had.
-type model int
-
-const (
-	currentModel model = iota
-	firstModel         // see overlay.Run.FirstModel
-	secondModel        // see overlay.Run.SecondModel
-	thirdModel         // see overlay.Run.ThirdModel
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-const modelSetting = "machine model"
+// model is the simulated machine of a run. The zero value is the present one. A change that gives delays or power cuts
+// other numbers needs a new feature, and replays of older files keep the machine that they had.
+type model struct {
+	older int // the number of an earlier version, such as overlay.Run.FirstModel describes; 0 for the last one
+	lacks settings.Features
+}
+
+// lastModel is the last version of the machine. Later changes are features.
+const lastModel = 4
+
+var currentModel, firstModel, secondModel, thirdModel = model{}, older(1), older(2), older(3)
+
+func older(version int) model { return model{older: version, lacks: settings.AllFeatures} }
 
 // modelOf returns the model under which a failure was recorded.
 func modelOf(file explore.File) model {
-	switch file.Config[modelSetting] {
-	case "":
-		return firstModel
-	case "2":
-		return secondModel
-	case "3":
-		return thirdModel
+	c := settings.Read(file.Config)
+	if c.MachineModel < lastModel {
+		return older(max(c.MachineModel, 1))
 	}
-	return currentModel
+	return model{lacks: settings.AllFeatures &^ c.Features}
 }
 
 // precedesThird reports whether runs had no conditions yet, and keys were derived from the output of tests.
 func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
 
-// settings returns what the failure file of a run says about its model.
-func (m model) settings() []explore.Setting {
-	switch m {
-	case firstModel:
-		return nil
-	case secondModel:
-		return []explore.Setting{{Name: modelSetting, Value: "2"}}
-	case thirdModel:
-		return []explore.Setting{{Name: modelSetting, Value: "3"}}
+// guestModel is the version of the simulation of installed servers. Files without it were recorded when these had other
+// timings and no disks. Their choices may no longer lead to their failures, so a replay that passes proves nothing.
+const guestModel = 2
+
+// settings returns what the failure file of a run with some installed servers needs to run it again.
+func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
+	c := settings.Config{Features: settings.AllFeatures &^ t.model.lacks, With: t.With.document(t.Package)}
+	if t.model != firstModel {
+		c.MachineModel = cmp.Or(t.model.older, lastModel)
 	}
-	return []explore.Setting{{Name: modelSetting, Value: "4"}}
+	for _, g := range guests {
+		if s := (settings.Server{Node: g.Node, Program: g.Program + " " + g.Version}); !slices.Contains(c.Servers, s) {
+			c.Servers, c.GuestModel = append(c.Servers, s), guestModel
+		}
+	}
+	c.Write(func(key, value string) { all = append(all, explore.Setting{Name: key, Value: value}) })
+	return all
 }

@@ -25,7 +25,7 @@ func TestFailureFilesKeepTheirModel(t *testing.T) {
 
 func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {
 	guests := []overlay.Guest{{Node: "cache", Program: "Redis", Version: "7.0.15"}}
-	now := explore.Outcome{Go: "go1.26.0", Config: serverSettings(guests)}
+	now := explore.Outcome{Go: "go1.26.0", Config: Test{}.settings(guests)}
 	file := explore.File{TraceHash: "0000000000000000", Config: map[string]string{"server cache": "Valkey 9.1.0"}}
 	answer, err := explore.Replay(file, func(choice.Chooser, bool) explore.Outcome { return now })
 	require.NoError(t, err)

@@ -136,7 +136,7 @@ func checkOldKeys(t *testing.T, p gotest.Package) {
 		{"TestHelperWithoutMark", "{inner}", "{inner} called from {outer}"},
 		{"TestHelper", "{balance}", "{balance}"}, // another failure
 	} {
-		file := explore.File{Config: map[string]string{modelSetting: "2"}}
+		file := explore.File{Config: map[string]string{"machine model": "2"}}
 		file.Failure.Key = withLines(t, p, c.stored)
 		test, file := Test{Package: p, Name: c.test}.ForReplay(t.Context(), file)
 		require.Equal(t, withLines(t, p, c.want), file.Failure.Key, c.test)

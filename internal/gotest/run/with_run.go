@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -73,18 +72,17 @@ func (l *Localhost) Disturbed(faults []string) *Localhost {
 	return &other
 }
 
-// settings returns what the failure file of a test in a package says about its servers.
-func (l *Localhost) settings(p gotest.Package) []explore.Setting {
+// document returns what the failure file of a test in a package says about its servers.
+func (l *Localhost) document(p gotest.Package) settings.Document {
 	if l == nil {
-		return nil
+		return ""
 	}
 	w := l.withoutPasswords()
 	w.Folder = ""
 	if relative, err := filepath.Rel(p.Folder, l.Folder); err == nil && w.Setup != "" && !p.Cached {
 		w.Folder = filepath.ToSlash(relative)
 	}
-	text, _ := json.Marshal(w) // it has only strings
-	return []explore.Setting{{Name: withSetting, Value: string(text)}}
+	return settings.Encode(w)
 }
 
 // withVariables returns a run whose process has the environment for the servers, if there are any.

@@ -79,8 +79,7 @@ func TestFailureFilesKeepWithButNoSecrets(t *testing.T) {
 	}}
 	const kept = `{"servers":["postgres://ann@localhost/shop","postgres://localhost"],"env":["TOKEN","A=b c"],` +
 		`"setup":"make db","folder":"..","disturb":["cuts","pauses"]}`
-	settings := l.settings(gotest.Package{Folder: "/module/store"})
-	require.Equal(t, []explore.Setting{{Name: "with", Value: kept}}, settings)
+	require.EqualValues(t, kept, l.document(gotest.Package{Folder: "/module/store"}))
 
 	read, err := WithOf(explore.File{Config: map[string]string{"with": kept}})
 	require.NoError(t, err)

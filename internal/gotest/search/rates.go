@@ -3,7 +3,7 @@ package search
 import (
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -18,19 +18,18 @@ const (
 	enoughFailures = 8 // More would save verify few runs.
 )
 
-// addRates adds to the file of a reduced failure how often further runs have it, within a time.
-func (r *reducer) addRates(file explore.File, e explain.Explanation, limit time.Duration) explore.File {
+// addRates adds to the settings of a reduced failure how often further runs have it, within a time.
+func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
 	if r.env.MeasureRate && !e.Test.Programs {
-		rate := evidence.RateOf(file)
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
-		file = evidence.Rate{Failed: rate.Failed + more.Failed, Runs: rate.Runs + more.Runs}.AddTo(file)
+		c.Rate = settings.Rate{Failed: c.Rate.Failed + more.Failed, Runs: c.Rate.Runs + more.Runs}
 	}
-	return r.provoke(e, limit/2).AddTo(file)
+	c.Provocation = r.provoke(e, limit/2)
 }
 
 // provoke measures, within a time, how often aimed runs have a failure that was reduced. The faults of a cluster and
 // the programs of ops.Check belong to no line of source, so their failures get no such rate.
-func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p evidence.Provocation) {
+func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p settings.Provocation) {
 	t, failing := e.Test, e.Account.Run
 	if t.Programs || t.Cluster || t.With != nil || !failing.Ran || failing.Nodes > 0 {
 		return p
@@ -39,10 +38,10 @@ func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p evidenc
 	if p.Aims, ok = provoke.AimsOf(t.Package, failing); !ok {
 		return p
 	}
-	for scope := range evidence.Scopes {
+	for scope := range settings.Scopes {
 		planner, ok := provoke.NewPlanner(t.Package, p.Aims, scope, e.File.Choices)
-		if ok && (scope == evidence.AtLines || len(p.Aims) > 0) {
-			c := Campaign{Seeds: aimedBatch, Planner: planner.Plan, For: limit / time.Duration(evidence.Scopes)}
+		if ok && (scope == settings.AtLines || len(p.Aims) > 0) {
+			c := Campaign{Seeds: aimedBatch, Planner: planner.Plan, For: limit / time.Duration(settings.Scopes)}
 			p.Rates[scope] = r.measure(e, c)
 		}
 	}
@@ -50,7 +49,7 @@ func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p evidenc
 }
 
 // measure repeats a campaign, within its time, until it has had a failure often enough.
-func (r *reducer) measure(e explain.Explanation, c Campaign) (rate evidence.Rate) {
+func (r *reducer) measure(e explain.Explanation, c Campaign) (rate settings.Rate) {
 	long := explain.NeedsLongDelays(e.Cause, e.File.Choices) // Engine.SearchAgain decides in the same way.
 	c.Parallel, c.LongDelays, c.Busy = r.env.Parallel, long && r.env.LongDelays, long && c.Busy
 	c.Each = func(ran run.Planned) {
@@ -65,7 +64,7 @@ func (r *reducer) measure(e explain.Explanation, c Campaign) (rate evidence.Rate
 			break
 		}
 		if c.Explore(r.env.ctx, []Searched{{Test: e.Test}})[0].Diverged != nil {
-			return evidence.Rate{}
+			return settings.Rate{}
 		}
 	}
 	return rate

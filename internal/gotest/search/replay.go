@@ -28,7 +28,7 @@ func replayFile(env *env, test run.Test, kept findings.Kept, similar int) (findi
 	if env.Suite.IsEnumerated(kept.File.Choices) {
 		similar = maxSimilarOrders
 	}
-	replayed, err := kept.Replay(env.ctx, test.Scenario(env.ctx).Body, similar)
+	replayed, err := kept.Replay(env.ctx, test.Scenario(env.ctx).Body, similar, nil)
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
@@ -155,8 +155,8 @@ func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[stri
 	}
 }
 
-// forKept returns the test with the servers for a kept failure: those of the search, with the faults of the file. It is
-// not ok if the search has none: it runs no command that only a file names.
+// forKept returns the test with the servers for a kept failure: the servers of the search, with the faults of the file.
+// It is not ok if the search has none: it runs no command that only a file names.
 func (p *replayer) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bool) {
 	recorded, err := run.WithOf(kept.File)
 	switch {

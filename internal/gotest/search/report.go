@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -216,13 +217,16 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
 	describe(&f, e.Account, e.File.Choices)
-	written := findings.Failure{File: withEvidence(test.Name, e, f)}
-	if r.env.Busy {
-		written.File = evidence.AddBusy(written.File)
+	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
+	stored.Lines = linesOf(e, f)
+	if test.Name != e.Test.Name {
+		stored.RatedTest = test.Name
 	}
 	if reduced {
-		written.File = r.addRates(written.File, e, limit)
+		r.addRates(&stored, e, limit)
 	}
+	written := findings.Failure{File: e.File}
+	written.File.Config = stored.AddTo(e.File.Config)
 	folder := cmp.Or(r.env.Folder, test.Package.FailureFolder(WorkingFolder()))
 	if err := written.Write(folder, r.env.replayCommand); err != nil {
 		r.env.problem(err)
@@ -354,34 +358,27 @@ func describe(f *explain.Finding, a account.Account, choices explore.Choices) {
 	}
 }
 
-// withEvidence returns the failure file of a finding of the searched test, with what a fix is judged by.
-func withEvidence(searched string, e explain.Explanation, f explain.Finding) explore.File {
+// linesOf returns the lines of a finding that a fix is judged by.
+func linesOf(e explain.Explanation, f explain.Finding) []settings.Line {
 	p := e.Test.Package
-	var lines []evidence.Line
-	add := func(role evidence.Role, at gotest.Place) {
-		lines = append(lines, evidence.Line{Role: role, File: at.File, Number: at.Line})
+	var lines []settings.Line
+	add := func(role settings.Role, at gotest.Place) {
+		lines = append(lines, settings.Line{Role: role, File: at.File, Number: at.Line})
 	}
 	for _, a := range e.Account.Run.Assertions {
 		if assertions.Broken(a) && a.Name == e.Cause.Key {
-			add(evidence.Failing, gotest.Place{File: p.Relative(a.File), Line: a.Line})
+			add(settings.Failing, gotest.Place{File: p.Relative(a.File), Line: a.Line})
 		}
-	}
-	if e.Cause.Invariant && len(lines) == 0 {
-		lines = evidence.Naming(p.Module, p.Folder, e.Cause.Key)
 	}
 	if len(f.Delays) <= account.MaxDelays { // More have not been reduced to those that matter.
 		for _, d := range f.Delays {
-			add(evidence.Racing, d.Place)
+			add(settings.Racing, d.Place)
 		}
 	}
 	if f.Statements != nil && f.Statements.Anomaly != "" {
 		for _, s := range f.Statements.Shown {
-			add(evidence.Racing, s.Place)
+			add(settings.Racing, s.Place)
 		}
 	}
-	file := evidence.Rate{Failed: f.Times, Runs: f.Runs}.AddTo(e.File)
-	if searched != e.Test.Name {
-		file = evidence.AddRatedTest(file, searched)
-	}
-	return evidence.AddLines(file, p.Module, lines...)
+	return evidence.Lines(e.File.Failure, p.Module, p.Folder, lines...)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -190,8 +191,7 @@ func TestAMissingValueNamesTheResponseThatLacksIt(t *testing.T) {
 
 func TestAFailureFileKeepsItsGroup(t *testing.T) {
 	want := Recorded{Settings{File: "j.yaml", Program: ".", Instances: 2, Copies: 2}, Group{Steps: []string{"a", "b"}}}
-	setting := want.Setting()
-	got, err := RecordedIn(explore.File{Config: map[string]string{setting.Name: setting.Value}})
+	got, err := RecordedIn(explore.File{Config: map[string]string{"races": string(settings.Encode(want))}})
 	require.NoError(t, err)
 	require.Equal(t, want, got)
 	_, err = journeysOf(t, step("a", "/a")).Script(got.Group)

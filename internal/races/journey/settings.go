@@ -1,7 +1,6 @@
 package journey
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -145,18 +145,16 @@ type Recorded struct {
 	Group Group `json:"group"`
 }
 
-const settingName = "races"
-
 // Setting returns r for a failure file.
-func (r Recorded) Setting() explore.Setting {
-	text, _ := json.Marshal(r) // Strings and numbers cannot fail.
-	return explore.Setting{Name: settingName, Value: string(text)}
+func (r Recorded) Setting() (s explore.Setting) {
+	settings.Config{Races: settings.Encode(r)}.Write(func(key, value string) { s.Name, s.Value = key, value })
+	return s
 }
 
-// RecordedIn reads the result of Setting.
+// RecordedIn returns what a failure file has recorded.
 func RecordedIn(file explore.File) (Recorded, error) {
 	r := Recorded{Settings: Settings{Copies: 2}}
-	err := json.Unmarshal([]byte(file.Config[settingName]), &r)
+	err := settings.Decode(settings.Read(file.Config).Races, &r)
 	if err == nil {
 		err = r.Validate()
 	}
@@ -164,7 +162,7 @@ func RecordedIn(file explore.File) (Recorded, error) {
 		err = errors.New("it has no group")
 	}
 	if err != nil {
-		return r, fmt.Errorf("its setting %q is damaged: %w", settingName, err)
+		return r, fmt.Errorf(`its setting "races" is damaged: %w`, err)
 	}
 	return r, nil
 }

@@ -1,11 +1,12 @@
 package searchcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/recheck"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -24,28 +25,19 @@ func (f recheckFlags) question(path string) (recheck.Question, error) {
 	if f.Parallel < 0 {
 		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
 	}
-	file, err := explore.ReadFile(path)
-	q := recheck.Question{File: file, Tags: f.Tags, With: f.with(), Parallel: f.Parallel}
-	if err == nil {
-		err = f.validateServers(false)
-	}
-	if err != nil {
+	failure, err := resolve(path)
+	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel}
+	switch err := cmp.Or(err, f.validateServers(false)); {
+	case err != nil:
 		return q, err
-	}
-	if _, _, ok := search.TestOf(file.Scenario); ok {
-		return q, f.checkRecordedServers(file)
-	}
-	if q.With.IsSet() {
+	case failure.suite != nil:
+		return q, f.checkRecordedServers(q.File)
+	case q.With.IsSet():
 		return q, fmt.Errorf("--with is only for the failure of a Go test, and %s is of a simulation", path)
+	case failure.location == "":
+		return q, fmt.Errorf("%s: %w %q", path, errNoTest, q.File.Scenario)
 	}
-	location, test := "github.com/windtunnel/windtunnel/scenarios", "TestScenarios/"+file.Scenario
-	if _, unknown := chosenScenarios([]string{file.Scenario}); unknown != nil {
-		location, test = findSimtest(file.Scenario)
-	}
-	if location == "" {
-		return q, fmt.Errorf("%s: %w %q", path, errNoTest, file.Scenario)
-	}
-	q.Package, q.Pattern = location, exactly(test)
+	q.Package, q.Pattern, q.Source = failure.location, gotool.RunPattern(failure.test), failure.source
 	return q, nil
 }
 

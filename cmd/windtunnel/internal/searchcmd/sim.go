@@ -173,8 +173,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	if !s.JSON {
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
 	}
-	failures := &simFailures{SimCommand: s, c: c, base: search.Base, recorder: recorder}
-	failures.causes.Variants, search.Variant = true, findings.Variant
+	failures := s.newFailures(c, recorder)
 	unreadable := failures.replayKept(search.Scenarios)
 	runtime.MemProfileRate = 0 // nothing reads the samples
 	defer garbage.CollectLessOften(800)()
@@ -220,14 +219,6 @@ func (s *SimCommand) explore(
 	defer stop()
 	watch := campaign.NewWatch(c.Out, onTerminal(c.Out), demands, time.Now())
 	defer watch.End()
-	began, first := time.Now(), true
-	search.NewFailure = func(scenario string, found explore.Found) {
-		watch.End()
-		if failures.announce(scenario, found, time.Since(began)) && first && !s.StopEarly {
-			first = false
-			fmt.Fprintln(c.Err, "the search continues, and shrinks new failures at its end")
-		}
-	}
 	if s.UntilQuiet > 0 {
 		search.Choose = quiet.Choose
 	}
@@ -243,11 +234,15 @@ func (s *SimCommand) explore(
 			watch.Saw(ran, time.Now())
 		}
 		failure := ran.Outcome.Failure
-		if quiet.Saw(ran) || s.StopEarly && failure != nil && !failures.isKnown(ran.Scenario, failure) {
+		if quiet.Saw(ran) || s.StopEarly && failure != nil && !failures.pipeline.IsKnown(ran.Scenario, failure) {
 			stop()
 		}
 	}
-	return search.Explore(ctx)
+	began := time.Now()
+	return failures.pipeline.Search(ctx, search, func(cause *findings.Cause) {
+		watch.End()
+		failures.announce(cause, time.Since(began))
+	})
 }
 
 // onTerminal reports whether out is a terminal, where a line can be rewritten.

@@ -2,16 +2,12 @@ package searchcmd
 
 import (
 	"errors"
-	"maps"
-	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-// incidentSetting is where a failure file has its incident, so that it replays without the result.
-const incidentSetting = "incident"
 
 // incidentSearch is the search around an incident. It is nil in a search of the catalog.
 type incidentSearch struct {
@@ -20,7 +16,7 @@ type incidentSearch struct {
 	reached map[string]int // runs, by coverage state
 }
 
-// chosen returns the scenarios that the arguments name, or that of --incident.
+// chosen returns the scenarios that the arguments name, or the scenario of --incident.
 func (s *SimCommand) chosen() ([]*scenarios.Scenario, error) {
 	if s.Incident == "" {
 		return chosenScenarios(s.Scenarios)
@@ -37,7 +33,7 @@ func (s *SimCommand) chosen() ([]*scenarios.Scenario, error) {
 	return []*scenarios.Scenario{scenario}, err
 }
 
-// rareBranches returns those that the search can take. An incident keeps its settings.
+// rareBranches returns the rare branches that the search can take. An incident keeps its settings.
 func (s *SimCommand) rareBranches() []string {
 	if s.around != nil {
 		return nil
@@ -55,24 +51,10 @@ func (s *incidentSearch) count(o explore.Outcome) {
 	}
 }
 
-// addTo returns a failure file with the incident.
-func (s *incidentSearch) addTo(file explore.File) explore.File {
-	if s != nil {
-		config := map[string]string{incidentSetting: string(s.Encode())}
-		maps.Copy(config, file.Config)
-		file.Config = config
+// document returns the incident for a failure file, which then replays without the result.
+func (s *incidentSearch) document() settings.Document {
+	if s == nil {
+		return ""
 	}
-	return file
-}
-
-// scenarioOf returns the scenario of a failure file, or nil if that is of a test.
-func scenarioOf(path string, file explore.File) (*scenarios.Scenario, error) {
-	if text := file.Config[incidentSetting]; text != "" && incidents.IsID(file.Scenario) {
-		return scenarios.FromIncident("the incident in "+path, []byte(text))
-	}
-	all := scenarios.All()
-	if i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == file.Scenario }); i >= 0 {
-		return all[i], nil
-	}
-	return nil, nil
+	return settings.Document(s.Encode())
 }

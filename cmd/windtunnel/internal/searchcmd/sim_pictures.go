@@ -19,23 +19,13 @@ func (p pictures) wanted() bool { return p.Trace != "" || len(p.Export) > 0 }
 
 // begin returns the pictures to write when the replay has ended. A path that cannot be written is reported before.
 func (p pictures) begin() ([]findings.Picture, error) {
-	var wanted []findings.Picture
-	if p.Trace != "" {
-		wanted = append(wanted, findings.Picture{Path: p.Trace})
-	}
-	for _, value := range p.Export {
-		export, err := findings.ParseExport("--export", value)
-		if err != nil {
-			return nil, err
-		}
-		wanted = append(wanted, export)
-	}
+	wanted, err := findings.Pictures(p.Trace, "--export", p.Export...)
 	for _, picture := range wanted {
 		if err := outfile.Check(picture.Path); err != nil {
 			return nil, fmt.Errorf("picture: %w", err)
 		}
 	}
-	return wanted, nil
+	return wanted, err
 }
 
 // draw writes pictures. A run without a failure leaves an earlier page as it is, but can be exported.

@@ -4,17 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
 )
 
 // ReplayCommand reproduces a recorded failure.
@@ -31,71 +27,51 @@ const maxSimilar = 200
 
 // Run executes the command.
 func (r *ReplayCommand) Run(c *console.Console) error {
-	file, err := explore.ReadFile(r.Failure)
-	if err != nil {
+	failure, err := resolve(r.Failure)
+	switch {
+	case err != nil:
 		return exitcode.With(exitcode.Usage, err)
-	}
-	if r.point().IsSet() && (r.Explain || r.wanted()) {
+	case r.point().IsSet() && (r.Explain || r.wanted()):
 		return exitcode.With(exitcode.Usage, errors.New(
 			"--explain, --trace and --export need a complete run: omit --until and --break"))
+	case failure.suite != nil:
+		return r.replayTest(c, failure)
+	case failure.scenario == nil:
+		return r.replaySimtest(c, failure)
+	case r.point().IsSet():
+		return r.stop(c, failure.File, failure.scenario.Play)
 	}
-	scenario, err := scenarioOf(r.Failure, file)
-	if err != nil {
-		return exitcode.With(exitcode.Usage, err)
-	}
-	if scenario == nil {
-		return r.replayOther(c, file)
-	}
-	if r.point().IsSet() {
-		return r.stop(c, file, scenario.Play)
-	}
-	return r.replay(c, file, check.Scenario(file.Scenario, scenario.Play).Body)
+	return r.replay(c, failure, check.Scenario(failure.File.Scenario, failure.scenario.Play).Body)
 }
 
 // replay runs a failure to its end and prints its report.
-func (r *ReplayCommand) replay(c *console.Console, file explore.File, body explore.Body) error {
+func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explore.Body) error {
 	wanted, err := r.begin()
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	answer, err := explore.Nearness{Runs: maxSimilar, Progress: nearbyProgress(c, time.Now)}.Replay(c.Ctx, file, body)
-	if err != nil {
-		return exitcode.With(exitcode.NotStarted, err)
-	}
-	if _, _, isTest := search.TestOf(file.Scenario); isTest && answer.Unjudged() && c.Ctx.Err() == nil {
-		return exitcode.With(exitcode.NotStarted, fmt.Errorf("the test cannot run: %s", answer.Outcome.Unknown[0]))
-	}
-	c.Printf("%s\n", answer.Explain(file))
-	if c.Ctx.Err() != nil {
-		return exitcode.With(exitcode.Cancelled, nil)
-	}
-	report := story.OfReplay(file, answer, "")
-	if r.Explain && answer.Verdict != explore.Gone {
-		report = story.Explain(c.Ctx, body, file, answer)
-	}
-	report.Replay = campaign.ReplayCommand(r.Failure)
-	pictureErr := draw(wanted, findings.Failure{File: file, Story: report})
-	if answer.Verdict != explore.Gone {
-		c.Printf("%s", report.Text())
-	}
+	replayed, err := failure.Replay(c.Ctx, body, maxSimilar, c.Err)
 	switch {
-	case answer.Verdict != explore.Gone:
-		return exitcode.With(exitcode.Failed, pictureErr)
-	case pictureErr != nil:
-		return exitcode.With(exitcode.NotWritten, pictureErr)
+	case c.Ctx.Err() != nil:
+		return exitcode.With(exitcode.Cancelled, nil)
+	case err != nil:
+		return exitcode.With(exitcode.NotStarted, err)
+	case failure.suite != nil && replayed.Unjudged():
+		return exitcode.With(exitcode.NotStarted, fmt.Errorf("the test cannot run: %s", replayed.Outcome.Unknown[0]))
 	}
-	return nil
-}
-
-// nearbyProgress returns a function that reports once a second how many similar schedules were tried.
-func nearbyProgress(c *console.Console, now func() time.Time) func(tried int) {
-	last := now()
-	return func(tried int) {
-		if at := now(); at.Sub(last) >= time.Second {
-			last = at
-			fmt.Fprintf(c.Err, "the recorded choices pass; tried %d of %d similar schedules\n", tried, maxSimilar)
+	c.Printf("%s\n", replayed.Explain(failure.File))
+	f := replayed.Failure(campaign.ReplayCommand(r.Failure))
+	if replayed.Verdict == explore.Gone {
+		if err := draw(wanted, f); err != nil {
+			return exitcode.With(exitcode.NotWritten, err)
 		}
+		return nil
 	}
+	if r.Explain {
+		f = replayed.Explained(c.Ctx, body, f.Story.Replay)
+	}
+	c.Printf("%s", f.Story.Text())
+	return exitcode.With(exitcode.Failed, draw(wanted, f))
 }
 
 // ScenariosCommand lists the scenarios.

@@ -6,34 +6,27 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/races"
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// replayOther replays the failure of a program of the user: that of an ordinary test, which `windtunnel test` has
-// found, or that of a test with package simtest.
-func (r *ReplayCommand) replayOther(c *console.Console, file explore.File) error {
-	if _, _, ok := search.TestOf(file.Scenario); ok {
-		return r.replayTest(c, file)
+// replaySimtest replays a failure of a test with package simtest, by the go command.
+func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) error {
+	if failure.test == "" {
+		return exitcode.With(exitcode.Usage, fmt.Errorf("%s: this program has no scenario %q; "+
+			"`windtunnel scenarios` lists those it has", r.Failure, failure.File.Scenario))
 	}
-	location, test := findSimtest(file.Scenario)
-	if test == "" {
-		return exitcode.With(exitcode.Usage, fmt.Errorf(
-			"%s: this program has no scenario %q; `windtunnel scenarios` lists those it has", r.Failure, file.Scenario))
-	}
-	args := r.simtestArgs(cmp.Or(location, unknownPackage), test)
+	args := r.simtestArgs(cmp.Or(failure.location, "PACKAGE"), failure.test)
 	command := "go"
 	for _, arg := range args {
 		command += " " + textfmt.ShellQuote(arg)
 	}
-	if location == "" {
+	if failure.location == "" {
 		return exitcode.With(exitcode.Usage,
 			fmt.Errorf("%s was recorded by a Go test, whose package is not below this "+
 				"folder; replay it with\n  %s", r.Failure, command))
@@ -55,10 +48,10 @@ func (r *ReplayCommand) replayOther(c *console.Console, file explore.File) error
 }
 
 // replayTest replays a failure of an ordinary test, which may generate programs or start a cluster.
-func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error {
-	engine := search.New(c.Ctx, withOutput(search.Config{Suite: races.SuiteOf(file)}, c))
+func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
+	engine := search.New(c.Ctx, withOutput(search.Config{Suite: failure.suite}, c))
 	defer engine.Close()
-	test, file, err := engine.Recorded(file)
+	test, file, err := engine.Recorded(failure.File)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, search.ErrorIn(r.Failure, err))
 	}
@@ -66,19 +59,9 @@ func (r *ReplayCommand) replayTest(c *console.Console, file explore.File) error 
 	if r.point().IsSet() {
 		return r.stopTest(c, file, body)
 	}
-	return r.replay(c, file, body)
+	failure.File = file
+	return r.replay(c, failure, body)
 }
-
-// exactly returns the pattern for go test -run that matches only one test.
-func exactly(test string) string {
-	levels := strings.Split(test, "/")
-	for i, name := range levels {
-		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
-	}
-	return strings.Join(levels, "/")
-}
-
-const unknownPackage = "PACKAGE"
 
 // simtestArgs returns the arguments of the go command that replays a failure of a test with package simtest: only the
 // test's own program has its code.
@@ -89,7 +72,7 @@ func (r *ReplayCommand) simtestArgs(location, test string) []string {
 		}
 		return path
 	}
-	args := []string{"test", location, "-run", exactly(test), "-sim.replay=" + absolute(r.Failure)}
+	args := []string{"test", location, "-run", gotool.RunPattern(test), "-sim.replay=" + absolute(r.Failure)}
 	if r.Until > 0 {
 		args = append(args, fmt.Sprintf("-sim.until=%d", r.Until))
 	}

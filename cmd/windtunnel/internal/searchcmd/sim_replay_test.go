@@ -67,14 +67,3 @@ func TestStoppedReplayFailsOnlyWhenItFailedBefore(t *testing.T) {
 	_, code = stop("read at +1.01s")
 	require.Zero(t, code, "it stopped in the step that fails")
 }
-
-func TestReplayReportsItsSearchOnceASecond(t *testing.T) {
-	var problems bytes.Buffer
-	now := time.Time{}
-	progress := nearbyProgress(&console.Console{Err: &problems}, func() time.Time { return now })
-	for tried := range 4 {
-		now = now.Add(400 * time.Millisecond)
-		progress(tried)
-	}
-	require.Equal(t, "the recorded choices pass; tried 2 of 200 similar schedules\n", problems.String())
-}

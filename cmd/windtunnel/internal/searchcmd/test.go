@@ -11,14 +11,11 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
-	"github.com/windtunnel/windtunnel/internal/races"
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // TestCommand searches ordinary Go tests for schedules under which they fail.
@@ -87,18 +84,18 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if t.Replay == "" {
 		return t.search(c, base)
 	}
-	file, err := explore.ReadFile(t.Replay)
+	failure, err := resolve(t.Replay)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	if _, _, ok := search.TestOf(file.Scenario); !ok {
+	t.suite = failure.suite
+	if t.suite == nil {
 		return exitcode.With(exitcode.Usage,
 			fmt.Errorf("%s is not a failure of a Go test: use `windtunnel replay`", t.Replay))
 	}
-	t.suite = races.SuiteOf(file)
 	engine := search.New(c.Ctx, t.config(c, base))
 	defer engine.Close()
-	result, err := engine.Replay(findings.Kept{Path: t.Replay, File: file}, t.Packages)
+	result, err := engine.Replay(failure.Kept, t.Packages)
 	return t.finish(c, result, err, nil)
 }
 

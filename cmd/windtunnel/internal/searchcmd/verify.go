@@ -14,7 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/recheck"
@@ -90,13 +90,13 @@ func (v *VerifyCommand) checkFlags() error {
 }
 
 // checkLine returns the position that --check names, or the zero value.
-func (v *VerifyCommand) checkLine() (evidence.Line, error) {
+func (v *VerifyCommand) checkLine() (settings.Line, error) {
 	file, line, _ := strings.Cut(v.Check, ":")
 	number, err := strconv.Atoi(line)
 	if v.Check != "" && (err != nil || file == "") {
-		return evidence.Line{}, fmt.Errorf("--check is %q, must be FILE:LINE, such as cart/cart_test.go:42", v.Check)
+		return settings.Line{}, fmt.Errorf("--check is %q, must be FILE:LINE, such as cart/cart_test.go:42", v.Check)
 	}
-	return evidence.Line{File: strings.TrimPrefix(filepath.ToSlash(file), "./"), Number: number}, nil
+	return settings.Line{File: strings.TrimPrefix(filepath.ToSlash(file), "./"), Number: number}, nil
 }
 
 // verification reads the failure with its rate.
@@ -115,7 +115,7 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	}
 	rate, searchRuns, err := shards.RateOf(v.Failure)
 	if !rate.IsKnown() {
-		rate = evidence.RateOf(question.File)
+		rate = settings.Read(question.File.Config).Rate
 		searchRuns = rate.Runs
 	}
 	folder, noFolder := filepath.Abs(filepath.Dir(v.Failure))

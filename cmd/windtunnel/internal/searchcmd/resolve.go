@@ -1,0 +1,154 @@
+package searchcmd
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/races"
+	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// A failureKind says what has the code of a scenario.
+type failureKind int
+
+const (
+	ofSimtest  failureKind = iota // a test with package simtest
+	ofCatalog                     // package scenarios
+	ofIncident                    // the same, with the record of a real job
+	ofGoTest                      // an ordinary test, also of a type or a cluster, or a group of races
+)
+
+func kindOf(scenario string) failureKind {
+	_, _, isTest := search.TestOf(scenario)
+	switch {
+	case isTest:
+		return ofGoTest
+	case incidents.IsID(scenario):
+		return ofIncident
+	case slices.ContainsFunc(scenarios.All(), func(s *scenarios.Scenario) bool { return s.ID == scenario }):
+		return ofCatalog
+	}
+	return ofSimtest
+}
+
+// resolved is a failure file with what runs it. Every command that takes such a file gets it from resolve.
+type resolved struct {
+	findings.Kept
+	suite    search.Suite        // builds and runs an ordinary test; nil for a simulation
+	scenario *scenarios.Scenario // nil unless this program has the code of the simulation
+	// location and test name the package and the test that run a simulation from its source. Each is empty if it is not
+	// known. If source is not empty, the package gets it as a further file, which has that test.
+	location, test, source string
+}
+
+// incidentTest runs an incident in any commit that can, so it uses only released names.
+const incidentTest = `package scenarios_test
+
+import (
+	"testing"
+
+	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/simtest"
+)
+
+func TestOfFailureFile(t *testing.T) {
+	s, err := scenarios.FromIncident("the incident", []byte(%q))
+	if err != nil {
+		t.Fatal(err)
+	}
+	simtest.CheckWith(t, simtest.Options{Scenario: %q, TwinEvery: 64}, s.Play)
+}
+`
+
+// resolve reads a failure file, and finds what runs it.
+func resolve(path string) (r resolved, err error) {
+	const catalog = "github.com/windtunnel/windtunnel/scenarios"
+	r.Path = path
+	if r.File, err = explore.ReadFile(path); err != nil {
+		return r, err
+	}
+	name, incident := r.File.Scenario, settings.Read(r.File.Config).Incident
+	switch kind := kindOf(name); {
+	case kind == ofGoTest:
+		r.suite = races.SuiteOf(r.File)
+	case kind == ofCatalog:
+		chosen, _ := chosenScenarios([]string{name}) // It exists.
+		r.scenario, r.location, r.test = chosen[0], catalog, "TestScenarios/"+name
+	case kind == ofIncident && incident != "":
+		r.location, r.test, r.source = catalog, "TestOfFailureFile", fmt.Sprintf(incidentTest, incident, name)
+		r.scenario, err = scenarios.FromIncident("the incident in "+path, []byte(incident))
+	case kind == ofIncident: // The test has read the incident from testdata/incidents.
+		r.location, r.test = findSimtest("TestIncidents/" + name)
+	default:
+		r.location, r.test = findSimtest(name)
+	}
+	return r, err
+}
+
+// maxTestFiles bounds how many test files findSimtest reads.
+const maxTestFiles = 10_000
+
+var (
+	testDeclaration = regexp.MustCompile(`(?m)^func (\w+)\(`)
+	testName        = regexp.MustCompile(`^(Test|Fuzz)`)
+)
+
+// findSimtest looks below the working directory for the test of package simtest that runs a scenario. The scenario has
+// the name of that test, or one that the test states. location is the package as the go command names it. Each result
+// is empty if it is not known.
+func findSimtest(scenario string) (location, test string) {
+	if top, _, _ := strings.Cut(scenario, "/"); testName.MatchString(top) {
+		return findTestFile(func(text []byte) bool { return bytes.Contains(text, []byte("func "+top+"(")) }), scenario
+	}
+	location = findTestFile(func(text []byte) bool {
+		before, _, named := bytes.Cut(text, []byte(strconv.Quote(scenario)))
+		if !named || !bytes.Contains(before, []byte(`/sim/simtest"`)) {
+			return false
+		}
+		functions := testDeclaration.FindAllSubmatch(before, -1)
+		if last := len(functions) - 1; last >= 0 && testName.Match(functions[last][1]) {
+			test = string(functions[last][1])
+		}
+		return test != ""
+	})
+	return location, test
+}
+
+// findTestFile returns the package of the first test file below the working directory whose text matches, or "".
+func findTestFile(matches func(text []byte) bool) string {
+	found, read := "", 0
+	_ = filepath.WalkDir(".", func(path string, entry fs.DirEntry, unreadable error) error {
+		if unreadable != nil {
+			return nil //nolint:nilerr // a folder that may not be read has no package that can be tested
+		}
+		name := entry.Name()
+		switch {
+		case entry.IsDir() && path != "." && (name[0] == '.' || name == "vendor" || name == "node_modules"):
+			return fs.SkipDir
+		case entry.IsDir() || !strings.HasSuffix(name, "_test.go"):
+			return nil
+		case read == maxTestFiles:
+			return fs.SkipAll
+		}
+		read++
+		text, err := os.ReadFile(path)
+		if err == nil && matches(text) {
+			found = "./" + filepath.ToSlash(filepath.Dir(path))
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return strings.TrimSuffix(found, "/.")
+}

@@ -1,0 +1,42 @@
+package settings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Features is a set of changes to the simulated machine, each of which gives the choices of a run another meaning. A
+// new run has all of them, and a replay has those that its file lists.
+type Features uint32
+
+// The features, in the order of featureNames.
+const (
+	AllFeatures Features = 1<<iota - 1
+)
+
+// featureNames has the names in failure files. A released name never changes.
+var featureNames = []string{}
+
+// String returns the names of the features.
+func (f Features) String() string {
+	var names []string
+	for i, name := range featureNames {
+		if f&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// ReadFeatures returns the features in the config of a file. The error names one that this version does not have.
+func ReadFeatures(config map[string]string) (f Features, _ error) {
+	for name := range strings.FieldsSeq(config[featuresKey]) {
+		i := slices.Index(featureNames, name)
+		if i < 0 {
+			return f, fmt.Errorf("its run had the feature %q, which only a later version of windtunnel has", name)
+		}
+		f |= 1 << i
+	}
+	return f, nil
+}

@@ -1,0 +1,133 @@
+// Package settings reads and writes the "config" of a failure file: what runs the failure, and what a fix is judged by.
+// docs/reference/failure-file.md has a table of the keys.
+//
+// Released versions refuse a file with an unknown field, and package simtest reads all files of a folder. So whatever a
+// file gains is a key here, and the text of a released key never changes. The settings that a run has drawn are keys,
+// too. They have the names that the test has chosen, so a value of another form than expected counts as missing.
+//
+//simvet:outside it runs in no World
+package settings
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Config has the keys that windtunnel writes. A field is zero if its key is missing.
+type Config struct {
+	MachineModel int      // the version of the simulated machine of a Go test; 0 for the first
+	Features     Features // what that machine has gained since its last version
+	Servers      []Server
+	GuestModel   int      // the version of the simulation of Servers; 0 for the first
+	With         Document // the servers on localhost: a run.With
+	Races        Document // the journey and the group: a journey.Recorded
+	Incident     Document // what the scenario was made of: an incidents.Incident
+
+	Rate        Rate
+	RatedTest   string // the test that has Rate, if that has generated the test of the file
+	Busy        bool   // Rate was measured with the delays of a busy machine.
+	Lines       []Line
+	Provocation Provocation
+}
+
+// Server is an installed program, with its version, that a node of a cluster runs.
+type Server struct{ Node, Program string }
+
+const (
+	machineKey  = "machine model"
+	featuresKey = "machine features"
+	serverKey   = "server " // followed by the name of the node
+	guestKey    = "guest model"
+	withKey     = "with"
+	racesKey    = "races"
+	incidentKey = "incident"
+	rateKey     = "failure rate"
+	ratedKey    = "failure rate of"
+	busyKey     = "failure rate on a busy machine"
+)
+
+// IsModel reports whether a key names the version of a part of the simulation.
+func IsModel(key string) bool { return key == machineKey || key == guestKey }
+
+// Read returns the typed form of the config of a file.
+func Read(config map[string]string) Config {
+	c := Config{
+		With: Document(config[withKey]), Races: Document(config[racesKey]), Incident: Document(config[incidentKey]),
+		Rate: parseRate(config[rateKey]), RatedTest: config[ratedKey], Busy: config[busyKey] != "",
+		Lines: readLines(config), Provocation: readProvocation(config),
+	}
+	c.MachineModel, _ = strconv.Atoi(config[machineKey])
+	c.GuestModel, _ = strconv.Atoi(config[guestKey])
+	c.Features, _ = ReadFeatures(config) // A file with an unknown feature does not open.
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		if node, isServer := strings.CutPrefix(key, serverKey); isServer {
+			c.Servers = append(c.Servers, Server{node, config[key]})
+		}
+	}
+	return c
+}
+
+// Write calls put with each key that c has, in the order in which reports show them.
+func (c Config) Write(put func(key, value string)) {
+	putIf := func(has bool, key, value string) {
+		if has {
+			put(key, value)
+		}
+	}
+	putIf(c.MachineModel > 0, machineKey, strconv.Itoa(c.MachineModel))
+	putIf(c.Features != 0, featuresKey, c.Features.String())
+	for _, s := range c.Servers {
+		put(serverKey+s.Node, s.Program)
+	}
+	putIf(c.GuestModel > 0, guestKey, strconv.Itoa(c.GuestModel))
+	putIf(c.With != "", withKey, string(c.With))
+	putIf(c.Races != "", racesKey, string(c.Races))
+	putIf(c.Incident != "", incidentKey, string(c.Incident))
+	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
+	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
+	putIf(c.Busy, busyKey, "true")
+	writeLines(c.Lines, put)
+	c.Provocation.write(put)
+}
+
+// AddTo returns a copy of the config of a file, with the keys that c has.
+func (c Config) AddTo(config map[string]string) map[string]string {
+	added := map[string]string{}
+	maps.Copy(added, config)
+	c.Write(func(key, value string) { added[key] = value })
+	return added
+}
+
+// Document is a value in JSON, whose type belongs to the package that runs the failure.
+type Document string
+
+// Encode returns the document of a value that has only strings and numbers.
+func Encode[T any](value T) Document {
+	text, _ := json.Marshal(value)
+	return Document(text)
+}
+
+// Decode fills a value from a document. Fields that the document lacks stay as they are.
+func Decode[T any](d Document, value *T) error { return json.Unmarshal([]byte(d), value) }
+
+// Rate says how often a search has had a failure. The zero value means that this is not known.
+type Rate struct {
+	Failed int `json:"failed"`
+	Runs   int `json:"runs"`
+}
+
+// IsKnown reports whether the rate has been measured.
+func (r Rate) IsKnown() bool { return r.Failed > 0 && r.Runs >= r.Failed }
+
+func (r Rate) stored() string { return fmt.Sprintf("%d/%d", r.Failed, r.Runs) }
+
+func parseRate(text string) (r Rate) {
+	if _, err := fmt.Sscanf(text, "%d/%d", &r.Failed, &r.Runs); err != nil || !r.IsKnown() {
+		return Rate{}
+	}
+	return r
+}
