@@ -125,7 +125,7 @@ func (c *Counts) byOutcome() [outcomes]uint64 {
 	}
 }
 
-// checkAgainst returns why the list cannot belong to counts, or nil. The list may lack causes, as those of older
+// checkAgainst returns why the list cannot belong to counts, or nil. The list may lack causes, as the lists of older
 // workers do.
 func (c Causes) checkAgainst(counts *Counts) error {
 	sums, fits := c.byOutcome()

@@ -104,8 +104,7 @@ func (c *Collector) checkNext(s *stream, e *Entry) (planned uint64, err error) {
 	return planned, nil
 }
 
-// count adds a valid entry to its window, with those of its failures that are kept, or to the counts outside all
-// windows.
+// count adds a valid entry to its window, with the failures that are kept, or to the counts outside all windows.
 func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 	var late time.Duration
 	// Entries that are too old are also late: the maximum age is beyond the tolerances.

@@ -7,7 +7,7 @@ import (
 )
 
 // Requests is what was measured of requests. An arrival is one request, or an iteration that sends several: then its
-// own counts and times, with its pauses, are not those of requests.
+// own counts and times, with its pauses, say nothing about single requests.
 type Requests struct {
 	Counts   Counts   // each request once, when it has ended
 	Measures Measures // of each that was sent and not interrupted
@@ -91,7 +91,7 @@ func requestsOf(reported *Requests, steps Steps) *Requests {
 	sum := &Requests{}
 	for i := range steps {
 		s, counts := &steps[i], steps[i].Counts
-		counts.Started = 0 // those of the arrivals include them
+		counts.Started = 0 // the arrivals' count of starts includes the steps
 		sum.Merge(&Requests{
 			Counts: counts, Measures: Measures{Latency: s.Service, Service: s.Service}, Causes: s.Causes,
 		})

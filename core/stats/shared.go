@@ -16,7 +16,7 @@ type Snapshot struct {
 	total  Counts
 	causes Causes // of total, never changed
 	merges uint64
-	// requests are those of total, without times, if some arrivals are iterations; never changed.
+	// requests counts the requests in total, without times, if some arrivals are iterations; never changed.
 	requests *Requests
 }
 

@@ -122,8 +122,8 @@ type Tally struct {
 	Measures Measures
 	Causes   Causes // of the arrivals that Counts has as OK, Failed, Unknown, Interrupted and NoResources
 	Steps    Steps  // of these arrivals, if they consist of steps
-	// Requests are those of these arrivals, if they are iterations, which may send several; nil if each arrival is one
-	// request. They may have ended before their iteration. See InRequests.
+	// Requests is what these arrivals have sent if they are iterations, which may send several requests; nil if each
+	// arrival is one request. A request may have ended before its iteration. See InRequests.
 	Requests *Requests
 	Failures Failures // examples of the causes of these arrivals, and of their steps
 }
@@ -161,8 +161,8 @@ func (t *Tally) Request(s Sample) {
 	r.Causes.countSample(&s)
 }
 
-// requests returns Requests, which there are from the first step or request on: without them, steps would seem to be
-// those of an older version, which counts no others.
+// requests returns Requests, which the first step or request creates. Without Requests, the tally would seem to come
+// from an older version, which counts only steps.
 func (t *Tally) requests() *Requests {
 	if t.Requests == nil {
 		t.Requests = &Requests{}

@@ -95,7 +95,7 @@ func (s *show) fault(ctx context.Context, f Fault) error {
 			return err
 		}
 	}
-	// The command works in the root of the clone, like that of the README.
+	// The command works in the root of the clone, like the README's commands.
 	relative := outFolder + "/" + f.Name
 	command := fmt.Sprintf("go run -overlay %s/%s ./cmd/windtunnel replay %[1]s/%[3]s",
 		relative, filepath.Base(overlay), filepath.Base(out.failure))

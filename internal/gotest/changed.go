@@ -14,7 +14,7 @@ import (
 )
 
 // ChangedSince returns the packages whose tests may behave differently since a git commit, also by changes that are not
-// committed. When in doubt, it returns a package. flags are those of go test for the build. hasSetup says that a setup
+// committed. When in doubt, it returns a package. flags are the build flags of go test. hasSetup says that a setup
 // command prepares the tests, which may run or read any file.
 func ChangedSince(
 	ctx context.Context, o overlay.Overlay, folder, commit string, flags []string, hasSetup bool, packages []Package,

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// listedFields names those of listedPackage for go list.
+// listedFields names the fields of listedPackage for go list.
 const listedFields = "ImportPath,Dir,Standard,Incomplete,GoFiles,CgoFiles,Imports,Deps"
 
 // listedPackage is a package as go list -test describes it. The test binary of package a is "a.test", and "a [a.test]"
@@ -63,7 +63,7 @@ func (g importGraph) readSources(root string) {
 	}
 }
 
-// literalWords returns the pathWords of the string literals in a Go file, except those of its imports.
+// literalWords returns the pathWords of the string literals in a Go file, except its import paths.
 func literalWords(file string) (words []string, err error) {
 	syntax, err := gotool.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 	if err != nil {

@@ -47,7 +47,7 @@ func DelayOf(key string, answer int) (overlay.Delay, bool) {
 	return d, c.Key() == key && answer > 0 && answer < c.Alternatives
 }
 
-// NeedsLongDelay reports whether choices have a stall that is longer than those of a search by default.
+// NeedsLongDelay reports whether choices have a stall that is longer than a default search allows.
 func NeedsLongDelay(choices explore.Choices) bool {
 	return hasDelay(choices, func(k overlay.Kind) bool { return k.Stall() > overlay.MaxStall.Stall() })
 }

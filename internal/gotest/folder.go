@@ -50,7 +50,7 @@ func (p Package) Written(before Files) string {
 	return ""
 }
 
-// FailureFolder returns the folder for the failure files of the package. Those of a package in the module cache are
+// FailureFolder returns the folder for the failure files of the package. For a package in the module cache, it is
 // below folder.
 func (p Package) FailureFolder(folder string) string {
 	if p.Cached {

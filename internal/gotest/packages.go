@@ -102,7 +102,7 @@ func (p Package) Target() (folder, pattern string) {
 }
 
 // WithPoints returns the overlay with the points of all files from which the tests of packages are built. The packages
-// were found in folder, and flags are those of the build. See overlay.Overlay.ForPackages.
+// were found in folder, and flags are the build flags. See overlay.Overlay.ForPackages.
 func WithPoints(
 	ctx context.Context, o overlay.Overlay, folder string, packages []Package, flags []string, scratch string,
 ) (overlay.Overlay, error) {

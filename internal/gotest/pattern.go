@@ -76,7 +76,7 @@ func Skips(pattern, test string) bool {
 }
 
 // PatternOf returns the value of -test.run for exactly one top-level test. What follows that in its name is a pattern
-// already: that of the user for subtests.
+// already: the user's pattern for subtests.
 func PatternOf(test string) string {
 	top, below, ok := strings.Cut(test, "/")
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// Modules returns the folders of the modules that the go command works on in a folder: one, or those of a workspace.
+// Modules returns the folders of the modules that the go command works on in a folder: one, or all in a workspace.
 func Modules(ctx context.Context, o overlay.Overlay, folder string) []string {
 	out, err := o.Command(ctx, folder, "list", "-m", "-f", "{{.Dir}}").Output()
 	if err != nil {
@@ -17,7 +17,7 @@ func Modules(ctx context.Context, o overlay.Overlay, folder string) []string {
 	}
 	var modules []string
 	for line := range strings.Lines(string(out)) {
-		if module := strings.TrimSpace(line); module != "" { // that of files outside of all modules has none
+		if module := strings.TrimSpace(line); module != "" { // files outside of all modules give an empty line
 			modules = append(modules, module)
 		}
 	}

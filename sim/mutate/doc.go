@@ -42,7 +42,7 @@
 // as for a survivor. Measuring many mutants takes a long time. The results are kept in the file named by
 // Config.Resume, and an interrupted run continues from there.
 //
-// The binaries are those of the package, built by go test -c. Mutants that change only the bodies of functions share
+// A package's test binary is built by go test -c. Mutants that change only the bodies of functions share
 // one binary for each package that judges them, in which a variable of the environment, WINDTUNNEL_MUTANT, says which
 // one is active. The runner uses only the flags -sim.seed, -sim.seeds, -sim.strategy, -sim.out, -sim.shrink and
 // -sim.report of sim/simtest. The binaries run in an empty folder, so that failures kept with the package are not

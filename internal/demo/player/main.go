@@ -109,7 +109,7 @@ func search(request demo.SearchRequest) error {
 	return nil
 }
 
-// find returns the first failure of a scenario, which must be that of the invariant.
+// find returns the first failure of a scenario, which must break the invariant.
 func find(scenario explore.Scenario, invariant string) (explore.Found, error) {
 	var progress demo.Search
 	virtual := make([]time.Duration, maxRuns) // by run: later ones may end before the one that fails

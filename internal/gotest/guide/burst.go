@@ -33,7 +33,7 @@ type bursts struct {
 	parents []burstParent    // bursts, each with the races that it has exposed
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
-	outside map[Feature]bool // sites in other packages than that of the test; nil until a run was asked for them
+	outside map[Feature]bool // sites outside the test's package; nil until a run was asked for them
 }
 
 // A burstParent is a run that has passed, with the races that a burst may reverse in it.

@@ -36,8 +36,8 @@ type Options struct {
 	Points uint64
 	// Planner, if it is set, makes all plans.
 	Planner func(seed uint64) Plan
-	// Bursts allows runs with many aimed delays if the test is big. They prefer the sites in Folder, which is that of
-	// the test's package, to the others below Module.
+	// Bursts allows runs with many aimed delays if the test is big. They prefer the sites in Folder, which has the
+	// test's package, to the others below Module.
 	Bursts         bool
 	Module, Folder string
 }
@@ -70,7 +70,7 @@ type Guide struct {
 	novelty  Novelty
 
 	bursts    bursts
-	starts    []Plan // those of startArm that have not run
+	starts    []Plan // the plans of startArm that have not run
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
 	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated

@@ -23,7 +23,7 @@ var (
 )
 
 // ginkgoFailure describes the first call of ginkgo.Fail, or else the last panic in a spec: the code under test may have
-// recovered earlier ones itself. It is not ok if the check is not that of a suite, or if there is neither.
+// recovered earlier ones itself. It is not ok if no suite has made the check, or if there is neither.
 func (j judge) ginkgoFailure(check records.Entry) (_ *explore.Failure, ok bool) {
 	if !calls(check.Stack, ginkgo) {
 		return nil, false

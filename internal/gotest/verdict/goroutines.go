@@ -71,8 +71,8 @@ func (j judge) inModule(f records.Frame) bool {
 // maxWaiting is how many places a deadlock names.
 const maxWaiting = 10
 
-// stacks describes a failure by the places at which the goroutines of a dump are. It is named after that of the test
-// itself, if the test is among them.
+// stacks describes a failure by the places at which the goroutines of a dump are. It is named after the place of the
+// test's own goroutine, if the dump has that goroutine.
 func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
 	f := &explore.Failure{}
 	s.name(f, "")

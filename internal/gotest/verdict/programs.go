@@ -24,8 +24,8 @@ func reportsIn(entries []records.Entry) (reports []byte) {
 // playsPrograms reports whether the test has called ops.Check.
 func playsPrograms(log records.Log) bool { return log.Has(records.Program) }
 
-// programFailure returns the program that has failed, or nil. It changes the failure of the process to that of the
-// program.
+// programFailure returns the program that has failed, or nil. It replaces the failure of the process by the
+// program's failure.
 func (j judge) programFailure(f *explore.Failure) *program.Finding {
 	untilRace := j.log.Entries // the process continues after a data race
 	if at := slices.IndexFunc(untilRace, func(e records.Entry) bool { return e.Kind == records.Race }); at >= 0 {

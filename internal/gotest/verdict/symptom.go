@@ -28,7 +28,7 @@ const (
 	WaitsOutside Symptom = "wait in real time"
 	LostSlot     Symptom = "lost slot" // see AsLostSlot
 
-	// Those of package sim/ops.
+	// The symptoms of package sim/ops.
 	ProcessCrashes = Symptom(program.Crash)
 	CallPanics     = Symptom(program.Panics)
 	CallHangs      = Symptom(program.Hang)
