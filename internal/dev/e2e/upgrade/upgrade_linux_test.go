@@ -114,15 +114,19 @@ func TestAFindingOfRacesStaysKnownOrAccepted(t *testing.T) {
 	}
 	const python, search = "/usr/bin/python3", "races journey.yaml --with postgres --env LOCK= --seeds 1"
 	need.Installed(t, "Flask or psycopg2", exec.Command(python, "-c", "import flask, psycopg2").Run() == nil)
-	p := newProject(t, sample("races"), present, present)
-	p.remove("go.work")
 	service := []string{"--setup", "psql -q -f schema.sql", "--", python, "app.py"}
-	p.accept("redeem-*.json", "testdata/failures")
-	before := p.findings()
-	n := p.runNight(search, service...)
-	require.Equal(t, slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(n.Findings)))
-	require.Equal(t, "accepted", n.statuses())
-	require.Equal(t, exitcode.OK, n.SearchCode)
+	for _, version := range []string{"78240dc7", previous} {
+		p := newProject(t, sample("races"), present, present)
+		p.remove("go.work")
+		p.remove("merged")
+		p.copy(stored(version, "races/merged"), "merged")
+		p.accept("redeem-*.json", "testdata/failures")
+		before := p.findings()
+		n := p.runNight(search, service...)
+		require.Equal(t, slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(n.Findings)), version)
+		require.Equal(t, "accepted", n.statuses(), version)
+		require.Equal(t, exitcode.OK, n.SearchCode, version)
+	}
 }
 
 func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
