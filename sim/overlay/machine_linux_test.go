@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -67,4 +68,40 @@ func TestReadingProcInInitLeavesNoTrace(t *testing.T) {
 
 	run.Env = append(run.Env, "SPIN=1")
 	pass(t, run, "TestAfterListing") // A loop that waits for the clock ends.
+}
+
+func TestTimeHasAMonotonicReading(t *testing.T) {
+	run := buildPackage(t, "./machine")
+	require.Contains(t, string(pass(t, run, "TestMonotonicReading").Output), "observed: false 1h0m0s\n")
+	run.Monotonic = true
+	require.Contains(t, string(pass(t, run, "TestMonotonicReading").Output), "observed: true 1h0m0s\n")
+}
+
+func TestOverdueTimersFire(t *testing.T) {
+	run := buildPackage(t, "./machine")
+	run.Strategy = overlay.Strategy{Every: 3}
+	for run.DelaySeed = 1; run.DelaySeed <= 40; run.DelaySeed++ {
+		pass(t, run, "TestResetsTimerToNow")
+	}
+}
+
+func TestRunsKnowAndReportTheirFolders(t *testing.T) {
+	run := buildPackage(t, "./machine")
+	require.Contains(t, string(pass(t, run, "TestFolder").Output), "observed: "+run.Folder+"\n")
+	for folder, want := range map[string]bool{
+		"testdata": true, "/m/testdata/": true, "testdata/cases": false, "my-testdata": false,
+	} {
+		run.Env = []string{"FOLDER=" + folder}
+		require.Equal(t, want, pass(t, run, "TestLists").Records.Uses.Has(shm.UsesTestdata), folder)
+	}
+}
+
+func TestRunsReportRandomNumbersOfTheirStart(t *testing.T) {
+	run := buildPackage(t, "./draws")
+	for source, want := range map[string]bool{
+		"nothing": false, "constant": false, "time": true, "v1": true, "v2": true, "crypto": true,
+	} {
+		run.Env = []string{"DRAWS=" + source}
+		require.Equal(t, want, pass(t, run, "TestDraws").Records.Uses.Has(shm.UsesStartRandom), source)
+	}
 }

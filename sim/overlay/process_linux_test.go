@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -44,4 +45,37 @@ func TestChildProcessesReachRealServersOnlyWithOutside(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, result.Passed, "%s", result.Output)
 	require.Empty(t, result.Notes)
+}
+
+func TestRealSocketsReachChildrenAndNothingElse(t *testing.T) {
+	if err := firewall.Check(); err != nil {
+		t.Skip(err)
+	}
+	run := buildPrograms(t)
+	for test, uses := range map[string]shm.Uses{
+		"TestDialsChild": shm.UsesProcess, "TestIsDialedByChild": shm.UsesProcess, "TestTakesFileOfUnixListener": 0,
+	} {
+		run.Test, run.RealSockets = "^"+test+"$", false
+		inMemory, err := run.Start(t.Context())
+		require.NoError(t, err)
+		require.False(t, inMemory.Passed, test)
+		require.Equal(t, shm.UsesSocket|uses, inMemory.Records.Uses&^shm.UsesStartRandom, test)
+		run.RealSockets = true
+		require.Empty(t, pass(t, run, test).Notes, test)
+	}
+
+	tcp, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer tcp.Close()
+	unix, err := net.Listen("unix", t.TempDir()+"/s")
+	require.NoError(t, err)
+	defer unix.Close()
+	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer udp.Close()
+	for _, address := range []net.Addr{tcp.Addr(), unix.Addr(), udp.LocalAddr()} {
+		stranger := address.Network() + " " + address.String()
+		run.Env = []string{"STRANGER=" + stranger}
+		require.Equal(t, []string{"refused " + stranger}, pass(t, run, "TestSendsToStranger").Notes)
+	}
 }

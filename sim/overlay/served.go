@@ -42,6 +42,9 @@ func (r Run) obstacle() string {
 	if r.Outside {
 		return "real servers may be reached"
 	}
+	if r.RealSockets {
+		return "its sockets are real"
+	}
 	return r.Sharing.Obstacle
 }
 
@@ -54,9 +57,8 @@ func (r Run) serve(ctx context.Context) (result Result, ok bool) {
 	}
 	seed, _ := r.seeds()
 	response, ok := r.Sharing.Pool.Serve(ctx, runserver.Request{
-		Test: runserver.Test{Binary: r.Binary, Pattern: r.Test},
-		Start: fmt.Sprintf("%q %q %q %d %d %t %t %t",
-			r.Folder, r.Args, r.Env, seed, r.Memory, r.FirstModel, r.SecondModel, r.ThirdModel),
+		Test:       runserver.Test{Binary: r.Binary, Pattern: r.Test},
+		Start:      fmt.Sprintf("%q %q %q %d %d %d", r.Folder, r.Args, r.Env, seed, r.Memory, r.flags()),
 		ClockShift: r.ClockShift, Blocks: min(max(r.Blocks, 0), shm.MaxBlocks),
 		Timeout: min(cmp.Or(r.Timeout, defaultTimeout), cmp.Or(r.MaxSpin, defaultMaxSpin)),
 		Command: func(memory *os.File, folder string) *exec.Cmd {

@@ -24,6 +24,7 @@ const (
 	Exit        Kind = shm.EntryExit        // os.Exit was called with another code than 0
 	Race        Kind = shm.EntryRace        // the race detector has begun its first report
 	Recovered   Kind = shm.EntryRecovered   // a panic that Ginkgo may recover
+	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
 	Broken       Kind = shm.EntryBroken       // the name is that of an invariant, and the text says how it is broken
@@ -58,7 +59,7 @@ type Entry struct {
 	At         time.Duration // At is the virtual time since the run began.
 	Goroutine  uint64
 	Name, Text string
-	Stack      []Frame // Failed, Skipped, Exit and Recovered have one, the innermost frame first.
+	Stack      []Frame // Failed, Skipped, Exit, Recovered and Panic have one, the innermost frame first.
 }
 
 // Frame is a line of a stack.
@@ -77,6 +78,7 @@ type Log struct {
 	Race       []Frame // Race has the frames of the race detector's reports, each stack from the outside in.
 	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
 	OldLibrary bool    // its version of package sim/ops prints its reports
+	Uses       shm.Uses
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
 	Node *Node

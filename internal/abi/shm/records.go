@@ -16,6 +16,7 @@ type Records struct {
 	Completed  uint64 // the number of tests without subtests that have run to their end, and have not been skipped
 	// OldLibrary is 1 if the program has a version of package sim/ops that prints its reports.
 	OldLibrary uint64
+	Uses       Uses
 
 	// Entries has an Entry after another, each followed by its name, its text and its stack.
 	Entries [MaxEntries]byte
@@ -24,6 +25,20 @@ type Records struct {
 	// Race has the frames of the race detector's reports, in the form of the stack of an Entry.
 	Race [MaxRace]byte
 }
+
+// Uses is a set of things that a process has used.
+type Uses uint64
+
+// The members of Uses.
+const (
+	UsesProcess     Uses = 1 << iota // it has started a child process
+	UsesSocket                       // it has listened or dialed on this machine
+	UsesTestdata                     // it has opened a folder named testdata, usually to list it
+	UsesStartRandom                  // it has drawn or seeded random numbers before its first test
+)
+
+// Has reports whether the set has one of the members.
+func (u Uses) Has(members Uses) bool { return u&members != 0 }
 
 // Entry begins an entry of Records. Its stack has a line for each frame: the function, a tab, and FILE:LINE.
 type Entry struct {
@@ -50,4 +65,5 @@ const (
 	EntryBroken
 	EntryStore
 	EntryProgram
+	EntryPanic
 )

@@ -16,11 +16,14 @@ const (
 	MaxBlocks = 1 << 20 // of code whose coverage is measured
 )
 
+// NotSimulated begins a note about something that the simulation lacks. Other notes are about the outside.
+const NotSimulated = "not simulated: "
+
 // RunVariable is the environment variable that has the descriptor of a Run.
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e0a
+const RunMagic = 0x77696e6474756e0b
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -70,6 +73,8 @@ const (
 	FlagSecondModel             // see overlay.Run.SecondModel
 	FlagOperations              // log operations
 	FlagThirdModel              // see overlay.Run.ThirdModel
+	FlagMonotonic               // see overlay.Run.Monotonic
+	FlagRealSockets             // see overlay.Run.RealSockets
 )
 
 // Results is what the process writes while it runs.

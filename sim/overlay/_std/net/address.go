@@ -4,6 +4,7 @@ package net
 
 import (
 	"context"
+	shm "internal/goos"
 	"internal/poll"
 	"internal/stringslite"
 	"os"
@@ -44,6 +45,14 @@ func memoryUnbind(s *memorySocket) {
 func memoryLocal(ip IP) bool {
 	return memoryIsWildcard(ip) || ip.IsLoopback() || memoryIsEthernet(ip)
 }
+
+// memoryLeavesToKernel reports whether an address is on loopback, in a run whose sockets there are real.
+func memoryLeavesToKernel(ip IP) bool {
+	return (memoryIsWildcard(ip) || ip.IsLoopback()) && seededRealSockets()
+}
+
+// memoryLacks reports that the program has asked a socket in memory for something that only a real one can do.
+func memoryLacks(what string) { seededNote(shm.NotSimulated + what) }
 
 // memoryRefuse reports that the run does not allow a connection, and returns the error for it.
 func memoryRefuse(network, address string, reason syscall.Errno) error {
@@ -211,6 +220,9 @@ func newMemoryFD(kind int, network string, local, remote Addr, s *memorySocket) 
 
 func memoryListen(network string, local *TCPAddr, setup memorySetup) (fd *netFD, err error, ok bool) {
 	own := memoryEndOf(local)
+	if memoryLeavesToKernel(own.ip) {
+		return nil, nil, false
+	}
 	plan, err := setup.plan(syscall.SOCK_STREAM, network, own, memoryEnd{}, true)
 	if err != nil {
 		return nil, err, true
@@ -229,6 +241,9 @@ func memoryListen(network string, local *TCPAddr, setup memorySetup) (fd *netFD,
 func memoryDial(
 	ctx context.Context, network string, local, remote *TCPAddr, setup memorySetup,
 ) (fd *netFD, err error, ok bool) {
+	if memoryLeavesToKernel(remote.IP) {
+		return nil, nil, false
+	}
 	plan, err := setup.plan(syscall.SOCK_STREAM, network, memoryEndOf(local), memoryEndOf(remote), false)
 	switch server := localServerAt(plan.remote); {
 	case err != nil:

@@ -83,7 +83,7 @@ func memorySystemCall(
 
 // memoryRefuseCall reports a system call that is not simulated, and returns its error.
 func memoryRefuseCall(what string) error {
-	seededNote("refused " + what)
+	memoryLacks(what)
 	return syscall.EPERM
 }
 

@@ -217,6 +217,9 @@ func memoryPacketConn(network string, local, remote *UDPAddr, setup memorySetup)
 		return nil, err, ok
 	}
 	own, peer := memoryEndOf(local), memoryEndOf(remote)
+	if remote != nil && memoryLeavesToKernel(peer.ip) || remote == nil && memoryLeavesToKernel(own.ip) {
+		return nil, nil, false
+	}
 	plan, err := setup.plan(syscall.SOCK_DGRAM, network, own, peer, remote == nil)
 	if err != nil {
 		return nil, err, true

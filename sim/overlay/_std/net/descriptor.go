@@ -170,7 +170,7 @@ func (s *memorySocket) hasDescriptor() bool { return s.out == nil && !s.unix }
 // memoryFile returns a file from which FileListener or FilePacketConn makes the socket again, in this process.
 func (fd *netFD) memoryFile() (*os.File, error) {
 	if !fd.memory.hasDescriptor() {
-		seededNote("refused the file of a TCP connection or a unix socket")
+		memoryLacks("File of a TCP connection or a unix socket")
 		return nil, syscall.EOPNOTSUPP
 	}
 	socket, _, err := fd.memoryAcquire()

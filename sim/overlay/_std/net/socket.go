@@ -20,6 +20,9 @@ func seededInBubble() bool
 //go:linkname seededAllowsOutside runtime.seededAllowsOutside
 func seededAllowsOutside() bool
 
+//go:linkname seededRealSockets runtime.seededRealSockets
+func seededRealSockets() bool
+
 //go:linkname seededPoint runtime.seededPoint
 func seededPoint()
 

@@ -59,7 +59,7 @@ func memoryBindUnix(network string, local *UnixAddr, fd *netFD) error {
 
 // memoryListenUnix opens a listener, or a datagram socket.
 func memoryListenUnix(network string, local *UnixAddr) (fd *netFD, err error, ok bool) {
-	if !seededInBubble() || network == "unixpacket" {
+	if !seededInBubble() || network == "unixpacket" || seededRealSockets() {
 		return nil, nil, false
 	}
 	address := &UnixAddr{Net: network}
@@ -100,7 +100,7 @@ func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
 }
 
 func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr) (fd *netFD, err error, ok bool) {
-	if !seededInBubble() || network == "unixpacket" || remote == nil || remote.Name == "" {
+	if !seededInBubble() || network == "unixpacket" || remote == nil || remote.Name == "" || seededRealSockets() {
 		return nil, nil, false
 	}
 	if err := ctx.Err(); err != nil {
@@ -199,6 +199,6 @@ func (fd *netFD) memoryReceiveUnix(p []byte) (int, *UnixAddr, error) {
 
 // memoryNoDescriptors is the error for descriptors that are sent to another process.
 func memoryNoDescriptors() error {
-	seededNote("refused to send a file descriptor over a unix socket")
+	memoryLacks("sending a file descriptor over a unix socket")
 	return os.NewSyscallError("sendmsg", syscall.EOPNOTSUPP)
 }

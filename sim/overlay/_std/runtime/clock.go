@@ -65,7 +65,7 @@ func seededNow(b *synctestBubble) (sec int64, nsec int32, mono int64) {
 		seeded.run.ReadsClock = 1
 	}
 	wall := seededWallTime(b, getg().m.curg)
-	if seededNode != nil && !seededIsNested(b, getg().m.curg) {
+	if (seededNode != nil || seeded.run.Flags&shm.FlagMonotonic != 0) && !seededIsNested(b, getg().m.curg) {
 		mono = b.now // the wall clock of a node may be wrong, this one is not
 	}
 	return wall / 1e9, int32(wall % 1e9), mono

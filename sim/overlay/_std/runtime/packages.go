@@ -7,6 +7,7 @@
 package runtime
 
 import (
+	shm "internal/goos"
 	"internal/stringslite"
 	_ "unsafe"
 )
@@ -46,6 +47,9 @@ func seededInitPackages() {
 //
 //go:linkname seededOpens
 func seededOpens(path string) {
+	if seededIsTestdata(path) {
+		seededUses(shm.UsesTestdata)
+	}
 	p := &seededPackage
 	if p.initialiser == nil || p.readsProc || seededSecondModel() {
 		return
@@ -54,6 +58,12 @@ func seededOpens(path string) {
 		p.readsProc, p.held = true, 0
 		p.points, p.mapped, p.draws = seeded.run.Points, seeded.mapped, p.initialiser.seeded.draws
 	}
+}
+
+// seededIsTestdata reports whether a path names a folder testdata, as "testdata/" does, or "testdata/." of os.DirFS.
+func seededIsTestdata(path string) bool {
+	path = stringslite.TrimSuffix(stringslite.TrimSuffix(path, "/."), "/")
+	return path == "testdata" || stringslite.HasSuffix(path, "/testdata")
 }
 
 // seededHoldsClock reports whether a step, or a reading of the clock, takes no time.

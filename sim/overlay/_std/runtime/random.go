@@ -2,7 +2,10 @@
 
 package runtime
 
-import _ "unsafe"
+import (
+	shm "internal/goos"
+	_ "unsafe"
+)
 
 // seededMix advances a generator of random numbers (SplitMix64).
 //
@@ -53,11 +56,40 @@ func seededCheapRandN(n uint32) uint32 {
 	return uint32((uint64(seededCheapRand()) * uint64(n)) >> 32)
 }
 
+// seededProgramRand replaces rand in packages math/rand and math/rand/v2.
+//
+//go:linkname seededProgramRand
+//go:nosplit
+func seededProgramRand() uint64 {
+	seededNoteDraw()
+	return rand()
+}
+
+// seededNoteSeed is called when the program seeds a generator, which it often does with the time.
+//
+//go:linkname seededNoteSeed
+//go:nosplit
+func seededNoteSeed() {
+	if seeded.on && seeded.run.ReadsClock != 0 {
+		seededNoteDraw()
+	}
+}
+
+// seededNoteDraw is called when the program itself draws a random number, and not a map or a select statement.
+//
+//go:nosplit
+func seededNoteDraw() {
+	if seeded.on && seeded.run.Started == 0 {
+		seededUses(shm.UsesStartRandom)
+	}
+}
+
 //go:linkname seededRandomBytes
 func seededRandomBytes(p []byte) bool {
 	if !seeded.on {
 		return false
 	}
+	seededNoteDraw()
 	for i := range p {
 		p[i] = byte(seededRand() >> 33)
 	}

@@ -83,7 +83,7 @@ func seededRecord(kind uint64, name, text string) {
 	b.write(name)
 	b.write(text)
 	switch kind {
-	case shm.EntryFailed, shm.EntrySkipped, shm.EntryExit, shm.EntryRecovered:
+	case shm.EntryFailed, shm.EntrySkipped, shm.EntryExit, shm.EntryRecovered, shm.EntryPanic:
 		seededFrames(b.writeFrame)
 	}
 	entry.StackLen = end - begins - size - entry.NameLen - entry.TextLen
@@ -136,6 +136,17 @@ func seededExits() { seededRecord(shm.EntryExit, "", "") }
 func seededCrashes(value any) {
 	if _, deadlock := value.(synctestDeadlockError); deadlock && seeded.on {
 		seeded.run.Records.Deadlocked = 1
+		return
+	}
+	seededRecord(shm.EntryPanic, "", "")
+}
+
+// seededUses adds to Records.Uses.
+//
+//go:nosplit
+func seededUses(uses shm.Uses) {
+	if seeded.on {
+		seeded.run.Records.Uses |= uses
 	}
 }
 

@@ -255,6 +255,20 @@ func seededAllowsOutside() bool {
 	return true
 }
 
+// seededRealSockets is called before the program listens or dials on this machine. It reports whether the kernel serves
+// that socket, in which case the firewall decides what it may reach.
+//
+//go:linkname seededRealSockets
+//go:nosplit
+func seededRealSockets() bool {
+	seededUses(shm.UsesSocket)
+	if !seeded.on || seeded.run.Flags&shm.FlagRealSockets == 0 {
+		return false
+	}
+	seededWaits.reached = true
+	return true
+}
+
 // seededEthernet returns the IPv4 address of the simulated eth0, or 0 if the program sees the real interfaces.
 //
 //go:linkname seededEthernet

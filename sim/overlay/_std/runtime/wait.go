@@ -48,6 +48,7 @@ func seededStarted(pid int) {
 		return
 	}
 	seededWaits.started = true
+	seededUses(shm.UsesProcess)
 	seededObstruct(shm.ObstacleProcess)
 	for i := range seededWaits.children {
 		if seededWaits.children[i] == 0 {

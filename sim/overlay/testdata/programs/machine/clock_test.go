@@ -35,3 +35,16 @@ func TestAfterListing(*testing.T) {
 }
 
 var drawn = rand.Uint64()
+
+func TestMonotonicReading(*testing.T) {
+	now := time.Now()
+	time.Sleep(time.Hour)
+	observe(now != now.Round(0), time.Since(now).Round(time.Second))
+}
+
+// A delay in Reset lets time pass after the timer's new moment has been computed.
+func TestResetsTimerToNow(*testing.T) {
+	fired := make(chan bool, 1)
+	time.AfterFunc(time.Hour, func() { fired <- true }).Reset(0)
+	<-fired
+}
