@@ -27,6 +27,8 @@ type Verdict struct {
 	LeftAt        []string // LeftAt has each place at which goroutines were left.
 	PlaysPrograms bool     // the test has called ops.Check
 	Throttled     bool     // see records.Throttled
+	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
+	Internal *InternalError
 
 	formerKeys []string // see HadKey
 }
@@ -68,6 +70,10 @@ func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	v := Verdict{Skipped: skips(j.log), LeftAt: j.leftAt(), PlaysPrograms: playsPrograms(j.log)}
 	v.Throttled = j.log.Has(records.Throttled)
 	_, v.CheckFailed = j.failedCheck()
+	v.Internal = j.internalError(j.log)
+	if v.Internal == nil && j.log.Node != nil {
+		v.Internal = j.internalError(j.log.Node.Log)
+	}
 	switch {
 	case j.failed(rules):
 		j.describe(&v)
