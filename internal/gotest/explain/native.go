@@ -219,7 +219,7 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	}
 	command := exec.CommandContext(limited, n.binary, args...)
 	command.Dir = t.Package.Folder
-	command.Env = slices.Concat(os.Environ(), env, []string{program.ReportVariable + "=1"})
+	command.Env = slices.Concat(command.Environ(), env, []string{program.ReportVariable + "=1"}) // with PWD
 	command.WaitDelay = time.Second
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output

@@ -147,7 +147,8 @@ func (x Explainer) runPlain(
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
 		command := exec.CommandContext(ctx, built.binary, "-test.run", "^"+source.Name+"$",
 			"-test.timeout", plainTimeout.String())
-		command.Dir, command.Env = t.Package.Folder, append(os.Environ(), attempt{pauses: pauses}.environment()...)
+		command.Dir = t.Package.Folder
+		command.Env = append(command.Environ(), attempt{pauses: pauses}.environment()...) // with PWD
 		command.WaitDelay = time.Second
 		var output bytes.Buffer
 		command.Stdout, command.Stderr = &output, &output
