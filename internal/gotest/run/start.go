@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -22,6 +23,8 @@ const (
 	ownStartEvery = 64 // With Test.CommonStarts, one in this many seeds still has its own start.
 	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time.
 	ownStartEveryTimed = 8
+	// ownStartEveryRandom replaces both if the start draws random numbers, which may decide all that the test draws.
+	ownStartEveryRandom = 4
 )
 
 // Start is what the baseline of a test shows about its start.
@@ -29,13 +32,15 @@ type Start struct {
 	Shareable     bool `json:"shareable,omitempty"`
 	UsesClock     bool `json:"uses_clock,omitempty"`
 	TestUsesClock bool `json:"test_uses_clock,omitempty"`
+	Random        bool `json:"random,omitempty"` // it draws random numbers, or seeds a generator with the time
 }
 
 func startOf(r Result) Start {
 	if r.Nodes > 0 || r.OwnCluster {
 		return Start{}
 	}
-	return Start{r.Sharing.Shareable, r.Sharing.StartUsesClock, r.Sharing.TestUsesClock}
+	random := r.Records.Uses.Has(shm.UsesStartRandom)
+	return Start{r.Sharing.Shareable, r.Sharing.StartUsesClock, r.Sharing.TestUsesClock, random}
 }
 
 // chooseSeed returns the seed of the random numbers of the program.
@@ -52,6 +57,8 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	switch {
 	case !t.CommonStarts || !t.start.Shareable:
 		weights[1] = 0 // A replay still gets its recorded answer.
+	case t.start.Random:
+		weights[1] = ownStartEveryRandom - 1
 	case t.start.UsesClock && t.start.TestUsesClock:
 		weights[1] = ownStartEveryTimed - 1
 	}

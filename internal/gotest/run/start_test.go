@@ -43,3 +43,13 @@ func TestAReplayHasTheRecordedStart(t *testing.T) {
 	require.True(t, MayNeedOwnStart(explore.Choices{"seed program 0": 5}))
 	require.True(t, MayNeedOwnStart(explore.Choices{"config time-of-day 0": 1}))
 }
+
+func TestAStartWithRandomNumbersVariesMoreOften(t *testing.T) {
+	test, own := Test{CommonStarts: true, Profile: Profile{start: Start{Shareable: true, Random: true}}}, 0
+	for seed := range uint64(400) {
+		if !test.process(Options{Chooser: choice.NewSeeded(seed)}).Sharing.CommonStart {
+			own++
+		}
+	}
+	require.InDelta(t, 100, own, 30)
+}
