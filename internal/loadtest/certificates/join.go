@@ -27,8 +27,8 @@ import (
 const joinProtocol = "windtunnel-join/1"
 
 const (
-	maxJoin     = 32 << 10 // bytes of a request or a response
-	joinTimeout = 10 * time.Second
+	maxJoin     = 32 << 10         // bytes of a request or a response
+	joinTimeout = 10 * time.Second // for each address
 )
 
 // request asks for a certificate. It proves that the sender has a token, or a certificate that is to be renewed.
@@ -159,8 +159,7 @@ func exchange(ctx context.Context, to string, check func([]*x509.Certificate) er
 		return got, joinError(to, err)
 	}
 	defer socket.Close()
-	deadline, _ := ctx.Deadline()
-	_ = socket.SetDeadline(deadline)
+	context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) })
 	if err := json.NewEncoder(socket).Encode(r); err != nil {
 		return got, joinError(to, err)
 	}

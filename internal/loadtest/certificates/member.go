@@ -176,8 +176,8 @@ func renewed(ctx context.Context, config Config, old *credentials) (*credentials
 	})
 }
 
-// obtain sends a request to the first node that answers. isAuthority recognizes the authority of the cluster: the
-// answer may have come through a manager, which must not replace it.
+// obtain sends a request to the first node that responds. isAuthority recognizes the authority of the cluster: the
+// response may have come through a manager, which must not replace it.
 func obtain(
 	ctx context.Context, config Config, key *ecdsa.PrivateKey, r request, isAuthority func(*x509.Certificate) bool,
 ) (*credentials, error) {
@@ -190,21 +190,14 @@ func obtain(
 		_, err := identify(config.Role, chain, chain[i:i+1], true, config.Now())
 		return err
 	}
-	var errs []error
-	for _, to := range config.Via {
-		got, err := exchange(ctx, to, check, r)
-		switch {
-		case err != nil:
-			errs = append(errs, err)
-		case got.Refused != "":
-			return nil, &RefusedError{got.Refused}
-		case got.Failed != "":
-			errs = append(errs, errors.New(got.Failed))
-		default:
-			return accept(key, got, isAuthority)
-		}
+	got, err := askAny(ctx, config.Via, check, r)
+	switch {
+	case err != nil:
+		return nil, err
+	case got.Refused != "":
+		return nil, &RefusedError{got.Refused}
 	}
-	return nil, errors.Join(errs...)
+	return accept(key, got, isAuthority)
 }
 
 // accept returns the credentials of a response.
@@ -341,18 +334,14 @@ func (m *Member) serveJoin(ctx context.Context, socket net.Conn) {
 	})
 }
 
-// relay passes a request on to the first gate that answers.
-func (m *Member) relay(ctx context.Context, r request) (answer response) {
-	answer.Failed = "the manager knows no gate"
-	for _, to := range m.config.Via {
-		got, err := exchange(ctx, to, func(chain []*x509.Certificate) error {
-			_, err := identify(m.config.Role, chain, m.current.Load().trusted, true, m.config.Now())
-			return err
-		}, r)
-		if err == nil {
-			return got
-		}
-		answer.Failed = err.Error()
+// relay passes a request on to the first gate that responds.
+func (m *Member) relay(ctx context.Context, r request) response {
+	got, err := askAny(ctx, m.config.Via, func(chain []*x509.Certificate) error {
+		_, err := identify(m.config.Role, chain, m.current.Load().trusted, true, m.config.Now())
+		return err
+	}, r)
+	if err != nil {
+		return response{Failed: err.Error()}
 	}
-	return answer
+	return got
 }

@@ -45,7 +45,7 @@ func (f *gateFlags) withClient(c *commandIO, request func(context.Context, *clie
 		return err
 	}
 	defer stop()
-	ctx, cancel := context.WithTimeout(c.Ctx, remote.ResponseTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, remote.ResponseTimeout(gate))
 	defer cancel()
 	err = request(ctx, gateClient)
 	if several := strings.Contains(f.Gate, ","); several && errors.Is(err, rpc.StandBy) {

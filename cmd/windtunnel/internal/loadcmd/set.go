@@ -125,7 +125,7 @@ func controlOf(gate core.Address, gateClient *client.Client, job string) web.Con
 		if err != nil {
 			return nil, err
 		}
-		ctx, cancel := context.WithTimeout(ctx, remote.ResponseTimeout)
+		ctx, cancel := context.WithTimeout(ctx, remote.ResponseTimeout(gate))
 		defer cancel()
 		return changeJob(ctx, gate, gateClient, change)
 	}

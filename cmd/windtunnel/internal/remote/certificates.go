@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 )
@@ -83,7 +84,7 @@ func (c *Process) ConnectSecurely(gate string, join JoinFlag, files CertificateF
 	if c.TLS != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, ResponseTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, ResponseTimeout(core.Address(gate)))
 	defer cancel()
 	m, err := files.Member(ctx, certificates.Config{
 		Role: certificates.Client, Name: certificates.Client, Via: strings.Split(gate, ","), Now: time.Now,

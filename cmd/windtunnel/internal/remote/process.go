@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
@@ -24,8 +25,12 @@ type Process struct {
 	Member *certificates.Member // provides TLS; nil without certificates
 }
 
-// ResponseTimeout is the timeout for a gate's response.
-const ResponseTimeout = 10 * time.Second
+// ResponseTimeout returns the timeout of a request to gates, whose addresses are separated by commas. Each gate adds to
+// it, because a gate that hangs uses up its part before the next gate is asked.
+func ResponseTimeout(gates core.Address) time.Duration {
+	const perGate = 10 * time.Second
+	return perGate * time.Duration(role.NewGates(gates).Len())
+}
 
 // CloseTimeout is the time that nodes get in addition to their work, to write what is queued and to close.
 const CloseTimeout = 5 * time.Second
