@@ -146,7 +146,6 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 	b.until = at + after + siteWindow
 	b.generated.acting++
 	b.World.After(b.until, "calm", func() { b.generated.acting-- })
-	b.World.After(b.until+2*siteDelay, "supervisor", b.restartEnded)
 	if b.Shape.Disk != nil && check.Draw(b.Run, "the disk is slow", false, false, false, true) {
 		b.World.After(at+after, "slow disk", b.slowDisk)
 	}
@@ -189,18 +188,6 @@ func (b *burst) slowDisk() {
 	b.audit.Disk.Faults.Latency = siteDelay
 	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
 	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(aimedFault{recovery: b.recovery()}, ""))
-}
-
-// restartEnded restarts servers that have ended by themselves, as a supervisor does. A late registration of a process
-// that has crashed displaces its successor, which then ends with an error.
-func (b *burst) restartEnded() {
-	for _, name := range b.cluster.Displaced() {
-		worker := ""
-		if name[0] == 'w' {
-			worker = name
-		}
-		b.restart(name, false, 0, b.aimer.begin(aimedFault{recovery: b.recovery() + b.silence}, worker))
-	}
 }
 
 // recovery returns how long the cluster may take to recover from an interruption.

@@ -291,7 +291,7 @@ func TestSubscribersAndDatacentersAreBounded(t *testing.T) {
 		jobs[0].feed.subscriptions = slices.Repeat([]*subscription{{}}, maxSubscribers)
 		require.ErrorIs(r, subscribe(jobs[0].handle, "one more", 0), rpc.Busy)
 		for i := range jobspec.MaxDatacenters + 1 {
-			_, _, err := g.admitManager("m", &protocol.ManagerHello{Datacenter: fmt.Sprint(i), Boot: 1})
+			_, _, err := g.admitManager("m", &protocol.ManagerHello{Datacenter: fmt.Sprint(i), Boot: 1}, 0)
 			require.Equal(r, i == jobspec.MaxDatacenters, errors.Is(err, rpc.Busy))
 		}
 	})

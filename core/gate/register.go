@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -27,14 +28,30 @@ func checkHello(in *protocol.ManagerHello) error {
 	return nil
 }
 
-// register responds to a manager's hello, once the ledger has who leads: after a restart of the gate, the same manager
-// must.
+// register handles a manager's hello.
 func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Responder) {
 	if err := checkHello(in); err != nil {
 		r.Fail(rpc.Errorf(rpc.Invalid, "registration: %v", err))
 		return
 	}
-	answer, unstored, err := t.admitManager(r.Caller(), in)
+	t.answerHello(from, in, r, 0)
+}
+
+// answerHello responds to a manager's hello, once the ledger has who leads: after a restart of the gate, the same
+// manager must. outlived is the boot that led when the sender was last known to be alive, or 0.
+func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.Responder, outlived uint64) {
+	answer, unstored, err := t.admitManager(r.Caller(), in, outlived)
+	var rival rivalError
+	if errors.As(err, &rival) {
+		registration.Pinger{Env: t.env, Node: t.node, Timeout: t.config.DispatchTimeout}.IfAlive(t.ctx, r, func() {
+			if t.ctx.Err() != nil || !t.holdsLease() {
+				r.Fail(rpc.Errorf(rpc.StandBy, "%v", errLeaseEnded))
+				return
+			}
+			t.answerHello(from, in, r, rival.boot)
+		})
+		return
+	}
 	if err != nil {
 		r.Fail(err)
 		return
@@ -58,9 +75,14 @@ func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Resp
 	}
 }
 
+// rivalError means that a manager must respond to a ping before it replaces the manager of another boot.
+type rivalError struct{ boot uint64 }
+
+func (e rivalError) Error() string { return fmt.Sprintf("the manager of boot %d leads", e.boot) }
+
 // admitManager decides whether a manager leads. It returns the response, and what has to be stored before that is sent.
 func (t *term) admitManager(
-	from core.Address, in *protocol.ManagerHello,
+	from core.Address, in *protocol.ManagerHello, outlived uint64,
 ) (answer *protocol.GateHello, unstored []ledger.Change, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -72,6 +94,9 @@ func (t *term) admitManager(
 	if t.members.wasDisplaced(in) {
 		t.counters.managersDisplaced.Add(1)
 		return nil, nil, rpc.Errorf(rpc.Conflict, "another manager of datacenter %s has registered", in.Datacenter)
+	}
+	if x := t.members.known(in.Datacenter); x != nil && x.Boot != 0 && x.Boot != in.Boot && x.Boot != outlived {
+		return nil, nil, rivalError{x.Boot}
 	}
 	before := t.members.find(in.Datacenter)
 	again := before != nil && before.Boot == in.Boot

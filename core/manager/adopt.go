@@ -114,6 +114,12 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	if j.ended() {
 		m.stopAttempts(j) // the gate waits for how they ended
 	}
+	for _, open := range j.earlyOpens {
+		m.openShare(j, open)
+	}
+	if !j.partial {
+		j.earlyOpens = nil
+	}
 	m.env.Note(fact.Adopted{Job: j.id, Attempts: attempts, Ended: j.ended()})
 	m.env.Log().Info("job adopted", "job", j.id, "attempts", attempts)
 }
@@ -160,14 +166,15 @@ func (m *Manager) resume(x *member) {
 }
 
 // giveUpAwaited gives up attempts whose worker has not registered within the longest time a worker may go without
-// an acknowledged heartbeat. Such a worker got its last response before this manager led.
+// an acknowledged heartbeat. Such a worker got its last response before this manager led. It may have reported the end
+// of its attempt all the same, which needs no registration.
 func (m *Manager) giveUpAwaited(now core.Instant) {
 	if m.untilGiveUpAwaited(now) > 0 {
 		return
 	}
 	for _, a := range m.awaited {
-		if a.state.mayRun() && m.workerOf(a) == nil && !a.share.job.forgotten() {
-			m.giveUpAttempt(a, protocol.EndLost, "its worker never came back")
+		if m.workerOf(a) == nil && !a.share.job.forgotten() {
+			m.loseWorker(a, "its worker never came back")
 		}
 	}
 	m.awaited = nil

@@ -84,19 +84,24 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 			r.Fail(err)
 			return
 		}
-		s := j.share(in.Workflow)
-		if s != nil {
-			m.change(s, in.Changes)
-		} else if j.partial && !j.ended() && len(in.Changes) > 0 {
-			r.Fail(m.notSynced()) // the share is yet to be adopted, possibly with fewer changes
-			return
+		if j.share(in.Workflow) == nil && j.partial {
+			j.keepOpen(in)
 		}
-		if s != nil && !s.opened {
-			s.opened = true // also when the job has ended: the gate waits until its streams are closed
-			m.runAll(s, in.Attempts)
-		}
+		m.openShare(j, in)
 		r.Reply(&protocol.Taken{})
 	})
+}
+
+// openShare applies the gate's request to its share, if that is known.
+func (m *Manager) openShare(j *job, in *protocol.Open) {
+	s := j.share(in.Workflow)
+	if s != nil {
+		m.change(s, in.Changes)
+	}
+	if s != nil && !s.opened {
+		s.opened = true // also when the job has ended: the gate waits until its streams are closed
+		m.runAll(s, in.Attempts)
+	}
 }
 
 func (m *Manager) runAll(s *share, opened []protocol.Attempt) {

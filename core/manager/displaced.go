@@ -20,6 +20,19 @@ type former struct {
 // maxFormer bounds the processes that are remembered; beyond it the oldest are forgotten.
 const maxFormer = 64
 
+// rivalOf returns the incarnation that a process would displace by registering, or 0 if there is none.
+func (m *Manager) rivalOf(name string, incarnation uint64) uint64 {
+	if x := m.members.find(name); x != nil && x.incarnation != incarnation {
+		return x.incarnation
+	}
+	for _, f := range m.former {
+		if f.name == name && f.incarnation != incarnation && !f.displaced {
+			return f.incarnation
+		}
+	}
+	return 0
+}
+
 // displaceOthers gives up the other process of a name, and refuses all that had the name before.
 func (m *Manager) displaceOthers(name string, incarnation uint64) {
 	if x := m.members.find(name); x != nil && x.incarnation != incarnation {

@@ -26,6 +26,7 @@
 //	relay      sends one relay at a time, so that the buffer's fill shows how far the gate is behind
 //	gate       registers and sends heartbeats
 //	leave      waits until shutdown is requested
+//	ping       checks that a worker is alive before it displaces another process of its name
 //	run/, close/, next/, extend/, stop/, stray/, result/   one call each, repeated until it gets a response
 //
 // A manager has no state that must survive it: whether an entry counts does not depend on the manager, and no entry

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -20,35 +21,43 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 			in.Cores))
 		return
 	}
-	m.registrations.Answer(r, func() {
-		if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
-			r.Fail(err)
-			return
-		}
-		m.displaceOthers(in.Worker, in.Incarnation)
-		i, known := m.members.search(in.Worker)
-		if !known && len(m.members) == maxWorkers {
-			r.Fail(rpc.Errorf(rpc.Busy, "%d workers are registered, the most that there may be", maxWorkers))
-			return
-		}
-		if !known {
-			x := &member{
-				name: in.Worker, incarnation: in.Incarnation, cores: in.Cores, edition: in.Edition, health: live,
-			}
-			x.held, x.sharing = m.heldOf(x) // it may return before all its earlier attempts are closed
-			m.members = slices.Insert(m.members, i, x)
-			m.env.Log().Info("worker registered", "worker", in.Worker, "cores", in.Cores)
-		}
-		x := m.members[i]
-		x.unverified = in.Streams
-		x.stamp.Store(in.Stamp)
-		m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
-		if !known {
-			m.resume(x)
-		}
-		m.stopUnknownLoad(x)
-		r.Reply(m.reply(x))
-	})
+	m.registrations.Answer(r, func() { m.admit(in, r, 0) })
+}
+
+// admit decides on a registration. outlived is the incarnation that had the name when the sender was last known to be
+// alive, or 0. The sender displaces no other process before it has responded to a ping.
+func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint64) {
+	if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
+		r.Fail(err)
+		return
+	}
+	if rival := m.rivalOf(in.Worker, in.Incarnation); rival != 0 && rival != outlived {
+		registration.Pinger{Env: m.env, Node: m.node, Timeout: m.config.CallTimeout}.IfAlive(m.ctx, r, func() {
+			m.registrations.Answer(r, func() { m.admit(in, r, rival) })
+		})
+		return
+	}
+	m.displaceOthers(in.Worker, in.Incarnation)
+	i, known := m.members.search(in.Worker)
+	if !known && len(m.members) == maxWorkers {
+		r.Fail(rpc.Errorf(rpc.Busy, "%d workers are registered, the most that there may be", maxWorkers))
+		return
+	}
+	if !known {
+		x := &member{name: in.Worker, incarnation: in.Incarnation, cores: in.Cores, edition: in.Edition, health: live}
+		x.held, x.sharing = m.heldOf(x) // it may return before all its earlier attempts are closed
+		m.members = slices.Insert(m.members, i, x)
+		m.env.Log().Info("worker registered", "worker", in.Worker, "cores", in.Cores)
+	}
+	x := m.members[i]
+	x.unverified = in.Streams
+	x.stamp.Store(in.Stamp)
+	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
+	if !known {
+		m.resume(x)
+	}
+	m.stopUnknownLoad(x)
+	r.Reply(m.reply(x))
 }
 
 // heldOf returns how many cores of a worker are allocated, and how many attempts share cores there.
@@ -182,12 +191,8 @@ func (m *Manager) giveUp(x *member, why string) {
 	m.env.Log().Warn("worker given up", "worker", x.name, "why", why)
 	for _, j := range m.jobs {
 		for a := range j.attempts() {
-			switch {
-			case !a.assignedTo(x):
-			case a.state.mayRun():
-				m.giveUpAttempt(a, protocol.EndLost, why)
-			case a.unconfirmed():
-				m.requestClose(a, why)
+			if a.assignedTo(x) {
+				m.loseWorker(a, why)
 			}
 		}
 	}
@@ -208,6 +213,7 @@ func (m *Manager) publish() {
 	if m.config.ExtraFill != nil {
 		m.updateGauge(&m.pressure, "outside", m.config.ExtraFill())
 	}
+	m.withoutGate.Store(m.standing.gateLost)
 	m.workers.set(m.members)
 	cores, free := m.members.capacity()
 	if before := m.cores.Swap(cores); before != cores {

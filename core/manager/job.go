@@ -25,6 +25,9 @@ type job struct {
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
+	// earlyOpens are for shares that are yet to be adopted, at most one for each. The adoption of a share may be older
+	// than its opening, and the gate does not repeat a request that was taken.
+	earlyOpens []*protocol.Open
 	// cancelled means that a gate ended it because of a cancellation. A gate that takes over may not know of that.
 	cancelled bool
 	endedAt   core.Instant
@@ -107,6 +110,16 @@ func (j *job) extend(deadline core.Instant) bool {
 	later := deadline > j.endsAt()
 	j.deadline.Store(int64(max(deadline, j.endsAt())))
 	return later
+}
+
+// keepOpen keeps a request for a share that is yet to be adopted, unless one with more changes is kept.
+func (j *job) keepOpen(in *protocol.Open) {
+	i := slices.IndexFunc(j.earlyOpens, func(o *protocol.Open) bool { return o.Workflow == in.Workflow })
+	if i < 0 {
+		j.earlyOpens = append(j.earlyOpens, in)
+	} else if len(in.Changes) > len(j.earlyOpens[i].Changes) {
+		j.earlyOpens[i] = in
+	}
 }
 
 // share returns this datacenter's part of a workflow, or nil.

@@ -275,8 +275,8 @@ func (s *stage) adoptNow(in *protocol.Adopt) {
 
 // Until then, cores that seem free may be in use by the jobs that are still to come.
 func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
-	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
-	set := stage{late: true, adopt: []string{"j", "k"}, running: left, next: true, left: time.Minute}
+	cutOff := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
+	set := stage{late: true, adopt: []string{"j", "k"}, running: cutOff, next: true, left: time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
 		s.adoptNow(s.adoption())
 		s.register(1)

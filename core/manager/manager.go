@@ -50,6 +50,8 @@ type Manager struct {
 	// gateAnsweredAt is when the last heartbeat was sent that the gate acknowledged to a leader, a core.Instant. The
 	// gate task sets it.
 	gateAnsweredAt atomic.Int64
+	// withoutGate is standing.gateLost, for the tasks that call workers. The manager's task sets it.
+	withoutGate atomic.Bool
 	// awaitsJobs is true while jobs of an earlier manager are expected from the gate. The manager's task sets it.
 	awaitsJobs atomic.Bool
 

@@ -22,6 +22,9 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	if !a.apply(e) {
 		return // a task is asking already
 	}
+	if m.standing.gateLost {
+		m.wakeGate.Notify() // a gate that has opened the attempt is back
+	}
 	to, changes := x.address, len(a.share.planChanges())
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
@@ -53,6 +56,10 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 	return r
 }
 
+// errNoGate means that a worker is not asked to run load yet. Until a gate has acknowledged a heartbeat again, the
+// worker would be told to stop the load with its next heartbeat.
+var errNoGate = errors.New("no gate has responded to a heartbeat yet")
+
 // callRun repeats the request until it gets a response, or the attempt is over. The end of its job is no reason to
 // stop: the worker may not know of the attempt, and would never report how it ended. callRun also returns the deadline
 // that the worker was given.
@@ -61,6 +68,9 @@ func (m *Manager) callRun(
 ) (how protocol.Running, d core.Instant, err error) {
 	wanted := func() bool { return !a.over.Load() && !a.share.job.forgotten() }
 	err = m.repeatWhile(wanted, func(ctx context.Context) (err error) {
+		if m.withoutGate.Load() && !a.share.job.ended() {
+			return errNoGate
+		}
 		request := a.request(m.env.Now())
 		request.Stamp = x.stamp.Load()
 		d = m.env.Now().Add(request.Deadline)

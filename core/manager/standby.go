@@ -3,6 +3,7 @@ package manager
 import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
@@ -73,8 +74,8 @@ func (m *Manager) refuseWorkers(several bool) error {
 	case several && !m.standing.knowsJobs():
 		return rpc.Errorf(rpc.NotOwner, "the manager of %s has not reached the gate yet", m.config.Datacenter)
 	case several && m.env.Now().Sub(core.Instant(m.gateAnsweredAt.Load())) >= m.config.answersWithoutGate():
-		return rpc.Errorf(rpc.NotOwner, "no gate has responded to the manager of %s for %v", m.config.Datacenter,
-			m.config.answersWithoutGate())
+		return rpc.Errorf(registration.NoGate, "no gate has responded to the manager of %s for %v",
+			m.config.Datacenter, m.config.answersWithoutGate())
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -130,7 +131,7 @@ func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.
 		require.NoError(r, err)
 		s.sleep(3 * time.Second)
 		_, err = call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat, &beat)
-		require.ErrorIs(r, err, rpc.NotOwner, "another manager may lead by now")
+		require.ErrorIs(r, err, registration.NoGate, "another manager may lead by now")
 	})
 }
 

@@ -317,11 +317,12 @@ func TestAChangeWaitsForTheAdoptionOfItsShare(t *testing.T) {
 		first.More, first.Shares[0].Workflow.Name = true, "first"
 		s.adoptNow(first)
 		require.NoError(r, s.open(nil))
-		require.ErrorIs(r, s.open(pause), rpc.Busy)
-		last.Shares[0].Workflow.Plan.Changes = pause
+		require.NoError(r, s.open(pause))
+		require.NoError(r, s.open(nil), "a late duplicate")
 		last.Shares[0].Attempts[1].Cores, last.Shares[0].Attempts[1].Ahead = 2, 9
 		s.adoptNow(last)
 		s.sleep(moment)
+		slices.Reverse(s.runs)
 		i := slices.IndexFunc(s.runs, func(run protocol.Run) bool {
 			return run.Stream.Workflow == "wf" && run.Stream.Shard == 1
 		})

@@ -112,7 +112,7 @@ func (a *attempt) mayRelease() error {
 	now := a.worker.env.Now()
 	switch {
 	case !a.worker.leases.holds(a.lease, now):
-		return errCutOff
+		return a.lease.cause()
 	case int64(now) >= a.deadline.Load():
 		return errDeadline
 	}

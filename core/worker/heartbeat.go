@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -71,6 +72,9 @@ func (w *Worker) heartbeatLoop() {
 // goes to another one.
 func (w *Worker) managerFailed(c *connection, err error) {
 	c.failed++
+	if errors.Is(err, registration.NoGate) {
+		w.leases.refusedWithoutGate()
+	}
 	// A busy manager has lost nothing: sending everything again would keep it busy.
 	c.broken = c.broken || !errors.Is(err, rpc.Busy)
 	if len(w.managers.all) == 1 {
@@ -139,7 +143,8 @@ func (w *Worker) renewLeases(sent core.Instant) {
 	w.commands.MustDo(func() {
 		for _, a := range w.attempts {
 			if a.lease.ended.Load() {
-				a.stop("no manager responded for too long", errCutOff)
+				cause := a.lease.cause()
+				a.stop(cause.Error(), cause)
 			}
 		}
 	})

@@ -25,6 +25,15 @@ type leases struct {
 type lease struct {
 	silence time.Duration
 	ended   atomic.Bool
+	noGate  atomic.Bool // since the last renewal, a manager has refused the worker for lack of a gate
+}
+
+// cause returns why the lease has ended.
+func (x *lease) cause() error {
+	if x.noGate.Load() {
+		return errNoGate
+	}
+	return errCutOff
 }
 
 // never is an instant so early that every silence since then is over.
@@ -70,9 +79,21 @@ func (l *leases) renew(now, sent core.Instant) (late bool) {
 			x.ended.Store(true)
 			late = true
 		}
+		if !x.ended.Load() {
+			x.noGate.Store(false)
+		}
 	}
 	l.answered.Store(int64(sent))
 	return late
+}
+
+// refusedWithoutGate records that a manager has responded, but renews no leases because it has no gate.
+func (l *leases) refusedWithoutGate() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, x := range l.held {
+		x.noGate.Store(true)
+	}
 }
 
 // revoke ends all leases and prevents new ones.

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -124,4 +125,25 @@ func TestAWorkerWhoseOwnTaskIsBusyTriesToRegisterAgain(t *testing.T) {
 		s.sleep(4 * time.Second)
 		require.Equal(r, 2, s.registrations)
 	})
+}
+
+func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
+	for want, returns := range map[string]bool{"no gate responded": false, "no manager responded for too long": true} {
+		playExact(t, withStandby, func(r *check.Run, s *stage) {
+			s.addStandby()
+			s.start(time.Minute)
+			s.gateless, s.refusal = true, registration.NoGate
+			s.sleep(5 * time.Second)
+			if returns {
+				s.gateless, s.refusal = false, nil
+				s.sleep(5 * time.Second)
+				s.deaf, s.refusal = true, rpc.Busy
+			}
+			s.sleep(20 * time.Second)
+			s.gateless, s.deaf, s.refusal = false, false, nil
+			s.sleep(15 * time.Second)
+			require.Len(r, s.ended, 1)
+			require.Equal(r, want, s.ended[0].Error)
+		})
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -36,6 +37,7 @@ type stage struct {
 
 	incarnation   uint64
 	deaf          bool // heartbeats are not answered
+	gateless      bool // heartbeats are refused for lack of a gate
 	busy          bool // every second heartbeat is refused with Busy
 	registrations int
 	refusal       error         // of registrations
@@ -143,6 +145,8 @@ func (s *stage) handle() {
 			s.beats++
 			switch {
 			case s.deaf:
+			case s.gateless:
+				r.Fail(registration.NoGate)
 			case s.busy && s.beats%2 == 0:
 				r.Fail(rpc.Errorf(rpc.Busy, "too much waits"))
 			case s.conflict:

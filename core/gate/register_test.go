@@ -1,0 +1,29 @@
+package gate
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
+	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.sleep(time.Second)
+		s.register(7)
+		endpoint, err := s.env.Listen("tcp", "p:2")
+		require.NoError(r, err)
+		crashed, err := rpc.New(s.env, endpoint, rpc.Config{}) // it responds to nothing
+		require.NoError(r, err)
+		require.NoError(r, rpc.Notify(s.env.Context(), crashed, gateAt, core.Critical, protocol.MethodManagerRegister,
+			&protocol.ManagerHello{Datacenter: "dc", Boot: 6}))
+		s.sleep(time.Minute)
+		require.NoError(r, s.send(protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}))
+	})
+}

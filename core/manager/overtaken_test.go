@@ -1,0 +1,112 @@
+package manager
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// registerCrashed sends the registration of a process of worker w that responds to nothing any more.
+func (s *stage) registerCrashed() {
+	endpoint, err := s.env.Listen("tcp", "p:2")
+	require.NoError(s.run, err)
+	node, err := rpc.New(s.env, endpoint, rpc.Config{})
+	require.NoError(s.run, err)
+	require.NoError(s.run, rpc.Notify(s.env.Context(), node, "m:1", core.Critical, protocol.MethodWorkerRegister,
+		&protocol.WorkerHello{Worker: "w", Incarnation: 9, Cores: 2}))
+}
+
+func TestALateRegistrationOfACrashedWorkerDisplacesNobody(t *testing.T) {
+	playAll(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.registerCrashed()
+		s.sleep(10 * time.Second)
+		require.False(r, s.heartbeat().Unknown)
+		require.Empty(r, s.closes)
+	})
+}
+
+func TestALateRegistrationDoesNotKeepOutAWorkerThatWasGivenUp(t *testing.T) {
+	playAll(t, stage{}, func(_ *check.Run, s *stage) {
+		s.alive = false
+		s.sleep(certain + 2*time.Second)
+		s.registerCrashed()
+		s.sleep(10 * time.Second)
+		s.register(1)
+	})
+}
+
+// The gate has made the adoption before it opened the share, and sends both again until they are taken.
+func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
+	unopened := func(s *stage) *protocol.Adopt {
+		adopt := s.adoption()
+		adopt.Shares[0].Attempts = nil
+		return adopt
+	}
+	open := &protocol.Open{Job: "j", Token: 5, Workflow: "wf", Attempts: []protocol.Attempt{
+		{Attempt: 1, Worker: "w", Incarnation: 1}, {Shard: 1, Attempt: 1, Worker: "w", Incarnation: 1},
+	}}
+	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		if check.Draw(r, "the job has ended", true, false) {
+			s.endJob("j")
+			require.NoError(r, s.send(protocol.MethodOpen, open))
+			s.adoptNow(unopened(s))
+			s.sleep(time.Second)
+			require.Len(r, s.closes, 2)
+			require.NotEmpty(r, s.results)
+			return
+		}
+		first := unopened(s)
+		first.More, first.Shares[0].Workflow.Name = true, "first"
+		s.adoptNow(first)
+		require.NoError(r, s.send(protocol.MethodOpen, open))
+		s.adoptNow(unopened(s))
+		s.sleep(time.Second)
+		require.Len(r, s.runs, 2)
+	})
+}
+
+// The gate lacks the attempt's last entry, and waits for it until the attempt is closed.
+func TestAnAdoptedAttemptIsClosedIfItsWorkerReportsItsEndAndNeverRegisters(t *testing.T) {
+	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		s.adoptNow(s.adoption())
+		s.ended("j")
+		s.sleep(certain + 2*time.Second)
+		require.Len(r, s.closes, 2)
+		require.Equal(r, protocol.EndLost, s.last().Attempts[0].State)
+	})
+}
+
+// Until a gate has acknowledged a heartbeat, the worker would be told to stop the load at once.
+func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
+	playAll(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.gateSilent = true
+		s.sleep(35 * time.Second)
+		s.cutOff()
+		s.sleep(3 * time.Second)
+		require.Len(r, s.nexts, 1, "the gate responds to other calls")
+		require.True(r, s.heartbeat().NoGate)
+		require.Len(r, s.runs, 1)
+		s.gateSilent = false
+		s.sleep(6 * time.Second)
+		require.Len(r, s.runs, 2)
+	})
+}
+
+// The response to the request may overtake the heartbeat that says that the worker leaves.
+func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
+	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
+	playAll(t, stage{running: left, next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(time.Second)
+		require.Len(r, s.closes, 1)
+		require.Empty(r, s.nexts)
+	})
+}
