@@ -283,6 +283,17 @@ func (c *Client) session(job string) *Session {
 	return nil
 }
 
+// subscribeCalled is called after each subscription of a session. The gate has one subscription for each client and
+// job. So the late call of a closed session may have moved it past pushes that the job's next session lacks.
+func (c *Client) subscribeCalled(s *Session) {
+	c.mu.Lock()
+	next := c.session(s.job)
+	c.mu.Unlock()
+	if next != nil && next != s {
+		next.subscribeAgain()
+	}
+}
+
 func (c *Client) closed(s *Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -32,6 +32,7 @@ type Session struct {
 	err           error // why there will be no result
 	refusal       error // of the gate, to the last call
 	closed        bool
+	overtaken     bool // a closed session of the job may have moved the gate's subscription since the last call
 	subscriptions []*Subscription
 }
 
@@ -170,6 +171,7 @@ func (s *Session) subscribeLoop() {
 		answer, err := call[protocol.Subscribed](c.ctx, c, protocol.MethodSubscribe,
 			&protocol.Subscribe{Job: s.job, After: after})
 		s.setRefusal(err)
+		c.subscribeCalled(s)
 		switch {
 		case err == nil:
 			err = s.confirmed(answer, after)
@@ -269,21 +271,32 @@ func (s *Session) hasMessageAfter(since core.Instant) bool {
 	return s.lastMessage > since
 }
 
+// subscribeAgain has the session repeat its subscription at once.
+func (s *Session) subscribeAgain() {
+	s.mu.Lock()
+	s.overtaken = true
+	s.mu.Unlock()
+	s.signal.Notify()
+}
+
+// position returns what the next subscription asks for.
 func (s *Session) position() (after uint64, ended, closed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.overtaken = false
 	return s.last, s.totals.Final != nil, s.closed
 }
 
-// awaitSilence returns when nothing was received from the gate for that long, or the session is closed.
+// awaitSilence returns when nothing was received from the gate for that long, or the session is closed or
+// overtaken.
 func (s *Session) awaitSilence(silence time.Duration) {
 	since := s.client.env.Now()
 	for s.client.ctx.Err() == nil {
 		s.mu.Lock()
-		lastMessage, closed := max(s.lastMessage, since), s.closed
+		lastMessage, over := max(s.lastMessage, since), s.closed || s.overtaken
 		s.mu.Unlock()
 		left := lastMessage.Add(silence).Sub(s.client.env.Now())
-		if closed || left <= 0 {
+		if over || left <= 0 {
 			return
 		}
 		_ = s.signal.Wait(s.client.ctx, left)

@@ -1,0 +1,31 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
+)
+
+// Otherwise the gate would send the new session nothing before push 8, until that subscribes again after a silence.
+func TestTheLastSubscriptionIsThatOfTheOpenSession(t *testing.T) {
+	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
+		(&stage{last: 7}).play(r, sim.Config{Stalls: sim.Quiet()}, idle, func(s *stage, env core.Env) {
+			silent, err := env.Listen("tcp", "c:9")
+			require.NoError(r, err)
+			c := s.another(env, silent.Addr()+",g:1")
+			closed := c.Attach("j", 7)
+			pause(env, time.Second)
+			closed.Close()
+			c.gates.Called(silent.Addr(), core.ErrElapsed) // another call has found the second gate
+			c.Attach("j", 0)
+			pause(env, c.config.CallTimeout-time.Second/2)
+			require.Equal(r, []uint64{0, 7, 0}, s.after)
+		})
+	})
+}
