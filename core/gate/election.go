@@ -89,7 +89,7 @@ func (e *election) renew() {
 	default:
 		e.until.Store(0)
 		if before := e.leader.Swap(&holder); before == nil || *before != holder {
-			e.env.Log().Info("another gate leads", "address", holder.Address)
+			e.logHolder(holder)
 		}
 	}
 	if err != nil {
@@ -98,6 +98,14 @@ func (e *election) renew() {
 	}
 	e.failure.Store(nil)
 	e.answered = sent
+}
+
+func (e *election) logHolder(holder ledger.Candidate) {
+	if holder.Address == e.self.Address {
+		e.env.Log().Info("no gate leads until the lease of this gate's earlier process has ended", "lease", e.length)
+		return
+	}
+	e.env.Log().Info("another gate leads", "address", holder.Address)
 }
 
 // followLease begins or ends the gate's term, as the lease says.
@@ -143,8 +151,12 @@ func (e *election) lead(t *term) {
 
 // standsBy returns the response of a gate that does not lead.
 func (e *election) standsBy() error {
-	if leader := e.leader.Load(); leader != nil {
+	switch leader := e.leader.Load(); {
+	case leader == nil:
+		return rpc.Errorf(rpc.StandBy, "no gate leads at the moment")
+	case leader.Address == e.self.Address:
+		return rpc.Errorf(rpc.StandBy, "no gate leads until the lease of its earlier process has ended")
+	default:
 		return rpc.Errorf(rpc.StandBy, "the gate at %s leads", leader.Address)
 	}
-	return rpc.Errorf(rpc.StandBy, "no gate leads at the moment")
 }

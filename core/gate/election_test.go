@@ -132,3 +132,20 @@ func TestAKeyIsInUseOnlyOnceTheLedgerHasItsJob(t *testing.T) {
 		})
 	})
 }
+
+// inherited is a ledger whose lease an earlier process at the gate's address has.
+type inherited struct{ leased }
+
+func (*inherited) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (ledger.Candidate, error) {
+	return ledger.Candidate{ID: c.ID + 1, Address: c.Address}, nil
+}
+
+func TestARestartedGateDoesNotNameItselfAsTheLeader(t *testing.T) {
+	kept := &inherited{}
+	change := func(c *Config) { kept.Ledger, c.Ledger = c.Ledger, kept }
+	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.sleep(time.Second)
+		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.program.StandsBy())
+		require.NoError(r, s.seen.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
+	})
+}
