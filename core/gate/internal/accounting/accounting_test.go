@@ -184,7 +184,7 @@ func TestAResultHasWhatWasLateLostAndInNoWindow(t *testing.T) {
 	b.CountJob(&r, []stats.Plan{{Datacenter: "dc", Workflow: "wf", Arrivals: 600}})
 	one, unexplained := stats.Counts{OK: 1}, stats.Causes{{Name: stats.NoCause, Count: 1}}
 	require.Equal(t, []protocol.LostStream{{
-		Stream: streamIn("dc"), Worker: "w", Last: 1, Applied: one, AtMost: 22,
+		Stream: streamIn("dc"), Worker: "w", Last: 1, Applied: one, AtMost: 19,
 		At: int64(now), Why: "dead", Next: "spare",
 	}}, r.Lost)
 	var short protocol.JobResult
@@ -240,4 +240,21 @@ func TestOnlyNewCountsOfAClosedAttemptChangeTheAccounting(t *testing.T) {
 	}
 	require.Equal(t, []bool{true, false, true, false}, changes)
 	require.Len(t, roletest.Facts[fact.RefusedCounted](&b.seen), 2)
+}
+
+// Each bound by time alone has a margin, which reaches into the part of the plan that the successor has run.
+func TestTheBoundsOfTwoLossesAddUpToTheBoundOfTheirShard(t *testing.T) {
+	b, stream := newRig(t), streamIn("dc")
+	for _, at := range []time.Duration{20 * time.Second, 45 * time.Second} {
+		_, _, err := b.Close(stream, source, start.Add(at), 0, "dead")
+		require.NoError(t, err)
+		stream.Attempt++
+		require.NoError(t, b.Open(stream, shard, start.Add(at), at))
+	}
+	last, rest := entry(1, 0), stats.Counts{OK: 150}
+	last.Stream, last.Delta, last.Cumulative, last.Position, last.Final = stream, rest, rest, 150, true
+	b.apply(start.Add(time.Minute), last)
+	var r protocol.JobResult
+	b.CountJob(&r, []stats.Plan{{Datacenter: "dc", Workflow: "wf", Arrivals: 600}})
+	require.Equal(t, []uint64{200, 250, 450}, []uint64{r.Lost[0].AtMost, r.Lost[1].AtMost, r.Books.Sum.Unknown})
 }

@@ -79,7 +79,8 @@ func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	r.Requests = inRequests(tallies)
 }
 
-// lost describes a lost attempt. It cannot have sent more than all attempts of its shard leave of the plan.
+// lost describes a lost attempt. It cannot have sent more than all attempts of its shard leave of the plan, nor the
+// part of the plan that belongs to its successor.
 func (a *Accounting) lost(x *stats.Account, shards []stats.Line) protocol.LostStream {
 	lost := protocol.LostStream{
 		Stream: x.Stream, Worker: x.Source.Worker, Last: x.Last, Applied: x.Applied,
@@ -90,6 +91,13 @@ func (a *Accounting) lost(x *stats.Account, shards []stats.Line) protocol.LostSt
 		if l.Datacenter == s.Datacenter && l.Workflow == s.Workflow && l.Shard == s.Shard {
 			lost.AtMost = min(lost.AtMost, l.Unknown)
 		}
+	}
+	next := x.Stream
+	next.Attempt++
+	if i, found := a.openings.search(next); found && !a.openings[i].plan.Closed {
+		o := a.openings.of(x.Stream)
+		own := o.reach(a.openings[i].from) - o.plan.Before(o.from)
+		lost.AtMost = min(lost.AtMost, own-min(own, x.Applied.Planned()))
 	}
 	if i, found := a.losses.search(x.Stream); found {
 		lost.At, lost.Why, lost.Next = int64(a.losses[i].at), a.losses[i].why, a.losses[i].next
