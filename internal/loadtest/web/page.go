@@ -73,6 +73,9 @@ func (p *Page) End(result *results.Document) {
 	close(p.ended)
 }
 
+// Ended returns a channel that End closes.
+func (p *Page) Ended() <-chan struct{} { return p.ended }
+
 // Seen records that somebody is about to look at the page.
 func (p *Page) Seen() {
 	p.mu.Lock()

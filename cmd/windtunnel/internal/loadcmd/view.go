@@ -171,7 +171,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, w watchConfig) (end e
 	defer v.export(c, s, recorder, w.Plan)()
 	if c.page != nil {
 		c.allowChanges(w.control)
-		c.page.Follow(w.step.on(criteria.StateOf(s, c.title, protocol.JobStatus{}, w.Plan, recorder)))
+		c.page.Follow(w.step.on(criteria.StateOf(s, c.title, protocol.JobStatus{}, time.Time{}, w.Plan, recorder)))
 	}
 	view.refusal = s.Refusal
 	stop := view.start(s.Silent)

@@ -114,13 +114,16 @@ type jobPages struct {
 type jobPage struct {
 	*web.Page
 	owner, team string
+	// loaded is closed when the page has the result, if the job had ended before the page was opened; otherwise nil.
+	loaded <-chan struct{}
 }
 
 // Bounds of the pages of a gate.
 const (
-	maxListed = 100         // jobs in the list: the newest
-	maxOpen   = 32          // pages of jobs, each with its own recording
-	maxUnseen = time.Minute // how long a job is followed that nobody looks at
+	maxListed = 100              // jobs in the list: the newest
+	maxOpen   = 32               // pages of jobs, each with its own recording
+	maxUnseen = time.Minute      // how long a job is followed that nobody looks at
+	maxLoad   = 10 * time.Second // how long a request waits for the result of a job that has ended
 )
 
 func newJobPages(c *remote.Process, g *gate.Gate, address core.Address) *jobPages {
@@ -158,6 +161,13 @@ func (p *jobPages) showJob(w http.ResponseWriter, r *http.Request, viewer string
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusNotFound)
 		return
+	}
+	if page.loaded != nil {
+		select {
+		case <-page.loaded:
+		case <-r.Context().Done():
+		case <-time.After(maxLoad):
+		}
 	}
 	http.StripPrefix("/jobs/"+id, page).ServeHTTP(w, r)
 }
@@ -242,31 +252,32 @@ func milliseconds(s *stats.Sketch, quantile float64) *float64 {
 
 // page returns the page of a job, and follows the job if nobody looked at it before. A job that the viewer may not
 // see is like one that does not exist.
-func (p *jobPages) page(id, viewer string) (*web.Page, error) {
+func (p *jobPages) page(id, viewer string) (jobPage, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if page, isOpen := p.open[id]; isOpen && p.gate.MaySee(viewer, page.owner, page.team) {
 		page.Seen() // under the lock: follow must not end it now
-		return page.Page, nil
+		return page, nil
 	}
 	job, known := p.gate.Job(id)
 	switch {
 	case !known && p.gate.StandsBy() != "":
-		return nil, fmt.Errorf("this gate stands by, and has no jobs: %s", p.gate.StandsBy())
+		return jobPage{}, fmt.Errorf("this gate stands by, and has no jobs: %s", p.gate.StandsBy())
 	case !known || !p.gate.MaySee(viewer, job.Owner, job.Team):
-		return nil, fmt.Errorf("this gate has no job %q", id)
+		return jobPage{}, fmt.Errorf("this gate has no job %q", id)
 	case len(p.open) == maxOpen:
-		return nil, fmt.Errorf("the pages of %d jobs are open, the most at once: close one and wait a minute", maxOpen)
+		return jobPage{}, fmt.Errorf(
+			"the pages of %d jobs are open, the most at once: close one and wait a minute", maxOpen)
 	}
 	return p.openPage(id, job)
 }
 
 // openPage begins to follow a job. Called under the lock. The gate may forget the job meanwhile: then the page says so.
-func (p *jobPages) openPage(id string, job gate.JobReport) (*web.Page, error) {
+func (p *jobPages) openPage(id string, job gate.JobReport) (jobPage, error) {
 	if p.client == nil {
 		gateClient, stop, err := p.console.StartClient(p.address, p.console.Logger(false), 0)
 		if err != nil {
-			return nil, errors.New("the job cannot be followed: " + err.Error())
+			return jobPage{}, errors.New("the job cannot be followed: " + err.Error())
 		}
 		p.client, p.stopClient = gateClient, stop
 	}
@@ -277,16 +288,38 @@ func (p *jobPages) openPage(id string, job gate.JobReport) (*web.Page, error) {
 	})
 	if err != nil {
 		session.Close()
-		return nil, err
+		return jobPage{}, err
 	}
-	page := web.NewPage(criteria.StateOf(session, job.Name, job.Status, nil, recorder))
-	p.open[id] = jobPage{page, job.Owner, job.Team}
-	go p.follow(id, job.Name, session, recorder, page)
+	started := time.Now().Add(-p.age(id, job.Status))
+	page := jobPage{
+		Page:  web.NewPage(criteria.StateOf(session, job.Name, job.Status, started, nil, recorder)),
+		owner: job.Owner, team: job.Team,
+	}
+	if job.Status.State.Terminal() {
+		page.loaded = page.Ended()
+	}
+	p.open[id] = page
+	go p.follow(id, session, recorder, page.Page, func(err error) {
+		page.End(p.result(job.Name, started, session, recorder, err))
+	})
 	return page, nil
 }
 
-// follow ends a page with its job, and stops following the job when nobody looks at it any more.
-func (p *jobPages) follow(id, name string, s *client.Session, recorder *series.Recorder, page *web.Page) {
+// age returns the time since a job was accepted. The elapsed time in its status stands still from its end on.
+func (p *jobPages) age(id string, status protocol.JobStatus) time.Duration {
+	if status.State.Terminal() {
+		for _, ended := range p.gate.EndedJobs() {
+			if ended.ID == id {
+				return ended.Age
+			}
+		}
+	}
+	return status.Elapsed
+}
+
+// follow calls end when the job has its result or will have none. It stops following the job when nobody looks at its
+// page any more.
+func (p *jobPages) follow(id string, s *client.Session, recorder *series.Recorder, page *web.Page, end func(error)) {
 	defer s.Close()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -305,10 +338,10 @@ func (p *jobPages) follow(id, name string, s *client.Session, recorder *series.R
 			return
 		case err := <-failed: // there will be no result
 			failed, ended = nil, nil
-			p.end(name, s, recorder, page, err)
+			end(err)
 		case <-ended:
 			failed, ended = nil, nil
-			p.end(name, s, recorder, page, nil)
+			end(nil)
 		case <-ticker.C:
 			if p.forgetUnseen(id, s, page) {
 				return
@@ -317,18 +350,19 @@ func (p *jobPages) follow(id, name string, s *client.Session, recorder *series.R
 	}
 }
 
-// end shows a job's result, or what is known of it and why there will be no result.
-func (p *jobPages) end(name string, s *client.Session, recorder *series.Recorder, page *web.Page, err error) {
+// result returns a job's result, or what is known of it and why there will be no result.
+func (p *jobPages) result(
+	name string, started time.Time, s *client.Session, recorder *series.Recorder, err error,
+) *results.Document {
 	result := s.ResultSoFar()
 	result.Name = name
 	if err != nil {
 		result.Message = remote.GateFailure(p.address, err).Error()
 	}
 	end := outcome.Ending{
-		Result: &result, Status: s.Books().Status, Course: recorder, Windtunnel: version.String(),
-		Started: time.Now().Add(-result.Elapsed),
+		Result: &result, Status: s.Books().Status, Course: recorder, Windtunnel: version.String(), Started: started,
 	}
-	page.End(end.Document())
+	return end.Document()
 }
 
 // forgetUnseen forgets a page that nobody has looked at for a while. Who asks for the job from now on gets a new page:

@@ -64,7 +64,7 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "checkout") })
 	mux.Handle("/metrics", access(teams.Logins).forOperators(metrics))
 	live := web.Result(func() *results.Document { return &results.Document{Job: "j1", Name: "checkout"} })
-	pages.open["j1"] = jobPage{web.NewPage(live), "tom", "shop"}
+	pages.open["j1"] = jobPage{Page: web.NewPage(live), owner: "tom", team: "shop"}
 
 	for path, want := range map[string]string{
 		"/results": "ann root", "/results/j1": "ann root", "/jobs/j1": "ann root", "/metrics": "root", "/": "",
