@@ -19,8 +19,8 @@ var (
 	// ErrNotFinished means that the gate does not know a job whose end was not received: the gate was restarted,
 	// and there is no ledger. If the error also matches rpc.NotFound, the job may never have existed.
 	ErrNotFinished = errors.New("the gate no longer knows the job")
-	// ErrGateGone means that the gate did not respond for Config.GateTimeout. The error also wraps that of the last
-	// call.
+	// ErrGateGone means that the gate did not respond for Config.GateTimeout. The error also wraps the error of the
+	// last call.
 	ErrGateGone = errors.New("no response from the gate")
 	// ErrStopped means that the client was shut down before the job's end was received.
 	ErrStopped = errors.New("the client was stopped")
@@ -93,7 +93,7 @@ func (c *Client) Run() error {
 }
 
 // Submit submits a job, and retries under the same key until it is known whether the gate has accepted it. The
-// error is the gate's refusal (rpc.Invalid, rpc.Conflict, rpc.NotFound), or that of the last try when
+// error is the gate's refusal (rpc.Invalid, rpc.Conflict, rpc.NotFound), or the error of the last try when
 // Config.SubmitTries is reached or ctx ends.
 func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) (protocol.Submitted, error) {
 	var submitted protocol.Submitted
@@ -183,7 +183,7 @@ func (c *Client) KeptFile(ctx context.Context, job string) (file []byte, err err
 }
 
 // Cancel asks the gate to cancel a job, and retries until it is known whether the gate will. It is idempotent. The
-// error is the gate's refusal (rpc.NotFound, rpc.Invalid), or that of the last try when Config.SubmitTries is
+// error is the gate's refusal (rpc.NotFound, rpc.Invalid), or the error of the last try when Config.SubmitTries is
 // reached or ctx ends: then it is not known whether the job will be cancelled.
 func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cancelling, error) {
 	var answer protocol.Cancelling
@@ -203,7 +203,7 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 
 // Change asks the gate to change the load of a running job, and retries like Cancel; it is made at most once. Without a
 // Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted;
-// rpc.UnknownMethod from a gate of an earlier version), or that of the last try.
+// rpc.UnknownMethod from a gate of an earlier version), or the error of the last try.
 func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.Changed, error) {
 	var answer protocol.Changed
 	if change.Key == 0 {

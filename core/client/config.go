@@ -10,7 +10,7 @@ import (
 // Config is a client's configuration. Start from DefaultConfig; New refuses a value out of its bounds.
 type Config struct {
 	Listen string       // "host:port"; port 0 for any
-	Gate   core.Address // the gate's "host:port"; those of several, of which one leads, with commas between them
+	Gate   core.Address // the gate's "host:port"; or the addresses of several gates, separated by commas
 
 	// CancelUnattended has the gate cancel a submitted job when no client has followed it for this long: 0 for
 	// never, or 2*Silence + CallTimeout to 24 h. Any client that follows the job counts.
@@ -24,8 +24,8 @@ type Config struct {
 	// ErrGateGone: 1 s to 24 h; 0: it never does.
 	GateTimeout time.Duration
 	Queue       int // window pushes waiting for one subscription's callback: 2 to 65,536
-	// Windows is how many windows of a job have their counts kept: 64 to 1,000,000. With fewer than twice those of
-	// the job's maximum age, late revisions of the oldest do not count.
+	// Windows is how many windows of a job have their counts kept: 64 to 1,000,000. With fewer than twice the
+	// windows of the job's maximum age, late revisions of the oldest do not count.
 	Windows int
 	// StopWithin is how long a client that is shut down waits for callbacks to receive the queued pushes: 0
 	// (not at all) to 10 min.

@@ -40,7 +40,7 @@ type Session struct {
 func (s *Session) Job() string { return s.job }
 
 // Wait returns the newest revision of the job's result once there is one. The error is why ctx ended, ErrNotFinished,
-// ErrGateGone, ErrStopped or the gate's refusal; with one of the last four the result is that of ResultSoFar.
+// ErrGateGone, ErrStopped or the gate's refusal; with one of the last four the result comes from ResultSoFar.
 func (s *Session) Wait(ctx context.Context) (protocol.JobResult, error) {
 	if err := s.ended.Wait(ctx, core.Forever); err != nil {
 		return protocol.JobResult{}, err

@@ -117,7 +117,7 @@ func (t *term) admitManager(
 }
 
 // requireAdoption records that a datacenter has a new manager, which knows no jobs. It returns the jobs that the
-// manager must adopt first: those that have not ended, or whose result still lacks that of the datacenter. again means
+// manager must adopt first: the jobs that have not ended, or that still lack the datacenter's result. again means
 // that the same manager has registered again. Called under the lock.
 func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
 	for _, d := range t.order {
@@ -178,8 +178,8 @@ func (t *term) recordMessage(datacenter string, boot uint64, level backpressure.
 	return x
 }
 
-// inboundLevel returns the level of the gate's own queues, for its managers: that of the fullest queue, or of the
-// memory that all queues share. Called under the lock.
+// inboundLevel returns the level of the gate's own queues, for its managers: the level of the fullest queue, or of
+// the memory that all queues share. Called under the lock.
 func (t *term) inboundLevel() backpressure.Level {
 	fill := t.budgets.entries.fill()
 	for _, d := range t.order {

@@ -129,7 +129,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 // provided.
 func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.AdoptedAttempt) *attempt {
 	shard.Worker, shard.Incarnation = given.Attempt.Worker, given.Attempt.Incarnation
-	if given.Cores > 0 || given.Attempt.Attempt > 1 { // A successor may have none, and share those of other load.
+	if given.Cores > 0 || given.Attempt.Attempt > 1 { // A successor may have none, and share cores in use.
 		shard.Cores = given.Cores
 	}
 	a := &attempt{share: s, shard: shard, origin: adopted, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}

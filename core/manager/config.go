@@ -13,7 +13,7 @@ import (
 type Config struct {
 	Datacenter string       // the datacenter that it manages
 	Listen     string       // "host:port" that workers dial
-	Gate       core.Address // the gate's "host:port"; those of several, of which one leads, with commas between them
+	Gate       core.Address // the gate's "host:port"; or the addresses of several gates, separated by commas
 	// Place names the machine and the address of the manager, up to 512 bytes. Of several managers of a datacenter one
 	// leads, and the others stand by until it leaves or is lost; but a new process in the leader's place replaces it at
 	// once. Empty: the address on which it listens.

@@ -36,8 +36,8 @@ type Manager struct {
 
 	wake     core.Signal
 	commands *role.Commands
-	// registrations and heartbeats hold those of workers. They wait apart from the commands, or those of many workers
-	// would leave no room for dispatches.
+	// registrations and heartbeats hold the calls of workers. They wait apart from the commands, or the calls of many
+	// workers would leave no room for dispatches.
 	registrations, heartbeats *role.Commands
 	relays                    *core.Mailbox[outgoing] // to the relay task, which has its own signal
 	wakeGate                  core.Signal             // wakes the gate task, for example when the level has changed

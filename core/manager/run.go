@@ -37,7 +37,7 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	})
 }
 
-// request returns the request to run the attempt from now on. After its end, or that of its job, it has no time left:
+// request returns the request to run the attempt from now on. Once it or its job has ended, it has no time left:
 // its worker responds with how the attempt ended, and sends nothing.
 func (a *attempt) request(now core.Instant) *protocol.Run {
 	r := &protocol.Run{

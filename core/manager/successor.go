@@ -80,7 +80,7 @@ func (m *Manager) untilSuccessor(now core.Instant) time.Duration {
 // openSuccessor allocates cores for the successor of a closed attempt, and asks the gate to open it.
 func (m *Manager) openSuccessor(a *attempt, x *member) {
 	shard := a.share.split.Shards[a.stream.Shard]
-	shard.Cores = min(max(shard.Cores, 1), x.free()) // none: it shares those of the load that runs there
+	shard.Cores = min(max(shard.Cores, 1), x.free()) // none: it shares the cores of the load that runs there
 	shard.Worker, shard.Incarnation = x.name, x.incarnation
 	next := m.allocateCores(a.share, shard, a.stream.Attempt+1, allocatedHere)
 	next.provided = a.provided

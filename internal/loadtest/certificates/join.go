@@ -119,7 +119,7 @@ func (a *Authority) permit(r request) (peer core.Peer, key *ecdsa.PublicKey, err
 	return peer, key, checkName(peer.Name)
 }
 
-// permitRenewal returns who may renew a certificate. It stays that of the same peer.
+// permitRenewal returns who may renew a certificate. The new certificate is for the same peer.
 func (a *Authority) permitRenewal(r request) (peer core.Peer, err error) {
 	present, err := x509.ParseCertificate(r.Certificate)
 	if err != nil {

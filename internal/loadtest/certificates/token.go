@@ -24,7 +24,7 @@ type Token struct {
 // claims are the readable part of a token.
 type claims struct {
 	Role      string    `json:"role"`
-	Name      string    `json:"name,omitempty"` // of the certificate; empty: that of the node
+	Name      string    `json:"name,omitempty"` // of the certificate; empty: the node's name
 	Until     time.Time `json:"until"`
 	Authority []byte    `json:"authority"` // SHA-256 of its certificate, by which a node recognizes the cluster
 }
@@ -36,7 +36,7 @@ const tokenPrefix = "windtunnel-token-"
 const MaxTokenLife = 5 * 365 * 24 * time.Hour
 
 // NewToken returns the text of a token. Each client needs a name of its own, because jobs belong to names. Without a
-// name, the certificate has that of the node.
+// name, the certificate has the node's name.
 func (a *Authority) NewToken(role, name string, valid time.Duration) (string, error) {
 	if err := CheckToken(role, name, valid); err != nil {
 		return "", err

@@ -71,7 +71,7 @@ func (f CertificateFlags) Member(ctx context.Context, config certificates.Config
 	return m, nil
 }
 
-// Use makes the connections of this process those of a member, if there is one, and renews its certificate.
+// Use secures the connections of this process with a member's certificate, if there is a member, and renews it.
 func (c *Process) Use(m *certificates.Member) {
 	if m != nil {
 		c.Member, c.TLS = m, m.TLS()

@@ -56,7 +56,7 @@ func CountWorkflow(r *protocol.WorkflowResult, tallies []stats.Total) {
 	r.Causes = r.Causes.Explain(r.Totals)
 }
 
-// CountJob adds the accounting to a job's result and to those of its workflows. plans are what its shards were to do.
+// CountJob adds the accounting to a job's result and its workflows' results. plans are what its shards were to do.
 func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	summary, tallies := a.collector.Books(), a.Tallies()
 	r.Books, r.Lateness = stats.Reconcile(&summary, plans), summary.Lateness
