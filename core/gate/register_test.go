@@ -24,6 +24,7 @@ func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
 		require.NoError(r, rpc.Notify(s.env.Context(), crashed, gateAt, core.Critical, protocol.MethodManagerRegister,
 			&protocol.ManagerHello{Datacenter: "dc", Boot: 6}))
 		s.sleep(time.Minute)
-		require.NoError(r, s.send(protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}))
+		beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}
+		require.NoError(r, s.send(protocol.MethodManagerHeartbeat, beat))
 	})
 }

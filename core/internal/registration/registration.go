@@ -1,4 +1,3 @@
-// Package registration has what gates, managers and workers agree on about registrations, besides their messages.
 package registration
 
 import (
@@ -18,10 +17,6 @@ const NoGate = rpc.NotFound
 const methodPing = "node.ping"
 
 // Pinger checks that the senders of registrations are still alive.
-//
-// A registration may arrive after its sender has crashed, and after the successor of the sender has registered. Neither
-// the order of arrival nor the clocks of two machines show which process is the newer one. But a process that responds
-// after its rival has registered is not the crashed predecessor of that rival.
 type Pinger struct {
 	Env     core.Env
 	Node    *rpc.Node // its bound on calls in flight also bounds the pings
@@ -37,7 +32,7 @@ func (p Pinger) IfAlive(ctx context.Context, r rpc.Responder, admit func()) {
 		cancel()
 		var refusal *rpc.RemoteError
 		if err != nil && !errors.As(err, &refusal) {
-			r.Fail(rpc.Errorf(rpc.Busy, "another process has registered before, and this one has not responded to a ping"))
+			r.Fail(rpc.Errorf(rpc.Busy, "it would replace another process, and has not responded to a ping"))
 			return
 		}
 		admit()

@@ -53,9 +53,8 @@ func TestNodesJoinAlthoughTheirFirstPeerHangs(t *testing.T) {
 				require.NoError(t, err)
 				ctx, cancel := context.WithTimeout(t.Context(), 6*joinTimeout)
 				defer cancel()
-				m, err := Join(ctx, Config{
-					Role: role, Name: role, Now: c.Now, Log: log, Via: []string{hung(t, via), string(node(t, via).Addr())},
-				}, token)
+				nodes := []string{hung(t, via), string(node(t, via).Addr())}
+				m, err := Join(ctx, Config{Role: role, Name: role, Now: c.Now, Log: log, Via: nodes}, token)
 				require.NoError(t, err)
 				return m
 			}

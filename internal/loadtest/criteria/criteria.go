@@ -174,7 +174,8 @@ func StateOf(
 		}
 		result.Name = name
 		now := outcome.Ending{
-			Result: &result, Status: status, Started: started, Course: recorder, Windtunnel: version.String(), Plan: plan,
+			Result: &result, Status: status, Started: started, Course: recorder, Windtunnel: version.String(),
+			Plan: plan,
 		}
 		if started.IsZero() {
 			now.Started = time.Now().Add(-status.Elapsed)
