@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +17,8 @@ const bodyInterval = 100 * time.Millisecond
 //
 // A body must not wait for a deferred call of a task that was alive when its World's run ended: these calls run
 // after the body has returned, so it would wait forever. Nobody can see what a channel or lock waits for. So if
-// the body waits for as long as a step may last, the Worlds are closed early, which runs the calls. If the body
-// then continues, that was what it waited for, and the run fails.
+// the body waits for as long as a step may last, and none of its own goroutines is at work, the Worlds are closed
+// early, which runs the calls. If the body then continues, that was what it waited for, and the run fails.
 func (r *Run) awaitBody(done <-chan struct{}) {
 	timer := time.NewTimer(bodyInterval)
 	defer timer.Stop()
@@ -36,8 +37,8 @@ func (r *Run) awaitBody(done <-chan struct{}) {
 				since = now
 			case now.Sub(since) >= limit:
 				since = now
-				state, stack := r.bodyState()
-				if waitsForOther(state) && !strings.Contains(stack, "porcupine.") {
+				state, stack, descendants := r.bodyState()
+				if waitsForOther(state) && !slices.ContainsFunc(descendants, isAtWork) {
 					r.unblockBody(done, limit, stack)
 					return
 				}
@@ -60,9 +61,9 @@ func (r *Run) worldsReturned() (limit time.Duration, returned bool) {
 	return limit, len(r.worlds) > 0
 }
 
-// bodyState returns what the body's goroutine does, and where.
-func (r *Run) bodyState() (state, stack string) {
-	return goroutines.Find(fmt.Sprintf("check.(*Run).call(%p", r))
+// bodyState returns what the body's goroutine does and where, and what the goroutines do that it has started.
+func (r *Run) bodyState() (state, stack string, descendants []string) {
+	return goroutines.Family(fmt.Sprintf("check.(*Run).call(%p", r))
 }
 
 // waitsForOther reports whether a goroutine in this state can only be continued by another one.
@@ -75,11 +76,18 @@ func waitsForOther(state string) bool {
 	return false
 }
 
+// isAtWork reports whether a goroutine in this state continues by itself. A suspended task is a "coroutine". A
+// goroutine in "semacquire" waits for the runtime, as at the start of a garbage collection.
+func isAtWork(state string) bool {
+	isIdle := waitsForOther(state) || strings.HasPrefix(state, "coroutine") || strings.HasPrefix(state, "IO wait")
+	return !isIdle || strings.HasPrefix(state, "semacquire")
+}
+
 // unblockBody runs the deferred calls of all tasks, and fails the run if that lets the body continue.
 func (r *Run) unblockBody(done <-chan struct{}, limit time.Duration, stack string) {
 	_ = r.close() // the run has failed already
 	// On a busy machine, a body that can continue may not get its turn within the limit.
-	if state, _ := r.bodyState(); waitsForOther(state) {
+	if state, _, _ := r.bodyState(); waitsForOther(state) {
 		select {
 		case <-done:
 		case <-time.After(max(limit, bodyInterval)):

@@ -2,6 +2,9 @@ package check_test
 
 import (
 	"context"
+	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -167,4 +170,25 @@ func TestBodyMayWaitForItsOwnGoroutines(t *testing.T) {
 	})
 	require.NotNil(t, o.Failure)
 	assert.Contains(t, o.Failure.Message, "wrong result")
+}
+
+func TestTasksAreKeptWhileAGoroutineOfTheBodyComputes(t *testing.T) {
+	var unwound atomic.Bool
+	o := run(func(r *check.Run) {
+		w := r.World(sim.Config{StepLimit: time.Millisecond})
+		w.AddNode("db", func(env core.Env) {
+			defer unwound.Store(true)
+			_ = env.Sleep(env.Context(), core.Forever)
+		})
+		w.Workload(w.AddNode("n1", nil), "work", func(env core.Env) { _ = env.Sleep(env.Context(), time.Second) })
+		w.Run()
+		var computing sync.WaitGroup
+		computing.Go(func() {
+			for begun := time.Now(); !unwound.Load() && time.Since(begun) < 400*time.Millisecond; {
+				runtime.Gosched()
+			}
+		})
+		computing.Wait()
+	})
+	assert.Nil(t, o.Failure)
 }

@@ -17,17 +17,43 @@ import (
 // Find returns what the goroutine with the given frame waits for, as reported by the runtime ("chan receive"),
 // and its stack. Both are empty if there is none.
 func Find(frame string) (state, stack string) {
+	state, stack, _ = Family(frame)
+	return state, stack
+}
+
+// Family is like Find. It also returns the states, at the same moment, of the goroutines that this goroutine has
+// started, directly or through goroutines that still exist.
+func Family(frame string) (state, stack string, descendants []string) {
+	var family []goroutine
+	children := map[string][]goroutine{}
 	for record := range strings.SplitSeq(allStacks(), "\n\n") {
-		if !strings.Contains(record, frame) {
-			continue
+		g := parse(record)
+		children[g.parent] = append(children[g.parent], g)
+		if family == nil && strings.Contains(record, frame) {
+			family, state, stack = []goroutine{g}, g.state, g.stack
 		}
-		header, calls, _ := strings.Cut(record, "\n")
-		_, state, _ = strings.Cut(header, "[")
-		state, _, _ = strings.Cut(state, "]")
-		state, _, _ = strings.Cut(state, ",") // how long it has waited
-		return state, calls
 	}
-	return "", ""
+	for i := 0; i < len(family); i++ {
+		for _, child := range children[family[i].id] {
+			family, descendants = append(family, child), append(descendants, child.state)
+		}
+	}
+	return state, stack, descendants
+}
+
+// goroutine is one record of runtime.Stack.
+type goroutine struct{ id, parent, state, stack string }
+
+func parse(record string) (g goroutine) {
+	header, stack, _ := strings.Cut(record, "\n")
+	g.id, _, _ = strings.Cut(strings.TrimPrefix(header, "goroutine "), " ")
+	_, g.state, _ = strings.Cut(header, "[")
+	g.state, _, _ = strings.Cut(g.state, "]")
+	g.state, _, _ = strings.Cut(g.state, ",") // how long it has waited
+	_, g.parent, _ = strings.Cut(stack, " in goroutine ")
+	g.parent, _, _ = strings.Cut(g.parent, "\n")
+	g.stack = stack
+	return g
 }
 
 // allStacks returns the stacks of all goroutines as text, up to 64 MB.
