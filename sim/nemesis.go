@@ -30,7 +30,8 @@ type enabledKind struct {
 
 // Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults
 // are drawn now, and FaultSummary lists them; the beginning and the end of each episode are events of the
-// trace. If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
+// trace. If a field of faults is out of bounds, or selects a kind that can affect no node, Inject returns an error
+// that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {
 	n := &nemesis{world: w, faults: faults.withDefaults()}
 	for _, node := range w.nodes {

@@ -12,7 +12,7 @@ func (n *nemesis) chooseTarget(e *episode) bool {
 	if !named && !row.namedOnly {
 		allowed = n.nodes
 	}
-	if len(allowed) == 0 || row.onNode == nil && e.kind != FaultCore && len(n.nodes) < 2 {
+	if len(allowed) == 0 || e.kind.affectsLinks() && len(n.nodes) < 2 {
 		return false
 	}
 	return row.chooseTarget(n, e, allowed)

@@ -214,7 +214,7 @@ func TestOnlyNamedNodesCrash(t *testing.T) {
 		}
 	}
 	for _, kind := range []FaultKind{FaultCrash, FaultStop} {
-		w := chatter(choice.NewSeeded(1), Faults{Kinds: []FaultKind{kind}, NoSwarm: true})
+		w := chatter(choice.NewSeeded(1), Faults{NoSwarm: true})
 		mustRun(t, w)
 		require.Zero(t, w.FaultCounts()[kind].Injected)
 	}
@@ -333,4 +333,19 @@ func TestFaultsOutOfBoundsAreRefused(t *testing.T) {
 		w.AddNode("a", asleep)
 		require.ErrorContains(t, w.Inject(faults), text)
 	}
+}
+
+func TestFaultsThatCanAffectNoNodeAreRefused(t *testing.T) {
+	w := NewWorld(Config{})
+	require.ErrorContains(t, w.Inject(Faults{}), "the World has no node that they could affect")
+	w.AddNode("a", asleep)
+	require.ErrorContains(t, w.Inject(Faults{Kinds: []FaultKind{FaultCut}}), "needs two nodes, but there is only a")
+	w.AddNode("b", asleep)
+	kinds := []FaultKind{FaultCut, FaultCrash}
+	require.EqualError(t, w.Inject(Faults{Kinds: kinds}),
+		"sim: faults: Kinds has crash, which can affect no node: name some of a, b in Nodes[crash]")
+	require.Equal(t, "no faults\n", w.FaultSummary())
+
+	require.NoError(t, w.Inject(Faults{Kinds: kinds, Nodes: map[FaultKind][]string{FaultCrash: nil}}))
+	require.NoError(t, w.Inject(Faults{Kinds: EveryFault()}))
 }
