@@ -15,7 +15,7 @@ type NetworkConfig struct {
 	DialTimeout  time.Duration // after which an unanswered dial fails; 0 means 3 s
 	KeepAlive    time.Duration // after which a connection with a silent peer is given up; 0 means 5 s
 	// Describe describes a message in a few words ("pressure REJECT"), for traces that are kept; nil means by
-	// its size. It must not retain or modify the body.
+	// its call if the nodes use package rpc, or else by its size. It must not retain or modify the body.
 	Describe func(core.Message) string
 }
 

@@ -63,6 +63,13 @@ func (p *packet) describe() string {
 	return eventtext.Message(p.link.key.From, p.link.key.To, p.describeContent())
 }
 
+// DescribeMessages sets NetworkConfig.Describe, unless it is set. Package rpc calls it.
+func (e *env) DescribeMessages(describe func(core.Message) string) {
+	if config := &e.world.net.config; config.Describe == nil {
+		config.Describe = describe
+	}
+}
+
 // describeContent describes the packet's content, without its destination.
 func (p *packet) describeContent() string {
 	if describe := p.net.config.Describe; describe != nil {

@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -18,7 +19,7 @@ func (w *World) Sites() []trace.Site {
 // recordsSites reports whether a task is running whose actions are recorded.
 func (w *World) recordsSites() bool { return w.sites != nil && w.current != nil }
 
-// siteFrames bounds the stack of a site. Up to half of the frames are those of the World and of package rpc.
+// siteFrames bounds the stack of a site. Up to half of the frames belong to the World and to package rpc.
 const siteFrames = 20
 
 // sites records the lines of code for the report of a failure.
@@ -28,10 +29,31 @@ type sites struct {
 	stacks  map[[siteFrames]uintptr][]uintptr
 	// nextStack replaces the stack of the next wait: a task that is delayed at its start has no line of its own.
 	nextStack []uintptr
+
+	declared map[taskName][]uintptr // the stacks of the calls of DeclareTask
+	starts   map[*task][]int        // the indexes in all of the start of each declared task that has reached no line yet
+}
+
+// taskName identifies the tasks of one name in one incarnation of a node.
+type taskName struct {
+	env  *env
+	name string
+}
+
+// DeclareTask says that the calling line provides the code of the tasks with this name. Package rpc calls it when a
+// handler is registered. A report shows the start of such a task at the handler, not at the loop that receives requests.
+func (e *env) DeclareTask(name string) {
+	if s := e.world.sites; s != nil {
+		pcs := make([]uintptr, siteFrames)
+		s.declared[taskName{e, name}] = pcs[:runtime.Callers(2, pcs)]
+	}
 }
 
 func newSites() *sites {
-	return &sites{waiting: map[*task]int{}, stacks: map[[siteFrames]uintptr][]uintptr{}}
+	return &sites{
+		waiting: map[*task]int{}, stacks: map[[siteFrames]uintptr][]uintptr{},
+		declared: map[taskName][]uintptr{}, starts: map[*task][]int{},
+	}
 }
 
 // add records the caller's place. Equal stacks share their memory.
@@ -43,6 +65,17 @@ func (s *sites) add(t *task, fact string) {
 	}
 	w := t.env.world
 	s.all = append(s.all, trace.Site{Lane: t.lane.Name(), Step: w.step, At: w.now, Stack: s.stacks[pcs], Fact: fact})
+	if starts := s.starts[t]; starts != nil && len(frames.UnderTest(s.stacks[pcs], 1)) > 0 {
+		s.place(starts, slices.Concat(s.stacks[pcs], s.declared[taskName{t.env, t.name}]))
+		delete(s.starts, t)
+	}
+}
+
+// place replaces the stacks of some sites.
+func (s *sites) place(indexes []int, stack []uintptr) {
+	for _, i := range indexes {
+		s.all[i].Stack = stack
+	}
 }
 
 // park records that the running task begins to wait.
@@ -51,16 +84,25 @@ func (s *sites) park(t *task) {
 	s.add(t, "")
 	if s.nextStack != nil {
 		s.all[len(s.all)-1].Stack, s.nextStack = s.nextStack, nil
+		if starts := s.starts[t]; starts != nil {
+			s.starts[t] = append(starts, len(s.all)-1)
+		}
 	}
 }
 
-// start records that a new task waits for its first step, at the line of the task that has started it, if any.
+// start records that a new task waits for its first step, at the line of the task that has started it, if any. A
+// declared task starts at its declaration, until add finds the first line of its own.
 func (s *sites) start(t *task) {
 	s.park(t)
-	if starter := t.env.world.current; starter != nil {
-		s.add(starter, "starts "+t.lane.Name())
-	} else {
+	starter := t.env.world.current
+	if starter == nil {
 		s.all[len(s.all)-1].Stack = nil
+		return
+	}
+	s.add(starter, "starts "+t.lane.Name())
+	if declaration := s.declared[taskName{t.env, t.name}]; declaration != nil {
+		s.starts[t] = []int{len(s.all) - 2, len(s.all) - 1}
+		s.place(s.starts[t], declaration)
 	}
 }
 

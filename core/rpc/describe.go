@@ -1,31 +1,59 @@
 package rpc
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// reporter is an Env that writes reports about its runs, as the simulator does. Its methods affect only their text.
+type reporter interface {
+	// DescribeMessages offers a function that describes the messages of all nodes.
+	DescribeMessages(describe func(core.Message) string)
+	// DeclareTask says that the calling line provides the code of the node's tasks with this name.
+	DeclareTask(name string)
+}
+
 // Describe returns a short description of a Node's message ("request job.submit #3f2a, NORMAL, 61 bytes") for
 // traces and logs. #3f2a is the shortened number of the call; its reply has the same one. For bytes that no Node
-// sends, it returns only their class and number.
-func Describe(m core.Message) string {
+// sends, it returns only their class and number. A simulated World describes calls without being told to.
+func Describe(m core.Message) string { return new(describer).describe(m) }
+
+// describer describes messages in the order in which they are sent, and so can name the method of a response.
+type describer struct {
+	methods map[uint64]string // of recent requests, by id
+}
+
+// maxDescribed bounds describer.methods.
+const maxDescribed = 1 << 16
+
+func (d *describer) describe(m core.Message) string {
 	size := fmt.Sprintf("%v, %d bytes", m.Class, len(m.Body))
 	var f frame
 	if err := wire.Unmarshal(m.Body, &f); err != nil || f.malformed() {
 		return size
 	}
+	if f.kind == request {
+		if d.methods == nil || len(d.methods) == maxDescribed {
+			d.methods = map[uint64]string{}
+		}
+		d.methods[f.id] = string(f.methodBytes)
+	}
 	call := fmt.Sprintf("#%04x", f.id>>slotBits&0xffff)
+	if method, known := d.methods[f.id]; known {
+		call = method + " " + call
+	}
 	switch f.kind {
 	case request:
-		return fmt.Sprintf("request %s %s, %s", f.methodBytes, call, size)
+		return "request " + call + ", " + size
 	case notification:
 		return fmt.Sprintf("notification %s, %s", f.methodBytes, size)
 	case reply:
 		return "reply " + call + ", " + size
 	case refusal:
-		return fmt.Sprintf("refusal %s %q, %s", call, f.detail, size)
+		return fmt.Sprintf("refusal %s %q, %s", call, cmp.Or(f.detail, f.code.Error()), size)
 	default:
 		return "cancellation " + call + ", " + size
 	}

@@ -15,8 +15,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+type Name struct{ Text string }
+
+func (m *Name) Fields(c *wire.Coder) { c.String(1, &m.Text) }
+
+type Greeting struct{ Text string }
+
+func (m *Greeting) Fields(c *wire.Coder) { c.String(1, &m.Text) }
+
 func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
-	world := sim.NewWorld(sim.Config{Keep: trace.All, Network: sim.NetworkConfig{Describe: rpc.Describe}})
+	world := sim.NewWorld(sim.Config{Keep: trace.All})
 	world.AddNode("b", func(env core.Env) {
 		serve(env, rpc.Config{}, func(n *rpc.Node) {
 			rpc.Handle(n, "greet", func(_ context.Context, _ core.Address, in *Name) (*Greeting, error) {
@@ -44,9 +52,9 @@ func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
 	require.Len(t, sent, 4)
 	call := sent[0][strings.IndexByte(sent[0], '#'):][:5]
 	assert.Regexp(t, `^a → b request greet #[0-9a-f]{4}, NORMAL, \d+ bytes$`, sent[0])
-	assert.Regexp(t, `^b → a reply `+call+`, NORMAL, \d+ bytes$`, sent[1])
+	assert.Regexp(t, `^b → a reply greet `+call+`, NORMAL, \d+ bytes$`, sent[1])
 	assert.NotContains(t, sent[2], call, "another call has another number")
-	assert.Regexp(t, `^b → a refusal #[0-9a-f]{4} "no name", NORMAL, \d+ bytes$`, sent[3])
+	assert.Regexp(t, `^b → a refusal greet #[0-9a-f]{4} "no name", NORMAL, \d+ bytes$`, sent[3])
 }
 
 func TestBytesOfAnotherProtocolAreOnlyCounted(t *testing.T) {

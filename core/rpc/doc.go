@@ -1,9 +1,14 @@
 // Package rpc implements remote procedure calls over a core.Endpoint.
 //
-//	node, err := rpc.New(env, endpoint, rpc.Config{})
-//	rpc.Handle(node, "greet", greet) // func(ctx, from, *Name) (*Greeting, error)
-//	env.Go("rpc", func() { err := node.Serve(env.Context()) ... })
-//	out, err := rpc.Call[Greeting](ctx, node, peer, core.Normal, "greet", &Name{"Ada"})
+//	const greet rpc.Method[Name, Greeting] = "greet"
+//
+//	node, err := rpc.Start(env, ":7000", rpc.Config{}, func(node *rpc.Node) {
+//		greet.Handle(node, handler) // func(ctx, from, Name) (Greeting, error)
+//	})
+//	greeting, err := greet.Call(ctx, node, peer, Name{"Ada"})
+//
+// [Start] and [Method] serve most programs. [New], [Handle], [Call] and [Notify] also offer other endpoints, classes
+// and notifications, for messages that implement wire.Message.
 //
 // The terms:
 //

@@ -7,37 +7,19 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-type Name struct{ Text string }
+const greet rpc.Method[string, string] = "greet"
 
-func (m *Name) Fields(c *wire.Coder) { c.String(1, &m.Text) }
-
-type Greeting struct{ Text string }
-
-func (m *Greeting) Fields(c *wire.Coder) { c.String(1, &m.Text) }
-
-// boot starts a node, real or simulated, that answers a name with a greeting.
-func boot(env core.Env) *rpc.Node {
-	endpoint, err := env.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		panic(err)
-	}
-	node, err := rpc.New(env, endpoint, rpc.Config{})
-	if err != nil {
-		panic(err)
-	}
-	greet := func(_ context.Context, from core.Address, in *Name) (*Greeting, error) {
-		if in.Text == "" {
-			return nil, rpc.Errorf(rpc.Invalid, "%s sent no name", from)
+// greetings registers the handlers of a node, real or simulated, that responds to a name with a greeting.
+func greetings(node *rpc.Node) {
+	greet.Handle(node, func(_ context.Context, from core.Address, name string) (string, error) {
+		if name == "" {
+			return "", rpc.Errorf(rpc.Invalid, "%s sent no name", from)
 		}
-		return &Greeting{"Hello, " + in.Text}, nil
-	}
-	rpc.Handle(node, "greet", greet)
-	env.Go("rpc", func() { _ = node.Serve(env.Context()) })
-	return node
+		return "Hello, " + name, nil
+	})
 }
 
 // Two nodes over loopback TCP.
@@ -48,17 +30,21 @@ func Example() {
 		if err != nil {
 			panic(err)
 		}
-		return boot(process.Env()), func() { _ = process.Stop(ctx) }
+		node, err := rpc.Start(process.Env(), "127.0.0.1:0", rpc.Config{}, greetings)
+		if err != nil {
+			panic(err)
+		}
+		return node, func() { _ = process.Stop(ctx) }
 	}
 	server, stop := start("server")
 	defer stop()
 	client, stop := start("client")
 	defer stop()
 
-	reply, err := rpc.Call[Greeting](ctx, client, server.Addr(), core.Normal, "greet", &Name{"Ada"})
-	fmt.Println(reply.Text, err)
+	reply, err := greet.Call(ctx, client, server.Addr(), "Ada")
+	fmt.Println(reply, err)
 
-	_, err = rpc.Call[Greeting](ctx, client, server.Addr(), core.Normal, "greet", &Name{})
+	_, err = greet.Call(ctx, client, server.Addr(), "")
 	fmt.Println(errors.Is(err, rpc.Invalid), errors.Is(err, core.ErrDefinite))
 
 	_, err = client.Call(ctx, server.Addr(), core.Normal, "sing", nil)

@@ -46,6 +46,9 @@ func (n *Node) register(name string, m *method) {
 	}
 	m.name, m.task = name, "rpc/"+name
 	n.methods[name] = m
+	if r, is := n.env.(reporter); is {
+		r.DeclareTask(m.task)
+	}
 }
 
 // dispatch passes a request or notification to its handler, or refuses it immediately.

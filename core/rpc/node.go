@@ -44,6 +44,28 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	}
 	n.calls.start(env, n.config.CallsOut)
 	n.requests.start(n.config.CallsIn)
+	if r, is := env.(reporter); is {
+		r.DescribeMessages(new(describer).describe)
+	}
+	return n, nil
+}
+
+// Start returns a Node that listens on a TCP address, and serves in the task "rpc" until env's context ends. Before
+// the Node serves, Start calls register, which registers the handlers; register may be nil.
+func Start(env core.Env, address string, config Config, register func(*Node)) (*Node, error) {
+	endpoint, err := env.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	n, err := New(env, endpoint, config)
+	if err != nil {
+		_ = endpoint.Close() // err says more
+		return nil, err
+	}
+	if register != nil {
+		register(n)
+	}
+	env.Go("rpc", func() { _ = n.Serve(env.Context()) }) // it returns only when the node shuts down
 	return n, nil
 }
 

@@ -1,7 +1,8 @@
 // Package wire encodes and decodes messages deterministically.
 //
-// The encoding is that of protocol buffers, so any protobuf tool can read it. There is no generated code and no
-// reflection: a message lists its fields once, in a method that serves both directions.
+// Messages are encoded as protocol buffers, so any protobuf tool can read them. There is no generated code. [Plain]
+// encodes an ordinary struct by reflection. A message that needs speed, or fixed field numbers, lists its fields once,
+// in a method that serves both directions.
 //
 //	type Mark struct {
 //		Stream Stream
@@ -29,6 +30,6 @@
 //   - Decoding sets every visited field, so a message may be decoded into a used value. []byte fields alias
 //     the input; strings are copies.
 //
-// There are no maps, because they have no order: a message contains a sorted list instead. wire does not check
+// A Coder has no maps, because they have no order: a message contains a sorted list instead. wire does not check
 // UTF-8 or the meaning of values: a message's owner validates it after decoding.
 package wire

@@ -1,9 +1,11 @@
 package check
 
 import (
+	"errors"
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -43,6 +45,22 @@ func (h *History) Call(client int, input any) *Operation {
 	op.Client, op.Input, op.Called = client, input, h.stamp()
 	h.calls = append(h.calls, op)
 	return op
+}
+
+// Record runs do as one operation of a client, and returns do's error. Without an error, the operation returns do's
+// output. With an error that matches core.ErrDefinite, it is refused. After any other error it stays open, because it
+// may have happened. If do makes several calls, it must not return the definite error of one call after another call
+// may have had an effect.
+func (h *History) Record(client int, input any, do func() (output any, err error)) error {
+	op := h.Call(client, input)
+	output, err := do()
+	switch {
+	case err == nil:
+		op.Return(output)
+	case errors.Is(err, core.ErrDefinite) && !errors.Is(err, core.ErrIndefinite): // errors.Join can match both
+		op.Refuse()
+	}
+	return err
 }
 
 // Return ends an operation with its response. Only the first ending counts.

@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -142,4 +143,29 @@ func TestKeptRunKeepsWhatWasJudged(t *testing.T) {
 	require.Len(t, judged.Checked, 2, "without what was refused")
 	assert.Equal(t, judged.Operations[2].Called.Position, judged.Checked[1].Call)
 	assert.Empty(t, check.Execute(check.Settings{}, body).Judged)
+}
+
+func TestRecordEndsAnOperationByItsError(t *testing.T) {
+	for err, ending := range map[error]trace.Ending{
+		nil: trace.Returned, core.ErrDefinite: trace.Refused, core.ErrIndefinite: trace.Open, core.ErrClosed: trace.Open,
+		errors.Join(core.ErrDefinite, core.ErrIndefinite): trace.Open,
+	} {
+		h := check.NewHistory(nil)
+		assert.Equal(t, err, h.Record(0, read{}, func() (any, error) {
+			assert.Equal(t, 1, h.Len(), "the call is recorded first")
+			return 1, err
+		}))
+		assert.Equal(t, ending, h.Operations()[0].Ending, err)
+	}
+}
+
+func TestCheckSaysWhatIsWrongWithAHistory(t *testing.T) {
+	h := check.NewHistory(nil)
+	h.Call(0, read{}).Refuse()
+	require.EqualError(t, h.Check(register, 0), "none of the 1 operations has a response, so the history proves nothing")
+	h.Call(0, write{1}).Return(nil)
+	require.NoError(t, h.Check(register, 0))
+	h.Call(1, read{}).Return(0)
+	require.ErrorContains(t, h.Check(register, 0), "no order of the 3 operations explains their responses\n{} by client 1")
+	require.ErrorContains(t, h.Check(register, 0), "\n  3 to 4  client 0  {1}: done\n  5 to 6  client 1  {}: 0")
 }

@@ -1,13 +1,18 @@
 package check
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/linear"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // Judgement is the result of a linearizability check.
@@ -50,11 +55,11 @@ func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judg
 func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeout time.Duration) Judgement {
 	judgement := Linearizable(model, h, timeout)
 	if r.keep != 0 {
-		r.keepJudged(name, model, h, judgement)
+		r.keepJudged(h.judged(name, model, judgement))
 	}
 	switch judgement {
 	case Illegal:
-		r.fail(&explore.Failure{Key: name, Invariant: true, Message: describeIllegal(h)})
+		r.fail(&explore.Failure{Key: name, Invariant: true, Kind: eventtext.WrongResult, Message: describeIllegal(h)})
 	case Unknown:
 		r.mu.Lock()
 		r.unknown = append(r.unknown, name)
@@ -63,9 +68,51 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 	return judgement
 }
 
-func (r *Run) keepJudged(name string, model porcupine.Model, h *History, judgement Judgement) {
+// Check is [Linearizable] for a test on real nodes, which has no Run to report a failure. It returns nil only if the
+// history is linearizable, and some operation has a response. The error lists the operations that contradict each
+// other, with the positions of their calls and returns in the history.
+func (h *History) Check(model porcupine.Model, timeout time.Duration) error {
+	judged := h.judged("", model, Linearizable(model, h, timeout))
+	hasResponse := func(op trace.Operation) bool { return op.Ending == trace.Returned }
+	switch {
+	case judged.Judgement == Illegal:
+		return errors.New(describeIllegal(h) + describeContradiction(judged))
+	case judged.Judgement == Unknown:
+		return fmt.Errorf("the history of %d operations was not judged in time: %s", h.Len(), explore.UnjudgedAdvice)
+	case !slices.ContainsFunc(judged.Operations, hasResponse):
+		return fmt.Errorf("none of the %d operations has a response, so the history proves nothing", h.Len())
+	}
+	return nil
+}
+
+// describeContradiction returns the first contradiction in a history, as lines that begin with a newline.
+func describeContradiction(judged explore.Judged) string {
+	var b strings.Builder
+	for _, part := range linear.Explain(judged).Parts {
+		if part.Broken == nil {
+			continue
+		}
+		b.WriteString("\n" + part.Broken.Describe(judged))
+		for _, i := range part.Broken.With {
+			op, end := judged.Operations[i], "the end"
+			if op.Ending == trace.Returned {
+				end = fmt.Sprint(op.Ended.Position)
+			}
+			fmt.Fprintf(&b, "\n  %d to %s  client %d  %s: %s",
+				op.Called.Position, end, op.Client, linear.InputText(op), linear.Answered(op))
+		}
+		break
+	}
+	return b.String()
+}
+
+func (h *History) judged(name string, model porcupine.Model, judgement Judgement) explore.Judged {
 	judged := explore.Judged{Name: name, Judgement: judgement, Model: model, Operations: h.Operations()}
 	judged.Checked, _ = h.checked()
+	return judged
+}
+
+func (r *Run) keepJudged(judged explore.Judged) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.judged = append(r.judged, judged)

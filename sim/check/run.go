@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -99,7 +100,17 @@ func (r *Run) Hold(invariants ...Invariant) {
 	}
 }
 
-func (r *Run) everyStep(w *sim.World) { w.Every(1, func() { r.broken(r.judge.step()) }) }
+func (r *Run) everyStep(w *sim.World) {
+	w.Every(1, func() {
+		if b := r.judge.step(); b != nil {
+			f := b.failure()
+			if r.judge.isAlways(b.Invariant) {
+				f.Kind = eventtext.WrongResult
+			}
+			r.fail(f)
+		}
+	})
+}
 
 // Observe processes a fact. Worlds call it themselves; for real nodes, the code that runs them must call it.
 func (r *Run) Observe(o Observation) { r.broken(r.judge.Observe(o)) }
@@ -108,7 +119,11 @@ func (r *Run) Observe(o Observation) { r.broken(r.judge.Observe(o)) }
 // must not happen ("two leaders in one term"); it is the failure's key, so do not change it. format and args
 // say what was observed.
 func (r *Run) Unreachable(name, format string, args ...any) {
-	r.fail(&explore.Failure{Key: name, Invariant: true, Message: fmt.Sprintf(format, args...)})
+	f := &explore.Failure{Key: name, Invariant: true, Message: fmt.Sprintf(format, args...)}
+	if _, returned := r.worldsReturned(); returned { // the body judges the results
+		f.Kind = eventtext.WrongResult
+	}
+	r.fail(f)
 }
 
 // Reached records that the run reached a state, or a place in the program. A suite that names the state

@@ -42,8 +42,10 @@ type Part struct {
 
 // Contradiction is a response that no order explains.
 type Contradiction struct {
-	Operation int   // the operation with that response
-	With      []int // operations that cannot all be true, in the order called; includes Operation
+	Operation int // the operation with that response
+	// With holds operations that cannot all be true, in the order called. It includes Operation, and the operations
+	// that make each response in Right correct.
+	With []int
 	// Right holds responses, as text, that an order would explain. Candidates are the responses of other operations
 	// and the values in their inputs.
 	Right []string

@@ -133,10 +133,10 @@ func TestWhatCanBeSparedOnlyAfterAnotherIs(t *testing.T) {
 	j := judged(model.Register(0), func(h *check.History) {
 		other := h.Call(0, model.Read{})
 		h.Call(1, model.Write[int]{Value: 2}).TookEffect()
-		read := h.Call(2, model.Read{})
+		set := h.Call(2, model.CompareAndSet[int]{Old: 0, New: 0})
 		h.Call(3, model.Write[int]{Value: 1})
 		other.Return(1)
-		read.Return(0)
+		set.Return(true)
 	})
 	assert.Equal(t, []int{1, 2}, linear.Explain(j).Parts[0].Broken.With)
 }
@@ -226,6 +226,13 @@ func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction)
 	all, others := history(c.With, nil)
 	require.False(t, porcupine.CheckOperations(j.Model, all))
 	require.True(t, porcupine.CheckOperations(j.Model, others))
+	explainsRight := func(of []int) bool {
+		return !slices.ContainsFunc(c.Right, func(text string) bool {
+			legal, _ := history(of, new(int(text[0]-'0')))
+			return !porcupine.CheckOperations(j.Model, legal)
+		})
+	}
+	require.True(t, explainsRight(c.With), "an operation behind one of %v is not listed", c.Right)
 	for _, i := range c.With {
 		fewer := slices.DeleteFunc(slices.Clone(c.With), func(k int) bool { return k == i })
 		if i != c.Operation {
@@ -236,7 +243,7 @@ func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction)
 					anytime[k].Call, anytime[k].Return = 0, math.MaxInt64
 				}
 			}
-			require.False(t, porcupine.CheckOperations(j.Model, others) &&
+			require.False(t, porcupine.CheckOperations(j.Model, others) && explainsRight(fewer) &&
 				porcupine.CheckOperations(j.Model, anytime) && !porcupine.CheckOperations(j.Model, some),
 				"%v need not be there", checked(j, i))
 		}
@@ -245,11 +252,7 @@ func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction)
 	for i := range everything {
 		everything[i] = i
 	}
-	for _, text := range c.Right {
-		right := int(text[0] - '0')
-		legal, _ := history(everything, &right)
-		require.True(t, porcupine.CheckOperations(j.Model, legal), "%s would have been right", text)
-	}
+	require.True(t, explainsRight(everything), "%v would have been right", c.Right)
 }
 
 // checked returns an operation in the form in which it was judged.

@@ -18,15 +18,23 @@ func (m *model) blame(operations []operation, found finding) *Contradiction {
 		c.States = append(c.States, m.DescribeState(state))
 	}
 	history := m.subhistoryBefore(operations, found.blocked)
-	c.With = indices(history.minimize().operations)
+	minimal := history.minimize()
 	for _, answer := range answers(operations, history.last()) {
-		if len(c.Right) == maxReported {
-			break
+		if len(history.right) < maxReported && history.answered(answer).hasOrder() {
+			history.right = append(history.right, answer)
+			if minimal.answered(answer).hasOrder() {
+				minimal.right = append(minimal.right, answer)
+			}
 		}
-		text := outputText(answer)
-		if !slices.Contains(c.Right, text) && history.answered(answer).hasOrder() {
-			c.Right = append(c.Right, text)
+	}
+	if len(minimal.right) < len(history.right) { // It lacks an operation, such as the write of a right value.
+		if complete := history.minimize(); m.left >= 0 {
+			minimal = complete
 		}
+	}
+	c.With = indices(minimal.operations)
+	for _, answer := range minimal.right {
+		c.Right = append(c.Right, outputText(answer))
 	}
 	return c
 }
@@ -40,6 +48,7 @@ type subhistory struct {
 	// hasOrderAnytime reports that an order exists if the operation may have happened at any time. Removing
 	// operations preserves this: otherwise a value that was overwritten could become one that never existed.
 	hasOrderAnytime bool
+	right           []any // responses with which the operations have an order; removing operations preserves this
 }
 
 func (m *model) subhistoryBefore(operations []operation, blocked *operation) subhistory {
@@ -115,12 +124,14 @@ func (c subhistory) minimize() subhistory {
 	return c
 }
 
-// contradicts reports whether the operations have an order, but none with the response.
+// contradicts reports whether the operations have an order, also with each right response, but none with the
+// actual response.
 func (c subhistory) contradicts() bool {
 	if !c.without().hasOrder() || c.hasOrderAnytime && !c.anytime().hasOrder() {
 		return false
 	}
-	return !c.hasOrder() && c.left >= 0
+	isUnexplained := func(answer any) bool { return !c.answered(answer).hasOrder() }
+	return !c.hasOrder() && !slices.ContainsFunc(c.right, isUnexplained) && c.left >= 0
 }
 
 // answers returns candidates for the response of an operation: the responses of other operations of the same type,

@@ -1,6 +1,8 @@
 package simtest_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -8,8 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/story/timeline"
@@ -67,6 +71,61 @@ the last facts about it, without routine ones:
 	searched := check.Execute(check.Settings{}, lostWakeUp)
 	require.Empty(t, searched.Sites, "a search does not pay for them")
 	require.Equal(t, searched.Hash, outcome.Hash)
+}
+
+func TestAReportOfAWrongResultListsNoWaitingTasks(t *testing.T) {
+	for name, fail := range map[string]func(*check.Run, *sim.World){
+		"history": func(r *check.Run, w *sim.World) {
+			w.Run()
+			h := r.NewHistory()
+			h.Call(0, model.Read{}).Return(1)
+			r.Linearizable("history", model.Register(0), h, 0)
+		},
+		"always": func(r *check.Run, w *sim.World) {
+			r.Hold(check.Always("always", func() error { return map[bool]error{true: errors.New("wrong")}[w.Now() > 0] }))
+			w.Run()
+		},
+		"result": func(r *check.Run, w *sim.World) {
+			w.Run()
+			r.Unreachable("result", "wrong")
+		},
+	} {
+		outcome := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
+			w := r.World(sim.Config{Stalls: sim.Quiet()})
+			idle := w.AddNode("idle", func(env core.Env) { _ = env.Sleep(env.Context(), time.Hour) })
+			w.Workload(idle, "work", func(env core.Env) { _ = env.Sleep(env.Context(), time.Second) })
+			fail(r, w)
+		})
+		require.Equal(t, name, outcome.Failure.Key)
+		require.NotContains(t, story.Story{Outcome: outcome}.Text(), " since +")
+	}
+}
+
+func TestAReportShowsTheStartOfAHandlerAtItsLine(t *testing.T) {
+	const revoke rpc.Method[int, int] = "revoke"
+	body := func(r *check.Run) {
+		w, isRevoked := r.World(sim.Config{}), false
+		w.Workload(w.AddNode("cache", nil), "read", func(env core.Env) {
+			node, err := rpc.Start(env, ":1", rpc.Config{}, func(node *rpc.Node) {
+				revoke.Handle(node, func(context.Context, core.Address, int) (int, error) {
+					env.Yield("the handler")
+					isRevoked = true
+					return 0, nil
+				})
+			})
+			require.NoError(r, err)
+			env.Go("revoke", func() { _, _ = revoke.Call(env.Context(), node, "cache:1", 0) })
+			env.Yield("the reader")
+			require.False(r, isRevoked)
+		})
+		w.Run()
+	}
+	found := searchSites(t, 1000, body).Found
+	require.NotEmpty(t, found)
+	_, report := story.Reduce(t.Context(), explore.Shrinking{}, check.Scenario("cache", body).Body, 1, found[0])
+	require.Regexp(t, `(?m)^  cache/rpc OVERTAKES at \S+ starts cache/rpc/revoke
+    lines_test.go:\d+  env.Yield\("the handler"\)
+    lines_test.go:\d+  revoke.Handle\(node, `, report.Text())
 }
 
 func serveOrder(env core.Env, isReady *bool) (isServed bool) {

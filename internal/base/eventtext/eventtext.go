@@ -161,3 +161,6 @@ func withoutTime(groups []string, a slog.Attr) slog.Attr {
 func IsBelowWarning(line string) bool {
 	return strings.HasPrefix(line, "level=INFO") || strings.HasPrefix(line, "level=DEBUG")
 }
+
+// WrongResult is the explore.Failure.Kind of a check that has found a wrong state or history, and waits for nothing.
+const WrongResult = "wrong result"

@@ -7,6 +7,7 @@ package frames
 
 import (
 	"fmt"
+	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -41,13 +42,25 @@ func (l Line) String() string { return fmt.Sprintf("%s:%d", filepath.Base(l.File
 func (l Line) Name() string { return declaredName(l.Function) }
 
 // UnderTest returns at most n lines of the code under test in a stack of runtime.Callers, the innermost first.
-func UnderTest(stack []uintptr, n int) (found []Line) {
+func UnderTest(stack []uintptr, n int) []Line {
+	return linesOutside(stack, n, func(function, file string) bool { return IsFramework(function, file) || isRPC(file) })
+}
+
+// isRPC reports whether a file belongs to package rpc. A function literal of rpc.Handle has the name of the caller
+// into which Handle was inlined, so only its file shows its package.
+func isRPC(file string) bool {
+	_, self, _, _ := runtime.Caller(0)
+	return path.Dir(file) == path.Join(self, "../../../../core/rpc") && !strings.HasSuffix(file, "_test.go")
+}
+
+// linesOutside returns at most n lines of a stack, without the frames for which skip is true.
+func linesOutside(stack []uintptr, n int, skip func(function, file string) bool) (found []Line) {
 	all := runtime.CallersFrames(stack)
 	callee := ""
 	for more := true; more && len(found) < n; {
 		var frame runtime.Frame
 		frame, more = all.Next()
-		if strings.HasSuffix(frame.File, ".go") && !IsFramework(frame.Function, frame.File) {
+		if strings.HasSuffix(frame.File, ".go") && !skip(frame.Function, frame.File) {
 			found = append(found, Line{frame.File, frame.Line, frame.Function, callee})
 		}
 		name := strings.ReplaceAll(frame.Function, "[...]", "")

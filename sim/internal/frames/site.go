@@ -59,7 +59,7 @@ func Caller(skip int) *Site {
 }
 
 func resolve(pcs []uintptr) *Site {
-	lines := UnderTest(pcs, siteDepth)
+	lines := linesOutside(pcs, siteDepth, IsFramework) // not UnderTest: failure files have the names of these lines
 	if len(lines) == 0 {
 		return nil
 	}

@@ -49,12 +49,12 @@ func suspects(o explore.Outcome, passing [][]trace.Site) []suspect {
 		if s.Fact == "" || known.of(s) == "" {
 			continue
 		}
-		found := suspect{s, i, runsWith[known.actionOf(s)], !isHang(o.Failure) && causes[s.Step]}
+		found := suspect{s, i, runsWith[known.actionOf(s)], !isNoticedLate(o.Failure) && causes[s.Step]}
 		if found.isCause || found.passing < len(passing) {
 			all = append(all, found)
 		}
 	}
-	if !isHang(o.Failure) { // A wrong value is close to its cause. A hang is noticed long after it.
+	if !isNoticedLate(o.Failure) { // A wrong value is close to its cause. A hang is noticed long after it.
 		slices.Reverse(all)
 	}
 	slices.SortStableFunc(all, func(a, b suspect) int { return a.rank(len(passing)) - b.rank(len(passing)) })

@@ -1,0 +1,105 @@
+package wire_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+type plainEntry struct {
+	Term  uint8
+	Value string
+}
+
+// handWritten has a field that only its Fields can send.
+type handWritten struct{ n int }
+
+func (h *handWritten) Fields(c *wire.Coder) { wire.Int(c, 7, &h.n) }
+
+type plainState struct {
+	Leads   bool
+	Small   int8
+	Lease   time.Duration
+	Share   float64
+	Bytes   []byte
+	Last    plainEntry
+	Log     []plainEntry
+	Rows    [][]int
+	Vote    *int
+	Clock   map[string]uint64
+	Pending map[int]*plainEntry
+}
+
+func TestPlainValuesRoundTrip(t *testing.T) {
+	sent := plainState{
+		Leads: true, Small: -128, Lease: time.Second, Share: 0.5, Bytes: []byte{0}, Last: plainEntry{1, "a"},
+		Log: []plainEntry{{}, {2, "b"}}, Rows: [][]int{nil, {0, -1}}, Vote: new(0),
+		Clock: map[string]uint64{"": 0, "b": 2, "a": 1}, Pending: map[int]*plainEntry{-1: {}, 0: nil, 1: {3, "c"}},
+	}
+	var received plainState
+	require.NoError(t, wire.Unmarshal(wire.Marshal(wire.Plain(&sent)), wire.Plain(&received)))
+	require.Equal(t, sent, received)
+	require.NoError(t, wire.Unmarshal(nil, wire.Plain(&received)))
+	require.Zero(t, received, "decoding sets every field")
+}
+
+func TestPlainEncodingIsCanonical(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		sent := rapid.Make[plainState]().Draw(t, "state")
+		encoded := wire.Marshal(wire.Plain(&sent))
+		var received plainState
+		require.NoError(t, wire.Unmarshal(encoded, wire.Plain(&received)))
+		require.Equal(t, encoded, wire.Marshal(wire.Plain(&received)))
+		if len(encoded) > 0 {
+			encoded[rapid.IntRange(0, len(encoded)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
+			require.NotPanics(t, func() { _ = wire.Unmarshal(encoded, wire.Plain(&received)) })
+		}
+	})
+}
+
+func TestPlainFieldsAreNumberedInOrder(t *testing.T) {
+	type newer struct {
+		Term  uint8
+		Value string
+		Own   handWritten
+	}
+	encoded := wire.Marshal(wire.Plain(&newer{5, "a", handWritten{1}}))
+	require.Equal(t, []byte{1 << 3, 5, 2<<3 | 2, 1, 'a', 3<<3 | 2, 2, 7 << 3, 2}, encoded)
+	var older plainEntry
+	require.NoError(t, wire.Unmarshal(encoded, wire.Plain(&older)))
+	require.Equal(t, plainEntry{5, "a"}, older)
+}
+
+func TestPlainRefusesMalformedInput(t *testing.T) {
+	type chain struct{ Next *chain }
+	var long *chain
+	for range wire.MaxDepth + 2 {
+		long = &chain{long}
+	}
+	twice := wire.Marshal(wire.Plain(&[]plainEntry{{1, "a"}, {1, "b"}}))
+	for reason, err := range map[string]error{
+		"field 1: malformed message: too large": wire.Unmarshal(wire.Marshal(wire.Plain(new(128))), wire.Plain(new(int8))),
+		"too large for its type":                wire.Unmarshal([]byte{1 << 3, 0x80, 2}, wire.Plain(new(uint8))),
+		"a key is repeated":                     wire.Unmarshal(twice, wire.Plain(new(map[uint8]string))),
+		"repeated":                              wire.Unmarshal(twice, wire.Plain(new(*plainEntry))),
+		"nested more than":                      wire.Unmarshal(wire.Marshal(wire.Plain(long)), wire.Plain(new(chain))),
+	} {
+		require.ErrorIs(t, err, wire.ErrMalformed, reason)
+		require.ErrorContains(t, err, reason)
+	}
+}
+
+func TestPlainNamesTheFieldThatItCannotSend(t *testing.T) {
+	type hidden struct{ term int }
+	type outer struct{ Log []struct{ Command any } }
+	require.PanicsWithError(t, "wire: wire_test.hidden.term is not exported, and would not be sent: export the field, "+
+		"or replace wire_test.hidden", func() { wire.Plain(&hidden{term: 1}) })
+	require.PanicsWithError(t, "wire: wire_test.outer.Log.Command has type interface {}: want a bool, an integer, "+
+		"a float64, a string, or a struct, slice, map or pointer of these", func() { wire.Plain(&outer{}) })
+	require.PanicsWithError(t, "wire: map[bool]int has keys of type bool: want integers or strings",
+		func() { wire.Plain(new(map[bool]int)) })
+}
