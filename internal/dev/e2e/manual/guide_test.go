@@ -35,7 +35,10 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
 	environment := outside(t)
 	play(t, "docs/start/install.md", t.TempDir(), environment)
-	guides := []string{"docs/simulation/tutorial.md", "docs/testing/types.md", "docs/testing/clusters.md"}
+	guides := []string{
+		"docs/simulation/tutorial.md", "docs/simulation/files.md", "docs/simulation/http.md", "docs/testing/types.md",
+		"docs/testing/clusters.md",
+	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
 	}
@@ -81,6 +84,7 @@ func play(t *testing.T, guide, folder string, environment []string) {
 	commands := 0
 	for _, block := range blocks(string(text)) {
 		if language, name, _ := strings.Cut(block.info, " "); name != "" && (language == "go" || language == "python") {
+			require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(folder, name)), 0o750))
 			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(block.text), 0o600))
 			continue
 		}
