@@ -81,7 +81,7 @@ func (d draws) describeEpisodes(episodes []*episode, strength int) {
 	}
 }
 
-// replaceDescription replaces the description of a choice by that of the episode that it belongs to.
+// replaceDescription replaces the description of a choice by the description of its episode.
 func (d draws) replaceDescription(kind choice.Kind, what string, n uint64, e *episode) {
 	if described, ok := d.world.describedChoice(d.world.stream(kind, d.label+what), n); ok {
 		described.At, described.Lane, described.Text = e.begin, "nemesis", e.String()

@@ -22,7 +22,7 @@ func (o *codeStacks) record(t *ticket) {
 // setCurrent marks a ticket's step or callback as the current one.
 func (o *codeStacks) setCurrent(t *ticket) { o.current = o.stacks[t] }
 
-// stack returns the caller's stack, followed by that of the code which scheduled the current step or callback.
+// stack returns the caller's stack, followed by the stack of the code that scheduled the current step or callback.
 func (o *codeStacks) stack() []uintptr {
 	pcs := make([]uintptr, maxFrames)
 	pcs = pcs[:runtime.Callers(2, pcs)]

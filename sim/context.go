@@ -112,7 +112,7 @@ func simContextOf(ctx context.Context) *simContext {
 	return nil
 }
 
-// valueContext is a context that only adds values to another one, as those of package rpc do. To find that out about
+// valueContext is a context that only adds values to another one, as package rpc's contexts do. To find that out about
 // any other context takes a channel and a standard context.
 type valueContext interface{ EndsWith() context.Context }
 

@@ -37,7 +37,7 @@ func (n *network) peerName(node *Node) string {
 	return node.name
 }
 
-// Partition blocks everything between the nodes of a and those of b, in both directions, until Heal.
+// Partition blocks everything between the nodes of a and the nodes of b, in both directions, until Heal.
 // Datagrams are lost. Connections wait, and break after NetworkConfig.KeepAlive.
 func (w *World) Partition(a, b []string) {
 	a, b = slices.Clone(a), slices.Clone(b)
@@ -60,7 +60,7 @@ func (w *World) partition(covers func(Link) bool, sides string) {
 	w.net.begin(&effect{covers: covers, block: true})
 }
 
-// Heal ends every partition, including those of the nemesis.
+// Heal ends every partition, including the partitions of the nemesis.
 func (w *World) Heal() {
 	w.net.traceFault(string(eventtext.Heal))
 	for _, e := range slices.Clone(w.net.effects) {

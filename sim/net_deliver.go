@@ -76,7 +76,7 @@ func (n *network) discard(p *packet) {
 	n.recycle(p)
 }
 
-// copyPacket duplicates a datagram, with its own bytes: the receiver may keep or modify those of the first.
+// copyPacket duplicates a datagram, with its own bytes: the receiver may keep or modify the original's bytes.
 func (n *network) copyPacket(p *packet) *packet {
 	duplicate := n.newPacket()
 	duplicate.link, duplicate.addr, duplicate.from, duplicate.reply = p.link, p.addr, p.from, p.reply

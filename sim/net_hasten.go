@@ -41,7 +41,7 @@ func (n *network) hasten() {
 		side  *conn
 		class core.Class
 	}
-	last := map[sender]time.Duration{} // no packet overtakes those of its connection and class
+	last := map[sender]time.Duration{} // no packet overtakes another packet of its connection and class
 	n.world.schedule.hasten(func(t *ticket, due time.Duration) time.Duration {
 		switch c := t.callback.(type) {
 		case *transit:

@@ -18,7 +18,7 @@ func slowUntil(w *World, end time.Duration) {
 }
 
 // Messages that a slow link has under way when it recovers arrive within the latencies of a link that is not slow, and
-// those of a class in their order.
+// the packets of a class in their order.
 func TestWhatIsUnderWayArrivesSoonAfterTheLinkRecovers(t *testing.T) {
 	const recovers, slowest = 2 * time.Second, 1500 * time.Microsecond
 	late := 0 // messages that a link had under way for longer than this

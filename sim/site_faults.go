@@ -21,7 +21,7 @@ import (
 type SiteFaults struct {
 	// Changes are what may overtake a delayed task. Some delays wait for none, and last MaxDelay.
 	Changes []Change
-	// Except leaves out the calls of functions whose full names contain one of these texts, such as those of the test.
+	// Except leaves out the calls of functions whose full names contain one of these texts, such as a test's helpers.
 	Except []string
 	// NeverFull has the ends of the names of functions that put into a mailbox which must have room, by themselves or
 	// through up to two others: "(*Server).start". A real node meets no refusal there.

@@ -146,7 +146,7 @@ func requireUnderstood(t *testing.T, old conversation) {
 	}
 }
 
-// answering returns a recorded frame with the call's number replaced by that of another frame.
+// answering returns a recorded frame with the call's number replaced by the number in another frame.
 func answering(recorded, other []byte) []byte {
 	number := func(frame []byte) []byte { // the second field of each, 8 bytes wide
 		at := bytes.IndexByte(frame[8:], 2<<3|1) + 9

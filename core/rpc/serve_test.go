@@ -153,7 +153,7 @@ func TestOverTheBoundRequestsAreRefusedAtOnce(t *testing.T) {
 		assert.NoError(t, g.Wait())
 		assert.EqualValues(t, 2, b.Counters().Busy)
 		assert.Zero(t, notified)
-		for range 3 { // slots are free again, also those of notifications
+		for range 3 { // slots are free again, also the slots of notifications
 			assert.NoError(t, a.Notify(env.Context(), "b:1", core.Normal, "note", nil))
 			runToEnd(env)
 		}

@@ -26,7 +26,7 @@ func withPrefix(choices []trace.Choice, world int) []trace.Choice {
 	return choices
 }
 
-// prefixed separates the choices of a run's second World from those of its first, whose nodes may have the same
+// prefixed separates the choices of a run's second World from the first World's, whose nodes may have the same
 // names: it adds a prefix to the name of every stream.
 type prefixed struct {
 	next    choice.Chooser

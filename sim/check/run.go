@@ -48,8 +48,8 @@ type Run struct {
 func (r *Run) Name() string { return r.name }
 
 // World returns a new World whose choices, trace and noted facts belong to this run. The run sets Chooser,
-// Keep, Spare, KeepTasks and Blocked itself and overwrites those of config. If the nodes of a second World have
-// the same names as those of the first, their choices are still separate.
+// Keep, Spare, KeepTasks and Blocked itself and overwrites these fields of config. If the nodes of a second World have
+// the same names as the first World's nodes, their choices are still separate.
 //
 // Deferred calls of tasks that were still running when their node crashed, or when the World's run ended, are
 // executed after body has returned and the run was judged: no assertion sees their effects.

@@ -69,7 +69,7 @@ func Explain(j explore.Judged) Account {
 		parts = j.Model.Partition(j.Checked)
 	}
 	orders := newModel(j.Model)
-	reasons := newModel(j.Model) // has its own limit of trials, so that it does not reduce that of orders
+	reasons := newModel(j.Model) // has its own limit of trials, and so takes no trials from orders
 	for _, checked := range parts {
 		if len(checked) == 0 {
 			continue

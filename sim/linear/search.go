@@ -37,7 +37,7 @@ func newModel(original porcupine.Model) *model {
 // finding is the result of a search.
 type finding struct {
 	whole   bool
-	order   []operation // explains every response before that of blocked, or all responses
+	order   []operation // explains every response before blocked's response, or all responses
 	blocked *operation  // the first operation with an unexplained answer; nil if whole, or if no trials were left
 	states  []any       // the states in which blocked was tried
 }

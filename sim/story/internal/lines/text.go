@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The depths of stacks. The innermost line is often that of a helper, which says little.
+// The depths of stacks. The innermost line is often in a helper, which says little.
 const (
 	delayedDepth = 3
 	otherDepth   = 2
