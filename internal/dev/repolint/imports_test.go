@@ -44,7 +44,10 @@ func importRules() []importRule {
 		}, {
 			of: []string{"core/wire"}, only: []string{}, why: "the codec knows no message",
 		}, {
-			of: []string{"transport/...", "sim/..."},
+			of: []string{"transport/transporttest"}, only: []string{"core", "transport"},
+			why: "it only starts real nodes for tests",
+		}, {
+			of: []string{"transport/...", "sim/..."}, except: []string{"transport/transporttest"},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/abi/control",
 				"internal/process/group", "internal/base/peers",
