@@ -31,7 +31,7 @@ type sites struct {
 	nextStack []uintptr
 
 	declared map[taskName][]uintptr // the stacks of the calls of DeclareTask
-	starts   map[*task][]int        // the indexes in all of the start of each declared task that has reached no line yet
+	starts   map[*task][]int        // the start of each declared task that has reached no line yet, as indexes in all
 }
 
 // taskName identifies the tasks of one name in one incarnation of a node.
@@ -41,7 +41,7 @@ type taskName struct {
 }
 
 // DeclareTask says that the calling line provides the code of the tasks with this name. Package rpc calls it when a
-// handler is registered. A report shows the start of such a task at the handler, not at the loop that receives requests.
+// handler is registered. A report shows the start of such a task at the handler, not at the receiving loop.
 func (e *env) DeclareTask(name string) {
 	if s := e.world.sites; s != nil {
 		pcs := make([]uintptr, siteFrames)

@@ -32,7 +32,8 @@ func TestMethodSendsPlainValues(t *testing.T) {
 	assert.ErrorIs(t, err, rpc.NotFound)
 	_, err = rpc.Method[int, int](count).Call(t.Context(), client, server.Addr(), 1)
 	assert.ErrorIs(t, err, rpc.Invalid, "the request has another type")
-	_, err = rpc.Method[votes, string](count).Call(t.Context(), client, server.Addr(), votes{map[string]int{"client": 1}})
+	one := votes{map[string]int{"client": 1}}
+	_, err = rpc.Method[votes, string](count).Call(t.Context(), client, server.Addr(), one)
 	assert.ErrorIs(t, err, core.ErrIndefinite, "the reply has another type")
 }
 

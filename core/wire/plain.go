@@ -183,7 +183,7 @@ func (c *Coder) plainMap(n int, v reflect.Value) {
 	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
 	if !c.decoding {
 		c.visit(n)
-		keys := v.MapKeys()
+		keys := v.MapKeys() //simvet:allow the next line sorts them
 		slices.SortFunc(keys, compareKeys)
 		for _, k := range keys {
 			key.Set(k)

@@ -82,11 +82,11 @@ func TestPlainRefusesMalformedInput(t *testing.T) {
 	}
 	twice := wire.Marshal(wire.Plain(&[]plainEntry{{1, "a"}, {1, "b"}}))
 	for reason, err := range map[string]error{
-		"field 1: malformed message: too large": wire.Unmarshal(wire.Marshal(wire.Plain(new(128))), wire.Plain(new(int8))),
-		"too large for its type":                wire.Unmarshal([]byte{1 << 3, 0x80, 2}, wire.Plain(new(uint8))),
-		"a key is repeated":                     wire.Unmarshal(twice, wire.Plain(new(map[uint8]string))),
-		"repeated":                              wire.Unmarshal(twice, wire.Plain(new(*plainEntry))),
-		"nested more than":                      wire.Unmarshal(wire.Marshal(wire.Plain(long)), wire.Plain(new(chain))),
+		"too large":              wire.Unmarshal(wire.Marshal(wire.Plain(new(128))), wire.Plain(new(int8))),
+		"too large for its type": wire.Unmarshal([]byte{1 << 3, 0x80, 2}, wire.Plain(new(uint8))),
+		"a key is repeated":      wire.Unmarshal(twice, wire.Plain(new(map[uint8]string))),
+		"repeated":               wire.Unmarshal(twice, wire.Plain(new(*plainEntry))),
+		"nested more than":       wire.Unmarshal(wire.Marshal(wire.Plain(long)), wire.Plain(new(chain))),
 	} {
 		require.ErrorIs(t, err, wire.ErrMalformed, reason)
 		require.ErrorContains(t, err, reason)

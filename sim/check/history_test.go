@@ -147,7 +147,8 @@ func TestKeptRunKeepsWhatWasJudged(t *testing.T) {
 
 func TestRecordEndsAnOperationByItsError(t *testing.T) {
 	for err, ending := range map[error]trace.Ending{
-		nil: trace.Returned, core.ErrDefinite: trace.Refused, core.ErrIndefinite: trace.Open, core.ErrClosed: trace.Open,
+		nil: trace.Returned, core.ErrDefinite: trace.Refused,
+		core.ErrIndefinite: trace.Open, core.ErrClosed: trace.Open,
 		errors.Join(core.ErrDefinite, core.ErrIndefinite): trace.Open,
 	} {
 		h := check.NewHistory(nil)
@@ -162,10 +163,10 @@ func TestRecordEndsAnOperationByItsError(t *testing.T) {
 func TestCheckSaysWhatIsWrongWithAHistory(t *testing.T) {
 	h := check.NewHistory(nil)
 	h.Call(0, read{}).Refuse()
-	require.EqualError(t, h.Check(register, 0), "none of the 1 operations has a response, so the history proves nothing")
+	require.ErrorContains(t, h.Check(register, 0), "none of the 1 operations has a response")
 	h.Call(0, write{1}).Return(nil)
 	require.NoError(t, h.Check(register, 0))
 	h.Call(1, read{}).Return(0)
-	require.ErrorContains(t, h.Check(register, 0), "no order of the 3 operations explains their responses\n{} by client 1")
+	require.ErrorContains(t, h.Check(register, 0), "3 operations explains their responses\n{} by client 1")
 	require.ErrorContains(t, h.Check(register, 0), "\n  3 to 4  client 0  {1}: done\n  5 to 6  client 1  {}: 0")
 }

@@ -82,7 +82,12 @@ func TestAReportOfAWrongResultListsNoWaitingTasks(t *testing.T) {
 			r.Linearizable("history", model.Register(0), h, 0)
 		},
 		"always": func(r *check.Run, w *sim.World) {
-			r.Hold(check.Always("always", func() error { return map[bool]error{true: errors.New("wrong")}[w.Now() > 0] }))
+			r.Hold(check.Always("always", func() error {
+				if w.Now() > 0 {
+					return errors.New("wrong")
+				}
+				return nil
+			}))
 			w.Run()
 		},
 		"result": func(r *check.Run, w *sim.World) {

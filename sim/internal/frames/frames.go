@@ -43,7 +43,8 @@ func (l Line) Name() string { return declaredName(l.Function) }
 
 // UnderTest returns at most n lines of the code under test in a stack of runtime.Callers, the innermost first.
 func UnderTest(stack []uintptr, n int) []Line {
-	return linesOutside(stack, n, func(function, file string) bool { return IsFramework(function, file) || isRPC(file) })
+	skip := func(function, file string) bool { return IsFramework(function, file) || isRPC(file) }
+	return linesOutside(stack, n, skip)
 }
 
 // isRPC reports whether a file belongs to package rpc. A function literal of rpc.Handle has the name of the caller
