@@ -80,7 +80,7 @@ func (s *Stage) configure() {
 		shape.Gate(&s.audit.Gate)
 	}
 	s.cluster = &harness.Cluster{
-		Host: s.Host, Audit: s.audit, Disk: shape.Disk,
+		Host: s.Host, World: s.World, Audit: s.audit, Disk: shape.Disk,
 		Engines: []harness.Engine{{Name: "scripted", Script: shape.Script}},
 		Manager: func(dc int, c *manager.Config) {
 			if shape.Manager != nil {
