@@ -88,8 +88,9 @@ type Count struct {
 
 // Fault counts how often one kind of fault was injected, and how often it then took effect.
 type Fault struct {
-	Kind             string
-	Injected, Biting uint64
+	Kind     string
+	Injected uint64
+	Biting   uint64 // the number of effective injections
 }
 
 // Eventual counts the runs in which a condition that must eventually become true did so, and those in which it
