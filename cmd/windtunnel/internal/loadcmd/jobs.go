@@ -160,7 +160,7 @@ func (k *CancelCommand) Run(c *commandIO) error {
 // FollowCommand shows a job that was submitted earlier.
 type FollowCommand struct {
 	jobFlags
-	After uint64 `help:"Leave out the gate's first reports, up to this number."`
+	After uint64 `help:"Leave out the gate's first reports, up to this number." placeholder:"N"`
 	thresholdFlags
 	viewFlags
 }

@@ -22,10 +22,10 @@ import (
 type TestCommand struct {
 	Packages []string      `arg:"" optional:"" help:"Packages, as for go test; that of this directory by default."`
 	Pattern  string        `name:"run" help:"Tests to run, as for go test." placeholder:"REGEXP" default:"."`
-	Flaky    string        `help:"Try everything on a flaky test, or on those of a CI log." placeholder:"TEST|LOG"`
+	Flaky    string        `help:"Reproduce a flaky test, or the failed tests of a CI log." placeholder:"TEST|LOG"`
 	For      time.Duration `help:"How long to search, in all." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
-	Seed     uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
+	Seed     uint64        `help:"Base seed; random by default. It is printed." placeholder:"N" xor:"seed"`
 	SeedOf   string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
 	Changed  string        `name:"changed-since" help:"Only what may differ since a git commit." placeholder:"COMMIT"`
 	MinDone  int           `name:"min-searched" help:"Fail with 4 if fewer tests were searched." placeholder:"PERCENT"`
@@ -60,7 +60,8 @@ func (*TestCommand) Help() string {
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run (all tests, or a cluster), " +
-		"4 fewer tests were searched than --min-searched asks for, 130 interrupted.\n"
+		"4 fewer tests were searched than --min-searched asks for, 5 a report was not written, " +
+		"130 interrupted.\n"
 }
 
 // Run executes the command.

@@ -29,7 +29,7 @@ type VerifyCommand struct {
 	Rarer      float64       `help:"Also rule out a bug that is only this many times rarer." default:"10"`
 	Before     string        `help:"Measure the rate at this commit, which lacks the fix." placeholder:"COMMIT"`
 	Check      string        `help:"New line of a check that the fix has rewritten." placeholder:"FILE:LINE"`
-	Seed       uint64        `help:"Base seed of the new runs; random by default."`
+	Seed       uint64        `help:"Base seed of the new runs; random by default." placeholder:"N"`
 	Out        string        `help:"Folder for the file of a new failure; empty: a temporary one." placeholder:"FOLDER"`
 	JSON       bool          `help:"Print the result as JSON." name:"json"`
 	recheckFlags
