@@ -45,6 +45,10 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	s := verdict.SymptomOf(f)
 	crash := s == verdict.Panics || s == verdict.FatalError || s == verdict.CallPanics || s == verdict.ProcessCrashes
 	switch {
+	case s == verdict.DataRace && verdict.InTestCode(f):
+		return TestRace
+	case s == verdict.DataRace: // No time limit makes it correct.
+		return Race
 	case NeedsLongDelays(f, choices): // Correct code may have a shorter time limit.
 		return Timing
 	case f.Blocked, s == verdict.OutOfSteps:
@@ -55,10 +59,6 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 		return Deadlock
 	case s == verdict.Leak, s == verdict.CallsLeak, s == verdict.LostSlot:
 		return Leak
-	case s == verdict.DataRace && verdict.InTestCode(f):
-		return TestRace
-	case s == verdict.DataRace:
-		return Race
 	case crash && !verdict.InTestCode(f):
 		return Crash
 	case needsTimers(choices):

@@ -21,6 +21,7 @@ func TestFaultsOfTheProgramComeFirst(t *testing.T) {
 		{"panic at queue/queue.go:12", late, Crash},
 		{"fatal error at queue/queue.go:12", nil, Crash},
 		{"data race at queue/queue.go:12", nil, Race},
+		{"data race at queue/queue.go:12", explore.Choices{"stall g1 7": int(overlay.MaxLongStall)}, Race},
 		{"deadlock at queue/x_test.go:50", nil, Deadlock},
 		{"goroutines are left in TestPool", late, Leak},
 		{"queue/x_test.go:14", explore.Choices{"stall g1 7": int(overlay.Yield), "seed program 0": 2}, WrongResult},

@@ -15,6 +15,7 @@ const (
 	noEnd       = "the test does not end" // A run that was ended from outside has this key.
 	unknownKey  = "the test fails"        // A failure without a line has this key.
 	raceWarning = "WARNING: DATA RACE"
+	raceEnd     = "\n=================="
 )
 
 // end returns the data race that the process has had, or why it has not come to an exit of its own, or nil.
@@ -51,8 +52,26 @@ func (j judge) race() *explore.Failure {
 		frames = j.log.Race
 	}
 	f := j.locate(DataRace, frames)
-	f.Message = "data race" + gotest.Clip(program.WithoutInternals(report), 40)
+	f.Message = "data race" + clipStacks(program.WithoutInternals(report))
 	return f
+}
+
+// clipStacks returns the first report of the race detector in a text, with the innermost calls of each stack. It has
+// the two accesses, and then the starts of their goroutines.
+func clipStacks(text string) string {
+	const accessLines, otherLines, maxStacks = 32, 12, 6
+	report, _, _ := strings.Cut(text, raceEnd)
+	stacks := strings.Split(report, "\n\n")
+	stacks = stacks[:min(len(stacks), maxStacks)]
+	for i, stack := range stacks {
+		lines := otherLines
+		if i < 2 {
+			lines = accessLines
+		}
+		header := len(stack) - len(strings.TrimLeft(stack, "\n")) + 1
+		stacks[i] = gotest.Clip(stack, header+lines)
+	}
+	return strings.Join(stacks, "\n\n")
 }
 
 // raceReport returns the output from the first report of the race detector on, and the frames of that report, beginning
@@ -66,7 +85,7 @@ func (j judge) raceReport() (report string, frames []records.Frame) {
 	isRecorded := func(f records.Frame) bool { return f.File == recorded.File && f.Line == recorded.Line }
 	reports := strings.Split(j.printed(), raceWarning)[1:]
 	for i, text := range reports {
-		text, _, _ = strings.Cut(text, "\n==================")
+		text, _, _ = strings.Cut(text, raceEnd)
 		frames = framesOf(text, raceFrame)
 		if inProgram && slices.ContainsFunc(frames, isRecorded) {
 			return strings.Join(reports[i:], raceWarning), frames

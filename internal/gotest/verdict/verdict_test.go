@@ -182,3 +182,12 @@ func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
 		require.True(t, v.HadKey("data race at queue/queue.go:5"), name)
 	}
 }
+
+func TestADataRaceShowsBothAccessesBelowManyCalls(t *testing.T) {
+	calls := strings.Repeat("  m.layer()\n      /m/layers.go:5 +0x1\n", 30)
+	output := raceWarning + "\nWrite at 0x1 by goroutine 8:\n  m.take()\n      /m/a.go:3 +0x1\n" + calls +
+		"\nPrevious write at 0x1 by goroutine 9:\n  m.restock()\n      /m/b.go:7 +0x1\n" + calls + raceEnd
+	log := records.Log{Race: []records.Frame{{Function: "m.take", File: "/m/a.go", Line: 3}}}
+	v := Of(queue, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
+	require.Regexp(t, `(?s)a\.go:3 .*\n\.\.\.\n\nPrevious write .*b\.go:7 .*\n\.\.\.$`, v.Failure.Message)
+}
