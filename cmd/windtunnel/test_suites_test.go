@@ -88,6 +88,18 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 	require.Contains(t, search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60"), "found the failure of the log")
 }
 
+func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {
+	search := searchIn(t, "testdata/suites")
+	line := regexp.MustCompile(`suites_test.go:\d+`).FindString(search(exitcode.Failed, "--flaky", "TestTwoErrors"))
+	find := func(message string) string {
+		log := "--- FAIL: TestTwoErrors (1.00s)\n    " + line + ": " + message + "\n"
+		require.NoError(t, os.WriteFile("ci.log", []byte(log), 0o600))
+		return search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60")
+	}
+	require.Regexp(t, `(?s)--- FAIL.*far too late.*found the failure of the log`, find("far too late"))
+	require.Regexp(t, `found another failure(?s).* with another message`, find("the price has expired"))
+}
+
 func TestSpecsOfGinkgoAreSubtests(t *testing.T) {
 	search := searchIn(t, "testdata/specs")
 	t.Setenv("GOWORK", "off")

@@ -2,8 +2,8 @@
 // [Targets] takes the tests from a name or from the log of a CI job. [Search] tries each kind of search on them, the
 // cheapest first, and says whether it has found the failure of the log or another one.
 //
-// A log has no schedule, so "the same failure" means the same symptom at the same line. Two bugs that fail one check
-// are not told apart.
+// A log has no schedule, so "the same failure" means the same symptom at the same line, with the same message apart
+// from its values.
 //
 //simvet:outside it reads a file and runs searches
 package flaky

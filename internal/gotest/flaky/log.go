@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
@@ -15,18 +16,43 @@ import (
 var (
 	escapes = regexp.MustCompile("(?:\x1b|\\^\\[)\\[[0-9;]*[A-Za-z]|\x1b_[^\a]*\a")
 
-	startLine   = regexp.MustCompile(`=== (?:RUN|CONT|NAME) +(Test\S*)`)
+	startLine   = regexp.MustCompile(`=== (RUN|PAUSE|CONT|NAME) +(Test\S*)`)
 	resultLine  = regexp.MustCompile(`--- (FAIL|PASS|SKIP): (Test\S*)`)
-	summaryLine = regexp.MustCompile(`=== FAIL: (\S+) (Test\S*) \(`) // of gotestsum
+	summaryLine = regexp.MustCompile(`=== (FAIL|SKIP): \S+ (Test\S*)? \(`) // of gotestsum
 	packageLine = regexp.MustCompile(`(?:FAIL|ok)\s+(\w[\w./~-]*)\s+(?:\d+\.\d+s|\(cached\))`)
 	runningLine = regexp.MustCompile(`\s(Test\S*) \(\d[\dhms.]*\)$`) // after "running tests:"
 
 	messageLine = regexp.MustCompile(`([\w.+-]+\.go):(\d+):(?: (.*))?$`)
 	frameLine   = regexp.MustCompile(`([\w.+-]+\.go):(\d+)(?: \+0x.*)?$`)
 	testFrame   = regexp.MustCompile(`\w\.(Test[\pL\pN_]*)(?:[.(]| in goroutine)`)
-	libraryFile = regexp.MustCompile(`/src/(?:[a-z0-9]+/)+[\w.]+\.go:|_testmain\.go`)
 	stackLine   = regexp.MustCompile(`goroutine \d+ .*\[.*\]:`)
+	crashLine   = regexp.MustCompile(`(?:panic|fatal error): .*`)
+
+	// libraryFile matches a file of the standard library. With -trimpath, its path begins with its package.
+	libraryFile = regexp.MustCompile(`(?:/src/|\s)(?:archive|bufio|bytes|cmp|compress|container|context|crypto|` +
+		`database|debug|embed|encoding|errors|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|maps|` +
+		`math|mime|net|os|path|plugin|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|text|` +
+		`time|unicode|unique|uuid|weak)/[\w/.]+\.go:|_testmain\.go`)
+	// moduleFunction matches a function whose import path has a domain. Its module may be in a folder named src.
+	moduleFunction = regexp.MustCompile(`\w\.\w+/\S*\(`)
 )
+
+// actions are those of cmd/internal/test2json, and of the go command for builds.
+var actions = []string{
+	"start", "run", "pause", "cont", "pass", "bench", "fail", "output", "skip", "attr", "artifacts",
+	"build-output", "build-fail",
+}
+
+// event is a line of go test -json.
+type event struct{ Action, Package, Test, Output string }
+
+// eventOf returns the event in a line. It is not ok for a line of text, such as a message that ends with JSON.
+func eventOf(line string) (e event, ok bool) {
+	at := strings.Index(line, `{"`)
+	ok = at >= 0 && strings.Contains(line, `"Action":`) && !strings.Contains(line[:at], ".go:") &&
+		json.Unmarshal([]byte(line[at:]), &e) == nil && slices.Contains(actions, e.Action)
+	return e, ok
+}
 
 // maxClues is the number of lines that are kept of a test.
 const maxClues = 1000
@@ -35,10 +61,9 @@ const maxClues = 1000
 func parseLog(text string) (targets []Target) {
 	streams := map[string]*stream{} // With -json, packages print at the same time. Text has the key "".
 	for line := range strings.Lines(text) {
-		var event struct{ Action, Package, Test, Output string }
-		at := strings.Index(line, `{"`)
-		if at < 0 || json.Unmarshal([]byte(line[at:]), &event) != nil || event.Action == "" {
-			event.Package, event.Test, event.Output = "", "", line
+		event, ok := eventOf(line)
+		if !ok {
+			event.Package, event.Test, event.Output = "", "", strings.TrimSuffix(line, "\n")+"\n"
 		}
 		if streams[event.Package] == nil {
 			streams[event.Package] = &stream{clues: map[string][]clue{}}
@@ -50,9 +75,10 @@ func parseLog(text string) (targets []Target) {
 				s.fail(event.Test)
 			}
 		}
-		s.read(event.Output)
+		s.write(event.Output)
 	}
 	for _, path := range slices.Sorted(maps.Keys(streams)) {
+		streams[path].read(streams[path].partial)
 		streams[path].endPackage(path)
 		targets = append(targets, streams[path].targets...)
 	}
@@ -78,13 +104,19 @@ func distinct(all []Target) (targets []Target) {
 // A stream is the output of packages that print one after the other.
 type stream struct {
 	targets []Target
+	partial string // the beginning of a line whose end has not come yet
 
 	// These are about the package whose last line has not come yet.
 	current string // the test that prints
 	failed  []string
+	running []string          // top-level tests that have started or continued, and have no result
+	last    string            // the latest line that a test may have printed
+	open    *clue             // the message that further lines may continue
+	prefix  int               // the number of words that the CI system has put before that message
+	crash   string            // the first line of a panic or a fatal error
 	clues   map[string][]clue // by test; those of a crash or a data race may have none
 	section verdict.Symptom   // what the stacks that follow show
-	stacks  int               // that this section has had
+	stacks  int               // the number of stacks that this section has had
 	located bool              // the latest stack has had its line outside of the standard library
 	suspect string            // the first test on a stack of a crash
 }
@@ -106,36 +138,106 @@ func find(pattern *regexp.Regexp, line, text string) []string {
 	return pattern.FindStringSubmatch(line)
 }
 
+// write reads the output of an event. test2json divides a long line into several events.
+func (s *stream) write(output string) {
+	s.partial += output[:min(len(output), maxLine-len(s.partial))]
+	if strings.HasSuffix(output, "\n") {
+		line := s.partial
+		s.partial = ""
+		s.read(line)
+	}
+}
+
+// continuation is how far package testing indents the later lines of a message, at least.
+const continuation = "        "
+
 func (s *stream) read(line string) {
-	line = strings.TrimRight(line[:min(len(line), maxLine)], " \r\n")
+	line = strings.TrimRight(line, " \r\n")
 	if strings.ContainsAny(line, "\x1b^") {
 		line = escapes.ReplaceAllString(line, "")
 	}
+	if s.readFraming(line) {
+		s.open, s.last = nil, ""
+		return
+	}
+	if m := find(messageLine, line, ".go:"); m != nil {
+		s.open = s.note(s.current, clue{file: m[1], line: m[2], gist: message.Of(m[3])})
+		s.prefix = len(message.Words(strings.TrimSuffix(line, m[0])))
+		if strings.Contains(m[3], "found unexpected goroutines") { // goleak
+			s.section = verdict.Leak
+		}
+	} else {
+		if s.open != nil && strings.Contains(line, continuation) {
+			s.open.gist = s.open.gist.With(wordsAfter(s.prefix, line))
+		}
+		s.readStacks(line)
+	}
+	if !strings.Contains(line, "exit status ") {
+		s.last = line
+	}
+}
+
+// wordsAfter returns the words of a line without the first ones.
+func wordsAfter(prefix int, line string) []string {
+	words := message.Words(line)
+	return words[min(prefix, len(words)):]
+}
+
+// readFraming reads a line that says which test prints, or how a test or a package has ended. It reports whether the
+// line is such a one.
+func (s *stream) readFraming(line string) bool {
 	if m := find(startLine, line, "=== "); m != nil {
-		s.current, s.section, s.suspect = m[1], "", ""
+		s.current, s.section, s.suspect = m[2], "", ""
+		s.setRunning(m[2], m[1] != "PAUSE")
 	} else if m := find(resultLine, line, "--- "); m != nil {
 		s.current, s.section, s.suspect = m[2], "", ""
+		s.setRunning(m[2], false)
 		if m[1] == "FAIL" {
 			s.fail(m[2])
 		} else if !slices.Contains(s.failed, m[2]) {
 			s.current = ""
 			delete(s.clues, m[2])
 		}
-	} else if m := find(summaryLine, line, "=== FAIL"); m != nil {
-		s.current, s.section = m[2], ""
-		s.fail(m[2])
-	} else if m := find(messageLine, line, ".go:"); m != nil {
-		s.note(s.current, clue{file: m[1], line: m[2], message: strings.TrimSpace(m[3])})
-		if strings.Contains(m[3], "found unexpected goroutines") { // goleak
-			s.section = verdict.Leak
+	} else if m := find(summaryLine, line, "=== "); m != nil {
+		s.current, s.section = "", ""
+		if m[1] == "FAIL" && m[2] != "" {
+			s.current = m[2]
+			s.fail(m[2])
 		}
+	} else if find(messageLine, line, ".go:") != nil {
+		return false
 	} else if m := find(packageLine, line, "FAIL"); m != nil {
+		s.failUnfinished(len(message.Words(line[:strings.Index(line, m[0])])))
 		s.endPackage(m[1])
 	} else if find(packageLine, line, "ok ") != nil {
 		s.section, s.suspect = "", ""
 		s.endPackage("")
 	} else {
-		s.readStacks(line)
+		return false
+	}
+	return true
+}
+
+// setRunning notes whether a top-level test runs. With -v, the results of subtests come only when it has ended.
+func (s *stream) setRunning(test string, runs bool) {
+	if test != topOf(test) {
+		return
+	}
+	s.running = slices.DeleteFunc(s.running, func(other string) bool { return other == test })
+	if runs && len(s.running) <= maxTargets {
+		s.running = append(s.running, test)
+	}
+}
+
+// failUnfinished fails the tests during which the process of a failed package has exited, as by log.Fatal. prefix is
+// the number of words that the CI system puts before each line.
+func (s *stream) failUnfinished(prefix int) {
+	if s.stacks > 0 && (s.section == verdict.Panics || s.section == verdict.Deadlock) { // The stacks name the test.
+		return
+	}
+	for _, test := range s.running {
+		s.fail(test)
+		s.note(test, clue{symptom: verdict.Exits, gist: message.Gist{}.With(wordsAfter(prefix, s.last))})
 	}
 }
 
@@ -146,6 +248,9 @@ func (s *stream) readStacks(line string) {
 	case has("panic: test timed out"), has("all goroutines are asleep"):
 		s.section, s.stacks = verdict.Deadlock, 0
 	case has("panic: "), has("fatal error: "):
+		if s.section != verdict.Panics || !has("\tpanic: ") { // Go indents a panic during a panic.
+			s.crash = crashLine.FindString(line)
+		}
 		s.section, s.stacks, s.located = verdict.Panics, 0, false
 	case has("WARNING: DATA RACE"):
 		s.section, s.located = verdict.DataRace, false
@@ -171,21 +276,33 @@ func (s *stream) readFrame(line string) {
 		s.suspect = cmp.Or(s.suspect, m[1])
 	}
 	waits := s.section == verdict.Deadlock || s.section == verdict.Leak
-	if m := find(frameLine, line, ".go:"); m != nil && (waits || !s.located) {
-		s.note("", clue{symptom: s.section, file: m[1], line: m[2]})
-		s.located = !libraryFile.MatchString(line)
+	m := find(frameLine, line, ".go:")
+	if m == nil || !waits && s.located {
+		return
 	}
+	s.located = !libraryFile.MatchString(line) || moduleFunction.MatchString(s.last)
+	c := clue{symptom: s.section, file: m[1], line: m[2], inLibrary: !s.located}
+	switch {
+	case s.section != verdict.Panics:
+	case strings.HasPrefix(s.crash, "fatal error: concurrent map"): // The race detector finds the same bug.
+		s.note("", clue{symptom: verdict.DataRace, file: m[1], line: m[2]})
+	default:
+		c.gist = message.Of(s.crash)
+	}
+	s.note("", c)
 }
 
-// note keeps the first and the last clues of a test.
-func (s *stream) note(test string, c clue) {
-	if test == "" && (c.symptom == "" || slices.Contains(s.clues[""], c)) {
-		return
+// note keeps the first and the last clues of a test. It returns the kept clue, which is valid until the next call.
+func (s *stream) note(test string, c clue) *clue {
+	s.open = nil
+	if test == "" && (c.symptom == "" || slices.ContainsFunc(s.clues[""], c.equal)) {
+		return nil
 	}
 	if len(s.clues[test]) == maxClues {
 		s.clues[test] = slices.Delete(s.clues[test], maxClues/2, maxClues*3/4)
 	}
 	s.clues[test] = append(s.clues[test], c)
+	return &s.clues[test][len(s.clues[test])-1]
 }
 
 // endPackage turns the failed tests into targets. A crash in another goroutine than the test's has no line "--- FAIL".

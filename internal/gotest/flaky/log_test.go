@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/message"
 )
 
 // logs has outputs of go test, each with its failed test, the key of that failure, and another key.
@@ -40,6 +41,40 @@ example.com/a.work()
 created by example.com/a.TestA in goroutine 6
 	/build/a/a_test.go:8 +0x1a
 `, "TestA", "panic at a/a.go:4", "panic at a/a_test.go:8"},
+	"panic with -trimpath": {`--- FAIL: TestA (0.00s)
+panic: runtime error: integer divide by zero [recovered, repanicked]
+
+goroutine 7 [running]:
+testing.tRunner.func1.2({0x55, 0x6b})
+	testing/testing.go:1974 +0x232
+panic({0x55?, 0x6b?})
+	runtime/panic.go:860 +0x13a
+a.divide(...)
+	a/a.go:4
+a.TestA(0x1?)
+	a/a_test.go:8 +0x1a
+`, "TestA", "panic at a/a.go:4", "panic at a/a_test.go:8"},
+	"concurrent map in a folder named src": {`fatal error: concurrent map writes
+
+goroutine 7 [running]:
+internal/runtime/maps.fatal({0x58?, 0x0?})
+	/usr/local/go/src/runtime/panic.go:1181 +0x18
+example.com/a/internal/m.set()
+	/src/internal/m/m.go:4 +0x25
+example.com/a.TestA.func1()
+	/src/a_test.go:8 +0x1a
+`, "TestA", "data race at internal/m/m.go:4", "data race at a_test.go:8"},
+	"message with JSON": {`--- FAIL: TestA (0.00s)
+    a_test.go:9: no event {"Action":"run","id":7}
+`, "TestA", "a/a_test.go:9", "a/a_test.go:5"},
+	"exit": {`=== RUN   TestPaused
+=== PAUSE TestPaused
+=== RUN   TestB
+--- PASS: TestB (0.00s)
+=== RUN   TestA
+=== RUN   TestA/passes
+2026/03/11 10:17:36 not ready
+`, "TestA", "exit at a/a.go:4", "a/a.go:4"},
 	"timeout": {`panic: test timed out after 10m0s
 	running tests:
 		TestA (10m0s)
@@ -113,9 +148,45 @@ func TestFailuresAreReadFromLogs(t *testing.T) {
 	}
 }
 
+func TestTheFailureOfALogHasItsMessage(t *testing.T) {
+	const testify = "\n\tError Trace:\t/build/a_test.go:9\n\tError:\tReceived unexpected error:\n\t\t"
+	failed := func(text string) string {
+		return "--- FAIL: TestA (0.00s)\n    a_test.go:9: " + strings.ReplaceAll(text, "\n", "\n"+continuation) + "\n"
+	}
+	const access = "data race\nRead at 0x1 by goroutine 8:\n  m.get()\n      /m/m.go:9 +0x1\n\n" +
+		"Previous write at 0x1 by goroutine 7:\n  m.set()\n      /m/m.go:"
+	for _, c := range []struct{ log, key, same, other string }{
+		{failed("price 7 has expired"), "a_test.go:9", "price 12 has expired", "context deadline exceeded"},
+		{failed(testify + "EOF"), "a_test.go:9", testify + "EOF", testify + "context canceled"},
+		{logs["crash in a goroutine"].text, "panic at a.go:4", "panic: sync: negative WaitGroup counter", "panic: no"},
+		{logs["exit"].text + "exit status 1\n", "exit at a.go:4", "exits\n2000/01/01 not ready", "exits\nno disk"},
+		{logs["concurrent map in a folder named src"].text, "data race at m.go:9", access + "4", access + "5"},
+	} {
+		for name, format := range formats {
+			var text strings.Builder
+			for line := range strings.SplitSeq(c.log+"FAIL\texample.com/a\t0.01s", "\n") {
+				text.WriteString(format(line))
+			}
+			targets, err := targetsIn(t, text.String())
+			require.NoError(t, err)
+			require.True(t, targets[0].matches(explain.Finding{Key: c.key, Message: c.same}), "%s: %s", name, c.log)
+			require.False(t, targets[0].matches(explain.Finding{Key: c.key, Message: c.other}), "%s: %s", name, c.log)
+		}
+	}
+}
+
+func TestLineInSeveralEventsIsJoined(t *testing.T) {
+	var text strings.Builder
+	for _, output := range []string{"    a_test.go:9: the price", " has expired\n", "--- FAIL: TestA (0.00s)\n"} {
+		require.NoError(t, json.NewEncoder(&text).Encode(event{"output", "example.com/a", "TestA", output}))
+	}
+	require.Equal(t, message.Of("the price has expired"), parseLog(text.String())[0].clues[0].gist)
+}
+
 func TestSummaryOfGotestsumIsRead(t *testing.T) {
-	targets := parseLog("=== Failed\n=== FAIL: a TestA (re-run 1) (0.00s)\n    a_test.go:9: got 1\n\nDONE 2 tests")
-	want := Target{Test: "TestA", logged: true, clues: []clue{{"", "a_test.go", "9", "got 1"}}}
+	targets := parseLog("=== Failed\n=== FAIL: a TestA (re-run 1) (0.00s)\n    a_test.go:9: got 1\n\n" +
+		"=== FAIL: b  (0.00s)\n    b_test.go:3: in TestMain\n\nDONE 2 tests")
+	want := Target{Test: "TestA", logged: true, clues: []clue{{file: "a_test.go", line: "9", gist: message.Of("got")}}}
 	require.Equal(t, []Target{want}, targets)
 }
 

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -151,6 +152,15 @@ type hunt struct {
 	untried  []string // the others, with the reason
 	err      error    // of the first of those
 	timeouts []string // see dismiss
+
+	mu      sync.Mutex // guards ignored, because runs end concurrently
+	ignored *ignoredFailure
+}
+
+// ignoredFailure is the first failure at a line of the log with another message, and the search that has had it.
+type ignoredFailure struct {
+	key, message string
+	config       search.Config
 }
 
 // firstPassRuns is how many runs a stage gets before the later ones have had any. Most failures come early.
@@ -165,6 +175,39 @@ func (h *hunt) run(ctx context.Context, c search.Config, do searcher) {
 	if rest.Seeds > 0 && rest.For > c.For/10 {
 		h.pass(ctx, rest, stages, do)
 	}
+	if h.ignored != nil && ctx.Err() == nil && !slices.ContainsFunc(h.result.Findings, h.isWanted) {
+		h.reportIgnored(do)
+	}
+}
+
+// ignoring returns a search in which a failure at a line of the log passes if it has another message. Such a failure
+// has the key of the wanted one, so it would take the place of that in the search and during shrinking.
+func (h *hunt) ignoring(c search.Config) search.Config {
+	original := c
+	c.Ignore = func(f explain.Finding) bool {
+		if !h.hasOtherMessage(f) {
+			return false
+		}
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.ignored = cmp.Or(h.ignored, &ignoredFailure{f.Key, f.Message, original})
+		return true
+	}
+	return c
+}
+
+// reportIgnored repeats the search that has ignored a failure, so that the failure is explained like any other.
+func (h *hunt) reportIgnored(do searcher) {
+	c := h.ignored.config
+	if c.Dismiss != nil && c.Dismiss(explain.Finding{Key: h.ignored.key, Message: h.ignored.message}) {
+		return
+	}
+	c.StopAt = h.hasOtherMessage
+	r, err := do(c)
+	if err != nil {
+		r.Problems = append(r.Problems, err)
+	}
+	add(&h.result, r)
 }
 
 // pass makes stages until the failure is found, and returns those that have had all their runs.
@@ -184,7 +227,7 @@ func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do sea
 			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
 		}
 		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
-		r, err := do(own)
+		r, err := do(h.ignoring(own))
 		add(&h.result, r)
 		if err == nil {
 			h.tried = withOnce(h.tried, s.String())
@@ -270,9 +313,14 @@ func (h *hunt) conclude() (o search.Reproduction, text string) {
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
-	untried := append(slices.Clip(h.untried), "a longer --for", "other top-level tests beside it")
+	untried := append(slices.Clip(h.untried), "a longer --for", "other top-level tests beside it",
+		"a garbage collection at any moment", "a delay between two readings of the clock")
 	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(h.result.Runs(), "run"),
 		strings.Join(h.tried, "; "), strings.Join(untried, "; "))
+	if f := h.ignored; f != nil {
+		text += fmt.Sprintf("\n  %s also fails with another message than the log has: %.200s", f.key,
+			strings.Join(strings.Fields(f.message), " "))
+	}
 	o.Timeouts = slices.Sorted(slices.Values(h.timeouts))
 	if len(o.Timeouts) > 0 {
 		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +

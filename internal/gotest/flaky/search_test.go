@@ -3,6 +3,7 @@ package flaky
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,31 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 		require.Equal(t, c.outcome, r.Flaky[0].Outcome, name)
 		require.Equal(t, c.searches, r.Runs(), name)
 		require.Len(t, r.Findings, 1, name)
+	}
+}
+
+func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
+	other := explain.Finding{Key: "a_test.go:9", Message: "context deadline exceeded"}
+	wanted := explain.Finding{Key: "a_test.go:9", Message: "got 2"}
+	for outcome, withRace := range map[search.Outcome]explain.Finding{
+		search.SameFailure: wanted, search.OtherFailure: other,
+	} {
+		run := func(c search.Config) (r search.Result, _ error) {
+			f := other
+			if c.Race {
+				f = withRace
+			}
+			if c.Ignore == nil || !c.Ignore(f) {
+				r.Findings = []explain.Finding{f}
+			}
+			return r, nil
+		}
+		var out strings.Builder
+		r, err := searchWith(t.Context(), search.Config{Out: &out}, nil, parseLog(logs["check"].text), run)
+		require.NoError(t, err)
+		require.Equal(t, outcome, r.Flaky[0].Outcome)
+		require.Equal(t, []explain.Finding{withRace}, r.Findings)
+		require.Equal(t, outcome == search.OtherFailure, strings.Contains(out.String(), "with another message"))
 	}
 }
 

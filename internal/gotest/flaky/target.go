@@ -15,6 +15,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -31,7 +32,12 @@ type Target struct {
 type clue struct {
 	symptom    verdict.Symptom // none for a message, Panics for any crash, Deadlock for any hang
 	file, line string          // The file has no folder, because go test prints none with a message.
-	message    string
+	gist       message.Gist    // of its message, its panic, or the last line before an exit, which has no file
+	inLibrary  bool            // It is a frame of the standard library.
+}
+
+func (c clue) equal(other clue) bool {
+	return c.symptom == other.symptom && c.file == other.file && c.line == other.line && !c.gist.Differs(other.gist)
 }
 
 const (
@@ -120,40 +126,59 @@ func (t Target) pattern(whole bool) string {
 // position matches the first position in the key of a failure.
 var position = regexp.MustCompile(`(\S+\.go):(\d+)`)
 
-// numbers matches what differs between two messages of one check.
-var numbers = regexp.MustCompile(`0x[0-9a-f]+|\d+`)
-
 func causeOf(f explain.Finding) *explore.Failure {
 	return verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key, Message: f.Message}})
 }
 
-// matches reports whether a finding is the failure of the log: it has the same symptom at the same line.
-func (t Target) matches(f explain.Finding) bool {
-	at := position.FindStringSubmatch(f.Key)
-	if at == nil {
-		return false
+// cluesOf returns the clues that a log would have of a finding.
+func cluesOf(f explain.Finding) []clue {
+	c := clue{symptom: verdict.SymptomOf(causeOf(f))}
+	if at := position.FindStringSubmatch(f.Key); at != nil {
+		c.file, c.line = path.Base(at[1]), at[2]
 	}
-	symptom := verdict.SymptomOf(causeOf(f))
-	switch symptom {
-	case verdict.FatalError:
-		symptom = verdict.Panics
+	switch c.symptom {
+	case "", verdict.LostSlot:
+		c.symptom, c.gist = "", message.Of(f.Message)
+	case verdict.Panics, verdict.FatalError:
+		c.symptom, c.gist = verdict.Panics, message.Of(f.Message)
 	case verdict.OutOfSteps, verdict.WaitsOutside:
-		symptom = verdict.Deadlock
-	case verdict.LostSlot:
-		symptom = ""
+		c.symptom = verdict.Deadlock
+	case verdict.Exits:
+		_, printed, _ := strings.Cut(f.Message, "\n")
+		return []clue{{symptom: verdict.Exits, gist: message.Of(gotest.LastLines(printed, 1))}}
+	case verdict.DataRace: // The message is the report of the race detector, which also has the other access.
+		report := stream{clues: map[string][]clue{}, section: verdict.DataRace}
+		for line := range strings.Lines(f.Message) {
+			report.read(line)
+		}
+		return append(slices.DeleteFunc(report.clues[""], func(c clue) bool { return c.inLibrary }), c)
 	default:
 	}
-	return slices.ContainsFunc(t.clues, func(c clue) bool {
-		return c.symptom == symptom && c.file == path.Base(at[1]) && c.line == at[2]
+	return []clue{c}
+}
+
+// has reports whether a clue of the log and a clue of a finding are related.
+func (t Target) has(f explain.Finding, related func(logged, found clue) bool) bool {
+	return slices.ContainsFunc(cluesOf(f), func(found clue) bool {
+		return slices.ContainsFunc(t.clues, func(logged clue) bool {
+			return logged.symptom == found.symptom && logged.file == found.file && related(logged, found)
+		})
+	})
+}
+
+// matches reports whether a finding is the failure of the log: it has the same symptom, line and message.
+func (t Target) matches(f explain.Finding) bool { return t.has(f, clue.equal) }
+
+// hasOtherMessage reports whether a finding is at a line of the log, but fails there in another way.
+func (t Target) hasOtherMessage(f explain.Finding) bool {
+	return !t.matches(f) && t.has(f, func(logged, found clue) bool {
+		return found.line != "" && logged.line == found.line
 	})
 }
 
 // resembles reports whether a finding has a message of the log in the same file. Its line may have moved since.
 func (t Target) resembles(f explain.Finding) bool {
-	at := position.FindStringSubmatch(f.Key)
-	message, _, _ := strings.Cut(f.Message, "\n")
-	return at != nil && slices.ContainsFunc(t.clues, func(c clue) bool {
-		return c.file == path.Base(at[1]) && c.message != "" &&
-			numbers.ReplaceAllString(c.message, "") == numbers.ReplaceAllString(strings.TrimSpace(message), "")
+	return t.has(f, func(logged, found clue) bool {
+		return found.symptom == "" && len(logged.gist) > 0 && len(found.gist) > 0 && !logged.gist.Differs(found.gist)
 	})
 }

@@ -117,6 +117,9 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	if passed, ok := t.findPassing(ctx, first, limit); ok {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
+		if t.Ignores(first.Failure) {
+			b.Found = nil
+		}
 		return b
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)

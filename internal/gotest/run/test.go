@@ -26,6 +26,8 @@ type Test struct {
 	Harness Harness    // GoTest by default
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
+	// Ignore, if it is set, reports whether a run of Scenario or Planned passes although it has a failure.
+	Ignore func(*explore.Failure) bool
 	Profile
 
 	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
@@ -53,6 +55,17 @@ type Profile struct {
 	servers bool // some of its nodes run installed servers
 	model   model
 	start   Start
+}
+
+// Ignores reports whether Ignore is true for a failure, which may be nil.
+func (t Test) Ignores(f *explore.Failure) bool { return f != nil && t.Ignore != nil && t.Ignore(f) }
+
+// Showing returns the test, without Ignore if that hides a failure: a baseline has it if no run passes.
+func (t Test) Showing(f *explore.Failure) Test {
+	if t.Ignores(f) {
+		t.Ignore = nil
+	}
+	return t
 }
 
 // ScenarioName returns the name of the test as a scenario.

@@ -62,6 +62,10 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.env.printf("not replayed: %s: a data race is found only with --race\n", ShortPath(kept.Path))
 		return
 	}
+	if test.Ignores(verdict.CauseOf(kept.File)) {
+		p.env.printf("not replayed: %s: it has another message than the log\n", ShortPath(kept.Path))
+		return
+	}
 	test, ok := p.forKept(test, kept)
 	if !ok {
 		return

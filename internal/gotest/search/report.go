@@ -175,7 +175,7 @@ const reuseGrace = 15 * time.Second
 // report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
 // that explain earlier failures, and adds that of this one.
 func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
-	test, cause := r.tests[found.scenario], found.Outcome.Failure
+	test, cause := r.tests[found.scenario].Showing(found.Outcome.Failure), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
 	if cause.Blocked { // The run was ended from outside: there is no file to replay.
@@ -212,7 +212,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 		}
 	}
 	if explain.NeedsLongDelays(e.Cause, e.File.Choices) {
-		f.Kind = explain.Timing
+		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native

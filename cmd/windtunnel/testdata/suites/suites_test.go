@@ -159,3 +159,20 @@ func TestLeaksSometimes(t *testing.T) {
 		go func() { select {} }()
 	}
 }
+
+func TestTwoErrors(t *testing.T) {
+	var done atomic.Bool
+	go func() { done.Store(true) }()
+	time.Sleep(time.Millisecond)
+	problem := ""
+	if !done.Load() {
+		problem = "late"
+		time.Sleep(30 * time.Millisecond)
+	}
+	if !done.Load() {
+		problem = "far too late"
+	}
+	if problem != "" {
+		t.Fatal(problem)
+	}
+}

@@ -1,0 +1,76 @@
+package message
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// A Gist is the beginning of a message without its values: the words of each of its first lines that have any.
+type Gist [][]string
+
+const (
+	// maxLines includes the error that testify prints below "Error Trace:" and "Error:".
+	maxLines = 3
+	maxWords = 20  // of a line
+	maxBytes = 500 // of a line
+)
+
+// Of returns the gist of a message.
+func Of(text string) (g Gist) {
+	for line := range strings.Lines(text) {
+		g = g.With(Words(line))
+		if len(g) == maxLines {
+			break
+		}
+	}
+	return g
+}
+
+// With returns the gist with the words of one more line.
+func (g Gist) With(words []string) Gist {
+	if len(words) == 0 || len(g) == maxLines {
+		return g
+	}
+	return append(slices.Clip(g), words[:min(len(words), maxWords)])
+}
+
+// Differs reports whether two messages differ in a line that both have. A log may have lost the later lines.
+func (g Gist) Differs(other Gist) bool {
+	n := min(len(g), len(other))
+	return !slices.EqualFunc(g[:n], other[:n], slices.Equal)
+}
+
+// quoted matches a quotation. One with a space is a sentence, such as the text of an error, and not a value.
+var quoted = regexp.MustCompile(`"[^"]*"`)
+
+// Words returns the words of a line, without numbers, paths, identifiers with digits, quoted values, lists and structs.
+func Words(line string) (words []string) {
+	line = strings.TrimSpace(line)
+	line = quoted.ReplaceAllStringFunc(line[:min(len(line), maxBytes)], func(text string) string {
+		if strings.Contains(text, " ") {
+			return text
+		}
+		return " "
+	})
+	depth := 0
+	outside := strings.Map(func(r rune) rune {
+		switch {
+		case r == '[' || r == '{':
+			depth++
+		case r == ']' || r == '}':
+			depth = max(depth-1, 0)
+		case depth == 0 && r != '=':
+			return r
+		}
+		return ' '
+	}, line)
+	for field := range strings.FieldsSeq(outside) {
+		word := strings.TrimFunc(field, func(r rune) bool { return !unicode.IsLetter(r) })
+		if word != "" && !strings.ContainsAny(field, `0123456789/\`) {
+			words = append(words, word)
+		}
+	}
+	return words
+}
