@@ -9,6 +9,7 @@
 //	test.go        runs an ordinary Go test
 //	simulation.go  runs a test of package simtest
 //	verify.go      searches until a fix is shown
+//	challenge.go   tries to break a fix by long delays
 //	confidence.go  how many runs that takes
 //	result.go      the result of a verification, and its text
 //

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -40,6 +41,8 @@ type Result struct {
 	Orders int           `json:"orders,omitempty"`      // see Answer
 	Seed   uint64        `json:"base_seed"`
 	Aimed  Aimed         `json:"aimed,omitzero"`
+	// LongDelays describes the runs that have tried to break the fix. Runs does not count them.
+	LongDelays *provoke.Outlasted `json:"long_delays,omitempty"`
 }
 
 // Failure is a way in which the test fails.
@@ -53,6 +56,7 @@ type observed struct {
 	Standard
 	before         settings.Rate
 	aimed          Aimed
+	long           provoke.Outlasted
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 }
@@ -64,6 +68,9 @@ func (o observed) result() Result {
 	if o.before.IsKnown() {
 		r.Needed = d.runs()
 	}
+	if o.long.Runs > 0 {
+		r.LongDelays = &o.long
+	}
 	passed := "the replay and " + textfmt.Plural(r.Runs, "new run") + " pass"
 	if r.Runs == 0 {
 		passed = "the replay passes"
@@ -71,6 +78,11 @@ func (o observed) result() Result {
 	switch {
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
+	case all.Found != nil && o.long.Broken:
+		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
+		r.Reason = fmt.Sprintf("the failure returns when a goroutine is delayed for %v at %s",
+			o.long.Needed, o.long.Place)
+		r.Advice = "wait for that goroutine, instead of sleeping or giving up so soon"
 	case all.Found != nil:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
 		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
@@ -97,17 +109,27 @@ func (o observed) result() Result {
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
 	case r.Runs-o.aimed.Runs < d.fresh, d.restsOnAim && o.aimed.Runs < d.aimed:
 		r.Reason, r.Advice = o.shortfall(passed, r.Needed)
+	case o.long.Incomplete:
+		r.Reason, r.Advice = passed+", but the runs with long delays have not ended", "use a longer --for"
 	default:
-		r.Status, r.Confidence = Fixed, o.Confidence
-		r.Reason = fmt.Sprintf("%s; before, %s", passed, o.describeBefore())
-		if o.Rarer > 1 {
-			r.Reason += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
-		}
-		if d.restsOnAim {
-			r.Aimed.Decides, r.Reason = true, r.Reason+"; "+o.aimed.describeCoverage(r.Runs)
-		}
+		r.Status, r.Confidence, r.Aimed.Decides = Fixed, o.Confidence, d.restsOnAim
+		r.Reason = passed + "; " + o.describeFix()
 	}
 	return r
+}
+
+// describeFix says what the runs have shown about a fix, and what they have not.
+func (o observed) describeFix() string {
+	text, restsOnAim := "before, "+o.describeBefore(), o.demand().restsOnAim
+	if restsOnAim {
+		text += "; " + o.aimed.describeCoverage(o.search.runs())
+	} else if o.Rarer > 1 { // Aimed runs say nothing about a rarer bug at other lines.
+		text += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
+	}
+	if o.long.Runs > 0 {
+		text += "; " + describeLimit(o.long)
+	}
+	return text
 }
 
 func (o observed) describeBefore() string {

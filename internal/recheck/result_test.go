@@ -66,6 +66,12 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 	}
 }
 
+func TestUnfinishedLongDelaysShowNoFix(t *testing.T) {
+	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: Answer{Clean: 585}}
+	o.long.Incomplete = true
+	require.Regexp(t, `^cannot tell\n.* long delays .*\n.* --for`, o.result().String())
+}
+
 func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
 	rare, frequent := settings.Rate{Failed: 1, Runs: 100}, settings.Rate{Failed: 10, Runs: 20}
 	const aimed, fresh = 117, 300
@@ -74,7 +80,10 @@ func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
 		aimed, fresh        int
 		want                string
 	}{
-		{rare, frequent, aimed, fresh, `^fixed(?s).* 10 of 20 aimed .* 117 runs .* a.go:7\n.* other 300`},
+		{
+			rare, frequent, aimed, fresh,
+			`^fixed.*\n.*\n.* 10 of 20 aimed .*\n.* 117 runs .* a.go:7\n.* other 300\n$`,
+		},
 		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell(?s).* aimed runs fail at least 9 times`},
 		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
 		{rare, settings.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},

@@ -77,9 +77,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 			onTarget.Add(1)
 		}
 		f := ended.Failure
-		return r.untilFound && f != nil && t.session.isWanted(explore.FileFailure{
-			Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,
-		})
+		return r.untilFound && f != nil && t.session.isWanted(fileFailureOf(f))
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
 	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})

@@ -103,7 +103,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	return result, ctx.Err()
 }
 
-// search adds the new runs to what is known after the replay: first the aimed ones, then fresh ones.
+// search adds the new runs to what is known after the replay: aimed runs, fresh runs, and long delays.
 func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	planner, aimed := s.aim(v.Standard)
 	e.aimed = aimed
@@ -130,6 +130,11 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 		}, func(a Answer) bool { return isDone(e.search.plus(a)) }))
 	}
 	e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
+	if test, ok := s.subject.(goTest); ok && e.result().Confidence > 0 {
+		var broken Answer
+		e.long, broken = test.challenge(ctx, planner, began.Add(v.For))
+		e.search = e.search.plus(broken)
+	}
 }
 
 // searchUntil divides the runs and the time of a round into searches, and makes them until isDone says so.

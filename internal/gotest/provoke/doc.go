@@ -4,5 +4,7 @@
 // there. An aimed run names lines of source instead, and draws everything else anew. Such runs are independent of each
 // other, and usually fail far more often than those of a search, so few of them show whether a fix works.
 //
+// A [Challenge] then makes the delays longer than any sleep of the test, behind which a wrong fix may hide.
+//
 //simvet:outside it reads source files
 package provoke

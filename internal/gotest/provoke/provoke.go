@@ -123,6 +123,7 @@ type Planner struct {
 type target struct {
 	shm.Target
 	points int
+	place  string
 }
 
 // NewPlanner finds the aims of a failure, which has some choices, in a package. It is not ok if one of them is gone.
@@ -133,7 +134,7 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 		if !ok || a.Kind == 0 || !a.Rank && a.Kind > shm.Deadline {
 			return Planner{}, false
 		}
-		t := target{shm.Target{Kind: uint64(a.Kind)}, a.Points[scope]}
+		t := target{shm.Target{Kind: uint64(a.Kind)}, a.Points[scope], spans[0].String()}
 		if a.Rank {
 			t.Ranks = 1
 		}
@@ -143,8 +144,8 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 			}
 		}
 		planner.targets = append(planner.targets, t)
-		if place := spans[0].String(); !slices.Contains(planner.Places, place) {
-			planner.Places = append(planner.Places, place)
+		if !slices.Contains(planner.Places, t.place) {
+			planner.Places = append(planner.Places, t.place)
 		}
 	}
 	return planner, len(aims) <= shm.MaxTargets

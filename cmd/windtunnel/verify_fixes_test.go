@@ -1,0 +1,75 @@
+//go:build unix
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// sendingTest checks what another goroutine does, without waiting for it.
+const sendingTest = `package shop
+
+import ("runtime"; "sync/atomic"; "testing"; "time")
+
+var _, _ = runtime.Gosched, time.Sleep
+
+func TestSend(t *testing.T) {
+	var sent atomic.Bool
+	accepted, done := make(chan bool, 1), make(chan bool)
+	go func() {
+		accepted <- true
+		sent.Store(true)
+		close(done)
+	}()
+	<-accepted
+	// FIX
+	if !sent.Load() {
+		t.Fatal("not sent")
+	}
+}
+`
+
+func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
+	need.Compiler(t)
+	fix := func(code string) []string { return []string{"// FIX", code} }
+	poll := func(times string) []string {
+		return fix("for i := 0; i < " + times + " && !sent.Load(); i++ { time.Sleep(10 * time.Millisecond) }")
+	}
+	const broken, fixed = `still fails\n.* delayed for `, `fixed, with 99% confidence\n(?s).*`
+	wait := edit{
+		"wait", fix(`select { case <-done: case <-time.After(time.Second): t.Fatal("timeout") }`),
+		exitcode.OK, fixed + `delays of up to 1.28s`,
+	}
+	for name, c := range map[string]struct {
+		source string
+		edits  []edit
+	}{
+		"needs a delay": {sendingTest, []edit{
+			{"yield", fix("runtime.Gosched()"), exitcode.Failed, `still fails\n`},
+			{"larger buffer", []string{"bool, 1)", "bool, 100)"}, exitcode.Failed, `still fails\n`},
+			{"sleep", fix("time.Sleep(15 * time.Millisecond)"), exitcode.Failed, broken + `20ms(?s).*replay: `},
+			{"long sleep", fix("time.Sleep(3 * time.Second)"), exitcode.Failed, broken + `5.12s at a_test`},
+			{"retries", poll("5"), exitcode.Failed, broken + `80ms at a_test.go:1\d\n`},
+			{"generous polling", poll("100"), exitcode.OK, fixed + `only a delay of 1.28s at a_test`},
+			wait,
+		}},
+		"needs none": {strings.Replace(sendingTest, "\t<-accepted\n", "\tsent.Load()\n", 1), []edit{
+			{"sleep", fix("time.Sleep(time.Second / 2)"), exitcode.Failed, broken + `640ms at a_test`},
+			wait,
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRepository(t)
+			r.commit("send", "go.mod", "module example.com/shop\n\ngo 1.25\n", "a_test.go", c.source)
+			code, out := r.run("test", "--seed", "1", "--seeds", "100", "--for", "1h", "--shrink", "10m")
+			require.Equal(t, exitcode.Failed, code, out)
+			r.verifyEdits(onlyFailure(t, "testdata/failures"), "a_test.go", c.source, c.edits)
+		})
+	}
+}

@@ -1,0 +1,186 @@
+package provoke
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// A Challenge tries to break a fix. A sleep or a few retries hide a race from short delays, so it delays one goroutine
+// for longer than the whole test takes, and then looks for the shortest delay that brings the failure back.
+type Challenge struct {
+	Planner Planner // has the lines at which the failure has needed delays, if there are any
+	Package gotest.Package
+	Usual   overlay.Result // a described run without delays
+	Longest time.Duration  // No delay needs to be longer, unless that is below 1.28 s.
+	Seed    uint64
+	// Try makes a run. It is not ok if there was none, which ends the challenge.
+	Try func(guide.Plan) (_ Trial, ok bool)
+}
+
+// A Trial is how a run of a Challenge has ended.
+type Trial struct {
+	Fails, Recurs bool          // It has a failure, and that is the recorded one.
+	Took          time.Duration // virtual time until the test has ended
+}
+
+// Outlasted is the result of a Challenge.
+type Outlasted struct {
+	Runs    int           `json:"runs"`
+	Longest time.Duration `json:"longest_ns"`
+	// Needed is the shortest delay at Place that has brought the failure back, or 0 if none has.
+	Needed time.Duration `json:"needed_ns,omitempty"`
+	Place  string        `json:"place,omitempty"`
+	// Broken reports that the fix is none: a busy machine has such a delay, or the test sleeps instead of waiting.
+	Broken     bool       `json:"broken,omitempty"`
+	Incomplete bool       `json:"incomplete,omitempty"` // Try has ended the challenge.
+	Plan       guide.Plan `json:"-"`                    // the run with that delay
+}
+
+const (
+	attempts = 100
+	// longestKind lasts 82 s. The kinds above overlay.Deadline continue the doubling of stalls, but only in a
+	// shm.Target: a failure file cannot have them.
+	longestKind = overlay.Deadline + 5
+)
+
+func lengthOf(kind overlay.Kind) time.Duration {
+	return shm.MinStallTime << (max(kind, overlay.MinStall) - overlay.MinStall)
+}
+
+// ladder returns the kinds of delays in the order of their lengths, up to the first one that outlasts a time.
+func ladder(longest time.Duration) (kinds []overlay.Kind) {
+	for kind := overlay.Yield; kind <= longestKind; kind++ {
+		if kind == overlay.Deadline {
+			continue
+		}
+		kinds = append(kinds, kind)
+		if kind >= overlay.MaxLongStall && lengthOf(kind) > longest {
+			break
+		}
+	}
+	return kinds
+}
+
+// Run makes the runs of the challenge.
+func (a Challenge) Run() (o Outlasted) {
+	kinds, lines := ladder(a.Longest), a.lines()
+	o.Longest = lengthOf(kinds[len(kinds)-1])
+	for i := 0; i < attempts && !o.Broken && !o.Incomplete; i++ {
+		plan, place, ok := a.plan(i, lines)
+		if !ok {
+			break
+		}
+		if needed := a.descend(&o, plan, kinds); needed >= 0 {
+			o.Place, kinds = place, kinds[:needed] // Longer delays would only show the same limit.
+		}
+	}
+	return o
+}
+
+// descend shortens the delay of a plan's first target until the test passes. It returns the index of the shortest kind
+// with the recorded failure, or -1. Other failures do not count: any test with a timeout has some.
+func (a Challenge) descend(o *Outlasted, plan guide.Plan, kinds []overlay.Kind) (needed int) {
+	try := func(kind overlay.Kind) Trial {
+		trial, ok := a.Try(withKind(plan, kind))
+		o.Incomplete = o.Incomplete || !ok
+		if ok {
+			o.Runs++
+		}
+		return trial
+	}
+	var passing Trial
+	at, needed := len(kinds)-1, -1
+	for ; at >= 0; at-- {
+		passing = try(kinds[at])
+		if !passing.Fails {
+			break
+		}
+		if passing.Recurs {
+			needed = at
+		}
+	}
+	if needed < 0 {
+		return -1
+	}
+	o.Needed, o.Plan, o.Broken = lengthOf(kinds[needed]), withKind(plan, kinds[needed]), true
+	if kinds[needed] > guide.MaxBusyStall {
+		// The control run: a test that waits ends later if the goroutine is delayed, and a test that sleeps does not.
+		control := try(overlay.Yield)
+		o.Broken = !o.Incomplete && at == needed-1 && !control.Fails &&
+			passing.Took-control.Took < lengthOf(kinds[at])/2
+	}
+	return needed
+}
+
+func withKind(plan guide.Plan, kind overlay.Kind) guide.Plan {
+	plan.Targets = slices.Clone(plan.Targets)
+	plan.Targets[0].Kind = uint64(kind)
+	return plan
+}
+
+// line is a line of the module, with the number of points that the usual run has there.
+type line struct {
+	overlay.Frame
+	points int
+}
+
+// lines returns the lines of the module at which the usual run can be delayed, the latest first.
+func (a Challenge) lines() (lines []line) {
+	index := map[overlay.Frame]int{}
+	for _, point := range slices.Backward(account.Points(a.Usual)) {
+		own := account.OwnFrame(a.Package, point.Stack)
+		if own < 0 || point.Point == 0 {
+			continue
+		}
+		frame := point.Stack[own]
+		if _, ok := index[frame]; !ok {
+			index[frame], lines = len(lines), append(lines, line{Frame: frame})
+		}
+		lines[index[frame]].points++
+	}
+	return lines
+}
+
+// plan returns the run of an attempt, whose first target has the long delay, and the place of that. The lines of the
+// failure take turns with the others, because a fix may have moved the race, and some failures need no delay.
+func (a Challenge) plan(attempt int, lines []line) (plan guide.Plan, place string, ok bool) {
+	seed := explore.SeedAt(a.Seed, attempt+1)
+	random := rand.New(rand.NewPCG(seed, 1))
+	plan = a.Planner.Plan(seed)
+	plan.Quiet = true
+	var aimed []int
+	for i, t := range plan.Targets {
+		if t.Ranks == 0 {
+			aimed = append(aimed, i)
+		}
+	}
+	if len(aimed) > 0 && (attempt%2 == 0 || len(lines) == 0) {
+		i := aimed[random.IntN(len(aimed))]
+		plan.Targets[0], plan.Targets[i] = plan.Targets[i], plan.Targets[0]
+		plan.Targets[0].Most = 1
+		return plan, a.Planner.targets[i].place, true
+	}
+	if len(lines) == 0 {
+		return plan, "", false
+	}
+	if len(aimed) > 0 {
+		attempt, plan.Targets = attempt/2, nil
+	}
+	l := lines[attempt%len(lines)]
+	long := shm.Target{Seed: seed, Most: 1, Every: uint64(1 + random.IntN(l.points))}
+	long.Spans[0] = shm.Span{File: shm.HashFile(l.File), First: uint64(l.Line), Last: uint64(l.Line)}
+	plan.Targets = slices.Insert(plan.Targets[:min(len(plan.Targets), shm.MaxTargets-1)], 0, long)
+	return plan, fmt.Sprintf("%s:%d", a.Package.Relative(l.File), l.Line), true
+}
+
+// Replayable reports whether a failure file can have the run that has brought the failure back.
+func (o Outlasted) Replayable() bool { return o.Needed <= overlay.MaxLongStall.Stall() }

@@ -1,0 +1,54 @@
+package provoke
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
+	const ms = time.Millisecond
+	type test func(delay time.Duration) Trial
+	sleeps := func(d time.Duration) test {
+		return func(delay time.Duration) Trial { return Trial{delay > d, delay > d, d} }
+	}
+	polls := func(d time.Duration) test {
+		return func(delay time.Duration) Trial { return Trial{delay > d, delay > d, min(delay, d)} }
+	}
+	withTimeout := func(d time.Duration, rest test) test {
+		return func(delay time.Duration) Trial {
+			if delay > d {
+				return Trial{Fails: true}
+			}
+			return rest(delay)
+		}
+	}
+	for name, c := range map[string]struct {
+		test   test
+		needed time.Duration
+		broken bool
+	}{
+		"short sleep":            {sleeps(15 * ms), 20 * ms, true},
+		"long sleep":             {sleeps(3000 * ms), 5120 * ms, true},
+		"sleep behind a timeout": {withTimeout(time.Second, sleeps(500*ms)), 640 * ms, true},
+		"a few retries":          {polls(50 * ms), 80 * ms, true},
+		"generous polling":       {polls(time.Second), 1280 * ms, false},
+		"wait with a timeout":    {withTimeout(50*ms, polls(time.Hour)), 0, false},
+	} {
+		o := Challenge{
+			Planner: Planner{targets: []target{{Target: shm.Target{Kind: shm.Yield}, place: "a.go:7"}}},
+			Longest: c.test(0).Took,
+			Try: func(p guide.Plan) (Trial, bool) {
+				return c.test(lengthOf(overlay.Kind(p.Targets[0].Kind))), true
+			},
+		}.Run()
+		require.Equal(t, c.needed, o.Needed, name)
+		require.Equal(t, c.broken, o.Broken, name)
+		require.Equal(t, c.needed > 0, o.Place == "a.go:7", name)
+	}
+}
