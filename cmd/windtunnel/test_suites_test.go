@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // searchIn changes to a copy of a module, and returns a function that searches it.
@@ -86,6 +87,16 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 	log := "--- FAIL: TestGenerousTimeout (1.00s)\n    " + line + ": timeout\n"
 	require.NoError(t, os.WriteFile("ci.log", []byte(log), 0o600))
 	require.Contains(t, search(exitcode.Failed, "--flaky", "ci.log", "--seeds", "60"), "found the failure of the log")
+}
+
+func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
+	out := searchIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
+	require.Regexp(t, `(?s)wrong result.*when a goroutine is delayed.*fails? in the same way`, out)
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	file, err := explore.ReadFile(files[0])
+	require.NoError(t, err)
+	require.Less(t, file.Steps, uint64(10_000))
 }
 
 func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {

@@ -67,14 +67,15 @@ type Schedule struct {
 
 // The flags of a Schedule.
 const (
-	FlagDescribe    = 1 << iota // describe each delay in words, and record events
-	FlagOutside                 // allow connections to other machines
-	FlagFirstModel              // see overlay.Run.FirstModel
-	FlagSecondModel             // see overlay.Run.SecondModel
-	FlagOperations              // log operations
-	FlagThirdModel              // see overlay.Run.ThirdModel
-	FlagMonotonic               // see overlay.Run.Monotonic
-	FlagRealSockets             // see overlay.Run.RealSockets
+	FlagDescribe         = 1 << iota // describe each delay in words, and record events
+	FlagOutside                      // allow connections to other machines
+	FlagFirstModel                   // see overlay.Run.FirstModel
+	FlagSecondModel                  // see overlay.Run.SecondModel
+	FlagOperations                   // log operations
+	FlagThirdModel                   // see overlay.Run.ThirdModel
+	FlagMonotonic                    // see overlay.Run.Monotonic
+	FlagRealSockets                  // see overlay.Run.RealSockets
+	FlagEndsAfterFailure             // see overlay.Run.EndsAfterFailure
 )
 
 // Results is what the process writes while it runs.

@@ -12,11 +12,12 @@ type Features uint32
 
 // The features, in the order of featureNames.
 const (
-	AllFeatures Features = 1<<iota - 1
+	EndsAfterFailure Features = 1 << iota // see overlay.Run.EndsAfterFailure
+	AllFeatures      Features = 1<<iota - 1
 )
 
 // featureNames has the names in failure files. A released name never changes.
-var featureNames = []string{}
+var featureNames = []string{"ends-after-failure"}
 
 // String returns the names of the features.
 func (f Features) String() string {

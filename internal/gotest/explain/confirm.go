@@ -141,10 +141,17 @@ func (x Explainer) Confirm(
 		return Confirmation{}, err
 	}
 	built.reportsLeaks = leaks
+	if _, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
+		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
+	}
 	r := plainRunner{
 		fails: func(tried attempt) bool {
 			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
-			return built.run(ctx, t, tried.environment()).Shows(t.Package, cause, a.Run.Output)
+			plain := built.run(ctx, t, tried.environment())
+			if built.until != nil {
+				return !plain.Passed && built.until([]byte(plain.Output))
+			}
+			return plain.Shows(t.Package, cause, a.Run.Output)
 		},
 		limit: maxAttemptsFor,
 	}
@@ -192,6 +199,9 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 // waitOf returns for how long a test waits in real time before it shows a failure. One that hangs has done so if it
 // outlasts the passing run, however long its timers go on in the simulation.
 func waitOf(a account.Account, cause *explore.Failure) time.Duration {
+	if failedAt, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
+		return failedAt
+	}
 	if s := verdict.SymptomOf(cause); s != verdict.Deadlock && s != verdict.OutOfSteps || a.Passing == nil {
 		return verdict.Duration(a.Run)
 	}

@@ -76,8 +76,12 @@ func (x Explainer) reduce(
 	if reduced, single, ok := reduceProgram(ctx, t, found, limit/2); ok {
 		t, found = reduced, single
 	}
-	full := t
-	if verdict.SymptomOf(found.Outcome.Failure) == verdict.OutOfSteps && t.MaxSteps >= run.SpareSteps && !t.Programs {
+	full, cause := t, found.Outcome.Failure
+	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxPaired {
+		found.File = shrinker{test: t, cause: cause}.dropLateDelays(ctx, found.File)
+	}
+	endless := verdict.SymptomOf(cause) == verdict.OutOfSteps || found.Outcome.Steps == t.MaxSteps
+	if endless && t.MaxSteps >= run.SpareSteps && !t.Programs {
 		t.MaxSteps -= run.SpareSteps - endlessSteps
 	}
 	shrunk, err := explore.Shrinking{For: limit, Parallel: x.Parallel}.Shrink(ctx, t.Scenario(ctx).Body, found.File)

@@ -31,6 +31,24 @@ type native struct {
 	copies map[string]string
 	// reportsLeaks says that the binary has the test of leakFile.
 	reportsLeaks bool
+	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
+	until func(output []byte) bool
+}
+
+// watchedOutput collects the output of a process, and calls stop when until is true for it.
+type watchedOutput struct {
+	text  []byte
+	until func([]byte) bool // may be nil
+	stop  func()
+}
+
+func (w *watchedOutput) Write(data []byte) (int, error) {
+	line := bytes.LastIndexByte(w.text, '\n') + 1
+	w.text = append(w.text, data...)
+	if w.until != nil && w.until(w.text[line:]) {
+		w.stop()
+	}
+	return len(data), nil
 }
 
 // buildNative builds the tests of the package with pauses and more source files. What it needs for that is in folder.
@@ -217,14 +235,17 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	if n.reportsLeaks { // The last value of a flag counts.
 		args = append(args, "-test.run", t.Pattern()+"|^"+leakTest+"$", "-test.parallel", "16")
 	}
+	if n.until != nil { // Otherwise a message is printed only when its test ends.
+		args = append(args, "-test.v")
+	}
 	command := exec.CommandContext(limited, n.binary, args...)
 	command.Dir = t.Package.Folder
 	command.Env = slices.Concat(command.Environ(), env, []string{program.ReportVariable + "=1"}) // with PWD
 	command.WaitDelay = time.Second
-	var output bytes.Buffer
+	output := watchedOutput{until: n.until, stop: cancel}
 	command.Stdout, command.Stderr = &output, &output
 	passed := runIsolated(t, command) == nil
-	text := output.Bytes()
+	text := output.text
 	for copied, original := range n.copies { // A failure is known by its place.
 		text = bytes.ReplaceAll(text, []byte(copied), []byte(original))
 	}

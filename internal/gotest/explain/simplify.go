@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -52,6 +53,33 @@ func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File 
 		}
 	}
 	return file
+}
+
+// dropLateDelays returns a failure without the delays that follow its failed check, if the test then hangs. Those may
+// be thousands.
+func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore.File {
+	if s.test.Cluster || s.test.With != nil {
+		return file
+	}
+	r, err := s.test.Run(ctx, run.Options{Chooser: choice.NewReplayer(file.Choices, nil)})
+	failedAt, hangs := hangsAfterCheck(r.Result)
+	if err != nil || !hangs {
+		return file
+	}
+	choices := maps.Clone(file.Choices)
+	for _, d := range r.Delays {
+		if d.At > failedAt {
+			delete(choices, gotest.ChoiceOf(d.Delay).Key())
+		}
+	}
+	file, _ = s.with(ctx, file, choices)
+	return file
+}
+
+// hangsAfterCheck reports whether a test has failed a check and has then not ended, and returns when it has failed.
+func hangsAfterCheck(r overlay.Result) (failedAt time.Duration, hangs bool) {
+	check, failed := r.Records.First(records.Failed)
+	return check.At, failed && (r.Exhausted || r.Records.Deadlocked)
 }
 
 // renumbered returns each delay alone, at the points that its line has in a run without the others. A delay may seem

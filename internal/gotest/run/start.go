@@ -50,7 +50,7 @@ func chooseSeed(chooser choice.Chooser) uint64 {
 
 // chooseCommonStart reports whether a run has the common start.
 func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
-	if t.model != currentModel || t.Cluster || t.With != nil {
+	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
 		return false
 	}
 	weights := []uint32{1, ownStartEvery - 1}

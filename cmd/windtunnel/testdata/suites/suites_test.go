@@ -176,3 +176,22 @@ func TestTwoErrors(t *testing.T) {
 		t.Fatal(problem)
 	}
 }
+
+func TestHangsAfterItsFailure(t *testing.T) {
+	go func() {
+		for range time.Tick(5 * time.Second) {
+		}
+	}()
+	var open atomic.Bool
+	bell, served := make(chan bool), make(chan bool)
+	go func() {
+		if <-bell; !open.Load() {
+			t.Error("the shop is closed")
+			return
+		}
+		close(served)
+	}()
+	close(bell)
+	open.Store(true)
+	<-served
+}

@@ -10,6 +10,9 @@ const (
 	seededMaxExpired = 8     // delays that last so long; with loops that poll, more would use up all steps
 	seededMinYield   = 100   // steps; the limit of later delays
 	seededMaxRanked  = 20000 // steps of the run; later no goroutine has a rank
+
+	seededStepsAfterFailure = 2000
+	seededTimeAfterFailure  = 600e9 // ns; the default timeout of go test
 )
 
 // seededYielded is the place of a goroutine that waits until no other can run.
@@ -106,7 +109,12 @@ func seededDequeue() *g {
 	if run.Started == 0 {
 		return seededPick(b)
 	}
-	used := run.Steps + run.Points/seededStepPoints // a goroutine that polls a lock has few steps
+	used := run.Steps + run.Points/seededStepPoints               // a goroutine that polls a lock has few steps
+	if f := &seededFailure; f.steps != 0 && b.seeded.exact != 0 { // A synctest.Test takes no real time.
+		f.time = b.now + seededTimeAfterFailure
+	} else if f.steps != 0 && run.Steps > f.steps && b.now > f.time {
+		run.MaxSteps, f.steps = used, 0
+	}
 	if run.MaxSteps != 0 && used >= run.MaxSteps && readgstatus(b.root) == _Gwaiting && b.active == 0 {
 		return seededExhaust(b)
 	}
@@ -123,6 +131,20 @@ func seededDequeue() *g {
 		run.Changes++
 	}
 	return gp
+}
+
+// seededFailure has the step and the time after which a test that has failed is ended. steps is 0 if it has not failed.
+var seededFailure struct {
+	steps uint64
+	time  int64
+}
+
+// seededNoteFailure is called at the first failed check.
+func seededNoteFailure() {
+	if run := seeded.run; run.Flags&shm.FlagEndsAfterFailure != 0 {
+		seededFailure.steps = run.Steps + seededStepsAfterFailure
+		seededFailure.time = seeded.bubble.now + seededTimeAfterFailure
+	}
 }
 
 // seededExhaust ends a test that has used up its steps. The bubble's root, which runs next, prints the stacks.

@@ -63,6 +63,9 @@ func seededRecord(kind uint64, name, text string) {
 	if !seeded.on || seeded.bubble == nil {
 		return
 	}
+	if kind == shm.EntryFailed {
+		seededNoteFailure()
+	}
 	const maxText = shm.MaxEntries / 8
 	records := &seeded.run.Records
 	text = text[:min(len(text), maxText)]
