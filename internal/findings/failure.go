@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
@@ -19,27 +18,16 @@ type Failure struct {
 // Write replaces the file at Path or, if that is empty, writes a new one to a folder. The story then has the command
 // that replay returns for the path.
 func (f *Failure) Write(folder string, replay func(path string) string) error {
-	var err error
+	text, err := f.File.Encode()
 	if f.Path == "" {
 		f.Path, err = f.File.Write(folder)
-	} else {
-		err = f.replace()
+	} else if err == nil {
+		err = outfile.Write(f.Path, text)
 	}
 	if err == nil {
 		f.Story.Replay = replay(f.Path)
 	}
 	return err
-}
-
-func (f *Failure) replace() error {
-	text, err := f.File.Encode()
-	if err != nil {
-		return err
-	}
-	if err := outfile.Write(f.Path, text); err != nil {
-		return fmt.Errorf("failure file: %w", err)
-	}
-	return nil
 }
 
 // Beside returns the path of a file that belongs to a failure file: with another ending, such as ".html".

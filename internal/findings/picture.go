@@ -1,8 +1,8 @@
 package findings
 
 import (
-	"bytes"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
@@ -35,17 +35,12 @@ func Pictures(page, flag string, exports ...string) (all []Picture, _ error) {
 
 // Write draws a run. After an error, an earlier file is unchanged.
 func (p Picture) Write(f Failure) error {
-	var content bytes.Buffer
-	var err error
-	if p.Format == "" {
-		err = timeline.WritePage(&content, f.Story, f.File)
-	} else {
-		err = timeline.Export(&content, p.Format, f.Story.Outcome)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", p.Path, err)
-	}
-	return outfile.Write(p.Path, content.Bytes())
+	return outfile.Fill(p.Path, func(w io.Writer) error {
+		if p.Format == "" {
+			return timeline.WritePage(w, f.Story, f.File)
+		}
+		return timeline.Export(w, p.Format, f.Story.Outcome)
+	})
 }
 
 // WritePage writes the HTML page of a failure beside its file, and returns its path.

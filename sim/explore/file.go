@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -126,27 +127,10 @@ func (f File) Write(folder string) (string, error) {
 		return "", fmt.Errorf("failure file: write: %w", err)
 	}
 	path := filepath.Join(folder, f.name())
-	if err := replaceFile(path, data); err != nil {
+	if err := outfile.Write(path, data); err != nil { // A killed search must leave no half of a file.
 		return "", fmt.Errorf("failure file: write: %w", err)
 	}
 	return path, nil
-}
-
-// replaceFile writes a file under another name first: a campaign may be killed at any moment, and the next one reads
-// all failure files.
-func replaceFile(path string, data []byte) error {
-	draft, err := os.CreateTemp(filepath.Dir(path), ".failure-*.new")
-	if err != nil {
-		return err
-	}
-	_, err = draft.Write(data)
-	if err = errors.Join(err, draft.Chmod(0o644), draft.Close()); err == nil {
-		err = os.Rename(draft.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(draft.Name()) // the first error is more useful
-	}
-	return err
 }
 
 // maxName is the length to which a scenario's name is shortened in a file name. File systems allow 255 bytes, and

@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/sim"
@@ -33,50 +32,22 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := suite{options: o}
-	findings := new([]finding)
+	s, hasSearched := newSuite(o), false
+	// Only go test knows which subtests -run selects, so each selected one registers itself and then pauses, as a
+	// parallel test does, until the caller has returned. By then the findings that it reports are available.
 	for _, scenario := range scenarios {
-		s.subtest(t, scenario, findings)
+		t.Run(scenario.Name, func(t *testing.T) {
+			m := s.add(t.Name(), scenario)
+			t.Parallel()
+			if hasSearched {
+				m.reportTo(t)
+			}
+		})
 	}
-	if request, is := rerunRequest(t); is {
-		for _, scenario := range s.scenarios {
-			serve(t, request, scenario)
-		}
-		return nil
-	}
-	switch {
-	case len(s.scenarios) == 0:
-		return nil
-	case *simFlags.doctor:
-		for i, scenario := range s.scenarios {
-			at := slices.IndexFunc(scenarios, func(all Scenario) bool { return all.Name == scenario.Name })
-			s.diagnose(t, s.tests[i], scenarios[at])
-		}
-		return nil
-	case *simFlags.replay != "":
-		s.replay(t)
+	s.whole = len(s.members) == len(scenarios) && !narrowed
+	hasSearched = s.run(t)
+	if !hasSearched {
 		return nil
 	}
-	s.whole = len(s.scenarios) == len(scenarios) && !narrowed
-	*findings = s.search(t)
-	s.logDemands(t, *findings)
-	return reportsOf(*findings)
-}
-
-// subtest starts the subtest of a scenario. Only go test knows which subtests -run selects, so each selected
-// one registers itself and then pauses, as a parallel test does, until Budget's caller has returned. By then
-// the findings that it reports are available.
-func (s *suite) subtest(t *testing.T, scenario Scenario, findings *[]finding) {
-	t.Helper()
-	t.Run(scenario.Name, func(t *testing.T) {
-		at := len(s.scenarios)
-		s.scenarios = append(s.scenarios, check.Scenario(scenario.Name, scenario.Body))
-		s.bodies = append(s.bodies, scenario.Body)
-		s.tests = append(s.tests, t.Name())
-		s.demands = append(s.demands, demandsOf(scenario.Sometimes, scenario.Faults))
-		t.Parallel()
-		if at < len(*findings) {
-			(*findings)[at].reportTo(t)
-		}
-	})
+	return s.reports()
 }

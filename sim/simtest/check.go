@@ -1,8 +1,10 @@
 package simtest
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -26,38 +28,69 @@ func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report 
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario := check.Scenario(o.Scenario, body)
-	if request, is := rerunRequest(t); is {
-		serve(t, request, scenario)
-		return explore.Report{Scenario: scenario.Name}
+	s := newSuite(o)
+	s.whole = whole
+	m := s.add(t.Name(), Scenario{Name: o.Scenario, Body: body, Sometimes: o.Sometimes, Faults: o.Faults})
+	if s.run(t) {
+		m.reportTo(t)
 	}
-	s := suite{
-		options: o, whole: whole, scenarios: []explore.Scenario{scenario}, bodies: []func(*check.Run){body},
-		demands: []explore.Demands{demandsOf(o.Sometimes, o.Faults)},
-	}
-	if *simFlags.doctor {
-		s.diagnose(t, t.Name(), Scenario{Name: o.Scenario, Body: body})
-		return explore.Report{Scenario: scenario.Name}
-	}
-	if *simFlags.replay != "" {
-		s.replay(t)
-		return explore.Report{Scenario: scenario.Name}
-	}
-	findings := s.search(t)
-	s.logDemands(t, findings)
-	findings[0].reportTo(t)
-	return findings[0].report
+	return m.report
 }
 
-// suite is the common part of Check and Budget: scenarios, and how to run them.
+// suite is the common part of Check, Budget, Exhaust and FuzzCheck: scenarios, and how to run them.
 type suite struct {
-	options   Options
-	whole     bool // nothing was left out, so unmet demands are failures
-	scenarios []explore.Scenario
-	bodies    []func(*check.Run) // of the scenarios; nil: a replay cannot stop in the middle
-	demands   []explore.Demands  // of each scenario
-	tests     []string           // the name of each scenario's test; nil: the calling test
-	pipeline  *findings.Pipeline
+	options  Options
+	whole    bool // nothing was left out, so unmet demands are failures
+	members  []*member
+	pipeline *findings.Pipeline
+}
+
+// member is a scenario of a suite, with what is known about it so far.
+type member struct {
+	explore.Scenario
+	play    func(*check.Run) // nil: a replay cannot stop in the middle
+	test    string           // the name of its test
+	demands explore.Demands
+	finding
+}
+
+func (s *suite) add(test string, scenario Scenario) *member {
+	m := &member{Scenario: check.Scenario(scenario.Name, scenario.Body), play: scenario.Body, test: test}
+	m.report.Scenario, m.demands.Sometimes = scenario.Name, scenario.Sometimes
+	for _, kind := range scenario.Faults {
+		m.demands.Faults = append(m.demands.Faults, kind.String())
+	}
+	s.members = append(s.members, m)
+	return m
+}
+
+// where returns the members that meet a condition.
+func (s *suite) where(meets func(*member) bool) []*member {
+	return slices.DeleteFunc(slices.Clone(s.members), func(m *member) bool { return !meets(m) })
+}
+
+func (m *member) holds() bool { return len(m.failures) == 0 }
+
+// run does what the flags and the environment ask for, and reports whether that was a search.
+func (s *suite) run(t *testing.T) (hasSearched bool) {
+	t.Helper()
+	switch request, isRerun := rerunRequest(t); {
+	case isRerun:
+		for _, m := range s.members {
+			serve(t, request, m.Scenario)
+		}
+	case len(s.members) == 0:
+	case *simFlags.doctor:
+		for _, m := range s.members {
+			s.diagnose(t, m)
+		}
+	case *simFlags.replay != "":
+		s.replay(t)
+	default:
+		s.search(t)
+		return true
+	}
+	return false
 }
 
 // finding is a suite's result for one scenario: a report, and what is wrong, as text.
@@ -89,85 +122,75 @@ func (f finding) reportTo(t *testing.T) {
 
 // search replays the kept failures of every scenario, and then searches the scenarios in which none has
 // returned.
-func (s suite) search(t *testing.T) []finding {
+func (s *suite) search(t *testing.T) {
 	t.Helper()
-	s.pipeline = s.newPipeline(t.Name())
-	findings := make([]finding, len(s.scenarios))
-	var searched []int
-	for i, scenario := range s.scenarios {
-		findings[i] = s.replayKept(t, scenario)
-		if len(findings[i].failures) == 0 {
-			searched = append(searched, i)
-		}
+	for _, m := range s.members {
+		s.replayKept(t, m)
 	}
-	s.campaign(t, searched, findings)
-	for i, scenario := range s.scenarios {
-		if len(findings[i].failures) == 0 && s.options.Elsewhere > 0 {
-			findings[i].failures = s.compareProcesses(t, i, scenario)
-		}
-		findings[i].failures = append(findings[i].failures, findings[i].leaks()...)
-		if err := appendReport(findings[i]); err != nil {
-			t.Error(err)
-		}
-	}
-	return findings
-}
-
-// campaign searches some of the scenarios in one campaign.
-func (s suite) campaign(t *testing.T, searched []int, findings []finding) {
-	t.Helper()
-	if len(searched) == 0 {
-		return
-	}
-	o := s.options
-	strategy, err := o.strategy()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := explore.Campaign{
-		Strategy: strategy, Base: o.Base, Seeds: o.Seeds, For: o.For, AtLeast: o.AtLeast,
-		Parallel: o.Parallel, TwinEvery: o.TwinEvery,
-	}
-	for _, i := range searched {
-		c.Scenarios = append(c.Scenarios, announceSlow(s.scenarios[i], slowRun, os.Stderr))
-	}
+	o, searched := s.options, s.where((*member).holds)
 	ctx, cancel := searchContext(t)
 	defer cancel()
+	c := explore.Campaign{Base: o.Base, Seeds: o.Seeds, For: o.For, AtLeast: o.AtLeast, TwinEvery: o.TwinEvery}
+	s.explore(ctx, t, searched, c)
+	for _, m := range searched {
+		m.failures = append(m.failures, s.confirmElsewhere(t, m)...)
+		if m.holds() {
+			m.failures = cutShort(ctx, m.report.Runs, max(o.Seeds, o.AtLeast))
+		}
+	}
+	if s.whole {
+		s.requireDemands(t)
+		s.requireRare(t)
+	}
+	for _, m := range s.members {
+		s.requireJudged(m)
+		if m.holds() && o.Elsewhere > 0 {
+			m.failures = s.compareProcesses(t, m)
+		}
+		m.conclude(t)
+	}
+	s.logDemands(t)
+}
+
+// explore runs a campaign over some of the scenarios, and adds its results.
+func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c explore.Campaign) {
+	t.Helper()
+	if len(members) == 0 {
+		return
+	}
+	c.Strategy, c.Parallel = s.strategy(t), s.options.Parallel
+	for _, m := range members {
+		c.Scenarios = append(c.Scenarios, announceSlow(m.Scenario, slowRun, os.Stderr))
+	}
 	reports, err := s.pipeline.Search(ctx, c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for n, i := range searched {
-		findings[i].report = reports[n]
-		findings[i].failures, findings[i].shrinking = s.failuresOf(t, i, reports[n])
-		findings[i].failures = append(findings[i].failures, s.confirmElsewhere(t, i, strategy, reports[n])...)
-		if len(findings[i].failures) == 0 {
-			findings[i].failures = cutShort(ctx, reports[n].Runs, max(o.Seeds, o.AtLeast))
+	for i, m := range members {
+		s.addFailures(t, m, reports[i])
+		if m.report.Runs > 0 {
+			reports[i] = m.report.And(reports[i])
 		}
+		m.report = reports[i]
 	}
-	if s.whole {
-		s.requireDemands(t, strategy, findings)
-		s.requireRare(t, strategy, findings)
-	}
-	for _, i := range searched {
-		s.requireJudged(&findings[i])
+}
+
+// conclude adds the goroutines that the runs have left behind, and writes the line of -sim.report.
+func (f *finding) conclude(t *testing.T) {
+	t.Helper()
+	f.failures = append(f.failures, f.leaks()...)
+	if err := appendReport(*f); err != nil {
+		t.Error(err)
 	}
 }
 
 // requireJudged fails an otherwise successful scenario if some of its histories were not judged in time.
-func (s suite) requireJudged(f *finding) {
-	if len(f.failures) > 0 || s.options.AllowUnjudged {
+func (s *suite) requireJudged(m *member) {
+	if !m.holds() || s.options.AllowUnjudged {
 		return
 	}
-	for _, unjudged := range f.report.Unjudged {
-		f.failures = append(f.failures, fmt.Sprintf("the history %v: %s; or set AllowUnjudged\n",
+	for _, unjudged := range m.report.Unjudged {
+		m.failures = append(m.failures, fmt.Sprintf("the history %v: %s; or set AllowUnjudged\n",
 			unjudged, explore.UnjudgedAdvice))
 	}
-}
-
-func (s suite) test(t *testing.T, i int) string {
-	if s.tests == nil {
-		return t.Name()
-	}
-	return s.tests[i]
 }

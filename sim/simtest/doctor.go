@@ -9,15 +9,10 @@ import (
 )
 
 // diagnose runs the doctor on the base seed.
-func (s suite) diagnose(t *testing.T, test string, scenario Scenario) {
+func (s *suite) diagnose(t *testing.T, m *member) {
 	t.Helper()
-	strategy, err := s.options.strategy()
-	if err != nil {
-		t.Fatal(err)
-	}
 	diagnosis, err := doctor.Diagnose(t.Context(), doctor.Case{
-		Name: scenario.Name, Body: scenario.Body, Strategy: strategy, Seed: s.options.Base,
-		Args: rerunArgs(test),
+		Name: m.Name, Body: m.play, Strategy: s.strategy(t), Seed: s.options.Base, Args: rerunArgs(m.test),
 	})
 	switch {
 	case err != nil:
@@ -27,17 +22,16 @@ func (s suite) diagnose(t *testing.T, test string, scenario Scenario) {
 		t.Fail()
 	default:
 		fmt.Fprintf(t.Output(), "doctor: seed %d of %s had one trace in all runs of four processes\n",
-			s.options.Base, scenario.Name)
+			s.options.Base, m.Name)
 	}
 }
 
 // diverged describes a divergence, with the command that explains it, if there is one.
-func (s suite) diverged(t *testing.T, i int, d *explore.Divergence) string {
-	t.Helper()
+func (s *suite) diverged(m *member, d *explore.Divergence) string {
 	if d.Mutated { // the doctor can only examine seeds
 		return fmt.Sprintln(d)
 	}
-	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(s.test(t, i)), d.Seed)
+	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(m.test), d.Seed)
 	if s.options.Strategy != "" {
 		next += " -sim.strategy=" + s.options.Strategy
 	}

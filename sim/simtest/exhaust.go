@@ -2,7 +2,6 @@ package simtest
 
 import (
 	"fmt"
-	"sync"
 	"testing"
 	"time"
 
@@ -44,55 +43,46 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 	if _, is := rerunRequest(t); is {
 		return explore.Exhausted{Scenario: o.Scenario} // the request is for another check: it names seeds
 	}
+	s := newSuite(Options{AllowUnjudged: o.Partial})
+	m := s.add(t.Name(), Scenario{Name: o.Scenario})
+	done := s.exhaust(t, o, m, body)
+	if *simFlags.replay == "" {
+		m.conclude(t)
+		m.reportTo(t)
+	}
+	return done
+}
+
+// exhaust replays or searches, and adds what is wrong to the finding.
+func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *check.Run)) explore.Exhausted {
+	t.Helper()
 	scenario, end := check.Repeated(o.Scenario, body)
-	s := suite{options: Options{AllowUnjudged: o.Partial}, scenarios: []explore.Scenario{scenario}}
-	end = sync.OnceFunc(end)
 	defer end()
+	m.Scenario = scenario
 	if *simFlags.replay != "" {
 		s.replay(t)
 		return explore.Exhausted{Scenario: o.Scenario}
 	}
-	s.pipeline = s.newPipeline(t.Name())
-	f := s.replayKept(t, scenario)
-	var done explore.Exhausted
-	var err error
-	if len(f.failures) == 0 {
-		done, err = s.exhaust(t, o, &f)
+	s.replayKept(t, m)
+	if !m.holds() {
+		return explore.Exhausted{}
 	}
-	end()
+	ctx, cancel := searchContext(t)
+	defer cancel()
+	done, err := explore.Exhaustive{Scenario: scenario, Reduce: o.Reduce, Most: o.Most, For: o.For}.Explore(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.failures = append(f.failures, f.leaks()...)
-	if err := appendReport(f); err != nil {
-		t.Error(err)
-	}
-	f.reportTo(t)
-	return done
-}
-
-// exhaust searches, and adds what is wrong to the finding.
-func (s suite) exhaust(t *testing.T, o ExhaustOptions, f *finding) (explore.Exhausted, error) {
-	t.Helper()
-	ctx, cancel := searchContext(t)
-	defer cancel()
-	done, err := explore.Exhaustive{
-		Scenario: s.scenarios[0], Reduce: o.Reduce, Most: o.Most, For: o.For,
-	}.Explore(ctx)
-	f.report.Runs = done.Schedules + done.Twins
-	if err != nil {
-		return done, err
-	}
+	m.report.Runs = done.Schedules + done.Twins
 	t.Log(done)
 	switch {
 	case done.Found != nil:
-		f.report.Found = []explore.Found{*done.Found}
-		untilFound := explore.Report{Scenario: o.Scenario, Runs: done.Found.Index + 1, Found: f.report.Found}
-		f.failures, f.shrinking = s.failuresOf(t, 0, untilFound)
+		m.report.Found = []explore.Found{*done.Found}
+		s.addFailures(t, m, explore.Report{Scenario: o.Scenario, Runs: done.Found.Index + 1, Found: m.report.Found})
 	case done.Unjudged > 0 && !o.Partial:
-		f.failures = []string{fmt.Sprintf("%v; %s; or say Partial\n", done, explore.UnjudgedAdvice)}
+		m.failures = []string{fmt.Sprintf("%v; %s; or say Partial\n", done, explore.UnjudgedAdvice)}
 	case !done.Complete && !o.Partial:
-		f.failures = []string{fmt.Sprintf("%v; make it smaller, raise Most, or say Partial\n", done)}
+		m.failures = []string{fmt.Sprintf("%v; make it smaller, raise Most, or say Partial\n", done)}
 	}
-	return done, nil
+	return done
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -15,38 +14,42 @@ import (
 	"github.com/windtunnel/windtunnel/sim/stop"
 )
 
-// newPipeline returns the pipeline for the failures of the scenarios. caller is the test that has no subtests for them.
-func (s suite) newPipeline(caller string) *findings.Pipeline {
-	testOf := func(scenario string) string {
-		if s.tests == nil {
-			return caller
-		}
-		return s.tests[s.indexOf(scenario)]
+func newSuite(o Options) *suite {
+	s := &suite{options: o}
+	s.pipeline = &findings.Pipeline{
+		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged,
+		ReplayCommand: func(scenario, path string) string { return replayCommand(s.named(scenario).test, path) },
+		SeedCommand:   func(f explore.Found) string { return seedCommand(s.named(f.File.Scenario).test, f) },
 	}
-	p := &findings.Pipeline{
-		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: s.options.AllowUnjudged,
-		ReplayCommand: func(scenario, path string) string { return replayCommand(testOf(scenario), path) },
-		SeedCommand:   func(found explore.Found) string { return seedCommand(testOf(found.File.Scenario), found) },
-	}
-	p.Source, _ = os.Getwd() // Without it, a file has no lines.
+	s.pipeline.Source, _ = os.Getwd() // Without it, a file has no lines.
 	if fuzzing() {
-		p.Shrink = min(p.Shrink, maxShrinkWhileFuzzing)
+		s.pipeline.Shrink = min(*simFlags.shrink, maxShrinkWhileFuzzing)
 	}
-	return p
+	return s
 }
 
-func (s suite) indexOf(scenario string) int {
-	return slices.IndexFunc(s.scenarios, func(c explore.Scenario) bool { return c.Name == scenario })
+// named returns the member with a name, or nil.
+func (s *suite) named(scenario string) *member {
+	return cmp.Or(s.where(func(m *member) bool { return m.Name == scenario })...)
 }
 
-// failuresOf shrinks the failure of a report, writes its file, and returns what is wrong, as text.
-func (s suite) failuresOf(t *testing.T, i int, r explore.Report) (wrong []string, shrinking reportShrinking) {
+func (s *suite) strategy(t *testing.T) explore.Strategy {
+	t.Helper()
+	strategy, err := s.options.strategy()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strategy
+}
+
+// addFailures shrinks the failure of a report, writes its file, and adds what is wrong to the finding.
+func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	t.Helper()
 	if r.Diverged != nil {
-		wrong = append(wrong, s.diverged(t, i, r.Diverged))
+		m.failures = append(m.failures, s.diverged(m, r.Diverged))
 	}
 	if len(r.Found) == 0 {
-		return wrong, shrinking
+		return
 	}
 	var err error
 	if s.pipeline.Folder, err = outFolder(t); err != nil {
@@ -54,24 +57,24 @@ func (s suite) failuresOf(t *testing.T, i int, r explore.Report) (wrong []string
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	causes := s.pipeline.Finish(ctx, s.scenarios[i].Body, r)
+	causes := s.pipeline.Finish(ctx, m.Body, r)
 	c := causes[len(causes)-1]
 	text := c.Story.Text()
 	switch failure := c.Story.Outcome.Failure; {
 	case c.Diverged != nil:
-		text = fmt.Sprintf("failed at first (%s), but %s", failure.Key, s.diverged(t, i, c.Diverged))
+		text = fmt.Sprintf("failed at first (%s), but %s", failure.Key, s.diverged(m, c.Diverged))
 	case c.Err != nil: // The failure is more important.
 		text += fmt.Sprintf("no failure file: %v\n", c.Err)
 	case !failure.Blocked:
 		text += draw(c.Failure)
 	}
 	if c.Story.Shrunk > 0 {
-		shrinking = reportShrinking{
+		m.shrinking = reportShrinking{
 			Before: len(r.Found[0].File.Choices), After: len(c.File.Choices), Unverified: c.File.Unverified,
 			Runs: c.Story.Runs, Milliseconds: c.Took.Milliseconds(),
 		}
 	}
-	return append(wrong, text), shrinking
+	m.failures = append(m.failures, text)
 }
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
@@ -100,7 +103,7 @@ const (
 )
 
 // replay runs the file given by -sim.replay and fails t if it still fails in any way.
-func (s suite) replay(t *testing.T) {
+func (s *suite) replay(t *testing.T) {
 	t.Helper()
 	path, err := fromRoot(*simFlags.replay)
 	if err != nil {
@@ -115,16 +118,16 @@ func (s suite) replay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := s.indexOf(file.Scenario)
-	if at < 0 {
+	m := s.named(file.Scenario)
+	if m == nil {
 		t.Fatalf("-sim.replay: %s is a failure of %s, and this is %s: choose the test with -run",
 			*simFlags.replay, file.Scenario, t.Name())
 	}
 	if point := (stop.Point{Step: *simFlags.until, Text: *simFlags.stopAt}); point.IsSet() {
-		if s.bodies == nil {
+		if m.play == nil {
 			t.Fatal("-sim.until and -sim.break need a test that calls Check, CheckWith or Budget")
 		}
-		text, failed := point.Replay(file, s.bodies[at])
+		text, failed := point.Replay(file, m.play)
 		fmt.Fprint(t.Output(), text)
 		if failed {
 			t.Fail()
@@ -133,8 +136,8 @@ func (s suite) replay(t *testing.T) {
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	body, command := s.scenarios[at].Body, replayCommand(s.test(t, at), path)
-	r, err := findings.Kept{Path: path, File: file}.Replay(ctx, body, nearbyReplay, t.Output())
+	command := replayCommand(m.test, path)
+	r, err := findings.Kept{Path: path, File: file}.Replay(ctx, m.Body, nearbyReplay, t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,14 +151,14 @@ func (s suite) replay(t *testing.T) {
 	}
 	f := r.Failure(command)
 	if *simFlags.explain {
-		f = r.Explained(ctx, body, command)
+		f = r.Explained(ctx, m.Body, command)
 	}
 	finding{failures: []string{f.Story.Text() + draw(f)}}.reportTo(t)
 }
 
-// replayKept replays the files that a scenario has in testdata/failures of the package and of the module. The finding
-// has the failures that have returned.
-func (s suite) replayKept(t testing.TB, scenario explore.Scenario) finding {
+// replayKept replays the files that a scenario has in testdata/failures of the package and of the module. It adds
+// the failures that have returned to the finding.
+func (s *suite) replayKept(t testing.TB, m *member) {
 	t.Helper()
 	here := s.pipeline.Source
 	kept, errs := findings.Read(filepath.Join(here, "testdata", "failures"))
@@ -163,17 +166,16 @@ func (s suite) replayKept(t testing.TB, scenario explore.Scenario) finding {
 		more, unreadable := findings.Read(filepath.Join(root, "testdata", "failures"))
 		kept, errs = append(kept, more...), append(errs, unreadable...)
 	}
-	replayed, undecided := s.pipeline.Replay(t.Context(), scenario, kept)
+	replayed, undecided := s.pipeline.Replay(t.Context(), m.Scenario, kept)
 	if err := errors.Join(append(errs, undecided...)...); err != nil {
 		t.Fatal(err)
 	}
-	f := finding{report: explore.Report{Scenario: scenario.Name, Base: s.options.Base}}
+	m.report.Base = s.options.Base
 	for _, r := range replayed {
 		if r.Verdict != explore.Gone {
-			f.keptKey = cmp.Or(f.keptKey, r.Outcome.Failure.Key)
-			text := r.Failure(s.pipeline.ReplayCommand(scenario.Name, r.Path)).Story.Text()
-			f.failures = append(f.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
+			m.keptKey = cmp.Or(m.keptKey, r.Outcome.Failure.Key)
+			text := r.Failure(replayCommand(m.test, r.Path)).Story.Text()
+			m.failures = append(m.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
 	}
-	return f
 }

@@ -40,7 +40,7 @@ func FuzzScenarios(f *testing.F, scenarios []Scenario) {
 
 // fuzzer runs the inputs of a fuzz test, one at a time.
 type fuzzer struct {
-	suite
+	*suite
 	// reported has the report of each cause. While the fuzzer minimizes an input, thousands fail with the same one.
 	reported findings.ByCause[[]string]
 }
@@ -51,15 +51,14 @@ func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	if _, err := (Options{}).apply(); err != nil {
 		f.Fatal(err)
 	}
-	z := &fuzzer{}
-	for _, s := range scenarios {
-		z.scenarios, z.bodies = append(z.scenarios, check.Scenario(s.Name, s.Body)), append(z.bodies, s.Body)
-		z.tests = append(z.tests, f.Name())
-	}
-	z.pipeline = z.newPipeline(f.Name())
-	for i := 0; i < len(scenarios) && !fuzzing() && *simFlags.replay == ""; i++ {
-		if returned := z.replayKept(f, z.scenarios[i]).failures; len(returned) > 0 {
-			f.Fatal(strings.Join(returned, "\n"))
+	z := &fuzzer{suite: newSuite(Options{})}
+	for _, scenario := range scenarios {
+		m := z.add(f.Name(), scenario)
+		if !fuzzing() && *simFlags.replay == "" {
+			z.replayKept(f, m)
+		}
+		if !m.holds() {
+			f.Fatal(strings.Join(m.failures, "\n"))
 		}
 	}
 	return z
@@ -72,9 +71,10 @@ func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 		z.replay(t)
 		return
 	}
+	m := z.members[i]
 	seed, deviations := explore.FromBytes(data)
 	reports, err := z.pipeline.Search(t.Context(), explore.Campaign{
-		Scenarios: z.scenarios[i : i+1], Base: seed, Seeds: 1, Parallel: 1, TwinEvery: -1,
+		Scenarios: []explore.Scenario{m.Scenario}, Base: seed, Seeds: 1, Parallel: 1, TwinEvery: -1,
 		Strategy: deviating(deviations),
 	}, nil)
 	if err != nil {
@@ -83,12 +83,13 @@ func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 	if len(reports[0].Found) == 0 {
 		return
 	}
-	wrong, isNew := z.reported.Add(z.scenarios[i].Name, reports[0].Found[0].Outcome.Failure)
+	wrong, isNew := z.reported.Add(m.Name, reports[0].Found[0].Outcome.Failure)
 	if isNew {
 		if fuzzing() {
 			reports[0].Runs = 0 // The runs of the fuzzer are not counted, so the failure has no rate.
 		}
-		*wrong, _ = z.failuresOf(t, i, reports[0])
+		z.addFailures(t, m, reports[0])
+		*wrong, m.failures = m.failures, nil
 	}
 	finding{failures: *wrong}.reportTo(t)
 }

@@ -35,22 +35,18 @@ func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario
 }
 
 // compareProcesses compares the first seeds of a scenario with those in another process.
-func (s suite) compareProcesses(t *testing.T, i int, scenario explore.Scenario) []string {
+func (s *suite) compareProcesses(t *testing.T, m *member) []string {
 	t.Helper()
-	strategy, err := s.options.strategy()
-	if err != nil {
-		t.Fatal(err)
-	}
 	seeds := make([]uint64, s.options.Elsewhere)
 	for n := range seeds {
 		seeds[n] = explore.SeedAt(s.options.Base, n)
 	}
-	diverged, err := explore.Elsewhere(t.Context(), rerunArgs(s.test(t, i)), scenario, strategy, seeds)
+	diverged, err := explore.Elsewhere(t.Context(), rerunArgs(m.test), m.Scenario, s.strategy(t), seeds)
 	switch {
 	case err != nil:
 		return []string{err.Error() + "\n"}
 	case diverged != nil:
-		return []string{s.diverged(t, i, diverged)}
+		return []string{s.diverged(m, diverged)}
 	}
 	return nil
 }
@@ -61,12 +57,13 @@ var searchedBefore sync.Map
 // maxElsewhere is how long another process may take to repeat a failing seed.
 const maxElsewhere = time.Minute
 
-// confirmElsewhere runs the first failing seed of a report in a new process, and describes it if the trace differs. A
-// failure that depends on what earlier runs have left in a package variable repeats in this process only.
-func (s suite) confirmElsewhere(t *testing.T, i int, strategy explore.Strategy, r explore.Report) []string {
+// confirmElsewhere runs the first failing seed of a scenario in a new process, and describes it if the trace differs.
+// A failure that depends on what earlier runs have left in a package variable repeats in this process only.
+func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
 	t.Helper()
+	r, strategy := m.report, s.strategy(t)
 	// Of several checks with one name, the other process would run the first.
-	_, again := searchedBefore.LoadOrStore([2]string{s.test(t, i), r.Scenario}, true)
+	_, again := searchedBefore.LoadOrStore([2]string{m.test, r.Scenario}, true)
 	if again || len(r.Found) == 0 || strategy.Name == explore.Guided.Name || fuzzing() {
 		return nil
 	}
@@ -76,12 +73,12 @@ func (s suite) confirmElsewhere(t *testing.T, i int, strategy explore.Strategy, 
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), maxElsewhere)
 	defer cancel()
-	diverged, err := explore.Elsewhere(ctx, rerunArgs(s.test(t, i)), s.scenarios[i], strategy, []uint64{found.Seed})
+	diverged, err := explore.Elsewhere(ctx, rerunArgs(m.test), m.Scenario, strategy, []uint64{found.Seed})
 	if err != nil || diverged == nil { // a test that cannot be started again has its failure all the same
 		return nil
 	}
 	return []string{"this failure may not replay in a new process; is there state in a package variable?\n" +
-		s.diverged(t, i, diverged)}
+		s.diverged(m, diverged)}
 }
 
 // rerunArgs returns the arguments with which the test binary reaches the rerunRequest of a test.

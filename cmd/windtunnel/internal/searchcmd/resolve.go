@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,29 +18,6 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-// A failureKind says what has the code of a scenario.
-type failureKind int
-
-const (
-	ofSimtest  failureKind = iota // a test with package simtest
-	ofCatalog                     // package scenarios
-	ofIncident                    // the same, with the record of a real job
-	ofGoTest                      // an ordinary test, also of a type or a cluster, or a group of races
-)
-
-func kindOf(scenario string) failureKind {
-	_, _, isTest := search.TestOf(scenario)
-	switch {
-	case isTest:
-		return ofGoTest
-	case incidents.IsID(scenario):
-		return ofIncident
-	case slices.ContainsFunc(scenarios.All(), func(s *scenarios.Scenario) bool { return s.ID == scenario }):
-		return ofCatalog
-	}
-	return ofSimtest
-}
 
 // resolved is a failure file with what runs it. Every command that takes such a file gets it from resolve.
 type resolved struct {
@@ -80,16 +56,16 @@ func resolve(path string) (r resolved, err error) {
 		return r, err
 	}
 	name, incident := r.File.Scenario, settings.Read(r.File.Config).Incident
-	switch kind := kindOf(name); {
-	case kind == ofGoTest:
+	_, _, isTest := search.TestOf(name)
+	switch own, unknown := chosenScenarios([]string{name}); {
+	case isTest:
 		r.suite = races.SuiteOf(r.File)
-	case kind == ofCatalog:
-		chosen, _ := chosenScenarios([]string{name}) // It exists.
-		r.scenario, r.location, r.test = chosen[0], catalog, "TestScenarios/"+name
-	case kind == ofIncident && incident != "":
+	case unknown == nil:
+		r.scenario, r.location, r.test = own[0], catalog, "TestScenarios/"+name
+	case incidents.IsID(name) && incident != "":
 		r.location, r.test, r.source = catalog, "TestOfFailureFile", fmt.Sprintf(incidentTest, incident, name)
 		r.scenario, err = scenarios.FromIncident("the incident in "+path, []byte(incident))
-	case kind == ofIncident: // The test has read the incident from testdata/incidents.
+	case incidents.IsID(name): // The test has read the incident from testdata/incidents.
 		r.location, r.test = findSimtest("TestIncidents/" + name)
 	default:
 		r.location, r.test = findSimtest(name)

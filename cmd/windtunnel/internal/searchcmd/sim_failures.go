@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -37,7 +39,9 @@ func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) 
 // replayKept replays the failure files of --out. It returns an error for each that could not be replayed.
 func (s *simFailures) replayKept(searched []explore.Scenario) []error {
 	s.recorder.FindRemoved(func(name string) bool {
-		return kindOf(name) == ofSimtest &&
+		_, _, isTest := search.TestOf(name)
+		_, unknown := chosenScenarios([]string{name})
+		return !isTest && unknown != nil && !incidents.IsID(name) &&
 			!slices.ContainsFunc(searched, func(scenario explore.Scenario) bool { return scenario.Name == name })
 	})
 	kept, unreadable := findings.Read(s.Out)

@@ -1,7 +1,6 @@
 package searchcmd
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -57,11 +56,7 @@ func writeReport(path string, write func(io.Writer) error) error {
 	if path == "" {
 		return nil
 	}
-	var b bytes.Buffer
-	if err := write(&b); err != nil {
-		return err
-	}
-	if err := outfile.Write(path, b.Bytes()); err != nil {
+	if err := outfile.Fill(path, write); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	return nil
