@@ -2,10 +2,10 @@ package scenarios_test
 
 import (
 	"flag"
-	"maps"
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -36,20 +36,16 @@ func TestScenarios(t *testing.T) {
 	simtest.Budget(t, o, suite)
 }
 
-// moreSeeds has the scenarios that need more schedules than TestScenarios gives them. The generated ones draw another
-// cluster and other jobs each time. Those of the nine faults get what their mutants need from 19 of 20 base seeds: see
-// testdata/mutants/SCORE.md. The last ones seldom reach what they are about.
-var moreSeeds = map[string]int{
-	"generated-calm": 320, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
-	"generated-interruptions": 140, "generated-recovery": 160, "generated-queue": 80,
-	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100,
-	"generated-long-outages": 80, "generated-successors": 60, "generated-sites": 600,
-	"generated-sites-recovery": 220,
+// generatedSeeds is the number of schedules of each generated scenario, which draws another cluster and other jobs each
+// time.
+const generatedSeeds = 160
 
-	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 160, "second-reader": 24,
-	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64,
-
-	"idle-worker-leaves": 160, "gate-back-in-the-last-moment": 16, "waits-a-moment": 24, "successor-adopted": 12,
+// moreSeeds has the scenarios that get as many schedules as any check with package simtest: those of the nine faults,
+// and those that seldom reach what they are about.
+var moreSeeds = []string{
+	"one-job-fails", "two-takers", "rogue-entries", "stale-level", "second-reader", "skewed-clocks", "stuck-callbacks",
+	"results-twice", "late-datacenter",
+	"idle-worker-leaves", "gate-back-in-the-last-moment", "waits-a-moment", "successor-adopted",
 }
 
 func TestMoreSeeds(t *testing.T) {
@@ -58,11 +54,13 @@ func TestMoreSeeds(t *testing.T) {
 	}
 	t.Parallel() // with the tests that use one core
 	for _, s := range scenarios.All() {
-		if seeds := moreSeeds[s.ID]; seeds > 0 {
-			t.Run(s.ID, func(t *testing.T) {
-				simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: seeds, TwinEvery: 64}, s.Play)
-			})
+		o := simtest.Options{Scenario: s.ID, TwinEvery: 64}
+		if strings.HasPrefix(s.Family, "generated") {
+			o.Seeds = generatedSeeds
+		} else if !slices.Contains(moreSeeds, s.ID) {
+			continue
 		}
+		t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 	}
 }
 
@@ -94,7 +92,7 @@ func TestEveryScenarioSaysWhatItIs(t *testing.T) {
 		assert.Subset(t, known, s.Invariants, s.ID)
 		leantOn = append(leantOn, s.Invariants...)
 	}
-	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
+	assert.Subset(t, ids, moreSeeds)
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
 	assert.Len(t, unique, len(ids), "two scenarios of one id")
 	assert.Subset(t, leantOn, known, "an invariant that no scenario was made for")
