@@ -41,18 +41,49 @@ func planted(r *check.Run) {
 const clusterTest = `package count
 
 import (
-	"os"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-func store() { os.WriteFile("kept", []byte("1"), 0o600) }
+func serve() {
+	var n atomic.Int32
+	listener, _ := net.Listen("tcp", ":80")
+	for {
+		conn, _ := listener.Accept()
+		go func() {
+			defer conn.Close()
+			if asked, _ := io.ReadAll(io.LimitReader(conn, 1)); string(asked) == "+" {
+				n.Store(n.Load() + 1)
+			}
+			fmt.Fprint(conn, n.Load())
+		}()
+	}
+}
+
+func ask(what string) string {
+	conn, _ := net.Dial("tcp", "counter:80")
+	defer conn.Close()
+	fmt.Fprint(conn, what)
+	reply, _ := io.ReadAll(conn)
+	return string(reply)
+}
 
 func TestCluster(t *testing.T) {
-	c := cluster.New(t)
-	c.StartFunc("store", store)
-	count(t)
+	cluster.New(t).StartFunc("counter", serve).WaitForPort(80)
+	var wg sync.WaitGroup
+	for range 4 {
+		wg.Go(func() { ask("+") })
+	}
+	wg.Wait()
+	if n := ask("?"); n != "4" {
+		t.Errorf("counted %s", n)
+	}
 }
 `
 
@@ -114,8 +145,8 @@ func failureKinds(t *testing.T) []failureKind {
 			name: "ops.Check", needs: need.Full, files: []string{"a_test.go", operationsTest}, search: test,
 			bug: "n := c.n.Load() + 1; c.n.Store(n)", fix: "n := c.n.Add(1)",
 		}, {
-			name: "cluster", needs: need.Full, bug: race, fix: add, search: test,
-			files: []string{"a_test.go", strings.Replace(counting, "TestCount", "count", 1), "b_test.go", clusterTest},
+			name: "cluster", needs: need.Full, files: []string{"a_test.go", clusterTest}, search: test,
+			bug: race, fix: add,
 		}, {
 			name: "servers", needs: func(t testing.TB) { need.Full(t); need.Redis(t) },
 			files: []string{"a_test.go", redisTest}, search: append(test, "--with", "redis"),

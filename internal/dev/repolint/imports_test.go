@@ -56,7 +56,7 @@ func importRules() []importRule {
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
-				"internal/base/textfmt", "internal/base/gotool",
+				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile",
 			},
 			tests: []string{"core/envtest"},
 			why:   "the framework serves every distributed system and knows no role of ours",
@@ -149,7 +149,7 @@ func toolRules() []importRule {
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
 	"sim/internal/frames",
-	"internal/base/eventtext", "internal/findings/settings",
+	"internal/base/eventtext", "internal/base/outfile", "internal/findings/settings",
 }
 
 const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"
