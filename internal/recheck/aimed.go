@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
 )
 
-// Aimed describes those of the new runs that have delays at the code at which the failure has needed them.
+// Aimed describes the new runs that have delays at the code at which the failure has needed them.
 type Aimed struct {
 	Places  []string      `json:"places,omitempty"` // none if the failure has needed no delay
 	Before  settings.Rate `json:"before,omitzero"`  // the rate of such runs without the fix

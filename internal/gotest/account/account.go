@@ -17,7 +17,7 @@ type Account struct {
 	Machines []MachineFault
 	Steps    []Step // the operations that race, or lead to the failure
 	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
-	// run, they are those of the failing goroutine that may have come too late.
+	// run, they are the operations of the failing goroutine that may have come too late.
 	Rivals []Rival
 	// Suspects are, in a run without delays, the operations of other goroutines on which the last ones of the failing
 	// goroutine depend. A delay at one of them is likely to make the test pass.

@@ -42,7 +42,7 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 	return c
 }
 
-// Usual reports whether the conditions are those of the baseline.
+// Usual reports whether the run has the conditions of the baseline.
 func (c Conditions) Usual() bool { return c.Began.IsZero() && len(c.ShortReads) == 0 }
 
 // Print writes a line for each unusual condition.

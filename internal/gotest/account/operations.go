@@ -41,7 +41,7 @@ func FailingGoroutines(r overlay.Result) (goroutines []uint32) {
 	return goroutines
 }
 
-// failsCheck reports whether a stack is that of a check that fails.
+// failsCheck reports whether a stack belongs to a check that fails.
 func failsCheck(stack []overlay.Frame) bool {
 	return slices.ContainsFunc(stack, func(f overlay.Frame) bool { return f.Function == "testing.(*common).Fail" })
 }

@@ -48,7 +48,7 @@ func (t narrator) pointText(point overlay.Taken) (text string, ok bool) {
 }
 
 // goroutines names the goroutines of a run by the functions that they run. If that is one of the standard library, such
-// as sync.(*WaitGroup).Go, it is the function that this one has called: for a subtest, that of its code. Later ones of
+// as sync.(*WaitGroup).Go, it is the function that this one has called: for a subtest, its own function. Later ones of
 // a name have a number.
 func (t narrator) goroutines(r overlay.Result) map[uint32]string {
 	return t.namesOf(slices.Concat(r.Events, r.Delays))

@@ -12,7 +12,7 @@ import (
 // Origin says whose code a line is.
 type Origin string
 
-// The origins. That of a line of the standard library is empty.
+// The origins. A line of the standard library has the empty origin.
 const (
 	Product    Origin = "product" // The line is in the module under test, but not in a test file.
 	Dependency Origin = "dependency"
@@ -88,7 +88,7 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 	return s
 }
 
-// line identifies the site among those of all runs.
+// line identifies the site among the sites of all runs.
 type line struct {
 	file   string
 	number int

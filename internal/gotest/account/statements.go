@@ -41,7 +41,7 @@ type Statement struct {
 	message string // of the failure, if the report shows the statement
 }
 
-// statements selects those of a described run that has failed. It is nil if there are none.
+// statements selects the statements of a described run that has failed. It is nil if there are none.
 func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	d := deliveriesOf(r.Trace)
 	all := transactionsBefore(f.At, r.Guests, d)
@@ -172,7 +172,7 @@ func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place
 	return places
 }
 
-// senderOf returns the innermost line of a request's stack that is in the module of the test, or in that of the sending
+// senderOf returns the innermost line of a request's stack that is in the module of the test or of the sending
 // program. A file of the latter is named with the folder of its module.
 func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
 	for _, f := range s.Stack {

@@ -104,7 +104,7 @@ func (t storyteller) passingSteps(l *timeline, races []race) []Step {
 }
 
 // failure returns the goroutine that fails, and the number of events before that. The goroutine is 0 if the failure is
-// not that of a single one, or if that is not known.
+// not in a single goroutine, or if that is not known.
 func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 	end = len(l.events)
 	if f == nil || f.Invariant || l.running == 0 {

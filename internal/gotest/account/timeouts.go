@@ -11,7 +11,7 @@ import (
 
 // timerWait identifies a wait that a timer has ended, in all runs.
 type timerWait struct {
-	eventKey       // without a line if the timer has started the goroutine, as that of a context does
+	eventKey       // without a line if the timer has started the goroutine, as the timer of a context does
 	chosen   int32 // the case of a select statement
 }
 
@@ -22,7 +22,7 @@ type firing struct {
 	duringDelay bool // Another goroutine is delayed.
 }
 
-// firings returns those of a run, apart from the ends of its delays.
+// firings returns the firings of a run, apart from the ends of its delays.
 func (t narrator) firings(r overlay.Result) (all []firing) {
 	isDelayed, blockedAt, pending := map[uint32]bool{}, map[uint32]uint32{}, map[uint32]int{}
 	for _, o := range r.Operations {

@@ -40,7 +40,7 @@ func deliveriesOf(events []trace.Event) deliveries {
 var probe = regexp.MustCompile(
 	`(?i)^(;|ping|select 1;?|info replication|sentinel master \S+|.* AS ` + dbwire.ProbeColumn + `.*|)$`)
 
-// transactionsOf returns those of a server, by their beginning, without the muted ones.
+// transactionsOf returns the transactions of a server, by their beginning, without the muted ones.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}

@@ -23,7 +23,7 @@ type Explainer struct {
 
 // Explanation is a failure that was reduced.
 type Explanation struct {
-	Test    run.Test // restricted to a single program if the failure is that of one
+	Test    run.Test // restricted to a single program if a program has failed
 	Cause   *explore.Failure
 	File    explore.File
 	Account account.Account
@@ -41,7 +41,7 @@ const endlessSteps = 200_000
 
 // Explain reduces several runs with the same failure within a time, one after the other, and returns the clearest
 // explanation: which delays a run has, and which of them can be removed, depends on its seed. The first run was
-// recorded, the others not yet. The error is that of the first run.
+// recorded, the others not yet. An error concerns the first run.
 func (x Explainer) Explain(
 	ctx context.Context, t run.Test, first explore.Found, others []run.Planned, limit time.Duration,
 ) (Explanation, error) {

@@ -214,7 +214,7 @@ func pathInCache(p gotest.Package, folder string) string {
 	})
 }
 
-// writeChanged writes changed files to a folder, and returns an overlay file with them and with those of the user.
+// writeChanged writes changed files to a folder, and returns an overlay file with them and the user's replacements.
 func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (string, error) {
 	replace := map[string]string{}
 	maps.Copy(replace, p.Replaced)

@@ -32,7 +32,7 @@ const (
 	maxSleeping = 2 * time.Second
 )
 
-// passes returns how many passes through the line do not sleep, and how many then do. They surround that of the delay,
+// passes returns how many passes through the line do not sleep, and how many then do. They surround the delayed pass,
 // because plain Go need not count the same.
 func (p pause) passes() (skip, times int) {
 	times = int(min(maxSleeps, max(1, maxSleeping/max(p.length, 1))))

@@ -15,7 +15,7 @@ import (
 const triesOfProgram = 3
 
 // reduceProgram returns the test that plays only the simplest program with the same failure, and the failing run. It is
-// not ok if the failure is not that of a program.
+// not ok if no program has failed.
 func reduceProgram(
 	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
 ) (run.Test, explore.Found, bool) {

@@ -37,7 +37,7 @@ var (
 	moduleFunction = regexp.MustCompile(`\w\.\w+/\S*\(`)
 )
 
-// actions are those of cmd/internal/test2json, and of the go command for builds.
+// actions are the values of Action that test2json writes, and that the go command writes for builds.
 var actions = []string{
 	"start", "run", "pause", "cont", "pass", "bench", "fail", "output", "skip", "attr", "artifacts",
 	"build-output", "build-fail",
@@ -114,7 +114,7 @@ type stream struct {
 	open    *clue             // the message that further lines may continue
 	prefix  int               // the number of words that the CI system has put before that message
 	crash   string            // the first line of a panic or a fatal error
-	clues   map[string][]clue // by test; those of a crash or a data race may have none
+	clues   map[string][]clue // by test; the clues of a crash or a data race have the key ""
 	section verdict.Symptom   // what the stacks that follow show
 	stacks  int               // the number of stacks that this section has had
 	located bool              // the latest stack has had its line outside of the standard library

@@ -82,7 +82,7 @@ func stagesOf(t Target, c search.Config) (stages []stage) {
 }
 
 // Search searches each target until it has its failure, and prints the results. The targets share c.For. packages
-// replace those of a log. The error means that some target could not be searched.
+// replace the packages of a log. The error means that some target could not be searched.
 func Search(ctx context.Context, c search.Config, packages []string, targets []Target) (search.Result, error) {
 	built := map[string]*search.Engine{} // by what decides the build
 	defer func() {

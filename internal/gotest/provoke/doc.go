@@ -2,7 +2,7 @@
 //
 // A replay names its delays by the numbers of goroutines and points, so an edit can make it miss a bug that is still
 // there. An aimed run names lines of source instead, and draws everything else anew. Such runs are independent of each
-// other, and usually fail far more often than those of a search, so few of them show whether a fix works.
+// other, and usually fail far more often than the runs of a search, so few of them show whether a fix works.
 //
 // A [Challenge] then makes the delays longer than any sleep of the test, behind which a wrong fix may hide.
 //

@@ -31,7 +31,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 		if at := slices.IndexFunc(points, func(o overlay.Taken) bool {
 			return o.Goroutine == d.Goroutine && o.Point == d.Point
 		}); at >= 0 {
-			d.Stack = points[at].Stack // That of the delay may be cut.
+			d.Stack = points[at].Stack // The stack of the delay may be cut.
 		}
 		a := settings.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
 		for scope := range settings.Scopes {

@@ -39,7 +39,7 @@ func (t Config) Selection(packages []string) string {
 	return t.Suite.Arguments("", " "+flags)
 }
 
-// withFlags adds the flags that decide what a test does, but not those of its servers, which failure files have.
+// withFlags adds the flags that decide what a test does, but not the server flags, which failure files have.
 func (t Config) withFlags(command string) string {
 	add := func(set bool, flag string) {
 		if set {

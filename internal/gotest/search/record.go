@@ -22,7 +22,7 @@ type recorder struct {
 	early []string // failure files that were written before they were shrunk
 }
 
-// causeOf returns what identifies a finding among those of other tests. A crash, race, deadlock or leak in the program
+// causeOf returns what identifies a finding across tests. A crash, race, deadlock or leak in the program
 // is the same in every test, and an assertion in every test of its package. The rest belongs to its test.
 func causeOf(f explain.Finding) shards.Cause {
 	test := f.Package + "." + topOf(f.Test)

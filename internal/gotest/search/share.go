@@ -5,7 +5,7 @@ import "time"
 // Progress says how much a test was searched.
 type Progress struct {
 	Runs int `json:"runs"`
-	// Once is the number of runs whose order of operations is equivalent to that of no other run.
+	// Once is the number of runs whose order of operations is equivalent to no other run's order.
 	Once  int           `json:"once"`
 	Spent time.Duration `json:"spent_ns"`
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
@@ -25,7 +25,7 @@ const (
 	minNewness = 0.02
 )
 
-// newness estimates how likely the next run has an order unlike that of any earlier run. Good and Turing
+// newness estimates how likely the next run has an order that no earlier run has had. Good and Turing
 // estimate it by the part of the runs whose order occurred once.
 func (p Progress) newness() float64 {
 	return max(float64(p.Once+1)/float64(p.Runs+1), minNewness)

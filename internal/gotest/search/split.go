@@ -122,7 +122,7 @@ func (s *splitter) maxLimit(test run.Test) time.Duration {
 	return 0
 }
 
-// owner returns the scenario of the suite for that of a part, and any other as it is.
+// owner returns the scenario of a part's suite, and any other scenario as it is.
 func (s *splitter) owner(scenario string) string {
 	if p := s.parts[scenario]; p != nil {
 		return p.suite.test.ScenarioName()
@@ -159,7 +159,7 @@ const (
 	onlyAlone        // the part may depend on the others
 )
 
-// judge returns whether the failure of a test counts. The first call for that of a part tries it in the suite.
+// judge returns whether the failure of a test counts. The first call for the failure of a part tries it in the suite.
 func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	scenario, cause := test.ScenarioName(), found.Outcome.Failure
 	p := s.parts[scenario]
