@@ -37,6 +37,7 @@ type delivery struct {
 	key     subscriptionKey
 	calling bool
 	closed  bool      // waiting pushes are still delivered, but no later ones
+	gaveUp  bool      // its session has just given the gate up; it stays open, and takes pushes if the gate returns
 	free    stopwatch // since its callback returned
 	waiting []arrival // received by the session, not delivered yet
 }
@@ -70,6 +71,10 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 	case fact.Subscribed:
 		key := subscriptionKey{session(f.Job), f.Subscription}
 		*c.subscriptions.get(key) = delivery{key: key}
+	case fact.GateGone:
+		for _, h := range c.subscriptions.order {
+			h.gaveUp = h.gaveUp || h.key.sessionKey == session(f.Job)
+		}
 	case fact.Unfollowed:
 		c.close(session(f.Job))
 	case fact.PushIn:
@@ -102,7 +107,7 @@ func (c *callbackIsolation) queue(session sessionKey, number uint64, o check.Obs
 func (c *callbackIsolation) close(session sessionKey) {
 	for _, h := range c.subscriptions.order {
 		if h.key.sessionKey == session {
-			h.closed = true
+			h.closed, h.gaveUp = h.closed || !h.gaveUp, false
 		}
 	}
 }

@@ -18,7 +18,6 @@ import (
 type pushLog struct {
 	audit *Audit
 	jobs  orderedMap[string, logHistory]
-	lost  bool // the gate has restarted and lost its state: nothing is checked
 }
 
 // logHistory is what happened to one job's log.
@@ -42,7 +41,6 @@ func (c *pushLog) Name() string { return "push log" }
 
 // Observe implements check.Invariant.
 func (c *pushLog) Observe(o check.Observation) error {
-	c.lost = c.lost || o.Node == topo.Gate && o.Incarnation > 0 && !c.audit.Shape.Durable()
 	session := func(job string) sessionKey { return sessionKey{life{o.Node, o.Incarnation}, job} }
 	switch f := o.Event.(type) {
 	case fact.Accepted:
@@ -119,7 +117,7 @@ func (j *logHistory) arrive(key sessionKey, f fact.PushIn) {
 
 // End implements check.Invariant.
 func (c *pushLog) End() error {
-	if c.lost {
+	if c.audit.gateLostJobs() { // and their logs
 		return nil
 	}
 	bound := c.kept()
