@@ -106,7 +106,7 @@ func mayDiffer() []string {
 		"gate.Config", "manager.Config", "worker.Config", "gate.counters", "manager.counters", "worker.counters",
 		"rpc.counters", "worker.requests", "core.Mailbox.refused", "role.Commands.Refused", "gate.term.accepted",
 		"queue.Queue.turn", "rpc.calls.number", "core.Instant", "manager.Manager.gateAnsweredAt",
-		"manager.member.stamp", "worker.leases.answered",
+		"manager.member.stamp", "worker.leases.answered", "gate.members.vacancy", "store.Outage",
 		// Who leads, and the identities of processes.
 		"store.Leader", "store.Writer.Token", "job.Manager", "gate.manager.incarnation", "gate.members.earlierTerms",
 		"gate.members.lastIncarnation", "manager.Manager.boot", "manager.Manager.gateBoot",

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -54,6 +56,7 @@ type incidentRun struct {
 
 	client   *client.Client
 	job      string
+	blocker  string // the job behind which it waits in the queue
 	accepted time.Duration
 	pending  int      // faults that have not begun
 	victims  []string // the workers that have had one
@@ -62,11 +65,12 @@ type incidentRun struct {
 
 	leaders  map[string]string // managers, by datacenter
 	attempts []latestAttempt
-	outcome  incidents.Outcome
 	endedAt  time.Duration // 0: the job has not ended
+
+	dequeue func() // ends what keeps the job in the queue
 }
 
-// latestAttempt is that of a shard.
+// latestAttempt is the latest attempt of a shard.
 type latestAttempt struct {
 	fact.Opened
 	finalAt time.Duration // when its final entry was applied; 0: not yet
@@ -113,6 +117,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	}
 	s.keepFor(incidentRetention)
 	r.declareFaults()
+	r.withholdCores()
 	s.audit.WithoutCauses = check.Draw(s.Run, "without causes", true, true, true, true, true, true, true, false)
 	s.World.Observe(r.follow)
 	return r
@@ -123,7 +128,7 @@ func (r *incidentRun) declareFaults() {
 	onlyCrashes, outages := true, time.Duration(0)
 	for _, f := range r.script.Faults {
 		switch {
-		case f.OfClient(), f.OfWorker() && !f.Graceful && f.Kind != incident.WorkerCutOff:
+		case f.OfClient(), f.OfWorker() && !f.Graceful && !isSilence(f.Kind):
 		case (f.Kind == incident.GateReplaced || f.Kind == incident.ManagerRestarted) && !f.Graceful &&
 			r.Shape.Gates == 0 && (r.script.Durable || f.Kind == incident.ManagerRestarted):
 			outages += f.Until - f.From + incidentReconnect
@@ -140,7 +145,7 @@ func (r *incidentRun) declareFaults() {
 	}
 }
 
-// follow keeps track of who has which role and of the job's outcome, and releases faults that wait for a fact.
+// follow keeps track of who has which role and of the job's end, and releases faults that wait for a fact.
 func (r *incidentRun) follow(o sim.Observation) {
 	switch f := o.Event.(type) {
 	case fact.Leads:
@@ -150,17 +155,16 @@ func (r *incidentRun) follow(o sim.Observation) {
 	case fact.Opened:
 		if a := r.attemptOf(f.Stream); a != nil {
 			*a = latestAttempt{Opened: f}
-		} else {
+		} else if f.Stream.Job != r.blocker {
 			r.attempts = append(r.attempts, latestAttempt{Opened: f})
 		}
-		r.outcome.Successor = r.outcome.Successor || f.Stream.Attempt > 1
 	case fact.Applied:
 		if a := r.attemptOf(f.Stream); f.Final && a != nil && a.Stream == f.Stream {
 			a.finalAt = o.At
 		}
 	case fact.Ended:
-		if f.Revision == 1 {
-			r.outcome.State, r.outcome.Complete, r.endedAt = f.State, f.Balanced, o.At
+		if f.Revision == 1 && f.Job != r.blocker {
+			r.endedAt = o.At
 		}
 	}
 	for _, a := range r.armed {
@@ -178,34 +182,80 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	if check.Draw(r.Run, "coarse windows", false, true) { // they save time
 		spec.Windows.Size = max(spec.Windows.Size, time.Second)
 	}
+	r.client = c
+	r.submitBlocker(env, &spec)
 	session := r.mustSubmit(env, c, spec)
-	r.client, r.job, r.accepted, r.pending = c, session.Job(), r.World.Now(), len(r.script.Faults)
+	r.job, r.accepted, r.pending = session.Job(), r.World.Now(), len(r.script.Faults)
 	for i, f := range r.script.Faults {
 		r.schedule(f, fmt.Sprintf("fault %d (%s)", i+1, f.Kind))
 	}
+	if r.script.Observed > 0 {
+		r.Host.Workload(topo.Client(0), "observe", func(env core.Env) {
+			r.sleep(env, r.script.Observed)
+			r.judgeStatus(env)
+		})
+	}
 	const patience = 5 * time.Minute // the invariants have tighter bounds
-	for r.pending+r.open > 0 || r.endedAt == 0 && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
+	gateLost := r.script.Has(eventkind.GateLost)
+	for r.pending+r.open > 0 ||
+		r.endedAt == 0 && !gateLost && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
 		r.sleep(env, time.Second)
 		r.checkEndsSoon()
 	}
-	if r.script.Observed > 0 && r.endedAt > r.accepted+r.script.Observed {
-		r.outcome = incidents.Outcome{}
+	if gateLost {
+		r.judgeWithoutGate(env, session)
+		return
 	}
-	r.Run.Reached(r.outcome.String())
-	if result, ok := r.await(env, session, longEnough); ok {
-		for _, e := range result.Incident.Events {
-			r.Run.Reached("the gate recorded: " + string(e.Kind))
-		}
+	switch result, ok := r.await(env, session, longEnough); {
+	case r.script.Observed > 0:
+	case ok:
+		r.judge(result.State, result.Elapsed, result.Incident)
+	default: // the client has given up, as `run` does; its user would ask again
+		r.judgeStatus(env)
 	}
 	if check.Draw(r.Run, "another job follows", false, false, false, false, false, false, false, true) {
 		r.checkAftermath(env)
 	}
 }
 
+// judge records how the simulated job compares with the real one.
+func (r *incidentRun) judge(state protocol.JobState, elapsed time.Duration, record *incident.Record) {
+	r.Run.Reached(r.script.Judge(state, elapsed, record))
+	if record != nil {
+		for _, e := range record.Events {
+			r.Run.Reached("the gate recorded: " + string(e.Kind))
+		}
+	}
+}
+
+// judgeStatus judges the job by what `status --incident` prints as soon as a gate responds.
+func (r *incidentRun) judgeStatus(env core.Env) {
+	const tries = 10
+	for range tries {
+		if status, err := r.client.StatusWithIncident(env.Context(), r.job); err == nil {
+			r.judge(status.State, status.Elapsed, status.Incident)
+			return
+		}
+		r.sleep(env, time.Second)
+	}
+	r.judge(protocol.JobUnknown, 0, nil)
+}
+
+// judgeWithoutGate judges the job by what its client has when that gives the gate up.
+func (r *incidentRun) judgeWithoutGate(env core.Env, session *client.Session) {
+	ctx, cancel := env.WithTimeout(env.Context(), longEnough)
+	defer cancel()
+	result, err := session.Wait(ctx)
+	if err != nil && !errors.Is(err, client.ErrGateGone) && !errors.Is(err, client.ErrNotFinished) {
+		r.Run.Errorf("the gate of job %s is lost, and its client's session ended with: %v", r.job, err)
+	}
+	r.judge(result.State, result.Elapsed, result.Incident)
+}
+
 // checkEndsSoon requires that a job does not wait for its deadline once the gate has all entries, and every node that
 // has to report an end is there. The reference model requires that only of short outages of single nodes.
 func (r *incidentRun) checkEndsSoon() {
-	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() }
+	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() || f.Kind == eventkind.GateLost }
 	if r.endedAt != 0 || len(r.attempts) == 0 || slices.ContainsFunc(r.script.Faults, isGone) {
 		return
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -40,6 +40,13 @@ func (r *incidentRun) release(a *armedFault) {
 // schedule has a fault injected near its time, or right after a step of the cluster near that time.
 func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	const ms, near = time.Millisecond, 1500 * time.Millisecond
+	if f.IsQueue() { // it has begun before the job
+		r.World.After(f.Until, "dequeue", func() {
+			r.pending--
+			r.dequeue()
+		})
+		return
+	}
 	lasts := max(f.Until-f.From+check.Draw(r.Run, label+" lasts longer by", 0, 0, -300*ms, -near, 500*ms), 0)
 	inject := func() {
 		r.pending--
@@ -77,18 +84,8 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 	case f.OfClient():
 		r.Host.Workload(topo.Client(0), label, func(env core.Env) { r.request(env, f.Kind, label) })
 	case f.OfWorker():
-		worker, workflow := topo.Worker(f.Datacenter, f.Shard), r.script.Job.Workflows[f.Workflow].Name
-		shard := stats.Stream{Job: r.job, Datacenter: datacenter, Workflow: workflow, Shard: uint32(f.Shard)}
-		if a := r.attemptOf(shard); a != nil {
-			worker = a.Worker
-		}
-		r.victims = append(r.victims, worker)
-		if f.Kind == incident.WorkerCutOff {
-			r.separate(worker, r.audit.Shape.ManagersOf(datacenter), lasts, r.beginFault(worker, isolateWorker))
-		} else {
-			r.takeDown(worker, f.Graceful, lasts, r.beginFault(worker, crashWorker))
-		}
-	case f.Permanent && f.Kind == incident.GateReplaced:
+		r.failWorkers(f, label, lasts)
+	case f.Permanent && (f.Kind == incident.GateReplaced || f.Kind == eventkind.GateLost):
 		r.loseForGood(f, r.audit.Shape.GateNames(), r.script.GateTimeout+incidentReconnect)
 	case f.Permanent:
 		r.loseForGood(f, r.audit.Shape.ManagersOf(datacenter), r.script.Dead+r.script.Grace)
@@ -100,13 +97,17 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 			r.failLedger(env, lasts)
 			healed()
 		})
+	case f.Kind == eventkind.GateStalled:
+		r.pause(gate, lasts, r.beginFault("", crashGate))
 	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
+		r.takeDownStandbys(f, gate, r.audit.Shape.GateNames(), lasts)
 		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
-	case f.Kind == incident.GateReplaced:
+	case f.Kind == incident.GateReplaced, f.Kind == eventkind.GateLost:
 		r.takeDown(gate, f.Graceful, lasts, r.beginFault("", crashGate))
 	case f.Kind == incident.ManagerRestarted:
 		r.takeDown(manager, f.Graceful, lasts, r.beginFault("", crashManager))
 	default:
+		r.takeDownStandbys(f, manager, r.audit.Shape.ManagersOf(datacenter), lasts)
 		r.silence(f, label, manager, r.audit.Shape.GateNames(), lasts)
 	}
 }
@@ -130,8 +131,8 @@ func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, hea
 	})
 }
 
-// silence keeps a leader from its peers in one of the ways that look the same to them. One that was replaced returns
-// after that.
+// silence keeps a leader from its peers in one of the ways that look the same to them. A leader that was replaced
+// returns after that.
 func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []string, lasts time.Duration) {
 	const crash, pause, partition = "a crash", "a pause", "a partition"
 	healed, how := r.beginFault("", crashManager), crash
@@ -149,11 +150,25 @@ func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []str
 	case partition:
 		r.separate(node, peers, lasts, healed)
 	case pause:
-		r.World.Node(node).Pause()
-		r.World.After(lasts, "resume", func() {
-			r.World.Node(node).Resume()
-			healed()
-		})
+		r.pause(node, lasts, healed)
+	}
+}
+
+// pause pauses a node for a time.
+func (r *incidentRun) pause(node string, lasts time.Duration, healed func()) {
+	r.World.Node(node).Pause()
+	r.World.After(lasts, "resume", func() {
+		r.World.Node(node).Resume()
+		healed()
+	})
+}
+
+// takeDownStandbys crashes all nodes but their leader for a time, if the fault includes them.
+func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes []string, lasts time.Duration) {
+	for _, node := range nodes {
+		if f.Standbys && node != leader {
+			r.takeDown(node, false, lasts, r.beginFault("", crashManager))
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -38,17 +39,25 @@ var injectedKinds = []incident.Kind{
 	incident.ManagerSilent, incident.ManagerStopped, incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft,
 	incident.WorkerCutOff, incident.Throttle, incident.Batch, incident.Reject, incident.Cancelled,
 	incident.RateChanged, incident.Paused, incident.GateStopped, incident.Resumed,
+	eventkind.Queued, eventkind.QueuedForCores, eventkind.GateStalled, eventkind.GateLost, eventkind.WorkerSilent,
+	eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers,
 }
 
 func smallRecord() incident.Record {
 	return incident.Record{
-		Version: 1, Started: 1, Durable: true, Deadline: 30_000, LostWorkers: "redispatch",
+		Version: 1, Revision: eventkind.Revision, Started: 1, Durable: true, Deadline: 30_000,
+		LostWorkers: "redispatch",
 		Workflows:   []incident.Workflow{{Duration: 12_000, Arrivals: 100, Cores: 2}},
 		Datacenters: []incident.Datacenter{{Name: "a", Workers: 2, Cores: 2, Dead: 6000}},
 	}
 }
 
 func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
+	for _, e := range r.Events {
+		if e.Kind == eventkind.Queued || e.Kind == eventkind.QueuedForCores {
+			r.Started = e.Until
+		}
+	}
 	data := (&incidents.Incident{Job: "j", State: "COMPLETED", Elapsed: 30_000, Record: r}).Encode()
 	t.Logf("%s", data)
 	s, err := scenarios.FromIncident("record", data)
@@ -69,6 +78,12 @@ func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 				r.Events[0].Ongoing = true
 			case incident.GateStopped:
 				r.Durable = false
+			case eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft:
+				r.Workflows[0].Cores = 1
+			case eventkind.NoWorkers:
+				r.Workflows[0].Cores, r.Events[0].Ongoing = 1, true
+				r.Events = append(r.Events,
+					incident.Event{Kind: incident.WorkerLost, From: 2000, Until: 7000, Datacenter: "a"})
 			case incident.Resumed:
 				r.Events = append(r.Events, incident.Event{Kind: incident.Paused, From: 500, Until: 500})
 			}
@@ -77,6 +92,13 @@ func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAGateThatReturnsAfterItsClientGaveUpRaisesNoAlarm(t *testing.T) {
+	need.Long(t)
+	r := smallRecord()
+	r.Events = []incident.Event{{Kind: eventkind.GateStalled, From: 2000, Until: 62_000}}
+	checkRecord(t, r, simtest.Options{Seeds: 4})
 }
 
 // The second event comes during the first one. Below the level full, it is always a cancel.

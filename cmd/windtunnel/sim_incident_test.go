@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -137,4 +138,56 @@ func (f *fleet) causeIncident(victim string) (calm, disturbed string) {
 		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), victim+"-killed.json"), text, 0o644))
 	}
 	return calm, disturbed
+}
+
+// Some rows of "When something fails" in docs/operating/cluster.md, on real processes. Package scenarios has all rows.
+func TestARealOutageIsReproduced(t *testing.T) {
+	need.RealTime(t)
+	t.Parallel()
+	for _, c := range []struct {
+		name, load string
+		happen     func(f *fleet)
+		event      string
+		outcome    string
+	}{
+		{"a worker stalls", "10s", func(f *fleet) {
+			worker := f.nodes["dc-b-w1"].Process
+			require.NoError(f.t, worker.Signal(syscall.SIGSTOP))
+			require.True(f.t, f.nodes["dc-b"].writes(regexp.MustCompile(`suspected`)))
+			require.NoError(f.t, worker.Signal(syscall.SIGCONT))
+		}, "worker silent: dc-b-w1 in dc-b", "COMPLETED, all requests accounted for"},
+		{"all workers of a datacenter", "24s", func(f *fleet) {
+			f.kill("dc-b-w1")
+			f.kill("dc-b-w2")
+		}, "no workers in dc-b", "PARTIAL"},
+		{"the gate restarts without a ledger", "20s", func(f *fleet) {
+			f.kill("gate")
+			f.restart("gate")
+		}, "gate lost", "still RUNNING"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			f := &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}
+			f.start("gate", "gate", "--listen", "127.0.0.1:0")
+			for _, dc := range []string{"dc-a", "dc-b"} {
+				f.start(dc, "manager", "--datacenter", dc, "--listen", "127.0.0.1:0", "--gate", f.nodes["gate"].address)
+				for _, name := range []string{dc + "-w1", dc + "-w2"} {
+					f.start(name, "worker", "--name", name, "--cores", "1", "--manager", f.nodes[dc].address)
+					require.True(t, f.nodes[name].writes(regexp.MustCompile(`connected to the manager`)))
+				}
+			}
+			job := fmt.Sprintf("name: outage\ntarget: %s\ndatacenters: [dc-a, dc-b]\n"+
+				"workflows: [{name: steady, rate: 10/s, duration: %s, http: {url: /}}]\n", f.target.URL, c.load)
+			run := f.run("run", jobFile(t, job), "--gate", f.nodes["gate"].address, "--out", "results.json")
+			f.target.more(t, 25, run)
+			c.happen(f)
+			run.end()
+
+			search := f.run("sim", "--incident", filepath.Join(run.Dir, "results.json"), "--seed=1", "--seeds=6")
+			require.Zero(t, search.end())
+			require.Contains(t, search.output.String(), c.event)
+			require.Regexp(t, `[1-6] of 6 runs had the incident's outcome: `+c.outcome, search.output.String())
+			t.Log(search.output)
+		})
+	}
 }

@@ -1,9 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -21,8 +23,9 @@ type Books struct {
 
 	windows map[int64]protocol.WindowCounts
 	bound   int
-	folded  stats.Counts // of windows over the bound, oldest first
-	through int64        // the newest window that was folded
+	folded  stats.Counts     // of windows over the bound, oldest first
+	through int64            // the newest window that was folded
+	record  *incident.Record // the newest that was pushed
 }
 
 func newTotals(bound int, from uint64) Books {
@@ -55,6 +58,7 @@ func (b *Books) take(p *protocol.Push) (fresh bool) {
 	b.Pushes++
 	if p.Status != nil {
 		b.Status = *p.Status
+		b.record, b.Status.Incident = cmp.Or(p.Status.Incident, b.record), nil
 	}
 	for i := range p.Windows {
 		b.window(protocol.CountsOf(&p.Windows[i]))

@@ -2,9 +2,13 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // StatusWithIncident is Status with the job's incident record, which is nil from a gate of an earlier version. The gate
@@ -16,4 +20,28 @@ func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.J
 		return status, fmt.Errorf("client: status of %s: %w", job, err)
 	}
 	return status, nil
+}
+
+// recordSoFar returns the incident record that was pushed last, or nil. It adds the totals so far, and the loss of the
+// gate, which no gate can record. Called under the lock.
+func (s *Session) recordSoFar() *incident.Record {
+	if s.totals.record == nil {
+		return nil
+	}
+	r, status := *s.totals.record, &s.totals.Status
+	r.Planned, r.Sent = status.Planned, status.Totals.Sent()
+	gone := errors.Is(s.err, ErrGateGone)
+	if !gone && !errors.Is(s.err, ErrNotFinished) {
+		return &r
+	}
+	from := status.Elapsed + s.lastMessage.Sub(s.statusAt)
+	lost := incident.Event{Kind: eventkind.GateLost, From: incident.MillisOf(from), Ongoing: gone}
+	lost.Until = lost.From
+	if !gone {
+		lost.Until += incident.MillisOf(max(s.failedAt.Sub(s.lastMessage), 0))
+	}
+	kept := min(len(r.Events), incident.MaxEvents-1)
+	r.Omitted += uint32(len(r.Events) - kept)
+	r.Events = append(slices.Clip(r.Events[:kept]), lost)
+	return &r
 }

@@ -27,6 +27,8 @@ type Session struct {
 	mu            sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	last          uint64     // number of the last push that was taken
 	lastMessage   core.Instant
+	statusAt      core.Instant // when the newest status arrived
+	failedAt      core.Instant // when the gate was given up
 	totals        Books
 	interim       interim
 	err           error // why there will be no result
@@ -122,6 +124,9 @@ func (s *Session) take(pushes []protocol.Push) (through uint64) {
 			break
 		}
 		s.last = p.Number
+		if p.Status != nil {
+			s.statusAt = s.lastMessage
+		}
 		s.interim.take(p.Windows)
 		if s.totals.take(p) {
 			final := s.totals.Final
@@ -306,7 +311,7 @@ func (s *Session) awaitSilence(silence time.Duration) {
 // fail ends the session: no more pushes will come.
 func (s *Session) fail(err error) {
 	s.mu.Lock()
-	s.err = err
+	s.err, s.failedAt = err, s.client.env.Now()
 	s.mu.Unlock()
 	switch {
 	case errors.Is(err, ErrGateGone):

@@ -75,7 +75,7 @@ func (d *driver) run() (expired bool) {
 		if d.view.Load().Stage != job.Expired && wake != accounting.Never {
 			wait = min(wait, max(wake.Sub(d.now()), time.Microsecond))
 		}
-		_ = d.signal.Wait(d.ctx, wait)
+		d.sleep(d.ctx, d.signal, wait)
 	}
 	return false
 }
@@ -146,7 +146,8 @@ func (d *driver) moment() job.Now {
 	now.Outage, now.Failure = d.writer.Failure()
 	now.Outage -= d.outagesBefore
 	d.locked(func() {
-		now.Managers, now.Silent, d.steppedAt = core.Publish(d.env, d.members.leaders), d.silences(), d.env.Now()
+		d.addConditions(&now)
+		now.Managers, d.steppedAt = core.Publish(d.env, d.members.leaders), d.env.Now()
 	})
 	return now
 }

@@ -24,6 +24,7 @@ type election struct {
 	term     *term                            // may still read the ledger; nil while the gate stands by
 	failure  atomic.Pointer[error]            // of the last call of the ledger; nil: it got a response
 	answered core.Instant                     // when the last call with a response of the ledger was sent
+	outage   absence                          // the latest time in which the ledger did not respond
 }
 
 const (
@@ -96,7 +97,9 @@ func (e *election) renew() {
 		e.failure.Store(&err)
 		return
 	}
-	e.failure.Store(nil)
+	if e.failure.Swap(nil) != nil {
+		e.outage = absence{e.answered, e.env.Now()}
+	}
 	e.answered = sent
 }
 

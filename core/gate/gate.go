@@ -84,6 +84,7 @@ func (g *Gate) prepareTerm() *term {
 	t := newTerm(g.env, g.config, g.node, &g.counters)
 	if g.election != nil {
 		t.until = &g.election.until
+		t.ledgerOutage = g.election.outage
 	}
 	g.term.Store(t)
 	return t

@@ -37,7 +37,7 @@ func (t *term) leave() {
 	if t.ctx.Err() != nil {
 		return // another gate leads
 	}
-	t.locked(func() { t.leaving = true })
+	t.locked(func() { t.leaving, t.stopRequested = true, t.env.Now() })
 	var stop role.Shutdown
 	stop.Begin(t.env.Now(), t.config.StopWithin)
 	wait := func(over func(core.Instant) bool, left func() string) {

@@ -25,6 +25,7 @@ type members struct {
 	stored          map[string]*manager    // by datacenter: those of the ledger that have not registered here
 	before          []string               // the datacenters of the ledger when the gate began to lead
 	began           core.Instant           // when that was
+	vacancy         time.Duration          // from the last sign of life of the gate before until then
 }
 
 // manager is what the gate knows of the manager that leads in a datacenter.

@@ -1,14 +1,24 @@
 package gate
 
 import (
+	"context"
+	"slices"
+	"time"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // recordProfile keeps what incident records need of a hello, before its sender takes the place of x.
 func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now core.Instant) {
+	if answered := now.Add(-hello.GateSilence); hello.GateSilence > 0 && answered < m.began {
+		m.vacancy = min(m.vacancy, m.began.Sub(answered))
+	}
 	if x.Boot == hello.Boot && x.profile != nil {
 		m.recordReturn(x, now)
 		return
@@ -25,16 +35,51 @@ func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now co
 
 // updateProfile keeps what incident records need of a heartbeat.
 func (m *members) updateProfile(x *manager, in *protocol.ManagerHeartbeat) {
-	if x.profile.Workers != in.Workers || x.profile.Cores != in.Cores || x.profile.Leaving != in.Leaving {
+	absences := in.Absences[:min(len(in.Absences), incident.MaxEvents)]
+	if x.profile.Workers != in.Workers || x.profile.Cores != in.Cores || x.profile.Leaving != in.Leaving ||
+		!slices.Equal(x.profile.Absences, absences) {
 		profile := *x.profile
-		profile.Workers, profile.Cores, profile.Leaving = in.Workers, in.Cores, in.Leaving
+		profile.Workers, profile.Cores, profile.Leaving, profile.Absences = in.Workers, in.Cores, in.Leaving, absences
 		x.profile = &profile
 		m.publish(x)
 	}
 }
 
-// absence is the latest time in which a manager was absent, and after which it has returned.
+// absence is a time in which a manager, the ledger or the gate itself was absent. It is zero if there was none.
 type absence struct{ from, until core.Instant }
+
+// covers reports whether another absence lies within a, but for a margin at both ends.
+func (a absence) covers(other absence, margin time.Duration) bool {
+	return a != absence{} && other.from >= a.from.Add(-margin) && other.until <= a.until.Add(margin)
+}
+
+// minStall is how late a timer fires at least if the gate counts as stalled.
+const minStall = 2 * time.Second
+
+// sleep waits for a signal, at most for d. A wait that takes much longer is recorded as a stall of the gate.
+func (s *services) sleep(ctx context.Context, signal core.Signal, d time.Duration) {
+	due := s.env.Now().Add(d)
+	_ = signal.Wait(ctx, d)
+	if now := s.env.Now(); now >= due.Add(minStall) {
+		s.locked(func() {
+			if due <= s.stall.until { // another task has noticed the same stall
+				due = min(due, s.stall.from)
+			}
+			s.stall = absence{due, now}
+		})
+	}
+}
+
+// dateVacancy takes the last write of any job as the last sign of life of the gate before: a job that waits in the
+// queue is not written. Managers may know of a later sign. An outage of the ledger began after that write, too.
+func (t *term) dateVacancy(jobs []*store.Found) {
+	var written stats.Time
+	for _, found := range jobs {
+		written = max(written, found.StoredAt())
+	}
+	t.members.vacancy = max(stats.At(t.env.Wall()).Sub(written), 0)
+	t.ledgerOutage.from = max(t.ledgerOutage.from, t.members.began.Add(-t.members.vacancy))
+}
 
 // recordReturn ends the absence of a manager whose message has arrived. Its jobs may have had no step meanwhile.
 func (m *members) recordReturn(x *manager, now core.Instant) {
@@ -43,16 +88,41 @@ func (m *members) recordReturn(x *manager, now core.Instant) {
 	}
 }
 
-// silences returns the managers of the job that are absent, or have returned since its last step. Called under the
-// lock.
+// addConditions adds to a moment what the incident record needs to know of the gate, its ledger and the job's managers.
+// Called under the lock.
+func (h *handle) addConditions(now *job.Now) {
+	at := func(t core.Instant) stats.Time { return h.clock.At(time.Duration(t)) }
+	add := func(kind incident.Kind, a absence, ongoing bool) {
+		if a.until > a.from || ongoing {
+			now.Outages = append(now.Outages,
+				job.Outage{Kind: kind, From: at(a.from), Until: at(a.until), Ongoing: ongoing})
+		}
+	}
+	add(eventkind.GateStalled, h.stall, false)
+	add(incident.LedgerFailed, h.ledgerOutage, false)
+	if o, found := h.writer.LatestOutage(); found {
+		add(incident.LedgerFailed, absence{o.From, o.Until}, o.Ongoing)
+	}
+	if h.stopRequested != 0 {
+		now.StopRequested = at(h.stopRequested)
+	}
+	now.PredecessorSeen, now.Silent = at(h.members.began.Add(-h.members.vacancy)), h.silences()
+}
+
+// silences returns the managers of the job that are absent, or have returned since its last step. A manager is not
+// silent while the gate itself stalls. Called under the lock.
 func (h *handle) silences() (silent []job.Silence) {
 	now := h.env.Now()
 	for _, name := range h.Datacenters {
-		switch x := h.members.known(name); {
-		case x == nil:
-		case now > h.members.absentAfter(x):
+		x := h.members.known(name)
+		if x == nil {
+			continue
+		}
+		allowed := h.members.absentAfter(x).Sub(x.lastMessage)
+		switch {
+		case now > h.members.absentAfter(x) && !h.stall.covers(absence{x.lastMessage, now}, allowed):
 			silent = append(silent, job.Silence{Datacenter: name, For: now.Sub(x.lastMessage)})
-		case h.steppedAt != 0 && x.absence.until > h.steppedAt:
+		case h.steppedAt != 0 && x.absence.until > h.steppedAt && !h.stall.covers(x.absence, allowed):
 			silent = append(silent, job.Silence{
 				Datacenter: name, For: now.Sub(x.absence.from), Ended: max(now.Sub(x.absence.until), 1),
 			})
@@ -66,9 +136,6 @@ func (h *handle) silences() (silent []job.Silence) {
 func (h *handle) statusWithIncident() *protocol.JobStatus {
 	view := h.view.Load()
 	now := job.Now{Time: h.now(), Level: h.levelNow()}
-	_, now.Failure = h.writer.Failure()
-	h.locked(func() { now.Silent = h.silences() })
-	status := view.Status(now.Time, now.Level)
-	status.Incident = view.Incident(now)
-	return status
+	h.locked(func() { h.addConditions(&now) })
+	return view.StatusWithIncident(now)
 }

@@ -31,6 +31,11 @@ type services struct {
 	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	members members
 	queue   queue.Queue
+	// For incident records.
+	stall         absence      // the latest time in which this process did not run
+	stopRequested core.Instant // when its shutdown was requested; 0: it was not
+
+	ledgerOutage absence // the latest time before the term in which the shared ledger did not respond; never changed
 }
 
 // locked calls f under the lock.

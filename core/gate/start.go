@@ -126,7 +126,7 @@ func (s *starter) awaitTurn() bool {
 // reports it.
 func (s *starter) wait(place uint32, why string, missing bool) {
 	s.send(job.Queued{Start: s.start, Place: place, Why: why, Missing: missing}, nil)
-	_ = s.wake.Wait(s.life, queuePollInterval)
+	s.sleep(s.life, s.wake, queuePollInterval)
 }
 
 func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*protocol.Split, error) {

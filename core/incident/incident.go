@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// Version is that of the format. New fields and new kinds of events do not raise it.
+	// Version is the version of the format. New fields and new kinds of events raise only Record.Revision.
 	Version = 1
 	// MaxEvents bounds the events of a record.
 	MaxEvents = 64
@@ -44,9 +44,14 @@ type Record struct {
 
 	Workflows   []Workflow   `json:"workflows"`
 	Datacenters []Datacenter `json:"datacenters" jsonschema:"as they were when the load began"`
-	Events      []Event      `json:"events,omitempty" jsonschema:"at most 64, as the gate has noticed them"`
+	Events      []Event      `json:"events,omitempty" jsonschema:"at most 64"`
 	Omitted     uint32       `json:"omitted_events,omitempty" jsonschema:"that did not fit"`
 	Partial     bool         `json:"partial,omitempty" jsonschema:"an older gate had the job, and kept no record"`
+
+	Revision uint32 `json:"revision,omitempty" jsonschema:"1: it has the queue, stalls, and the fields below"`
+	Planned  uint64 `json:"planned,omitempty" jsonschema:"arrivals of the whole job"`
+	Sent     uint64 `json:"sent,omitempty" jsonschema:"arrivals that are counted as sent"`
+	Complete bool   `json:"complete,omitempty" jsonschema:"the job has ended, and every arrival is accounted for"`
 }
 
 // Fields implements wire.Message.
@@ -67,6 +72,10 @@ func (r *Record) Fields(c *wire.Coder) {
 	wire.List(c, 14, &r.Events)
 	wire.Enum(c, 15, &r.Omitted)
 	c.Bool(16, &r.Partial)
+	wire.Enum(c, 17, &r.Revision)
+	c.Uint64(18, &r.Planned)
+	c.Uint64(19, &r.Sent)
+	c.Bool(20, &r.Complete)
 }
 
 // Workflow is the size of one workflow of the job.
@@ -87,7 +96,7 @@ func (w *Workflow) Fields(c *wire.Coder) {
 	c.Uint64s(5, &w.After)
 }
 
-// Datacenter is the size of a datacenter and the settings of its manager. What that has not reported is 0.
+// Datacenter is the size of a datacenter and the settings of its manager. An unreported setting is 0.
 type Datacenter struct {
 	Name        string `json:"name"`
 	Workers     uint32 `json:"workers"`
@@ -112,7 +121,7 @@ func (d *Datacenter) Fields(c *wire.Coder) {
 // Kind says what an event is. A reader must expect kinds that it does not know.
 type Kind string
 
-// The kinds of events.
+// The kinds of events in every record. Later revisions have more.
 const (
 	GateReplaced     Kind = "gate replaced" // by a restart or a failover
 	GateStopped      Kind = "gate stopped"  // its shutdown was requested

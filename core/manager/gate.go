@@ -126,7 +126,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 				Heartbeat: m.config.Heartbeat, Edition: protocol.Edition,
 				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
 				Workers: m.workers.count(), Dead: m.config.Dead, Grace: m.config.Grace,
-				GateTimeoutSetting: m.config.gateTimeout(),
+				GateTimeoutSetting: m.config.gateTimeout(), GateSilence: m.gateSilence(),
 			})
 	}
 	older, _ := m.workers.older.Load().(string)
@@ -134,8 +134,16 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
 			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
-			Workers: m.workers.count(),
+			Workers: m.workers.count(), Absences: m.workers.absences.events(),
 		})
+}
+
+// gateSilence returns the time since a gate last responded to this manager as the leader, or 0 if none has.
+func (m *Manager) gateSilence() time.Duration {
+	if at := core.Instant(m.gateAnsweredAt.Load()); at != 0 {
+		return m.env.Now().Sub(at)
+	}
+	return 0
 }
 
 // handleHello processes the gate's hello. A gate with another boot id knows nothing of its predecessor's jobs, so they

@@ -214,6 +214,8 @@ func (m *Manager) publish() {
 		m.updateGauge(&m.pressure, "outside", m.config.ExtraFill())
 	}
 	m.withoutGate.Store(m.standing.gateLost)
+	// This comes before the cores: a heartbeat that has none must say why.
+	m.workers.absences.update(m.members, m.env.Now(), m.env.Wall(), m.config.Retention)
 	m.workers.set(m.members)
 	cores, free := m.members.capacity()
 	if before := m.cores.Swap(cores); before != cores {

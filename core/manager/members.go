@@ -43,6 +43,8 @@ type member struct {
 	stamp       atomic.Uint64  // of that heartbeat; sent back with requests, also by other tasks
 	health      health
 
+	reportedLeaving bool // it has been added to the absences
+
 	clockOffSince core.Instant // since when its wall clock seems to be off; 0 if it does not
 	clockReported bool
 }

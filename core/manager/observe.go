@@ -22,6 +22,7 @@ func (m *Manager) Ready() error {
 type workers struct {
 	live, suspected, lost, leaving atomic.Uint64
 	older                          atomic.Value // a string, for heartbeats
+	absences                       absences
 }
 
 func (w *workers) set(all members) {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -26,6 +27,9 @@ type ManagerHello struct {
 	// The number of its workers, and its settings, are only for incident records. Older managers report none.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
+	// GateSilence is the time since a gate last responded to it as the leader; 0: never. It dates a gate's outage in
+	// incident records.
+	GateSilence time.Duration
 }
 
 // Fields implements wire.Message.
@@ -41,6 +45,7 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 	c.Duration(10, &m.Dead)
 	c.Duration(11, &m.Grace)
 	c.Duration(12, &m.GateTimeoutSetting)
+	c.Duration(13, &m.GateSilence)
 }
 
 // GateHello is the gate's response to a registration or heartbeat. Without a ledger a job does not outlive its gate:
@@ -84,6 +89,9 @@ type ManagerHeartbeat struct {
 	// Older names its workers with an edition before ChangeEdition, one a line.
 	Older   string
 	Workers uint32 // as in ManagerHello
+	// Absences are its workers that were recently silent, were lost or have left, for incident records. Their times are
+	// Unix milliseconds of the manager's wall clock.
+	Absences []incident.Event
 }
 
 // Fields implements wire.Message.
@@ -96,6 +104,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	c.Bool(6, &m.Leaving)
 	c.String(7, &m.Older)
 	wire.Enum(c, 8, &m.Workers)
+	wire.List(c, 9, &m.Absences)
 }
 
 // Complete is a datacenter's hint that every worker of a job has reported all windows up to and including Through.

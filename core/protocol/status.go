@@ -46,7 +46,7 @@ type JobStatus struct {
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64
 	Changes         []WorkflowChange // of its load, in order; Planned includes them
-	Incident        *incident.Record // only if a StatusRequest asks for it
+	Incident        *incident.Record // if a StatusRequest asks for it; in a push, if it has changed
 }
 
 // InRequests returns the counts of a job's requests so far, their causes, and how many were planned, or 0 if that is

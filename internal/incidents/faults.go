@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // Fault is something that a script does to the cluster or the job.
@@ -15,8 +16,9 @@ type Fault struct {
 	From, Until time.Duration // since the job was accepted
 	Permanent   bool          // the node does not return
 	Graceful    bool          // the node is shut down, and does not crash
+	Standbys    bool          // the standbys of the leader are down, too: none took over in time
 	Datacenter  int
-	// Workflow and Shard select a worker: the one that runs them at that time.
+	// Workflow and Shard select a worker: the one that runs them at that time. Shard numbers the idle workers, too.
 	Workflow, Shard int
 }
 
@@ -30,8 +32,15 @@ func managerKinds() []incident.Kind {
 func workerKinds() []incident.Kind {
 	return []incident.Kind{
 		incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft, incident.WorkerCutOff,
+		eventkind.WorkerSilent,
 	}
 }
+
+func idleKinds() []incident.Kind {
+	return []incident.Kind{eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers}
+}
+
+func queueKinds() []incident.Kind { return []incident.Kind{eventkind.Queued, eventkind.QueuedForCores} }
 
 func levelKinds() []incident.Kind {
 	return []incident.Kind{incident.Throttle, incident.Batch, incident.Reject}
@@ -42,7 +51,13 @@ func clientKinds() []incident.Kind {
 }
 
 // OfWorker reports whether a worker fails.
-func (f Fault) OfWorker() bool { return slices.Contains(workerKinds(), f.Kind) }
+func (f Fault) OfWorker() bool { return slices.Contains(workerKinds(), f.Kind) || f.OfIdleWorkers() }
+
+// OfIdleWorkers reports whether workers fail that run no load of the job.
+func (f Fault) OfIdleWorkers() bool { return slices.Contains(idleKinds(), f.Kind) }
+
+// IsQueue reports whether it keeps the job in the queue from its acceptance on.
+func (f Fault) IsQueue() bool { return slices.Contains(queueKinds(), f.Kind) }
 
 // OfClient reports whether it is a request of a client.
 func (f Fault) OfClient() bool { return slices.Contains(clientKinds(), f.Kind) }
@@ -52,8 +67,7 @@ func (f Fault) IsLevel() bool { return slices.Contains(levelKinds(), f.Kind) }
 
 // isLocal reports whether a kind of event is about one datacenter.
 func isLocal(kind incident.Kind) bool {
-	return kind == incident.ManagerStopped || slices.Contains(managerKinds(), kind) ||
-		slices.Contains(workerKinds(), kind)
+	return kind == incident.ManagerStopped || slices.Contains(managerKinds(), kind) || Fault{Kind: kind}.OfWorker()
 }
 
 // find returns the first event of some kinds, in a datacenter or in none, that overlaps a time span.
@@ -67,27 +81,77 @@ func (in *Incident) find(datacenter string, from, until incident.Millis, kinds .
 	return nil
 }
 
-// faults returns the causes of the incident's events in order, with times since its load began.
+// dispatch is how long a job takes at most to begin without a wait in the queue.
+const dispatch = 2 * time.Second
+
+// queueFault returns what has kept the job in the queue before its load began. If that has changed, it is the last
+// cause. The wait of a job that never began lasts beyond all that is known of the job.
+func (in *Incident) queueFault() (f Fault, waited bool) {
+	const beyond = 4 * time.Second
+	started, latest := in.Record.Started, in.Elapsed
+	for _, e := range in.Record.Events {
+		latest = max(latest, e.Until)
+		if slices.Contains(queueKinds(), e.Kind) && (started == 0 || e.From < started) {
+			f.Kind = e.Kind
+		}
+	}
+	f.Until = started.Duration()
+	if started == 0 {
+		f.Until = latest.Duration() + beyond
+	}
+	return f, f.Kind != "" && f.Until > dispatch
+}
+
+// origin returns the time of the record at which a script begins: when the job was accepted if it has waited in the
+// queue, and otherwise when its load began.
+func (in *Incident) origin() time.Duration {
+	if _, waited := in.queueFault(); waited {
+		return 0
+	}
+	return in.Record.Started.Duration()
+}
+
+// faults returns the causes of the incident's events in order, with times since its origin.
 func (in *Incident) faults(s *Script) (faults []Fault) {
-	const dispatch = 2 * time.Second
-	started, early := in.Record.Started.Duration(), 0
+	origin, early := in.origin(), 0
+	if f, waited := in.queueFault(); waited {
+		faults = append(faults, f)
+	}
 	for _, e := range in.Record.Events {
 		f, isCause := in.faultOf(e, s)
 		switch {
 		case !isCause:
-		case f.Until < started-dispatch && !f.Permanent:
+		case f.Until < origin-dispatch && !f.Permanent:
 			early++
 		default:
-			f.From, f.Until = max(f.From-started, 0), max(f.Until-started, 0)
+			f.From, f.Until = max(f.From-origin, 0), max(f.Until-origin, 0)
 			faults = append(faults, f)
 		}
 	}
-	if started > dispatch {
-		s.note("without the %s before the load began, and %s in that time", seconds(started),
+	if origin > dispatch {
+		s.note("without the %s before the load began, and %s in that time", seconds(origin),
 			textfmt.Plural(early, "fault"))
+	}
+	if in.waitedLater() {
+		s.note("without the other jobs, for which a later workflow has waited")
 	}
 	slices.SortStableFunc(faults, func(a, b Fault) int { return cmp.Compare(a.From, b.From) })
 	return faults
+}
+
+// waitedLater reports whether a workflow has waited for other jobs after the load of the job had begun.
+func (in *Incident) waitedLater() bool {
+	return in.Record.Started > 0 && slices.ContainsFunc(in.Record.Events, func(e incident.Event) bool {
+		return e.Kind == eventkind.Queued && e.From >= in.Record.Started && (in.end(e)-e.From).Duration() > dispatch
+	})
+}
+
+// end returns until when an event is known to have lasted.
+func (in *Incident) end(e incident.Event) incident.Millis {
+	if e.Ongoing {
+		return max(in.Elapsed, e.From)
+	}
+	return e.Until
 }
 
 // faultOf returns the fault behind an event. It returns false for one that the cluster must cause by itself.
@@ -98,14 +162,17 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 		Workflow: int(e.Workflow), Shard: int(e.Shard),
 	}
 	switch e.Kind {
-	case incident.SuccessorOpened, incident.WorkerReturned:
+	case incident.SuccessorOpened, incident.WorkerReturned, eventkind.Queued, eventkind.QueuedForCores:
 		return f, false
 	case incident.GateStopped:
 		f.Kind, f.Graceful, f.Permanent = incident.GateReplaced, true, true
-		f.From -= HandOver
+		f.From = f.Until - HandOver
 		return f, !in.Record.Durable
 	case incident.GateReplaced:
 		f.Graceful = in.find("", e.From-1000, e.Until, incident.GateStopped) != nil
+		return in.failoverOf(e, f)
+	case eventkind.GateLost:
+		f.Permanent = e.Ongoing || in.Record.Durable // a simulated gate does not lose its ledger
 	case incident.ManagerStopped:
 		f.Kind, f.Graceful, f.Permanent = incident.ManagerRestarted, true, true
 		return f, e.Ongoing
@@ -113,6 +180,9 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 		if stop := in.find(e.Datacenter, e.Until, e.Until, incident.ManagerStopped); stop != nil {
 			f.Graceful, f.From = true, max(min(stop.From, e.From), e.From-shutdown).Duration()
 		}
+		const failover = 10 // heartbeats
+		f.Standbys = in.Record.Revision > 0 && e.Kind == incident.ManagerReplaced && !f.Graceful &&
+			e.Until-e.From > failover*withDefaults(in.Record.Datacenters[f.Datacenter]).Heartbeat
 	case incident.ManagerSilent:
 		f.Permanent = e.Ongoing
 		seeksGate := !e.Ongoing && e.Until-e.From < reconnect &&
@@ -122,9 +192,12 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 		f.Graceful, f.Permanent, f.From = true, true, f.Until-HandOver
 	case incident.WorkerLost, incident.WorkerCutOff:
 		return in.lossOf(e, f)
-	case incident.LedgerFailed, incident.Throttle, incident.Batch, incident.Reject:
+	case eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers:
+		return in.idleFaultOf(e, f, s)
+	case incident.LedgerFailed, incident.Throttle, incident.Batch, incident.Reject, eventkind.WorkerSilent,
+		eventkind.GateStalled:
 		if e.Ongoing {
-			f.Until = max(in.Elapsed.Duration(), f.From) + time.Second
+			f.Until = in.end(e).Duration() + time.Second
 		}
 	default:
 		if !f.OfClient() && !f.OfWorker() {
@@ -132,6 +205,51 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 			return f, false
 		}
 	}
+	return f, true
+}
+
+// failoverOf decides why no gate has led, if several share a ledger: the ledger has failed, the leader alone was lost,
+// or its standbys were lost with it.
+func (in *Incident) failoverOf(e incident.Event, f Fault) (_ Fault, isCause bool) {
+	lease := min(in.Record.Lease, incident.MillisOf(maxLease))
+	if in.Record.Revision == 0 || lease == 0 {
+		return f, true
+	}
+	failover := lease/3 + 1000 // a standby asks for the lease, and reads the ledger
+	if !f.Graceful {
+		failover += lease
+	}
+	if outage := in.find("", e.From, e.From+1000, incident.LedgerFailed); outage != nil &&
+		outage.Until-outage.From > in.Record.Lease/2 && e.Until-outage.Until <= failover {
+		return f, false
+	}
+	f.Standbys = e.Until-e.From > failover
+	return f, true
+}
+
+// idleFaultOf returns the fault of one idle worker, or of all in a datacenter.
+func (in *Incident) idleFaultOf(e incident.Event, f Fault, s *Script) (_ Fault, isCause bool) {
+	r := &in.Record
+	if e.Kind != eventkind.IdleSilent && (r.Started == 0 || !e.Ongoing && e.Until <= r.Started) {
+		return f, false // the record's datacenter is already without these workers
+	}
+	if e.Kind == eventkind.NoWorkers {
+		f.Permanent = e.Ongoing
+		return f, true
+	}
+	if r.Datacenters[f.Datacenter].Workers > maxWorkers {
+		s.note("without the faults of single idle workers")
+		return f, false
+	}
+	var names []string
+	for _, other := range r.Events {
+		if other.Datacenter == e.Datacenter && slices.Contains(idleKinds(), other.Kind) && other.Worker != "" &&
+			!slices.Contains(names, other.Worker) {
+			names = append(names, other.Worker)
+		}
+	}
+	f.Shard, f.Until = max(slices.Index(names, e.Worker), 0), in.end(e).Duration()
+	f.Permanent, f.Graceful = e.Kind != eventkind.IdleSilent, e.Kind == eventkind.IdleLeft
 	return f, true
 }
 
@@ -150,7 +268,12 @@ func (in *Incident) lossOf(e incident.Event, f Fault) (_ Fault, isCause bool) {
 	d := withDefaults(in.Record.Datacenters[f.Datacenter])
 	from := min(e.From, e.Until-d.Dead-d.Grace)
 	f.From = from.Duration()
-	outage := cmp.Or(in.find(e.Datacenter, from, e.Until, managerKinds()...),
-		in.find("", from, e.Until, incident.GateReplaced))
-	return f, outage == nil || outage.Until-outage.From < (d.Dead+d.Grace)/2
+	isLong := func(outage *incident.Event) bool {
+		return outage != nil && outage.Until-outage.From >= (d.Dead+d.Grace)/2
+	}
+	gate := in.find("", from, e.Until, incident.GateReplaced, eventkind.GateStalled)
+	if in.Record.Revision > 0 && isLong(gate) {
+		return f, false
+	}
+	return f, !isLong(cmp.Or(in.find(e.Datacenter, from, e.Until, managerKinds()...), gate))
 }

@@ -3,9 +3,11 @@
 //	incident.go  reads and checks the record in a result; older.go makes one for a result without
 //	faults.go    finds the faults that explain its events
 //	script.go    scales the cluster, the job and the faults down
-//	text.go      describes an incident, and compares runs with it
+//	outcome.go   compares runs with the incident
+//	text.go      describes an incident
 //
-// Package scenarios runs a script.
+// Package scenarios runs a script. A failure file has its incident and no script, so the script of a stored record must
+// not change: what is new depends on new kinds of events, or on the record's revision.
 package incidents
 
 import (
@@ -146,7 +148,7 @@ func (in *Incident) validate() error {
 	case !in.policy().Known():
 		return fmt.Errorf("incident.lost_workers is %q, must be redispatch, degrade or fail", r.LostWorkers)
 	case !in.state().Known() && in.State != protocol.JobUnknown.String():
-		return fmt.Errorf("state is %q, must be that of a job, such as COMPLETED", in.State)
+		return fmt.Errorf("state is %q, must be the state of a job, such as COMPLETED", in.State)
 	case plannedEnds(r.Workflows) == nil:
 		return errors.New("incident.workflows wait for each other")
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // large is a job of ten hours on 200 workers.
@@ -83,14 +85,61 @@ func TestAnOlderResultGivesWhatItHas(t *testing.T) {
 
 func TestASearchSaysIfItHasMissedTheOutcome(t *testing.T) {
 	in := parse(t, large)
-	require.Contains(t, in.Compare(3, map[string]int{"not ended": 3}), "has not reproduced")
-	text := in.Compare(4, map[string]int{"not ended": 1, in.Outcome().String(): 2})
-	require.Regexp(t, `2 of 4 runs had the incident's outcome: PARTIAL.*\n  1 had another: not ended\n  1 failed`, text)
+	s := in.Script()
+	same, other := s.Judge(protocol.JobPartial, time.Hour, &in.Record), s.Judge(protocol.JobUnknown, 0, nil)
+	require.Contains(t, in.Compare(3, map[string]int{other: 3}), "has not reproduced")
+	text := in.Compare(4, map[string]int{other: 1, same: 2, "a successor was opened": 4})
+	require.Regexp(t, `2 of 4 runs had the incident's outcome: PARTIAL.*\n  1 had another: unknown.*\n  1 failed`, text)
 	require.NotContains(t, text, "has not reproduced")
 }
 
+func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
+	type job struct {
+		state   protocol.JobState
+		seconds incident.Millis // of its load
+		started incident.Millis
+		percent uint64 // that was sent
+		events  []incident.Event
+	}
+	record := func(j job) incident.Record {
+		return incident.Record{
+			Version: 1, Revision: 1, Started: j.started, Deadline: 1000*j.seconds + 60_000, LostWorkers: "redispatch",
+			Workflows:   []incident.Workflow{{Duration: 1000 * j.seconds, Arrivals: 100, Cores: 2}},
+			Datacenters: []incident.Datacenter{{Name: "a", Workers: 2, Cores: 2}},
+			Planned:     100, Sent: j.percent, Events: j.events,
+		}
+	}
+	stall := []incident.Event{{Kind: eventkind.WorkerSilent, From: 2000, Until: 9000, Datacenter: "a"}}
+	lost := []incident.Event{{Kind: incident.WorkerLost, From: 2000, Until: 18_000, Datacenter: "a"}}
+	replaced := append(lost, incident.Event{Kind: incident.SuccessorOpened, From: 18_000, Until: 18_000})
+	later := []incident.Event{{Kind: eventkind.Queued, From: 1000, Until: 9000}}
+	const queued, running, done = protocol.JobQueued, protocol.JobRunning, protocol.JobCompleted
+	for name, c := range map[string]struct {
+		real, run job
+		differs   string
+	}{
+		"phase":            {job{queued, 30, 0, 0, nil}, job{running, 30, 1, 0, nil}, "still RUNNING"},
+		"event":            {job{done, 30, 1, 100, stall}, job{done, 30, 1, 100, nil}, `the event "worker silent"`},
+		"a later wait":     {job{done, 30, 1, 100, later}, job{done, 30, 1, 100, nil}, "a later workflow"},
+		"more load":        {job{done, 30, 1, 40, replaced}, job{done, 30, 1, 75, replaced}, "more of the load"},
+		"less load":        {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 40, replaced}, "less of the load"},
+		"similar load":     {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 70, replaced}, ""},
+		"long, brief loss": {job{done, 800, 1, 99, replaced}, job{done, 38, 1, 79, replaced}, ""},
+		"long, for good":   {job{done, 800, 1, 50, lost}, job{done, 38, 1, 53, lost}, ""},
+		"long, no cause":   {job{done, 800, 1, 50, replaced}, job{done, 38, 1, 79, replaced}, "more of the load"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := &Incident{State: c.real.state.String(), Elapsed: 1000 * c.real.seconds, Record: record(c.real)}
+			run := record(c.run)
+			text := in.Compare(1, map[string]int{in.Script().Judge(c.run.state, 30*time.Second, &run): 1})
+			require.Equal(t, c.differs == "", strings.HasPrefix(text, "1 of 1"), text)
+			require.Contains(t, text, c.differs)
+		})
+	}
+}
+
 func FuzzScriptIsBounded(f *testing.F) {
-	need.AddSeeds(f, large)
+	need.AddSeeds(f, large, strings.Replace(large, `"eclipse", "from_ms": 1,`, `"queued", "from_ms": 0,`, 1))
 	f.Fuzz(func(t *testing.T, text string) {
 		if in, err := Parse("f", []byte(text)); err == nil {
 			s := in.Script()

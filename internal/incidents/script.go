@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -25,7 +26,8 @@ const (
 	maxFaults      = 12
 	maxRate        = 5                // arrivals a second, of a worker in a workflow
 	maxQuiet       = 10 * time.Second // without an event or a fault
-	maxOutage      = time.Minute      // without an event, during a fault; longer than the timeouts
+	maxLease       = 10 * time.Second
+	maxOutage      = time.Minute // without an event, during a fault; longer than the timeouts
 )
 
 // Script is an incident at a size that the simulator can search.
@@ -39,13 +41,17 @@ type Script struct {
 
 	Job    protocol.JobSpec // without datacenters; its engine is the scripted one, which sends nothing
 	Faults []Fault          // in order
-	// Observed is when the job of the incident was seen unfinished; 0 if it had ended.
+	// Observed is when a gate has reported the job of the incident as unfinished; 0 if it had ended, or had no gate.
 	Observed time.Duration
 	Notes    []string // how it differs from the incident
+
+	expected expectation
 }
 
 func (s *Script) note(format string, args ...any) {
-	s.Notes = append(s.Notes, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(s.Notes, text) {
+		s.Notes = append(s.Notes, text)
+	}
 }
 
 // Has reports whether the script has a kind of fault.
@@ -60,16 +66,18 @@ func (in *Incident) Script() *Script {
 	model := s.chooseDatacenters(in.Record.Datacenters)
 	s.limitFaults()
 	s.Durable = in.Record.Durable || s.Has(incident.LedgerFailed)
-	s.Lease = s.clamp("lease", in.Record.Lease, time.Second, 10*time.Second)
+	s.Lease = s.clamp("lease", in.Record.Lease, time.Second, maxLease)
 	s.setTimeouts(withDefaults(model))
 	workflows := s.limitWorkflows(in.Record.Workflows)
 	s.scaleCores(model, workflows)
 	s.assignWorkers(in, workflows)
-	s.setJob(in, workflows)
+	times := s.shortenTimes(in, workflows)
+	reduced := s.setJob(in, workflows, times)
+	s.expected = expectationOf(in, s, times, reduced)
 	return s
 }
 
-// chooseDatacenters keeps those with the first faults. It returns the one that all simulated ones are like.
+// chooseDatacenters keeps the datacenters with the first faults. It returns the model of all simulated ones.
 func (s *Script) chooseDatacenters(all []incident.Datacenter) incident.Datacenter {
 	var kept []int
 	keep := func(i int) {
@@ -188,14 +196,14 @@ func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow
 	}
 }
 
-// assignWorkers gives different shards different simulated ones, as far as there are enough. The last worker of a
-// datacenter returns if the real job has found a successor.
+// assignWorkers gives different shards different simulated shards, as far as there are enough. The last worker of a
+// datacenter returns if the real job has found a successor, unless the record says when it had no workers.
 func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
 	shards := make([][]int, s.Datacenters)
 	var lost [maxDatacenters]int
 	for i := range s.Faults {
 		f := &s.Faults[i]
-		if !f.OfWorker() {
+		if !f.OfWorker() || f.OfIdleWorkers() {
 			continue
 		}
 		seen := shards[f.Datacenter]
@@ -204,15 +212,16 @@ func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
 			shards[f.Datacenter] = seen
 		}
 		f.Shard = (seen[0] + slices.Index(seen, f.Shard)) % min(s.Workers, int(workflows[f.Workflow].Cores))
-		if f.Permanent {
+		emptied := func(o Fault) bool { return o.Kind == eventkind.NoWorkers && o.Datacenter == f.Datacenter }
+		if f.Permanent && !slices.ContainsFunc(s.Faults, emptied) {
 			lost[f.Datacenter]++
 			f.Permanent = lost[f.Datacenter] < s.Workers || !in.hadSuccessor()
 		}
 	}
 }
 
-// shorten returns a function that maps times of the incident to those of the script. It keeps their order, and the
-// distance of those that are close enough to interact.
+// shorten returns a function that maps times of the incident to times of the script. It keeps their order, and the
+// distance of times that are close enough to interact.
 func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Duration {
 	points = append(slices.Clone(points), 0)
 	for _, f := range faults {
@@ -224,7 +233,7 @@ func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Du
 		for i := 1; i < len(points) && points[i-1] < at; i++ {
 			from, limit := points[i-1], maxQuiet
 			if slices.ContainsFunc(faults, func(f Fault) bool {
-				return f.From <= from && (from < f.Until || f.Permanent && !f.OfWorker())
+				return !f.IsQueue() && f.From <= from && (from < f.Until || f.Permanent && !f.OfWorker())
 			}) {
 				limit = maxOutage
 			} else if from > 0 {
@@ -236,34 +245,75 @@ func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Du
 	}
 }
 
-// setJob makes the job, and shortens it together with the faults.
-func (s *Script) setJob(in *Incident, workflows []incident.Workflow) {
-	r, ends := &in.Record, plannedEnds(workflows)
-	length, observed := slices.Max(ends), max(in.Elapsed-r.Started, 1).Duration()
-	short := shorten(slices.Clone(s.Faults), ends)
-	if !in.state().Terminal() {
-		short = shorten(slices.Clone(s.Faults), append(slices.Clone(ends), min(observed, length)))
-		s.Observed = short(observed)
+// timeline has the times of an incident since its origin, before they are shortened.
+type timeline struct {
+	begin, end time.Duration   // of the planned load
+	ends       []time.Duration // of its workflows
+	observed   time.Duration   // when the job ended, or was seen unfinished
+	faults     []Fault
+	short      func(time.Duration) time.Duration // converts these to times of the script
+}
+
+// span returns how long a span of the incident is in the script.
+func (t *timeline) span(from, until time.Duration) time.Duration {
+	return t.short(until) - t.short(from)
+}
+
+// shortenTimes shortens the faults, and returns the times of the job.
+func (s *Script) shortenTimes(in *Incident, workflows []incident.Workflow) *timeline {
+	t := &timeline{
+		ends: plannedEnds(workflows), observed: max(in.Elapsed.Duration()-in.origin(), time.Millisecond),
+		faults: slices.Clone(s.Faults),
 	}
-	if short(length) < length {
-		s.note("%s of load instead of %s", seconds(short(length)), seconds(length))
+	if f, waited := in.queueFault(); waited {
+		t.begin = f.Until
+	}
+	for i := range t.ends {
+		t.ends[i] += t.begin
+	}
+	t.end = slices.Max(t.ends)
+	points := slices.Clone(t.ends)
+	if !in.state().Terminal() || t.observed < t.begin {
+		points = append(points, min(t.observed, t.end))
+	}
+	t.short = shorten(t.faults, points)
+	if !in.state().Terminal() && !s.Has(eventkind.GateLost) {
+		s.Observed = t.short(t.observed)
+	}
+	if short := t.span(t.begin, t.end); short < t.end-t.begin {
+		s.note("%s of load instead of %s", seconds(short), seconds(t.end-t.begin))
 	}
 	for i, f := range s.Faults {
-		s.Faults[i].From, s.Faults[i].Until = short(f.From), short(f.Until)
-		if lasts := short(f.Until) - short(f.From); lasts < f.Until-f.From {
+		s.Faults[i].From, s.Faults[i].Until = t.short(f.From), t.short(f.Until)
+		if f.IsQueue() {
+			f.Until = min(f.Until, t.observed)
+		}
+		if lasts := t.span(f.From, f.Until); lasts < f.Until-f.From {
 			s.note("%s for %s instead of %s", f.Kind, seconds(lasts), seconds(f.Until-f.From))
 		}
 	}
-	margin := s.clamp("time from the load's end to the deadline", r.Deadline-incident.MillisOf(length),
-		-min(short(length), time.Minute)/2, 2*time.Minute)
+	return t
+}
+
+// setJob makes the job, and reports whether its rate is lower than the real job's.
+func (s *Script) setJob(in *Incident, workflows []incident.Workflow, t *timeline) (reduced bool) {
+	r, length := &in.Record, t.span(t.begin, t.end)
+	margin := s.clamp("time from the load's end to the deadline", r.Deadline-incident.MillisOf(t.end-t.begin),
+		-min(length, time.Minute)/2, 2*time.Minute)
 	s.Job = protocol.JobSpec{
 		Name: "incident", ShareTarget: true, LostWorkers: in.policy(), Windows: stats.DefaultConfig(),
-		Deadline: max(short(length)+margin+time.Millisecond, time.Second), Extensions: r.Extensions,
+		Deadline: max(length+margin+time.Millisecond, time.Second), Extensions: r.Extensions,
 		Extension:  s.clamp("extension", r.Extension, time.Second, time.Minute),
 		ResultWait: s.clamp("result wait", r.ResultWait, time.Second, time.Minute), Stuck: r.Stuck.Duration(),
 	}
 	s.Job.Windows.Size = s.clamp("window", cmp.Or(r.Window, usualWindow), 100*time.Millisecond, 2*time.Second)
-	reduced := false
+	switch {
+	case t.begin == 0:
+	case r.Started == 0 && in.state() == protocol.JobTimeout:
+		s.Job.QueueWait = max(t.short(t.observed), time.Second)
+	default:
+		s.Job.QueueWait = t.short(t.begin) + time.Minute
+	}
 	for i, w := range workflows {
 		spec := protocol.WorkflowSpec{
 			Name: workflowName(uint64(i)), Engine: "scripted", Cores: w.Cores,
@@ -272,13 +322,14 @@ func (s *Script) setJob(in *Incident, workflows []incident.Workflow) {
 		for _, other := range w.After {
 			spec.After = append(spec.After, workflowName(other))
 		}
-		plan, less := s.planOf(w, short(ends[i])-short(ends[i]-w.Duration.Duration()))
+		plan, less := s.planOf(w, t.span(t.ends[i]-w.Duration.Duration(), t.ends[i]))
 		spec.Plan, reduced = plan, reduced || less
 		s.Job.Workflows = append(s.Job.Workflows, spec)
 	}
 	if reduced {
 		s.note("at most %d requests a second for each shard", maxRate)
 	}
+	return reduced
 }
 
 func workflowName(i uint64) string { return "wf" + strconv.FormatUint(i+1, 10) }

@@ -3,12 +3,12 @@ package incidents
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/incident"
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
@@ -25,9 +25,9 @@ func (in *Incident) Describe() string {
 			least = "at least "
 		}
 	}
-	fmt.Fprintf(&b, "job %s: %s, %s; after %s: %v\n", results.OneLine(in.Job),
+	fmt.Fprintf(&b, "job %s: %s, %s; after %s: %v%s\n", results.OneLine(in.Job),
 		textfmt.Plural(len(r.Datacenters), "datacenter"), least+textfmt.Plural(workers, "worker"),
-		seconds(in.Elapsed.Duration()), in.Outcome())
+		seconds(in.Elapsed.Duration()), in.Outcome(), in.describeShare())
 	events := slices.Clone(r.Events)
 	slices.SortStableFunc(events, func(a, b incident.Event) int { return cmp.Compare(a.From, b.From) })
 	for _, e := range events {
@@ -44,11 +44,22 @@ func (in *Incident) Describe() string {
 			"and what happened to gates and managers is unknown\n")
 	} else if r.Partial {
 		b.WriteString("an older gate had this job: the events of that time are unknown\n")
+	} else if r.Revision == 0 {
+		b.WriteString("an older gate kept this record: it lacks the queue, stalls, idle workers and the load sent\n")
 	}
 	if notes := in.Script().Notes; len(notes) > 0 {
 		fmt.Fprintf(&b, "scaled down: %s\n", strings.Join(notes, "; "))
 	}
 	return b.String()
+}
+
+// describeShare returns the share of its load that the job has sent, if that is known.
+func (in *Incident) describeShare() string {
+	share, known := in.sentShare()
+	if !known {
+		return ""
+	}
+	return fmt.Sprintf("; %.1f %% of its load was sent", math.Floor(1000*share)/10)
 }
 
 func describeEvent(e incident.Event) string {
@@ -66,71 +77,4 @@ func describeEvent(e incident.Event) string {
 		text += " in " + e.Datacenter
 	}
 	return text
-}
-
-// Outcome is what can be compared of a real job and a smaller one. It is zero for a job that has not ended.
-type Outcome struct {
-	State     protocol.JobState
-	Complete  bool // every planned request is accounted for
-	Successor bool // a worker has run the rest of another one's load
-}
-
-// Outcome returns that of the real job.
-func (in *Incident) Outcome() Outcome {
-	if !in.state().Terminal() {
-		return Outcome{}
-	}
-	return Outcome{in.state(), in.Complete, in.hadSuccessor()}
-}
-
-func (in *Incident) hadSuccessor() bool {
-	return slices.ContainsFunc(in.Record.Events, func(e incident.Event) bool {
-		return e.Kind == incident.SuccessorOpened
-	})
-}
-
-// String describes the outcome. That is also the coverage state of the runs that have it.
-func (o Outcome) String() string {
-	if !o.State.Terminal() {
-		return "not ended"
-	}
-	text := o.State.String()
-	if o.Successor {
-		text += " with a successor"
-	}
-	if o.Complete {
-		return text + ", all requests accounted for"
-	}
-	return text + ", some requests unaccounted for"
-}
-
-// Compare says whether a search has had the incident's outcome. reached counts its runs by their coverage states.
-func (in *Incident) Compare(runs int, reached map[string]int) string {
-	if runs == 0 {
-		return ""
-	}
-	var b strings.Builder
-	own := in.Outcome()
-	same := reached[own.String()]
-	fmt.Fprintf(&b, "%d of %s had the incident's outcome: %v\n", same, textfmt.Plural(runs, "run"), own)
-	all := []Outcome{{}}
-	for state := protocol.JobCompleted; state.Known(); state++ {
-		for flags := range 4 {
-			all = append(all, Outcome{state, flags&1 == 0, flags&2 != 0})
-		}
-	}
-	for _, o := range all {
-		n := reached[o.String()]
-		runs -= n
-		if n > 0 && o != own {
-			fmt.Fprintf(&b, "  %d had another: %v\n", n, o)
-		}
-	}
-	if runs > 0 {
-		fmt.Fprintf(&b, "  %d failed a check before the job had an outcome\n", runs)
-	} else if same == 0 {
-		b.WriteString("the search has not reproduced the incident: its cause may be outside the record\n")
-	}
-	b.WriteString("the runs vary schedules and timings around the incident; none is an exact replay\n")
-	return b.String()
 }

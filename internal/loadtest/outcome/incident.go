@@ -17,8 +17,9 @@ func IncidentJSON(s protocol.JobStatus) ([]byte, error) {
 	text, err := json.MarshalIndent(struct {
 		Job       string           `json:"job"`
 		State     string           `json:"state"`
+		Complete  bool             `json:"complete,omitempty"`
 		ElapsedMS float64          `json:"elapsed_ms"`
 		Incident  *incident.Record `json:"incident"`
-	}{s.Job, s.State.String(), ms(s.Elapsed), s.Incident}, "", "  ")
+	}{s.Job, s.State.String(), s.Incident.Complete, ms(s.Elapsed), s.Incident}, "", "  ")
 	return append(text, '\n'), err
 }

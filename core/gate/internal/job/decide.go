@@ -91,7 +91,7 @@ func (j *Job) end() {
 	}
 	j.endedAt = j.now.Time
 	j.enter(Ended)
-	j.pushFailed(j.accounting.Flush(j.now.Time, j.status))
+	j.pushFailed(j.accounting.Flush(j.now.Time, j.statusToPush))
 	j.moveTo(state, reason)
 	j.pushResult()
 	j.dropRequests()

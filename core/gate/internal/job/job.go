@@ -96,7 +96,6 @@ type Job struct {
 	withheld     bool              // the level was REJECT since the last Tick began
 	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
 	attendance   attendance
-	reportedAt   map[uint64]stats.Time // by the incarnation of a worker: when its entries last arrived
 
 	// The step that is being taken.
 	now     Now

@@ -1,22 +1,30 @@
 package job
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/incident"
-	"github.com/windtunnel/windtunnel/core/internal/handover"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // history keeps the incident record of a job. No decision depends on it, and it never asks for a checkpoint.
 type history struct {
 	record *incident.Record // views share it, so it is replaced and never changed
 	terms  []uint64         // of the managers, in the order of the datacenters; 0: none was seen
+
+	// Not stored.
+	acceptedAt stats.Time
+	pushed     *incident.Record      // the record that clients have
+	profiles   []*ManagerProfile     // in the order of the datacenters: the last ones whose absences were recorded
+	reportedAt map[uint64]stats.Time // by the incarnation of a worker: until when its entries report
+	loadUntil  stats.Time            // the end of the newest window of which entries have arrived
 }
 
 // Fields implements wire.Message.
@@ -31,6 +39,15 @@ type ManagerProfile struct {
 	Gap     time.Duration // from the last message of its predecessor to its own first one
 	Standby bool          // the predecessor ran in another place
 	Leaving bool
+
+	Absences []incident.Event // as in protocol.ManagerHeartbeat
+}
+
+// Outage is a time in which the gate has stalled, or its ledger has failed or hung.
+type Outage struct {
+	Kind        incident.Kind
+	From, Until stats.Time
+	Ongoing     bool
 }
 
 // Silence is for how long an absent manager has sent nothing.
@@ -43,12 +60,13 @@ type Silence struct {
 // beginHistory begins a record, unless the job has one. partial means that an older gate had the job.
 func (j *Job) beginHistory(partial bool) {
 	s, ms := j.spec, incident.MillisOf
+	j.history.acceptedAt, j.history.profiles = j.acceptedAt, make([]*ManagerProfile, len(s.Datacenters))
 	if h := j.history; h.record != nil && len(h.terms) == len(s.Datacenters) &&
 		len(h.record.Datacenters) == len(s.Datacenters) {
 		return
 	}
 	r := &incident.Record{
-		Version: incident.Version, Durable: j.config.Ledger, Partial: partial,
+		Version: incident.Version, Revision: eventkind.Revision, Durable: j.config.Ledger, Partial: partial,
 		Deadline: ms(s.Deadline), ResultWait: ms(s.ResultWait), Stuck: ms(s.Stuck), Window: ms(s.Windows.Size),
 		Extensions: s.Extensions, Extension: ms(s.Extension), LostWorkers: s.LostWorkers.String(),
 	}
@@ -72,7 +90,7 @@ func (j *Job) beginHistory(partial bool) {
 	for _, name := range s.Datacenters {
 		r.Datacenters = append(r.Datacenters, incident.Datacenter{Name: name})
 	}
-	j.history = history{r, make([]uint64, len(s.Datacenters))}
+	j.history.record, j.history.terms = r, make([]uint64, len(s.Datacenters))
 }
 
 func (j *Job) workflowIndex(name string) uint32 {
@@ -80,9 +98,9 @@ func (j *Job) workflowIndex(name string) uint32 {
 	return uint32(max(i, 0))
 }
 
-// age converts a time of the job's clock to one of its record.
-func (j *Job) age(at stats.Time) incident.Millis {
-	return incident.MillisOf(max(at.Sub(j.acceptedAt), 0))
+// age converts a time of the job's clock to a time of its record.
+func (h *history) age(at stats.Time) incident.Millis {
+	return incident.MillisOf(max(at.Sub(h.acceptedAt), 0))
 }
 
 // edit replaces the record by a copy, whose events may be changed until the end of the step.
@@ -98,13 +116,13 @@ func levelKinds() []incident.Kind {
 	return []incident.Kind{backpressure.Throttle: incident.Throttle, incident.Batch, incident.Reject}
 }
 
-// add adds an event. A full record drops its oldest level, since these may change all the time, or else an event from
-// its middle: the first ones may have the cause, and the last ones the effect.
+// add adds an event. A full record drops its oldest level or event of an idle worker, since these may be frequent, or
+// else an event from its middle: the first events may have the cause, and the last events the effect.
 func (h *history) add(e incident.Event) {
 	r := h.edit()
 	if len(r.Events) >= incident.MaxEvents {
 		drop := slices.IndexFunc(r.Events, func(e incident.Event) bool {
-			return !e.Ongoing && slices.Contains(levelKinds(), e.Kind)
+			return !e.Ongoing && (slices.Contains(levelKinds(), e.Kind) || slices.Contains(idleKinds(), e.Kind))
 		})
 		if drop < 0 {
 			drop = incident.MaxEvents / 2
@@ -124,7 +142,7 @@ func (h *history) ongoing(kind incident.Kind, datacenter string) int {
 	return -1
 }
 
-// track begins the event of a condition that holds, or ends that of one that does not, at a time.
+// track begins the event of a condition if it holds, and otherwise ends the event, at a time.
 func (h *history) track(kind incident.Kind, datacenter string, holds bool, at incident.Millis) {
 	switch i := h.ongoing(kind, datacenter); {
 	case holds && i < 0:
@@ -135,15 +153,82 @@ func (h *history) track(kind incident.Kind, datacenter string, holds bool, at in
 	}
 }
 
-// trackConditions tracks the level, the ledger and the silence of managers.
-func (h *history) trackConditions(now *Now, at incident.Millis) {
-	if len(h.record.Events)+len(now.Silent) == 0 && now.Level == backpressure.None && now.Failure == nil {
+// overlapping returns the index of an event of some kinds that overlaps e, and is about the same node; or -1.
+func (h *history) overlapping(e incident.Event, kinds ...incident.Kind) int {
+	return slices.IndexFunc(h.record.Events, func(o incident.Event) bool {
+		return o.Datacenter == e.Datacenter && o.Worker == e.Worker && slices.Contains(kinds, o.Kind) &&
+			(o.Ongoing || o.Until >= e.From) && (e.Ongoing || e.Until >= o.From)
+	})
+}
+
+// set replaces the event at an index, unless it is the same.
+func (h *history) set(i int, e incident.Event) {
+	if h.record.Events[i] != e {
+		h.edit().Events[i] = e
+	}
+}
+
+// last returns the index of the last event of a kind, or -1.
+func (h *history) last(kind incident.Kind) int {
+	for i, e := range slices.Backward(h.record.Events) {
+		if e.Kind == kind {
+			return i
+		}
+	}
+	return -1
+}
+
+// recordOutage adds an outage, or updates its event.
+func (h *history) recordOutage(o Outage) {
+	if o.Until <= h.acceptedAt {
 		return
 	}
+	e := incident.Event{Kind: o.Kind, From: h.age(o.From), Until: h.age(o.Until), Ongoing: o.Ongoing}
+	if o.Kind == incident.LedgerFailed && h.wasGateStalled(e) {
+		return
+	}
+	if e.Ongoing {
+		e.Until = e.From
+	}
+	i := h.overlapping(e, e.Kind)
+	if i < 0 {
+		h.add(e)
+		return
+	}
+	known := h.record.Events[i]
+	e.From, e.Until = min(e.From, known.From), max(e.Until, known.Until)
+	h.set(i, e)
+}
+
+// wasGateStalled reports whether an event lies within a stall of the gate. To a gate that stalls, its ledger seems to
+// hang.
+func (h *history) wasGateStalled(e incident.Event) bool {
+	return slices.ContainsFunc(h.record.Events, func(o incident.Event) bool {
+		return o.Kind == eventkind.GateStalled && e.From >= o.From-sameTime && e.Until <= o.Until+sameTime
+	})
+}
+
+// sameTime is by how much the times of one outage may differ between its witnesses: about two heartbeats.
+const sameTime incident.Millis = 2000
+
+// trackConditions tracks the level, the outages and the silence of managers. It also dates the loss of the gate before
+// this one, which is known better once the managers have registered.
+func (h *history) trackConditions(now *Now) {
+	if len(h.record.Events)+len(now.Silent)+len(now.Outages) == 0 && now.Level == backpressure.None {
+		return
+	}
+	at := h.age(now.Time)
 	for level := backpressure.Throttle; level <= backpressure.Reject; level++ {
 		h.track(levelKinds()[level], "", now.Level == level, at)
 	}
-	h.track(incident.LedgerFailed, "", now.Failure != nil, at)
+	for _, o := range now.Outages {
+		h.recordOutage(o)
+	}
+	if i := h.last(incident.GateReplaced); i >= 0 {
+		if e, seen := h.record.Events[i], h.age(now.PredecessorSeen); e.From < seen && seen <= e.Until {
+			h.edit().Events[i].From = seen
+		}
+	}
 	for _, d := range pointers(h.record.Datacenters) {
 		i, since := slices.IndexFunc(now.Silent, func(s Silence) bool { return s.Datacenter == d.Name }), at
 		if i >= 0 {
@@ -156,13 +241,17 @@ func (h *history) trackConditions(now *Now, at incident.Millis) {
 	}
 }
 
-// Incident returns the job's record, with the conditions that have begun or ended since its last step.
-func (v *View) Incident(now Now) *incident.Record {
-	h := history{record: v.record}
+// StatusWithIncident returns the job's status with its record, which includes the conditions that have begun or ended
+// since its last step.
+func (v *View) StatusWithIncident(now Now) *protocol.JobStatus {
+	status, h := v.Status(now.Time, now.Level), history{record: v.record, acceptedAt: v.AcceptedAt}
 	if v.Stage < Ended {
-		h.trackConditions(&now, incident.MillisOf(now.Time.Sub(v.AcceptedAt)))
+		h.trackConditions(&now)
+		r := h.edit()
+		r.Planned, r.Sent = status.Planned, status.Totals.Sent()
 	}
-	return h.record
+	status.Incident = h.record
+	return status
 }
 
 // applyAndRecord applies an event, and records what it says about the cluster until the job ends.
@@ -171,21 +260,29 @@ func (j *Job) applyAndRecord(event Event) {
 		event.apply(j)
 		return
 	}
-	at := j.age(j.now.Time)
-	instant := func(kind incident.Kind) { j.history.add(incident.Event{Kind: kind, From: at, Until: at}) }
+	h := &j.history
+	at := h.age(j.now.Time)
+	instant := func(kind incident.Kind) { h.add(incident.Event{Kind: kind, From: at, Until: at}) }
+	if e, is := event.(Resume); is {
+		h.track(incident.LedgerFailed, "", false, h.age(e.StoredAt))
+		h.add(incident.Event{Kind: incident.GateReplaced, From: h.age(e.StoredAt), Until: at})
+	}
 	j.recordManagers(at)
-	j.history.trackConditions(&j.now, at)
+	h.trackConditions(&j.now)
+	j.recordWorkers(at)
+	if e, is := event.(Queued); is && j.stage == Active {
+		j.recordQueued(e, at)
+	}
 	ending, changes := j.ending.state, len(j.changes)
 	event.apply(j)
 	switch e := event.(type) {
 	case Entries:
-		for _, report := range pointers(e.Reports) {
-			j.recordReport(report.Source)
-		}
-	case Resume:
-		j.history.add(incident.Event{Kind: incident.GateReplaced, From: j.age(e.StoredAt), Until: at})
+		j.recordReports(e.Reports)
+	case Split:
+		j.recordDequeued(at)
 	case Shutdown:
-		instant(incident.GateStopped)
+		requested := cmp.Or(j.now.StopRequested, j.now.Time)
+		h.add(incident.Event{Kind: incident.GateStopped, From: h.age(requested), Until: at})
 		return
 	case Request:
 		if j.effects.Err == nil && j.effects.Refusal == nil {
@@ -201,20 +298,70 @@ func (j *Job) applyAndRecord(event Event) {
 	if j.ending.state == protocol.JobCancelled && ending != protocol.JobCancelled {
 		instant(incident.Cancelled)
 	}
-	if j.history.record.Started == 0 && j.StartedAt() != 0 {
-		j.history.edit().Started = max(j.age(j.StartedAt()), 1)
+	j.recordStart()
+}
+
+// recordStart records when the load began.
+func (j *Job) recordStart() {
+	if h := &j.history; h.record.Started == 0 && j.StartedAt() != 0 {
+		h.edit().Started = max(h.age(j.StartedAt()), 1)
 	}
 }
 
-// maxReporters bounds Job.reportedAt.
-const maxReporters = 1 << 14
+// isQueue reports whether an event is a wait in the queue that has not ended.
+func isQueue(e incident.Event) bool {
+	return e.Ongoing && (e.Kind == eventkind.Queued || e.Kind == eventkind.QueuedForCores)
+}
 
-// recordReport records a sign of life of a worker.
-func (j *Job) recordReport(worker stats.Source) {
-	if j.reportedAt == nil || len(j.reportedAt) >= maxReporters {
-		j.reportedAt = map[uint64]stats.Time{}
+// recordQueued records that a start waits, and what for. That does not change while managers are about to register at a
+// restarted gate.
+func (j *Job) recordQueued(q Queued, at incident.Millis) {
+	h := &j.history
+	e := incident.Event{
+		Kind: eventkind.Queued, From: at, Until: at, Ongoing: true, Workflow: uint32(q.Start.Workflows[0]),
 	}
-	j.reportedAt[worker.Incarnation] = j.now.Time
+	if q.Missing {
+		e.Kind = eventkind.QueuedForCores
+	}
+	i := slices.IndexFunc(h.record.Events, func(o incident.Event) bool {
+		return isQueue(o) && o.Workflow == e.Workflow
+	})
+	if i < 0 {
+		h.add(e)
+		return
+	}
+	unregistered := func(datacenter string) bool { return j.now.Managers[datacenter].Profile == nil }
+	if h.record.Events[i].Kind == e.Kind || j.restoredAt != 0 && slices.ContainsFunc(j.spec.Datacenters, unregistered) {
+		return
+	}
+	before := &h.edit().Events[i]
+	before.Until, before.Ongoing = at, false
+	h.add(e)
+}
+
+// recordDequeued ends the waits of the workflows that have begun.
+func (j *Job) recordDequeued(at incident.Millis) {
+	for i, e := range j.history.record.Events {
+		if isQueue(e) && int(e.Workflow) < len(j.workflows) && j.workflows[e.Workflow].openedAt != 0 {
+			e.Until, e.Ongoing = at, false
+			j.history.set(i, e)
+		}
+	}
+}
+
+// recordResult adds the totals of a result to the record, and returns the record. It also dates a cancel that the gate
+// before this one has accepted but could not store: that is when the load has stopped.
+func (j *Job) recordResult(result *protocol.JobResult) *incident.Record {
+	h := &j.history
+	r := h.edit()
+	r.Planned, r.Sent, r.Complete = result.Planned, result.Books.Sum.Applied.Sent(), result.Books.Balanced()
+	stoppedEarlier := h.loadUntil != 0 && h.loadUntil < j.restoredAt &&
+		len(j.datacenters(func(x *share) bool { return x.result.Cancelled })) > 0
+	if i := h.last(incident.Cancelled); i >= 0 && stoppedEarlier {
+		at := min(r.Events[i].From, max(h.age(h.loadUntil), r.Started))
+		r.Events[i].From, r.Events[i].Until = at, at
+	}
+	return r
 }
 
 // recordManagers records the datacenters until the load begins, and each manager that replaces another.
@@ -252,62 +399,4 @@ func (h *history) replaceManager(m *ManagerProfile, at incident.Millis) {
 		return
 	}
 	h.add(e)
-}
-
-// recordRequest records what a manager's request, which the job has accepted, says about a worker.
-func (j *Job) recordRequest(request wire.Message, at incident.Millis) {
-	switch in := request.(type) {
-	case *protocol.CloseStream:
-		if j.accounting.Of(in.Stream).Final {
-			return
-		}
-		kind := incident.WorkerLost
-		switch {
-		case in.CutOff:
-			kind = incident.WorkerCutOff
-		case handover.IsReason(in.Reason):
-			kind = incident.WorkerLeft
-		case in.MayRun > 0:
-			kind = incident.WorkerRestarted
-		}
-		j.recordAttempt(kind, in.Stream, min(j.lastSignOfLife(in.Incarnation), at), at)
-	case *protocol.Refused:
-		j.recordAttempt(incident.WorkerReturned, in.Stream, at, at)
-	case *protocol.NextAttempt:
-		next := in.Stream
-		next.Attempt++
-		j.recordAttempt(incident.SuccessorOpened, next, at, at)
-	}
-}
-
-// lastSignOfLife returns when a worker has last reported. If it never did to this gate, that is when the previous gate
-// was lost, or when the load began.
-func (j *Job) lastSignOfLife(incarnation uint64) incident.Millis {
-	if at, found := j.reportedAt[incarnation]; found {
-		return j.age(at)
-	}
-	at := j.history.record.Started
-	for _, e := range pointers(j.history.record.Events) {
-		if e.Kind == incident.GateReplaced {
-			at = max(at, e.From)
-		}
-	}
-	return at
-}
-
-// recordAttempt adds an event of an attempt's worker: once, although requests are repeated, and although the worker
-// may run several workflows.
-func (j *Job) recordAttempt(kind incident.Kind, stream stats.Stream, from, until incident.Millis) {
-	const sameMoment = 100
-	e := incident.Event{
-		Kind: kind, From: from, Until: until, Datacenter: stream.Datacenter,
-		Worker: j.accounting.Of(stream).Source.Worker, Workflow: j.workflowIndex(stream.Workflow),
-		Shard: stream.Shard, Attempt: stream.Attempt,
-	}
-	if !slices.ContainsFunc(j.history.record.Events, func(o incident.Event) bool {
-		return o.Kind == kind && o.Datacenter == e.Datacenter && o.Worker == e.Worker &&
-			(from-o.From < sameMoment || o.Workflow == e.Workflow && o.Shard == e.Shard && o.Attempt == e.Attempt)
-	}) {
-		j.history.add(e)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 func (b *rig) lead(term uint64, profile ManagerProfile) {
@@ -73,10 +74,56 @@ func TestAJobOfAnOlderGateGetsAPartialRecord(t *testing.T) {
 
 func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
 	b := running(t, nil)
-	r := b.View().Incident(Now{Time: start.Add(time.Minute), Failure: errFull, Silent: []Silence{{"dc", 1e9, 0}}})
+	now := start.Add(time.Minute)
+	r := b.View().StatusWithIncident(Now{Time: now, Silent: []Silence{{"dc", 1e9, 0}}, Outages: []Outage{
+		{Kind: eventkind.GateStalled, From: start.Add(-time.Minute), Until: start.Add(-time.Second)},
+		{Kind: incident.LedgerFailed, From: start.Add(50 * time.Second), Until: now, Ongoing: true},
+	}}).Incident
 	require.Equal(t, []incident.Event{
-		{Kind: incident.LedgerFailed, From: 60_000, Until: 60_000, Ongoing: true},
+		{Kind: incident.LedgerFailed, From: 50_000, Until: 50_000, Ongoing: true},
 		{Kind: incident.ManagerSilent, From: 59_000, Until: 59_000, Ongoing: true, Datacenter: "dc"},
 	}, r.Events)
 	require.Empty(t, b.history.record.Events)
+}
+
+// absent returns what a manager reports of a worker, with times since the job was accepted.
+func absent(kind incident.Kind, worker string, from, until incident.Millis) incident.Event {
+	unix := incident.Millis(start.Wall().UnixMilli())
+	return incident.Event{Kind: kind, Worker: worker, From: unix + from, Until: unix + until, Ongoing: from == until}
+}
+
+func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
+	for _, closesFirst := range []bool{false, true} {
+		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
+		b.wait(25 * time.Second) // the gate has heard nothing meanwhile
+		if closesFirst {
+			b.settle(Request{b.closing()})
+		}
+		for range 2 {
+			b.lead(1, ManagerProfile{Absences: []incident.Event{
+				absent(eventkind.WorkerSilent, "earlier", -9000, -1000), absent(incident.WorkerLost, "w", 2000, 18_500),
+				absent(incident.WorkerLost, "spare", 3000, 19_500),
+			}})
+			b.settle(Request{b.closing()})
+		}
+		require.ElementsMatch(t, []incident.Event{
+			{Kind: incident.WorkerLost, From: 2000, Until: 18_500, Datacenter: "dc", Worker: "w", Attempt: 1},
+			{Kind: eventkind.IdleLost, From: 3000, Until: 19_500, Datacenter: "dc", Worker: "spare"},
+			{Kind: eventkind.NoWorkers, From: 3000, Until: 3000, Datacenter: "dc", Ongoing: true},
+		}, b.history.record.Events)
+	}
+}
+
+func TestASilenceEndsWhenNoManagerReportsItAnyMore(t *testing.T) {
+	b := running(t, nil)
+	b.lead(1, ManagerProfile{Absences: []incident.Event{absent(eventkind.WorkerSilent, "w", 500, 500)}})
+	b.wait(4 * time.Second)
+	silence := incident.Event{
+		Kind: eventkind.WorkerSilent, From: 500, Until: 500, Ongoing: true, Datacenter: "dc", Worker: "w", Attempt: 1,
+	}
+	require.Equal(t, []incident.Event{silence}, b.history.record.Events)
+	b.lead(1, ManagerProfile{})
+	b.wait(time.Second)
+	silence.Until, silence.Ongoing = 5000, false
+	require.Equal(t, []incident.Event{silence}, b.history.record.Events)
 }

@@ -158,7 +158,7 @@ func durable(j *Job) *Job {
 	d.withheld, d.stoppedBy, d.now, d.effects = false, nil, Now{}, Effects{}
 	d.attendance, d.accounting = attendance{limit: d.attendance.limit}, nil
 	d.stage = map[Stage]Stage{Stopping: Stopping, Ended: Ended, Kept: Ended, Expired: Ended}[d.stage]
-	d.reportedAt = nil
+	d.history = history{record: d.history.record, terms: d.history.terms}
 	d.workflows = slices.Clone(d.workflows)
 	for _, w := range d.all() {
 		w.place, w.progress, w.shares = 0, progressMark{}, slices.Clone(w.shares)

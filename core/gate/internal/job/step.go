@@ -22,7 +22,12 @@ type Now struct {
 	Delivered uint64             // and every subscriber those up to this one
 	Failure   error              // why the ledger cannot be written, or nil
 	Outage    time.Duration      // for how long it could not be written, in all, since this gate has the job
-	Silent    []Silence          // the managers of the job that are absent
+
+	// Only for the incident record.
+	Silent          []Silence  // the managers of the job that are absent
+	Outages         []Outage   // the latest ones of the gate and its ledger; they may be older than the job
+	PredecessorSeen stats.Time // the last sign of life of the gate before this one
+	StopRequested   stats.Time // when the shutdown of the gate was requested; 0: it was not
 }
 
 // Manager is the manager that leads a datacenter. Incarnation is 0 until it has registered at this gate.
@@ -99,7 +104,7 @@ func (Tick) apply(j *Job) {
 	}
 	j.withheld = j.now.Level == backpressure.Reject
 	if j.stage < Ended {
-		next, err := j.accounting.PushClosed(j.now.Time, j.now.Level, j.status)
+		next, err := j.accounting.PushClosed(j.now.Time, j.now.Level, j.statusToPush)
 		j.pushFailed(err)
 		j.effects.Wake = min(next, j.nextDecision())
 	} else if j.stage < Expired {

@@ -86,7 +86,18 @@ func Planned(spec *protocol.JobSpec) (arrivals, requests uint64) {
 
 func (j *Job) status() *protocol.JobStatus { return j.View().Status(j.now.Time, j.now.Level) }
 
-func (j *Job) pushStatus() { j.push(protocol.Push{Status: j.status()}) }
+// statusToPush returns the status with the incident record, if that has changed since it was last pushed. So a client
+// has the record although the gate is lost.
+func (j *Job) statusToPush() *protocol.JobStatus {
+	j.recordStart()
+	status := j.status()
+	if h := &j.history; h.pushed != h.record && j.stage < Ended {
+		status.Incident, h.pushed = h.record, h.record
+	}
+	return status
+}
+
+func (j *Job) pushStatus() { j.push(protocol.Push{Status: j.statusToPush()}) }
 
 // pushFailed records a push of windows that is incomplete, if there is an error.
 func (j *Job) pushFailed(err error) {
@@ -118,7 +129,7 @@ func (j *Job) pushResult() {
 	r := &protocol.JobResult{
 		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
 		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
-		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum, Incident: j.history.record,
+		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum,
 	}
 	if !j.Changed() { // otherwise only the accounting knows: see plans
 		r.Planned, _ = Planned(j.spec)
@@ -127,6 +138,7 @@ func (j *Job) pushResult() {
 		r.Workflows = append(r.Workflows, j.workflowResult(w))
 	}
 	j.accounting.CountJob(r, j.plans())
+	r.Incident = j.recordResult(r)
 	sum := &r.Books.Sum
 	j.config.Note(fact.Ended{
 		Job: j.id, State: j.state, Revision: j.revision, Totals: sum.Applied, Unwindowed: r.Unwindowed,

@@ -37,7 +37,21 @@ type Writer struct {
 	err      error         // of the last commit
 	failedAt core.Instant  // when the first commit with err ended
 	outages  time.Duration // for how long the ledger could not be written, before the last success
+	current  Outage        // of the changes that were last taken, however short it is
+	latest   Outage        // that has ended
 }
+
+// Outage is a time in which changes waited for a ledger that failed or hung. It begins with their first commit.
+type Outage struct {
+	From, Until core.Instant
+	Ongoing     bool
+	failed      bool // a commit has returned an error
+}
+
+// minHang is how long a commit takes at least to count as an outage without an error.
+const minHang = 2 * time.Second
+
+func (o Outage) counts() bool { return o.failed || o.Until.Sub(o.From) >= minHang }
 
 // checkpoint is a set of changes that are applied together.
 type checkpoint struct {
@@ -80,6 +94,21 @@ func (w *Writer) Failure() (outage time.Duration, err error) {
 	return w.outages, nil
 }
 
+// LatestOutage returns the present outage, or else the last one. It returns false if there has been none.
+func (w *Writer) LatestOutage() (Outage, bool) {
+	if w == nil {
+		return Outage{}, false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	current := w.current
+	current.Until = w.env.Now()
+	if current.Ongoing && current.counts() {
+		return current, true
+	}
+	return w.latest, w.latest.counts()
+}
+
 // Promise is Put for a request that is not to wait for a ledger that cannot be written: it returns the refusal then.
 func (w *Writer) Promise(changes []ledger.Change, done func()) error {
 	if _, err := w.Failure(); err != nil && (len(changes) > 0 || w.Shared) {
@@ -98,6 +127,7 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 			_ = w.signal.Wait(ctx, core.Forever)
 			continue
 		}
+		w.begin()
 		for {
 			began := w.env.Now()
 			err := w.ledger.Commit(ctx, w.Token, changes)
@@ -143,6 +173,13 @@ func (w *Writer) take() (taken []checkpoint, changes []ledger.Change) {
 	return taken, changes
 }
 
+// begin records that changes are about to be committed for the first time.
+func (w *Writer) begin() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.current = Outage{From: w.env.Now(), Ongoing: true}
+}
+
 // record records the result of a commit, and returns whether the one before had failed.
 func (w *Writer) record(err error) (failedBefore bool) {
 	w.mu.Lock()
@@ -154,5 +191,9 @@ func (w *Writer) record(err error) (failedBefore bool) {
 		w.outages += w.env.Now().Sub(w.failedAt)
 	}
 	w.err = err
+	w.current.Until, w.current.Ongoing, w.current.failed = w.env.Now(), err != nil, err != nil || failedBefore
+	if err == nil && w.current.counts() {
+		w.latest = w.current
+	}
 	return failedBefore
 }

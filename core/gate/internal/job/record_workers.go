@@ -1,0 +1,282 @@
+package job
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/internal/handover"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
+)
+
+// The gate learns of workers in two ways: from the requests that close and open their attempts, and from the absences
+// in the heartbeats of their managers. Only the absences include idle workers and stalls.
+
+// lossKinds returns the events in which a worker has lost its attempt.
+func lossKinds() []incident.Kind {
+	return []incident.Kind{incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft, incident.WorkerCutOff}
+}
+
+// idleKinds returns the events of workers that run no load of the job.
+func idleKinds() []incident.Kind {
+	return []incident.Kind{eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft}
+}
+
+// maxReporters bounds history.reportedAt.
+const maxReporters = 1 << 14
+
+// recordReports records until when the load of workers has run. Their entries may arrive much later.
+func (j *Job) recordReports(reports []accounting.Report) {
+	h := &j.history
+	for _, report := range pointers(reports) {
+		if h.reportedAt == nil || len(h.reportedAt) >= maxReporters {
+			h.reportedAt = map[uint64]stats.Time{}
+		}
+		for _, e := range pointers(report.Entries) {
+			until, worker := min(j.spec.Windows.End(e.K), j.now.Time), report.Source.Incarnation
+			h.reportedAt[worker], h.loadUntil = max(h.reportedAt[worker], until), max(h.loadUntil, until)
+		}
+	}
+}
+
+// recordRequest records what a manager's request, which the job has accepted, says about a worker.
+func (j *Job) recordRequest(request wire.Message, at incident.Millis) {
+	switch in := request.(type) {
+	case *protocol.CloseStream:
+		if j.accounting.Of(in.Stream).Final {
+			return
+		}
+		kind := incident.WorkerLost
+		switch {
+		case in.CutOff:
+			kind = incident.WorkerCutOff
+		case handover.IsReason(in.Reason):
+			kind = incident.WorkerLeft
+		case in.MayRun > 0:
+			kind = incident.WorkerRestarted
+		}
+		from := min(j.lastSignOfLife(in.Incarnation), at)
+		if kind == incident.WorkerLeft {
+			from = min(from, j.leftAt(in.Stream.Datacenter, in.Worker, from))
+		}
+		j.recordAttempt(kind, in.Stream, from, at)
+	case *protocol.Refused:
+		j.recordAttempt(incident.WorkerReturned, in.Stream, at, at)
+	case *protocol.NextAttempt:
+		next := in.Stream
+		next.Attempt++
+		j.recordAttempt(incident.SuccessorOpened, next, at, at)
+	}
+}
+
+// leftAt returns when the shutdown of a worker was requested, or otherwise if its manager has not reported that.
+func (j *Job) leftAt(datacenter, worker string, otherwise incident.Millis) incident.Millis {
+	if profile := j.now.Managers[datacenter].Profile; profile != nil {
+		for _, e := range slices.Backward(profile.Absences) {
+			if e.Kind == incident.WorkerLeft && e.Worker == worker {
+				return j.history.ageOfUnix(e.From)
+			}
+		}
+	}
+	return otherwise
+}
+
+// ageOfUnix converts a time of a manager's absences to a time of the record.
+func (h *history) ageOfUnix(unix incident.Millis) incident.Millis {
+	return h.age(stats.At(time.UnixMilli(int64(unix))))
+}
+
+// lastSignOfLife returns until when a worker has reported. If it never did to this gate, that is when the previous gate
+// was lost, or when the load began.
+func (j *Job) lastSignOfLife(incarnation uint64) incident.Millis {
+	if at, found := j.history.reportedAt[incarnation]; found {
+		return max(j.history.age(at), j.history.record.Started)
+	}
+	at := j.history.record.Started
+	for _, e := range pointers(j.history.record.Events) {
+		if e.Kind == incident.GateReplaced {
+			at = max(at, e.From)
+		}
+	}
+	return at
+}
+
+// recordAttempt adds an event of an attempt's worker: once, although requests are repeated, and although the worker
+// may run several workflows.
+func (j *Job) recordAttempt(kind incident.Kind, stream stats.Stream, from, until incident.Millis) {
+	const sameMoment = 100
+	e := incident.Event{
+		Kind: kind, From: from, Until: until, Datacenter: stream.Datacenter,
+		Worker: j.accounting.Of(stream).Source.Worker, Workflow: j.workflowIndex(stream.Workflow),
+		Shard: stream.Shard, Attempt: stream.Attempt,
+	}
+	if slices.ContainsFunc(j.history.record.Events, func(o incident.Event) bool {
+		return o.Kind == kind && o.Datacenter == e.Datacenter && o.Worker == e.Worker &&
+			(from-o.From < sameMoment || o.Workflow == e.Workflow && o.Shard == e.Shard && o.Attempt == e.Attempt)
+	}) {
+		return
+	}
+	if slices.Contains(lossKinds(), kind) {
+		if j.history.overlapping(e, kind) >= 0 {
+			return
+		}
+		// The silence before a loss is a part of it, and the manager knows its times better.
+		if i := j.history.overlapping(e, eventkind.WorkerSilent); i >= 0 {
+			silence := j.history.record.Events[i]
+			e.From = silence.From
+			if !silence.Ongoing && kind == incident.WorkerLost {
+				e.Until = silence.Until
+			}
+			j.history.remove(i)
+		}
+	}
+	j.history.add(e)
+}
+
+// remove removes the event at an index.
+func (h *history) remove(i int) {
+	r := h.edit()
+	r.Events = slices.Delete(r.Events, i, i+1)
+}
+
+// recordWorkers records what the managers have newly reported of their workers.
+func (j *Job) recordWorkers(at incident.Millis) {
+	h := &j.history
+	for i, datacenter := range j.spec.Datacenters {
+		profile := j.now.Managers[datacenter].Profile
+		if profile == nil {
+			continue
+		}
+		if h.profiles[i] != profile {
+			h.profiles[i] = profile
+			h.endSilences(datacenter, at) // those that continue are among the absences
+			for _, absence := range profile.Absences {
+				j.recordAbsence(datacenter, absence, at)
+			}
+		}
+		h.trackNoWorkers(datacenter, profile.Cores == 0, at)
+	}
+}
+
+// endSilences ends the silences of a datacenter's workers.
+func (h *history) endSilences(datacenter string, at incident.Millis) {
+	for i, e := range h.record.Events {
+		if e.Ongoing && e.Worker != "" && e.Datacenter == datacenter {
+			e.Until, e.Ongoing = at, false
+			h.set(i, e)
+		}
+	}
+}
+
+// recordAbsence adds or updates the event of a worker that its manager reports as silent, lost or gone.
+func (j *Job) recordAbsence(datacenter string, absence incident.Event, at incident.Millis) {
+	h := &j.history
+	age := func(unix incident.Millis) incident.Millis { return min(h.ageOfUnix(unix), at) }
+	e := incident.Event{
+		Datacenter: datacenter, Worker: absence.Worker, From: age(absence.From), Ongoing: absence.Ongoing,
+	}
+	e.Until = max(age(absence.Until), e.From)
+	if e.Until == 0 && !e.Ongoing || CheckName("worker", e.Worker) != nil {
+		return // it is older than the job
+	}
+	if absence.Kind == incident.WorkerLeft {
+		e.Kind = eventkind.IdleLeft
+		_, loaded := j.attemptOn(datacenter, e.Worker)
+		sinceThen := e
+		sinceThen.Ongoing = true
+		if !loaded && h.overlapping(sinceThen, e.Kind, incident.WorkerLeft) < 0 {
+			h.add(e)
+		}
+		return
+	}
+	if i := h.overlapping(e, incident.WorkerLost, incident.WorkerRestarted, incident.WorkerCutOff); i >= 0 {
+		if loss := h.record.Events[i]; absence.Kind == incident.WorkerLost { // the gate may have been away meanwhile
+			loss.From, loss.Until = e.From, e.Until
+			h.set(i, loss)
+		}
+		return
+	}
+	j.recordSilence(e, absence.Kind == incident.WorkerLost)
+}
+
+// recordSilence adds or updates the silence of a worker that has not lost an attempt. lost means that it was given up.
+func (j *Job) recordSilence(e incident.Event, lost bool) {
+	h := &j.history
+	i := h.overlapping(e, eventkind.WorkerSilent, eventkind.IdleSilent, eventkind.IdleLost)
+	if i >= 0 {
+		known := h.record.Events[i]
+		e.Kind, e.Workflow, e.Shard, e.Attempt = known.Kind, known.Workflow, known.Shard, known.Attempt
+	} else if stream, loaded := j.attemptOn(e.Datacenter, e.Worker); loaded {
+		e.Kind, e.Workflow = eventkind.WorkerSilent, j.workflowIndex(stream.Workflow)
+		e.Shard, e.Attempt = stream.Shard, stream.Attempt
+	} else {
+		e.Kind = eventkind.IdleSilent
+	}
+	if lost && e.Kind == eventkind.IdleSilent {
+		e.Kind = eventkind.IdleLost
+	}
+	switch explained := h.wasManagerSilent(e); {
+	case explained && i >= 0:
+		h.remove(i)
+	case explained:
+	case i >= 0:
+		h.set(i, e)
+	default:
+		h.add(e)
+	}
+}
+
+// wasManagerSilent reports whether an event has begun and ended with a silence of its manager. To a manager that
+// stalls, all workers seem to be silent.
+func (h *history) wasManagerSilent(e incident.Event) bool {
+	return !e.Ongoing && slices.ContainsFunc(h.record.Events, func(o incident.Event) bool {
+		return o.Kind == incident.ManagerSilent && o.Datacenter == e.Datacenter && !o.Ongoing &&
+			max(o.From-e.From, e.From-o.From, o.Until-e.Until, e.Until-o.Until) <= sameTime
+	})
+}
+
+// attemptOn returns an attempt of the job that a worker runs.
+func (j *Job) attemptOn(datacenter, worker string) (_ stats.Stream, found bool) {
+	for _, x := range j.shares {
+		for stream := range x.streams {
+			if a := j.accounting.Of(stream); x.datacenter == datacenter && a.Source.Worker == worker &&
+				!a.Closed && !a.Final {
+				return stream, true
+			}
+		}
+	}
+	return stats.Stream{}, false
+}
+
+// trackNoWorkers tracks whether a datacenter has lost all workers, since the last sign of life of any. A new manager
+// has no workers either, but has lost none.
+func (h *history) trackNoWorkers(datacenter string, empty bool, at incident.Millis) {
+	if i := h.ongoing(eventkind.NoWorkers, datacenter); i >= 0 && !empty {
+		h.track(eventkind.NoWorkers, datacenter, false, at)
+		if h.wasManagerSilent(h.record.Events[i]) {
+			h.remove(i)
+		}
+	}
+	if !empty {
+		return
+	}
+	var lostFrom, lostUntil, renewed incident.Millis
+	for _, e := range pointers(h.record.Events) {
+		if e.Datacenter != datacenter || e.Ongoing {
+			continue
+		}
+		switch e.Kind {
+		case incident.WorkerLost, incident.WorkerLeft, eventkind.IdleLost, eventkind.IdleLeft:
+			lostFrom, lostUntil = max(lostFrom, e.From), max(lostUntil, e.Until)
+		case incident.ManagerRestarted, incident.ManagerReplaced, eventkind.NoWorkers:
+			renewed = max(renewed, e.Until)
+		}
+	}
+	if lostUntil > renewed {
+		h.track(eventkind.NoWorkers, datacenter, true, lostFrom)
+	}
+}

@@ -1,0 +1,86 @@
+package manager
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
+)
+
+// maxAbsences bounds the absences in a heartbeat.
+const maxAbsences = 16
+
+// absences are the workers that were recently silent, were lost or have left. They are only for incident records. The
+// manager's task updates them.
+type absences struct {
+	list      []absence
+	published atomic.Pointer[[]incident.Event] // for the gate task
+}
+
+// absence is an event of a worker, with the times of the wall clock.
+type absence struct {
+	incident.Event
+	member  *member
+	endedAt core.Instant
+}
+
+// events returns what a heartbeat reports. Any task may call it.
+func (l *absences) events() []incident.Event {
+	if events := l.published.Load(); events != nil {
+		return *events
+	}
+	return nil
+}
+
+// update begins and ends absences by the present state of the members. A silence begins with the last heartbeat before
+// it, and not when the manager notices it. An absence is kept for a time after its end, since the gate may be away.
+func (l *absences) update(all members, now core.Instant, wall time.Time, keep time.Duration) {
+	unix := func(at core.Instant) incident.Millis { return incident.Millis(wall.Add(at.Sub(now)).UnixMilli()) }
+	before := len(l.list)
+	l.list = slices.DeleteFunc(l.list, func(a absence) bool { return !a.Ongoing && now.Sub(a.endedAt) > keep })
+	changed := len(l.list) < before
+	for i := range l.list {
+		a := &l.list[i]
+		if removed := a.member.removed.Load(); a.Ongoing && (removed || a.member.health == live) {
+			a.Until, a.Ongoing, a.endedAt, changed = unix(now), false, now, true
+			if removed && a.member.health == dead {
+				a.Kind = incident.WorkerLost
+			}
+		}
+	}
+	for _, x := range all {
+		e := incident.Event{Kind: eventkind.WorkerSilent, Worker: x.name, Ongoing: true}
+		switch {
+		case x.leaving && !x.reportedLeaving:
+			e.Kind, e.Ongoing, x.reportedLeaving = incident.WorkerLeft, false, true
+		case x.leaving, x.health == live,
+			slices.ContainsFunc(l.list, func(a absence) bool { return a.member == x && a.Ongoing }):
+			continue
+		}
+		e.From, e.Until = unix(x.receivedAt), unix(x.receivedAt)
+		changed = l.add(absence{e, x, now}) || changed
+	}
+	if changed {
+		var events []incident.Event
+		for _, a := range l.list {
+			events = append(events, a.Event)
+		}
+		l.published.Store(&events)
+	}
+}
+
+// add adds an absence. A full list drops the oldest absence that has ended, and otherwise refuses the new one.
+func (l *absences) add(a absence) (added bool) {
+	if len(l.list) == maxAbsences {
+		i := slices.IndexFunc(l.list, func(a absence) bool { return !a.Ongoing })
+		if i < 0 {
+			return false
+		}
+		l.list = slices.Delete(l.list, i, i+1)
+	}
+	l.list = append(l.list, a)
+	return true
+}

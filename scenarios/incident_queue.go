@@ -1,0 +1,47 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+)
+
+// withholdCores keeps the workers of a datacenter from booting, if the job of an incident has waited for cores.
+func (r *incidentRun) withholdCores() {
+	if !r.script.Has(eventkind.QueuedForCores) {
+		return
+	}
+	r.World.After(0, "no cores", func() {
+		healed := r.beginFault("", crashWorker)
+		for _, worker := range r.workersOf(0) {
+			r.World.Node(worker).Crash()
+		}
+		r.dequeue = func() {
+			for _, worker := range r.workersOf(0) {
+				r.World.Node(worker).Restart()
+			}
+			healed()
+		}
+	})
+}
+
+// submitBlocker submits a job that has the target of an incident's job, if that has waited for other jobs. The blocker
+// runs until it is cancelled.
+func (r *incidentRun) submitBlocker(env core.Env, blocked *protocol.JobSpec) {
+	if !r.script.Has(eventkind.Queued) {
+		return
+	}
+	spec := r.Stage.job("blocker", uint64(r.Shape.Datacenters), blocked.QueueWait+10*time.Second)
+	spec.Workflows[0].Cores, spec.Windows = 1, blocked.Windows
+	spec.ShareTarget, blocked.ShareTarget = false, false
+	r.blocker = r.mustSubmit(env, r.client, spec).Job()
+	r.attempts = nil // the blocker may have begun before its id was known
+	r.dequeue = func() {
+		r.Host.Workload(topo.Client(0), "dequeue", func(env core.Env) {
+			_, _ = r.audit.Cancel(env, r.client, r.blocker, "the next job is to begin") // the checks judge the response
+		})
+	}
+}

@@ -1,0 +1,80 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// isSilence reports whether the worker of a kind of fault lives on.
+func isSilence(kind incident.Kind) bool {
+	return kind == incident.WorkerCutOff || kind == eventkind.WorkerSilent || kind == eventkind.IdleSilent
+}
+
+// failWorkers injects a fault of an incident into the workers that it selects.
+func (r *incidentRun) failWorkers(f incidents.Fault, label string, lasts time.Duration) {
+	managers := r.audit.Shape.ManagersOf(topo.Datacenter(f.Datacenter))
+	for _, worker := range r.victimsOf(f) {
+		r.victims = append(r.victims, worker)
+		switch {
+		case !isSilence(f.Kind):
+			r.takeDown(worker, f.Graceful, lasts, r.beginFault(worker, crashWorker))
+		case f.Kind != incident.WorkerCutOff && check.Draw(r.Run, label+" is a pause", true, false):
+			r.pause(worker, lasts, r.beginFault(worker, isolateWorker))
+		default:
+			r.separate(worker, managers, lasts, r.beginFault(worker, isolateWorker))
+		}
+	}
+	if f.Kind == eventkind.NoWorkers && !f.Permanent {
+		healed := r.beginFault("", crashWorker)
+		r.World.After(lasts, "a worker joins", func() {
+			r.ensureWorker(f.Datacenter)
+			healed()
+		})
+	}
+}
+
+// victimsOf returns the workers that a fault selects at this moment.
+func (r *incidentRun) victimsOf(f incidents.Fault) []string {
+	if !f.OfIdleWorkers() {
+		shard := stats.Stream{
+			Job: r.job, Datacenter: topo.Datacenter(f.Datacenter), Workflow: r.script.Job.Workflows[f.Workflow].Name,
+			Shard: uint32(f.Shard),
+		}
+		if a := r.attemptOf(shard); a != nil {
+			return []string{a.Worker}
+		}
+		return []string{topo.Worker(f.Datacenter, f.Shard)}
+	}
+	idle := slices.DeleteFunc(r.workersOf(f.Datacenter), func(worker string) bool {
+		return slices.ContainsFunc(r.attempts, func(a latestAttempt) bool {
+			return a.Worker == worker && a.finalAt == 0
+		})
+	})
+	if f.Kind == eventkind.NoWorkers || len(idle) == 0 {
+		return slices.DeleteFunc(idle, func(worker string) bool { return slices.Contains(r.victims, worker) })
+	}
+	return []string{idle[len(idle)-1-f.Shard%len(idle)]} // managers choose the first ones for load
+}
+
+// workersOf returns the names of a datacenter's workers.
+func (r *incidentRun) workersOf(dc int) (names []string) {
+	for i := range r.Shape.Workers {
+		names = append(names, topo.Worker(dc, i))
+	}
+	return names
+}
+
+// ensureWorker starts a worker in a datacenter in which all are down.
+func (r *incidentRun) ensureWorker(dc int) {
+	workers := r.workersOf(dc)
+	if !slices.ContainsFunc(workers, func(worker string) bool { return r.World.Node(worker).Up() }) {
+		r.World.Node(workers[0]).Restart()
+	}
+}
