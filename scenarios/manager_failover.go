@@ -22,6 +22,7 @@ func managerFailover() []*Scenario {
 		managerRestarts(), managerRestartsWhileDispatching(), managerNeverReturns(), managerCutOff(),
 		managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
 		managerReplacedAfterCancel(), managerLostAfterTheEnd(), managerRestartsWithAQueue(), successorAdopted(),
+		managerRestartsDuringItsWrite(),
 	}
 }
 
@@ -288,6 +289,31 @@ func managerReplacedAfterCancel() *Scenario {
 				manager.Restart()
 				s.audit.Disturbed = s.World.Now()
 				s.await(env, session, longEnough)
+			})
+		},
+	}
+}
+
+func managerRestartsDuringItsWrite() *Scenario {
+	return &Scenario{
+		ID: "manager-restarts-during-its-write", Family: failoverFamily, InWorld: true,
+		Line: "a manager restarts again while a slow ledger stores that it leads: " +
+			"its successor leads only when the ledger has that, too",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 2, Disk: &memory.Faults{}},
+		Invariants: []string{invariant.StoredFirst},
+		Sometimes:  []string{"a job was COMPLETED"},
+		Body: func(s *Stage) {
+			const ms = time.Millisecond
+			s.Client(0, func(env core.Env, c *client.Client) {
+				s.sleep(env, 2*time.Second)
+				s.audit.Disk.Faults.Latency = check.Draw(s.Run, "a write takes", 200*ms, 900*ms, 1500*ms)
+				s.crashFor(env, topo.Manager(0), 0)
+				s.sleep(env, check.Draw(s.Run, "it crashes again after", 2000*ms, 500*ms, 100*ms))
+				s.crashFor(env, topo.Manager(0), 0)
+				s.sleep(env, 4*time.Second)
+				s.audit.Disk.Faults.Latency = 0
+				s.sleep(env, 6*time.Second) // until the worker has registered again
+				s.mustComplete(env, c, []protocol.JobSpec{s.job("j", 20, time.Second)})
 			})
 		},
 	}
