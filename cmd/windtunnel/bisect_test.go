@@ -62,9 +62,9 @@ func (r repository) run(args ...string) (code int, out string) {
 
 // Each commit has a script that gives the exit code of a search, by its number.
 func TestABisectionSaysHowSureItIs(t *testing.T) {
-	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/doubts.json"; `
+	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/caveats.json"; `
 	scripts := map[rune]string{
-		'-': "exit 0", 'X': `echo {} > "$1/doubts.json"; exit 1`, '?': "exit 125",
+		'-': "exit 0", 'X': `echo {} > "$1/caveats.json"; exit 1`, '?': "exit 125",
 		'l': `[ "$2" != 3 ]`, // git bisect misses it, and one of the later searches finds it
 		'r': `[ "$2" != 0 ]`, // only the replay fails
 		'o': other + "exit 0", 'O': other + "exit 1",

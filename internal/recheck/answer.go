@@ -18,7 +18,7 @@ type Answer struct {
 	Failed   int                  // Failed is the number of runs with one of the other failures.
 	Orders   int                  // Orders is the number of orders of a group, if all of them were run.
 	OnTarget int                  // OnTarget is the number of runs that are known to have had an aimed delay.
-	Doubts   Doubts
+	Caveats  Caveats
 	Problem  error // Problem is why the test has no verdict: for example, it is missing or skips itself.
 
 	// path is the file of a new run that has failed, with Found if there is one. It lies in the scratch folder.
@@ -34,7 +34,7 @@ func (a Answer) plus(more Answer) Answer {
 	}
 	a.Times, a.Clean, a.Failed = a.Times+more.Times, a.Clean+more.Clean, a.Failed+more.Failed
 	a.Orders, a.OnTarget = max(a.Orders, more.Orders), a.OnTarget+more.OnTarget
-	a.Doubts, a.Problem = a.Doubts.Plus(more.Doubts), cmp.Or(a.Problem, more.Problem)
+	a.Caveats, a.Problem = a.Caveats.Plus(more.Caveats), cmp.Or(a.Problem, more.Problem)
 	return a
 }
 
@@ -45,11 +45,11 @@ func (a *Answer) add(f explore.FileFailure, isWanted bool, runs int, path string
 		return
 	}
 	// A failure of the replay alone is in no new run.
-	*a = a.plus(Answer{Failed: max(runs, 1), Doubts: Doubts{Failures: []explore.FileFailure{f}}, path: path})
+	*a = a.plus(Answer{Failed: max(runs, 1), Caveats: Caveats{Failures: []explore.FileFailure{f}}, path: path})
 }
 
-// Doubts are what may hide the failure, or be the same bug in another form.
-type Doubts struct {
+// Caveats are what may hide the failure, or be the same bug in another form.
+type Caveats struct {
 	Failures []explore.FileFailure // failures other than the recorded one
 	Skipped  []string              // subtests that skip themselves
 	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
@@ -64,8 +64,8 @@ type Verdict uint8
 const (
 	CannotTell Verdict = iota // The test did not run, or most of its runs have another failure.
 	Fails                     // The failure has happened.
-	Passes                    // Every run has passed, and there are no doubts.
-	NotSeen                   // Most runs have passed, but there are doubts.
+	Passes                    // Every run has passed, and there are no caveats.
+	NotSeen                   // Most runs have passed, but there are caveats.
 )
 
 // Verdict returns the verdict, and a few words that explain it.
@@ -76,25 +76,25 @@ func (a Answer) Verdict() (Verdict, string) {
 		return Fails, "fails"
 	case a.Problem != nil:
 		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
-	case a.Orders > 0 && a.Doubts.None():
+	case a.Orders > 0 && a.Caveats.None():
 		return Passes, "passes in all orders"
 	case a.Clean+a.Failed == 0:
 		return CannotTell, "the test has had no run"
 	case a.Clean <= a.Failed:
-		return CannotTell, a.Doubts.String()
-	case !a.Doubts.None():
-		return NotSeen, fmt.Sprintf("not this failure in %s, but %v", runs, a.Doubts)
+		return CannotTell, a.Caveats.String()
+	case !a.Caveats.None():
+		return NotSeen, fmt.Sprintf("not this failure in %s, but %v", runs, a.Caveats)
 	}
 	return Passes, "passes " + runs
 }
 
-// None reports whether there are no doubts.
-func (d Doubts) None() bool {
+// None reports whether there are no caveats.
+func (d Caveats) None() bool {
 	return len(d.Failures)+len(d.Skipped)+len(d.Unreached)+len(d.Removed) == 0
 }
 
-// Plus returns the doubts of both, each once.
-func (d Doubts) Plus(more Doubts) Doubts {
+// Plus returns the caveats of both, each once.
+func (d Caveats) Plus(more Caveats) Caveats {
 	for _, f := range more.Failures {
 		if !d.has(f) {
 			d.Failures = append(slices.Clip(d.Failures), f)
@@ -106,22 +106,22 @@ func (d Doubts) Plus(more Doubts) Doubts {
 	return d
 }
 
-// Without returns the doubts that another version of the code does not have.
-func (d Doubts) Without(other Doubts) Doubts {
+// Without returns the caveats that another version of the code does not have.
+func (d Caveats) Without(other Caveats) Caveats {
 	difference := func(a, b []string) []string {
 		return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
 	}
-	return Doubts{
+	return Caveats{
 		Failures: slices.DeleteFunc(slices.Clone(d.Failures), other.has), Skipped: difference(d.Skipped, other.Skipped),
 		Unreached: difference(d.Unreached, other.Unreached), Removed: difference(d.Removed, other.Removed),
 	}
 }
 
-func (d Doubts) has(f explore.FileFailure) bool {
+func (d Caveats) has(f explore.FileFailure) bool {
 	return slices.ContainsFunc(d.Failures, func(own explore.FileFailure) bool { return same(own, f) })
 }
 
-func (d Doubts) String() string {
+func (d Caveats) String() string {
 	var keys, parts []string
 	for _, f := range d.Failures {
 		keys = append(keys, f.Key)

@@ -39,7 +39,7 @@ func linesOf(file explore.File) tracker {
 }
 
 // checksOf returns a tracker for the checks of a failure that can be found in any commit. That a commit begins to call
-// some racing code is no reason for doubt; that it adds the check is one.
+// some racing code is no caveat, but that it adds the check is one.
 func checksOf(file explore.File) tracker {
 	t := linesOf(file)
 	t.lines = slices.DeleteFunc(t.lines, func(l settings.Line) bool { return l.Text == "" || !t.isCheck(l) })
@@ -88,8 +88,8 @@ func (t *tracker) moved(key string) string {
 	return evidence.MoveKey(key, positions)
 }
 
-// doubts returns the lines that the runs have missed. reached has an element for each watched line.
-func (t *tracker) doubts(reached []bool) Doubts {
+// caveats returns the lines that the runs have missed. reached has an element for each watched line.
+func (t *tracker) caveats(reached []bool) Caveats {
 	d := t.removedChecks()
 	for i, m := range t.found {
 		if !reached[i] {
@@ -99,15 +99,15 @@ func (t *tracker) doubts(reached []bool) Doubts {
 	return d
 }
 
-// removedChecks returns the doubts that no run can remove.
-func (t *tracker) removedChecks() (d Doubts) {
+// removedChecks returns the caveats that no run can remove.
+func (t *tracker) removedChecks() (d Caveats) {
 	for _, l := range t.removed {
 		d.Removed = append(d.Removed, describeLine(l))
 	}
 	return d
 }
 
-// describeLine names a line without its number if it can, so that doubts about two commits can be compared.
+// describeLine names a line without its number if it can, so that caveats about two commits can be compared.
 func describeLine(l settings.Line) string {
 	if l.Text == "" {
 		return l.String()

@@ -25,8 +25,8 @@ func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 		require.Equal(t, []string{"`must()` in a_test.go"}, located(noCode).removedChecks().Removed, noCode)
 	}
 	lines := located(5)
-	require.True(t, lines.doubts([]bool{true}).None())
-	require.Equal(t, []string{"`eventually(closed)` in a_test.go"}, lines.doubts([]bool{false}).Unreached)
+	require.True(t, lines.caveats([]bool{true}).None())
+	require.Equal(t, []string{"`eventually(closed)` in a_test.go"}, lines.caveats([]bool{false}).Unreached)
 	require.Equal(t, "a_test.go:5", lines.moved("a_test.go:9"))
 }
 

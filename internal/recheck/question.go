@@ -90,7 +90,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 	if q.Package == "" {
 		r.limit = q.For
 	}
-	return s.withLineDoubts(a.plus(s.search(ctx, r)))
+	return s.withLineCaveats(a.plus(s.search(ctx, r)))
 }
 
 // replayFile replays the failure with the key that it has in this version of the code.
@@ -114,10 +114,10 @@ func (s *session) isWanted(f explore.FileFailure) bool {
 	return (s.Seen == nil || !run.HasGuessedKey(s.File)) && same(recorded, f)
 }
 
-// withLineDoubts adds to the answer of all runs which lines of the failure they have missed.
-func (s *session) withLineDoubts(a Answer) Answer {
+// withLineCaveats adds to the answer of all runs which lines of the failure they have missed.
+func (s *session) withLineCaveats(a Answer) Answer {
 	if a.Found == nil {
-		a.Doubts = a.Doubts.Plus(s.doubts(s.reached()))
+		a.Caveats = a.Caveats.Plus(s.caveats(s.reached()))
 	}
 	return a
 }

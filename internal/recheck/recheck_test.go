@@ -67,13 +67,13 @@ func TestOnlyATestThatRanWithoutAFailurePasses(t *testing.T) {
 	}
 }
 
-func TestASkipInAnyRunIsADoubt(t *testing.T) {
+func TestASkipInAnyRunIsACaveat(t *testing.T) {
 	var skips skipLog
 	for _, test := range []string{"TestA/always", "TestA", "TestA"} {
 		skips.note(verdict.Verdict{Skipped: []verdict.Skip{{Test: test}}})
 	}
-	a := skips.addTo(Answer{Clean: 100, Doubts: Doubts{Skipped: []string{"TestA/always"}}})
-	require.Equal(t, "it skips TestA in some runs, TestA/always", a.Doubts.String())
+	a := skips.addTo(Answer{Clean: 100, Caveats: Caveats{Skipped: []string{"TestA/always"}}})
+	require.Equal(t, "it skips TestA in some runs, TestA/always", a.Caveats.String())
 	skips.ofGroup = true
 	require.Equal(t, Answer{Clean: 97}, skips.addTo(Answer{Clean: 100}))
 }

@@ -88,17 +88,17 @@ func (o observed) result() Result {
 		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
 			all.Times, textfmt.Plural(r.Runs, "new run"))
 	case all.Failed > 0 && r.Runs == 0:
-		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
+		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
 		r.Reason = "the replay does not have the recorded failure, but the test fails"
 	case all.Failed > 0:
-		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Doubts.Failures...)
+		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
 		r.Reason = fmt.Sprintf("neither the replay nor any of %s has the recorded failure, but the test fails",
 			textfmt.Plural(r.Runs, "new run"))
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
-	case !all.Doubts.None():
-		r.Reason = fmt.Sprintf("%s, but %v", passed, all.Doubts)
-		if len(all.Doubts.Removed) > 0 {
+	case !all.Caveats.None():
+		r.Reason = fmt.Sprintf("%s, but %v", passed, all.Caveats)
+		if len(all.Caveats.Removed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
 	case all.Orders > 0:

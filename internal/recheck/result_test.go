@@ -34,12 +34,12 @@ func TestTheConfidenceHoldsAlthoughTheRateIsMeasured(t *testing.T) {
 	}
 }
 
-func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
+func TestOnlyEnoughCleanRunsWithoutCaveatsShowAFix(t *testing.T) {
 	rate, failure := settings.Rate{Failed: 10, Runs: 100}, explore.FileFailure{Key: "a_test.go:7", Message: "lost"}
-	other := Answer{Failed: 1, Doubts: Doubts{Failures: []explore.FileFailure{{Key: "deadlock"}}}}
+	other := Answer{Failed: 1, Caveats: Caveats{Failures: []explore.FileFailure{{Key: "deadlock"}}}}
 	const needed = 585
 	clean, found := Answer{Clean: needed}, Answer{Found: &failure, Times: 1, Clean: 5}
-	doubted := func(d Doubts) Answer { return Answer{Clean: needed, Doubts: d} }
+	withCaveats := func(d Caveats) Answer { return Answer{Clean: needed, Caveats: d} }
 	none := Answer{}
 	for _, c := range []struct {
 		before         settings.Rate
@@ -54,10 +54,10 @@ func TestOnlyEnoughCleanRunsWithoutDoubtsShowAFix(t *testing.T) {
 		{rate, other, clean, `^fails in another way\n.* 585 new runs .*\n  deadlock`},
 		{rate, none, other, `^fails in another way\n.* 1 new run .*\n  deadlock`},
 		{rate, none, Answer{Clean: needed, Problem: errors.New("it skips itself")}, `^cannot tell\n  it skips itself`},
-		{rate, none, doubted(Doubts{Skipped: []string{"TestA/b"}}), `^cannot tell\n.* it skips TestA/b`},
-		{rate, none, doubted(Doubts{Unreached: []string{"a.go:1"}}), `^cannot tell\n.* no run reaches a.go:1`},
+		{rate, none, withCaveats(Caveats{Skipped: []string{"TestA/b"}}), `^cannot tell\n.* it skips TestA/b`},
+		{rate, none, withCaveats(Caveats{Unreached: []string{"a.go:1"}}), `^cannot tell\n.* no run reaches a.go:1`},
 		{
-			rate, Answer{Doubts: Doubts{Removed: []string{"t.Fatal"}}}, none,
+			rate, Answer{Caveats: Caveats{Removed: []string{"t.Fatal"}}}, none,
 			`^cannot tell\n  the replay passes, but it lacks the check t.Fatal\n.* --check FILE:LINE`,
 		},
 	} {

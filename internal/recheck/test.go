@@ -112,7 +112,7 @@ func (l *skipLog) note(v verdict.Verdict) {
 	}
 }
 
-// addTo adds the skips to the doubts of an answer, or takes the skips of a group from its clean runs.
+// addTo adds the skips to the caveats of an answer, or takes the skips of a group from its clean runs.
 func (l *skipLog) addTo(a Answer) Answer {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -120,13 +120,13 @@ func (l *skipLog) addTo(a Answer) Answer {
 		a.Clean = max(0, a.Clean-l.runs)
 		return a
 	}
-	var more Doubts
+	var more Caveats
 	for _, test := range l.tests {
-		if !slices.Contains(a.Doubts.Skipped, test) {
+		if !slices.Contains(a.Caveats.Skipped, test) {
 			more.Skipped = append(more.Skipped, test+" in some runs")
 		}
 	}
-	a.Doubts = a.Doubts.Plus(more)
+	a.Caveats = a.Caveats.Plus(more)
 	return a
 }
 
@@ -157,7 +157,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 			failed = fmt.Errorf("%s could not run", test.Name())
 		}
 		for _, skip := range test.SkippedSubtests {
-			a.Doubts.Skipped = append(a.Doubts.Skipped, skip.Test)
+			a.Caveats.Skipped = append(a.Caveats.Skipped, skip.Test)
 		}
 	}
 	a.Problem = errors.Join(failed, errors.Join(result.Problems...))

@@ -85,7 +85,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 			fmt.Errorf("--check is %v, must be a line of code in a function, relative to the module", v.Check))
 	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
-	e.replay.Doubts = e.replay.Doubts.Plus(s.removedChecks())
+	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
 		v.search(ctx, s, &e)
 	}
@@ -110,8 +110,8 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	if e.replay.Failed == 0 {
 		fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))
 	}
-	// After the first search, a longer one would not remove a doubt.
-	isDone := func(a Answer) bool { return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Doubts.None() }
+	// After the first search, a longer one would not remove a caveat.
+	isDone := func(a Answer) bool { return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Caveats.None() }
 	began := time.Now()
 	if d := e.demand(); d.aimed > 0 {
 		e.search = v.searchUntil(ctx, s, round{
@@ -129,7 +129,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			folder: filepath.Join(s.scratch, "search"),
 		}, func(a Answer) bool { return isDone(e.search.plus(a)) }))
 	}
-	e.search, e.took = s.withLineDoubts(e.search), time.Since(began)
+	e.search, e.took = s.withLineCaveats(e.search), time.Since(began)
 	if test, ok := s.subject.(goTest); ok && e.result().Confidence > 0 {
 		var broken Answer
 		e.long, broken = test.challenge(ctx, planner, began.Add(v.For))

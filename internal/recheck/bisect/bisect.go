@@ -38,8 +38,8 @@ type Result struct {
 	Commits []string // hash and subject; several if those between them could not be tested
 	Found   int      // searches of the commit that had the failure
 	Clean   int      // searches of a parent, none of which had it; the fewest of any parent
-	// Doubts are those of the parents that the commit does not have. It may only have changed how the bug shows.
-	Doubts recheck.Doubts
+	// Caveats apply to the parents but not to the commit, which may only have changed how the bug shows.
+	Caveats recheck.Caveats
 }
 
 // Chance returns the probability that only searches of the commit have the failure if its parent is just as likely to
@@ -52,17 +52,19 @@ func (r Result) Chance() float64 {
 	return chance
 }
 
-// Sure reports whether the result is a single commit, without doubts, and unlikely to be a coincidence.
-func (r Result) Sure() bool { return len(r.Commits) == 1 && r.Doubts.None() && r.Chance() <= maxChance }
+// Sure reports whether the result is a single commit, without caveats, and unlikely to be a coincidence.
+func (r Result) Sure() bool {
+	return len(r.Commits) == 1 && r.Caveats.None() && r.Chance() <= maxChance
+}
 
 func (r Result) String() string {
 	if len(r.Commits) > 1 {
 		return "not sure: commits were skipped, and one of these introduced the failure:\n  " +
 			strings.Join(r.Commits, "\n  ") + "\n"
 	}
-	if !r.Doubts.None() {
+	if !r.Caveats.None() {
 		return fmt.Sprintf("first bad commit: %s\nnot sure: before it, %v; the commit may only have changed how "+
-			"an older bug shows\n", r.Commits[0], r.Doubts)
+			"an older bug shows\n", r.Commits[0], r.Caveats)
 	}
 	verdict, advice := "sure", ""
 	if !r.Sure() {
@@ -92,7 +94,7 @@ func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 }
 
 func (b Bisection) run(ctx context.Context, good, bad string) (Result, error) {
-	err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, doubtsFile, &recheck.Doubts{}))
+	err := errors.Join(store(b.folder, planFile, &b.Plan), store(b.folder, caveatsFile, &recheck.Caveats{}))
 	if err != nil {
 		return Result{}, err
 	}
@@ -140,7 +142,7 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 		}
 		if bad == "" {
 			at, err := b.search(ctx, commits[0], first)
-			r.Found, r.Clean, r.Doubts = at.found, before.clean, before.doubts.Without(at.doubts)
+			r.Found, r.Clean, r.Caveats = at.found, before.clean, before.caveats.Without(at.caveats)
 			return r, err
 		}
 		if b.tree.isAncestor(ctx, bad, good) {
@@ -177,11 +179,11 @@ func (b Bisection) bisect(ctx context.Context, good, bad string) ([]string, erro
 // searches is what the confirmations of a commit have seen.
 type searches struct {
 	found, clean int
-	doubts       recheck.Doubts
+	caveats      recheck.Caveats
 }
 
 // searchParents returns a parent of a commit that has the failure. If there is none, it returns the fewest clean
-// searches of any parent, and the doubts of all.
+// searches of any parent, and the caveats of all.
 func (b Bisection) searchParents(ctx context.Context, commit string, first int) (failing string, _ searches, _ error) {
 	parents, err := b.tree.git(ctx, "rev-parse", commit+"^@")
 	if err != nil {
@@ -193,7 +195,7 @@ func (b Bisection) searchParents(ctx context.Context, commit string, first int) 
 		if err != nil || one.found > 0 {
 			return parent, one, err
 		}
-		all.clean, all.doubts = min(all.clean, one.clean), all.doubts.Plus(one.doubts)
+		all.clean, all.caveats = min(all.clean, one.clean), all.caveats.Plus(one.caveats)
 	}
 	return "", all, nil
 }
@@ -203,15 +205,15 @@ func (b Bisection) search(ctx context.Context, commit string, first int) (s sear
 	counts := map[verdict]int{}
 	for i := range confirmations {
 		got, err := b.try(ctx, commit, first+i)
-		var doubts recheck.Doubts
+		var caveats recheck.Caveats
 		if err == nil {
-			err = load(b.folder, doubtsFile, &doubts)
+			err = load(b.folder, caveatsFile, &caveats)
 		}
 		if err != nil {
 			return s, err
 		}
 		counts[got]++
-		s.doubts = s.doubts.Plus(doubts)
+		s.caveats = s.caveats.Plus(caveats)
 	}
 	s.found, s.clean = counts[fails], counts[passes]
 	return s, nil

@@ -15,9 +15,9 @@ import (
 
 // The entries of the temporary folder of a bisection.
 const (
-	planFile   = "plan.json"
-	doubtsFile = "doubts.json" // the doubts of the latest step
-	treeFolder = "tree"
+	planFile    = "plan.json"
+	caveatsFile = "caveats.json" // the caveats of the latest step
+	treeFolder  = "tree"
 )
 
 // Plan says how each commit is tested.
@@ -30,7 +30,7 @@ type Plan struct {
 type verdict int
 
 const (
-	passes     verdict = 0 // The failure was not seen. There may be doubts.
+	passes     verdict = 0 // The failure was not seen. There may be caveats.
 	fails      verdict = 1
 	untestable verdict = 125
 	aborted    verdict = 128
@@ -62,7 +62,7 @@ func Step(ctx context.Context, folder string, number int, progress io.Writer) (e
 	if plan.Seen == nil { // The first step is at the bad commit, where a released key is still at its line.
 		plan.Seen = answer.Found
 	}
-	err = errors.Join(store(folder, planFile, &plan), store(folder, doubtsFile, &answer.Doubts))
+	err = errors.Join(store(folder, planFile, &plan), store(folder, caveatsFile, &answer.Caveats))
 	if err := errors.Join(err, ctx.Err(), work.restore(ctx)); err != nil {
 		return int(aborted), err
 	}
@@ -83,7 +83,7 @@ func judge(answer recheck.Answer) (verdict, string) {
 }
 
 // shared is what a bisection and its steps pass to each other in files.
-type shared interface{ *Plan | *recheck.Doubts }
+type shared interface{ *Plan | *recheck.Caveats }
 
 func store[T shared](folder, name string, value T) error {
 	text, err := json.Marshal(value)
