@@ -38,6 +38,15 @@ func TestHelpAndVersionAreNoFailures(t *testing.T) {
 	}
 }
 
+func TestHelpNamesValuesAndNotTheirGoTypes(t *testing.T) {
+	for command := range commandLine(t) {
+		var out bytes.Buffer
+		c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
+		require.Equal(t, exitcode.OK, execute(c, []string{command, "--help"}), command)
+		require.NotRegexp(t, `=(U?INT|FLOAT|STRING)\b`, out.String(), "%s: give the flag a placeholder", command)
+	}
+}
+
 func TestHelpListsTheFrameworkFirst(t *testing.T) {
 	var out bytes.Buffer
 	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}

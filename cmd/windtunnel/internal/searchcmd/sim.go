@@ -32,11 +32,11 @@ import (
 type SimCommand struct {
 	Scenarios []string      `arg:"" optional:"" help:"Scenarios to run; all by default."`
 	Incident  string        `help:"Search around what happened to the job of a results.json." placeholder:"FILE"`
-	Seeds     int           `help:"Number of runs, divided evenly among the scenarios; 1000 without another end."`
+	Seeds     int           `help:"Runs of all scenarios; 1000 without --for or --until-quiet." placeholder:"N"`
 	For       time.Duration `help:"Stop after this real time, instead of after a number of runs."`
-	Seed      uint64        `help:"Base seed; random by default. It is printed." xor:"seed"`
+	Seed      uint64        `help:"Base seed; random by default. It is printed." placeholder:"N" xor:"seed"`
 	SeedOf    string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
-	Strategy  string        `help:"random, portfolio, pos, pct, surw, delay, round-robin or guided." default:"random"`
+	Strategy  string        `help:"Search strategy." default:"random" hidden:""`
 	Parallel  int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	StopEarly bool          `help:"Stop at the first new failure."`
 	Shard     shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
@@ -56,8 +56,9 @@ func (*SimCommand) Help() string {
 		"reproduces. When the search ends, it is shrunk and reported in full. Failures are the same if they break " +
 		"an invariant in the same words, or fail in the same function, of one scenario.\n\n" +
 		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
-		"command again to continue a campaign. The guided strategy also continues from guided.jsonl in --out.\n\n" +
-		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, 130 interrupted.\n"
+		"command again to continue a campaign.\n\n" +
+		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, " +
+		"5 a report was not written, 130 interrupted.\n"
 }
 
 // Run executes the command.
