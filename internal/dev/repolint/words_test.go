@@ -176,6 +176,17 @@ func TestMarkdownLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
+func TestTheIndexOfTheManualListsEveryPage(t *testing.T) {
+	index, err := os.ReadFile("docs/README.md")
+	require.NoError(t, err)
+	for _, name := range files() {
+		page, inDocs := strings.CutPrefix(name, "docs/")
+		if inDocs && path.Ext(page) == ".md" && page != "README.md" && !strings.Contains(string(index), "]("+page+")") {
+			t.Errorf("docs/README.md lacks %s: add a sentence that says what the page is for", page)
+		}
+	}
+}
+
 // anchors returns the headings of a document in the form that links use.
 func anchors(t *testing.T, name string) []string {
 	t.Helper()
