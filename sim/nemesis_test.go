@@ -96,7 +96,7 @@ func everyFault() Faults {
 }
 
 func TestEveryFaultKindOccursAndTakesEffect(t *testing.T) {
-	biting := make([]int, FaultKindCount)
+	effective := make([]int, FaultKindCount)
 	faults := everyFault()
 	faults.Nodes[FaultCore], faults.Core = []string{"n1", "n2", "n3"}, 2
 	for seed := range uint64(8) {
@@ -104,11 +104,11 @@ func TestEveryFaultKindOccursAndTakesEffect(t *testing.T) {
 		mustRun(t, w)
 		for _, c := range w.FaultCounts() {
 			require.LessOrEqual(t, c.Biting, c.Injected)
-			biting[c.Kind] += c.Biting
+			effective[c.Kind] += c.Biting
 		}
 	}
-	for kind, n := range biting {
-		require.NotZero(t, n, "%v never bit", FaultKind(kind))
+	for kind, n := range effective {
+		require.NotZero(t, n, "%v never had an effect", FaultKind(kind))
 	}
 }
 
