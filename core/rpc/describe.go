@@ -16,9 +16,10 @@ type reporter interface {
 	DeclareTask(name string)
 }
 
-// Describe returns a short description of a Node's message ("request job.submit #3f2a, NORMAL, 61 bytes") for
-// traces and logs. #3f2a is the shortened number of the call; its reply has the same one. For bytes that no Node
-// sends, it returns only their class and number. A simulated World describes calls without being told to.
+// Describe returns a short description of a Node's message ("request job.submit #3f2a, 61 bytes") for
+// traces and logs. #3f2a is the shortened number of the call; its reply has the same one. The class is named unless it
+// is core.Normal. A definite error is a "refusal", any other an "error". For bytes that no Node sends, Describe returns
+// only their class and number. A simulated World describes calls without being told to.
 func Describe(m core.Message) string { return new(describer).describe(m) }
 
 // describer describes messages in the order in which they are sent, and so can name the method of a response.
@@ -34,6 +35,9 @@ func (d *describer) describe(m core.Message) string {
 	var f frame
 	if err := wire.Unmarshal(m.Body, &f); err != nil || f.malformed() {
 		return size
+	}
+	if m.Class == core.Normal {
+		size = fmt.Sprintf("%d bytes", len(m.Body))
 	}
 	if f.kind == request {
 		if d.methods == nil || len(d.methods) == maxDescribed {
@@ -53,7 +57,11 @@ func (d *describer) describe(m core.Message) string {
 	case reply:
 		return "reply " + call + ", " + size
 	case refusal:
-		return fmt.Sprintf("refusal %s %q, %s", call, cmp.Or(f.detail, f.code.Error()), size)
+		kind := "error"
+		if f.code.Definite() {
+			kind = "refusal"
+		}
+		return fmt.Sprintf("%s %s %q, %s", kind, call, cmp.Or(f.detail, f.code.Error()), size)
 	default:
 		return "cancellation " + call + ", " + size
 	}

@@ -2,6 +2,7 @@ package rpc_test
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -31,6 +32,9 @@ func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
 				if in.Text == "" {
 					return nil, rpc.Errorf(rpc.Invalid, "no name")
 				}
+				if in.Text == "Bob" {
+					return nil, errors.New("disk full")
+				}
 				return &Greeting{in.Text}, nil
 			})
 		})
@@ -38,7 +42,7 @@ func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
 	world.Workload(world.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
 		runToEnd(env)
 		a := serve(env, rpc.Config{}, nil)
-		for _, name := range []string{"Ada", ""} {
+		for _, name := range []string{"Ada", "", "Bob"} {
 			_, _ = rpc.Call[Greeting](env.Context(), a, "b:1", core.Normal, "greet", &Name{name})
 		}
 	})
@@ -49,12 +53,13 @@ func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
 			sent = append(sent, e.Text)
 		}
 	}
-	require.Len(t, sent, 4)
+	require.Len(t, sent, 6)
 	call := sent[0][strings.IndexByte(sent[0], '#'):][:5]
-	assert.Regexp(t, `^a → b request greet #[0-9a-f]{4}, NORMAL, \d+ bytes$`, sent[0])
-	assert.Regexp(t, `^b → a reply greet `+call+`, NORMAL, \d+ bytes$`, sent[1])
+	assert.Regexp(t, `^a → b request greet #[0-9a-f]{4}, \d+ bytes$`, sent[0])
+	assert.Regexp(t, `^b → a reply greet `+call+`, \d+ bytes$`, sent[1])
 	assert.NotContains(t, sent[2], call, "another call has another number")
-	assert.Regexp(t, `^b → a refusal greet #[0-9a-f]{4} "no name", NORMAL, \d+ bytes$`, sent[3])
+	assert.Regexp(t, `^b → a refusal greet #[0-9a-f]{4} "no name", \d+ bytes$`, sent[3])
+	assert.Regexp(t, `^b → a error greet #[0-9a-f]{4} "disk full", \d+ bytes$`, sent[5], "it may have had an effect")
 }
 
 func TestBytesOfAnotherProtocolAreOnlyCounted(t *testing.T) {
