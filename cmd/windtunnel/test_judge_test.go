@@ -98,8 +98,8 @@ func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 	code, out = testCommandLine(t, "replay", files[0], "--explain")
 	t.Log(out)
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Regexp(t, `when it was decided .*\n  \+2\.\d+s  before \d+ of 20, after 20  `+
-		`step \d+, a/race.func1\S*: is delayed`, out)
+	require.Regexp(t, `when the failure became likely.*\n  \+2\.\d+s  step \d+, a/race.func1\S*: is delayed.*\n`+
+		` +\d+ of 20 reruns fail from before it, 20 from after it`, out)
 }
 
 func TestChecksOfAClusterAreInTheTriageReport(t *testing.T) {

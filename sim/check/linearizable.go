@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/internal/excerpt"
 	"github.com/windtunnel/windtunnel/sim/linear"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -29,18 +30,45 @@ const (
 // observed to take effect, in time proportional to the length of the history. Only if that fails does it call
 // porcupine, which searches for an order. timeout limits porcupine, in real time; zero means no limit. With a
 // negative timeout [linear.Decide] searches instead, which has a budget of steps and copes with many operations
-// without a response. Call it outside a World, after its run.
+// without a response. Call it outside a World, after its run. If the model panics, Linearizable panics on the
+// caller's goroutine, and names the model's line.
 func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judgement {
-	operations, contradicted := h.checked()
-	switch {
-	case contradicted != nil:
-		return Illegal
-	case witnessed(model, operations):
-		return Ok
-	case timeout < 0:
-		return linear.Decide(model, operations)
+	judgement, panicked := h.judge(model, timeout)
+	if panicked != nil {
+		panic(panicked.Message)
 	}
-	switch porcupine.CheckOperationsTimeout(model, operations, timeout) {
+	return judgement
+}
+
+// judge returns the judgement of a history, or Unknown and the failure for a panic of the model.
+func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement, *explore.Failure) {
+	operations, contradicted := h.checked()
+	if contradicted != nil {
+		return Illegal, nil
+	}
+	var guard modelGuard
+	model = guard.wrap(model)
+	var judgement Judgement
+	var panicked *explore.Failure
+	// Only porcupine needs the guard's lock. In the test of a cluster, a lock would be a scheduling point.
+	switch {
+	case witnessed(model, operations) || guard.failure != nil:
+		judgement, panicked = Ok, guard.failure
+	case timeout < 0:
+		judgement = linear.Decide(model, operations)
+		panicked = guard.failure
+	default:
+		judgement = judgementOf(porcupine.CheckOperationsTimeout(model, operations, timeout))
+		panicked = guard.caught()
+	}
+	if panicked != nil && judgement != Illegal {
+		return Unknown, panicked
+	}
+	return judgement, nil
+}
+
+func judgementOf(result porcupine.CheckResult) Judgement {
+	switch result {
 	case porcupine.Ok:
 		return Ok
 	case porcupine.Illegal:
@@ -51,9 +79,14 @@ func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judg
 
 // Linearizable checks a history under a name that says what it is about ("the job registry"). An illegal
 // history fails the run with that name, like an invariant; one that was not decided in time is reported as
-// unknown. A run that keeps its trace also keeps the history. Call it in the body, after the World has run.
+// unknown. A model that panics fails the run at the model's line. A run that keeps its trace also keeps the history.
+// Call it in the body, after the World has run.
 func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeout time.Duration) Judgement {
-	judgement := Linearizable(model, h, timeout)
+	judgement, panicked := h.judge(model, timeout)
+	if panicked != nil {
+		r.fail(panicked)
+		return judgement
+	}
 	if r.keep != 0 {
 		r.keepJudged(h.judged(name, model, judgement))
 	}
@@ -72,7 +105,11 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 // history is linearizable, and some operation has a response. The error lists the operations that contradict each
 // other, with the positions of their calls and returns in the history.
 func (h *History) Check(model porcupine.Model, timeout time.Duration) error {
-	judged := h.judged("", model, Linearizable(model, h, timeout))
+	judgement, panicked := h.judge(model, timeout)
+	if panicked != nil {
+		return errors.New(panicked.Message)
+	}
+	judged := h.judged("", model, judgement)
 	hasResponse := func(op trace.Operation) bool { return op.Ending == trace.Returned }
 	switch {
 	case judged.Judgement == Illegal:
@@ -94,20 +131,31 @@ func describeContradiction(judged explore.Judged) string {
 		}
 		b.WriteString("\n" + part.Broken.Describe(judged))
 		for _, i := range part.Broken.With {
-			op, end := judged.Operations[i], "the end"
-			if op.Ending == trace.Returned {
-				end = fmt.Sprint(op.Ended.Position)
-			}
-			fmt.Fprintf(&b, "\n  %d to %s  client %d  %s: %s",
-				op.Called.Position, end, op.Client, linear.InputText(op), linear.Answered(op))
+			b.WriteString(describeOperation(judged.Operations[i]))
+		}
+		concurrent, omitted := excerpt.Concurrent(judged.Operations, part)
+		for _, i := range slices.Sorted(slices.Values(concurrent)) {
+			b.WriteString(describeOperation(judged.Operations[i]) + " (concurrent)")
+		}
+		if omitted > 0 {
+			fmt.Fprintf(&b, "\n  and %d more concurrent operations", omitted)
 		}
 		break
 	}
 	return b.String()
 }
 
+func describeOperation(op trace.Operation) string {
+	end := "the end"
+	if op.Ending == trace.Returned {
+		end = fmt.Sprint(op.Ended.Position)
+	}
+	return fmt.Sprintf("\n  %d to %s  client %d  %s: %s",
+		op.Called.Position, end, op.Client, linear.InputText(op), linear.Answered(op))
+}
+
 func (h *History) judged(name string, model porcupine.Model, judgement Judgement) explore.Judged {
-	judged := explore.Judged{Name: name, Judgement: judgement, Model: model, Operations: h.Operations()}
+	judged := explore.Judged{Name: name, Judgement: judgement, Model: forReports(model), Operations: h.Operations()}
 	judged.Checked, _ = h.checked()
 	return judged
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -27,6 +28,17 @@ func TestWorldThatIsNotTheRunsIsRefused(t *testing.T) {
 	require.NotNil(t, o.Failure)
 	assert.Regexp(t, `^sim/check/mistakes_test.go:\d+$`, o.Failure.Key)
 	assert.Contains(t, o.Failure.Message, "make it with the check's Run: r.World(sim.Config{})")
+}
+
+func TestUnexportedFieldOfAMessageFailsAtTheUsersLine(t *testing.T) {
+	type request struct{ id string }
+	const take rpc.Method[request, int] = "take"
+	o := run(func(r *check.Run) {
+		inTask(r, func(env core.Env) { _, _ = take.Call(env.Context(), nil, "n2:1", request{id: "a"}) })
+	})
+	require.NotNil(t, o.Failure)
+	assert.Regexp(t, `^sim/check/mistakes_test.go:\d+$`, o.Failure.Key)
+	assert.Contains(t, o.Failure.Message, "request.id is not exported")
 }
 
 func TestAssertionOnTheTestSaysWhatToWrite(t *testing.T) {

@@ -15,12 +15,14 @@ type site struct {
 	function string
 }
 
-// frameworkPackages lists packages that are never the place of a user's assertion: those that assert, and those that
-// run the assertion.
+// frameworkPackages lists code that is never the place of a user's failure: code that asserts, runs the assertion,
+// or panics for the type of a user's message.
 var frameworkPackages = [...]string{
 	"runtime.", "runtime/", "testing.", "reflect.", "iter.",
 	"github.com/stretchr/testify/",
 	"github.com/windtunnel/windtunnel/core.",
+	"github.com/windtunnel/windtunnel/core/rpc.Method[",
+	"github.com/windtunnel/windtunnel/core/wire.Plain[",
 	"github.com/windtunnel/windtunnel/sim.",
 	"github.com/windtunnel/windtunnel/sim/check.",
 }

@@ -60,7 +60,7 @@ func TestWhatIsGoneIsLookedForNearbyWithinTheBound(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, explore.Gone, answer.Verdict)
 	assert.Equal(t, 18, runs)
-	assert.Equal(t, "replayed: gone, and so it is with 17 schedules next to it", answer.Explain(file))
+	assert.Equal(t, "replayed: gone, and 17 similar schedules pass, too", answer.Explain(file))
 
 	runs = 0
 	answer, err = explore.ReplayNearby(context.Background(), file, never, 1000)

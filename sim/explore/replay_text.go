@@ -17,7 +17,7 @@ func (a Answer) Explain(f File) string {
 	case a.Verdict == Nearby:
 		fmt.Fprintf(&b, " (%s)", a.Nearby)
 	case a.Tried > 0:
-		fmt.Fprintf(&b, ", and so it is with %d schedules next to it", a.Tried)
+		fmt.Fprintf(&b, ", and %d similar schedules pass, too", a.Tried)
 	}
 	for _, change := range a.Platform {
 		b.WriteString("\n  " + change)

@@ -278,3 +278,14 @@ func TestLongHistoryIsExplainedWithinItsTrials(t *testing.T) {
 	once := linear.Explain(j).Parts[0]
 	assert.Equal(t, once, part, "one history, one account")
 }
+
+func TestAnInputThatDoesNotFormatItselfHasItsType(t *testing.T) {
+	type take struct{ ID string }
+	type batch[T any] struct{ Items []T }
+	for want, input := range map[string]any{
+		"take{a}": take{"a"}, "take{b}": &take{"b"}, "batch{[1 2]}": batch[int]{[]int{1, 2}},
+		"read": model.Read{}, "7": 7, "<nil>": (*take)(nil),
+	} {
+		assert.Equal(t, want, linear.InputText(trace.Operation{Input: input}))
+	}
+}

@@ -2,6 +2,7 @@ package linear
 
 import (
 	"fmt"
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -9,8 +10,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// InputText returns the input of an operation as text.
-func InputText(op trace.Operation) string { return strings.TrimSpace(fmt.Sprint(op.Input)) }
+// InputText returns the input of an operation as text. A struct that does not format itself gets the name of its
+// type, which often is all that distinguishes two kinds of operations: "take{7}".
+func InputText(op trace.Operation) string {
+	switch op.Input.(type) {
+	case fmt.Stringer, fmt.Formatter, error:
+	default:
+		if v := reflect.Indirect(reflect.ValueOf(op.Input)); v.Kind() == reflect.Struct {
+			name, _, _ := strings.Cut(v.Type().Name(), "[")
+			return name + fmt.Sprint(v)
+		}
+	}
+	return strings.TrimSpace(fmt.Sprint(op.Input))
+}
 
 // Answered returns the result of an operation as text: "no response", "refused", or the response.
 func Answered(op trace.Operation) string {

@@ -122,7 +122,7 @@ func TestReplayPartsLoudlyAfterAnEditThatMatters(t *testing.T) {
 	file, _ := recorded(t)
 	fixed := replayed(t, file, edits{fixes: true})
 	assert.Equal(t, explore.Gone, fixed.Verdict)
-	assert.Regexp(t, `^replayed: gone, and so it is with \d+ schedules next to it$`, fixed.Explain(file))
+	assert.Regexp(t, `^replayed: gone, and \d+ similar schedules pass, too$`, fixed.Explain(file))
 
 	renamed := replayed(t, file, edits{renames: "pusher"})
 	assert.Equal(t, explore.Gone, renamed.Verdict)
@@ -143,7 +143,7 @@ func TestMomentOfAWorldIsTheStepThatDrawsTheStall(t *testing.T) {
 	assert.Equal(t, 20, moments[0].After)
 
 	described := story.Explain(context.Background(), bodyOf(edits{}), file, answer).Text()
-	assert.Regexp(t, `\+0.094s  before \d of 20, after 20  step \d+, g1/push`, described)
+	assert.Regexp(t, `\+0.094s  step \d+, g1/push.*\n +\d of 20 reruns fail from before it, 20 from`, described)
 }
 
 func TestStoryOfAReplayedFileIsTheShrunkOne(t *testing.T) {

@@ -3,10 +3,12 @@ package story
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/internal/excerpt"
 	"github.com/windtunnel/windtunnel/sim/linear"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -26,8 +28,8 @@ func (s Story) Contradictions() string {
 
 // contradictions shows the responses that no order explains, if they are the failure, each with the operations
 // that cannot all be true with it. It returns the time of the first of these responses, or the maximum time if
-// there is none.
-func (s Story) contradictions(b *strings.Builder) (first time.Duration) {
+// there is none, and the operations that it has shown for that response.
+func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citation) {
 	first = math.MaxInt64
 	left, undecided := maxContradictions, ""
 	for _, judged := range s.Outcome.Judged {
@@ -45,37 +47,55 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration) {
 			left--
 			if left < 0 {
 				b.WriteString("and more, on the page\n")
-				return first
+				return first, c
 			}
-			if op := judged.Operations[part.Broken.Operation]; op.Ending == trace.Returned && op.Ended.World == 0 {
-				first = min(first, op.Ended.At)
+			cited, op := contradiction(b, judged, part), judged.Operations[part.Broken.Operation]
+			if op.Ending == trace.Returned && op.Ended.World == 0 && op.Ended.At < first {
+				first, c = op.Ended.At, cited
+			} else if c.cited == nil {
+				c = cited
 			}
-			contradiction(b, judged, part.Broken)
 		}
 	}
 	if left == maxContradictions {
 		b.WriteString(undecided)
 	}
-	return first
+	return first, c
 }
 
-func contradiction(b *strings.Builder, judged explore.Judged, broken *linear.Contradiction) {
-	fmt.Fprintf(b, "%s\n", oneLine(broken.Describe(judged)))
+// contradiction shows the operations that contradict a response, and those that are concurrent with it.
+func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) citation {
+	fmt.Fprintf(b, "%s\n", oneLine(part.Broken.Describe(judged)))
 	table := newTable()
-	with := broken.With
-	if more := len(with) - maxOperations; more > 0 { // the latest ones are the most informative
-		table.row("...", "", "", fmt.Sprintf("and %d before these", more))
-		with = with[more:]
-	}
-	for _, i := range with {
+	row := func(i int, remark string) {
 		op := judged.Operations[i]
 		text := linear.InputText(op) + ": " + linear.Answered(op)
 		if op.Effect != (trace.Stamp{}) && op.Ending == trace.Open {
 			text += ", took effect at " + when(op.Effect.At)
 		}
-		table.row(when(op.Called.At), "to "+answeredAt(op), fmt.Sprintf("client %d", op.Client), text)
+		table.row(when(op.Called.At), "to "+answeredAt(op), fmt.Sprintf("client %d", op.Client), text+remark)
+	}
+	with := part.Broken.With
+	if more := len(with) - maxOperations; more > 0 { // the latest ones are the most informative
+		table.row("...", "", "", fmt.Sprintf("and %d before these", more))
+		with = with[more:]
+	}
+	cited := []int{part.Broken.Operation}
+	for _, i := range with {
+		row(i, "")
+		if i != part.Broken.Operation {
+			cited = slices.Insert(cited, 1, i)
+		}
+	}
+	concurrent, omitted := excerpt.Concurrent(judged.Operations, part)
+	for _, i := range slices.Sorted(slices.Values(concurrent)) {
+		row(i, " (concurrent)")
+	}
+	if omitted > 0 {
+		table.row("...", "", "", fmt.Sprintf("and %d more concurrent operations", omitted))
 	}
 	table.write(b)
+	return citation{judged.Operations, append(cited, concurrent...)}
 }
 
 // answeredAt returns the time at which an operation was answered.

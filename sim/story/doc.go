@@ -29,6 +29,8 @@
 //	  +0.002s  to the end  client 0  write 1: no response, took effect at +0.003s
 //	  +0.103s  to +0.103s  client 1  read: 5
 //
+// Concurrent operations follow. The events are then the messages, waits and facts that these operations have caused.
+//
 // A story uses only traces, lanes, choices and outcomes, and does not depend on what the nodes do. The same
 // failure always produces the same text. Only the story of a reduced failure says which choices matter
 // ([Reduce]).

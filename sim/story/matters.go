@@ -176,14 +176,16 @@ func (s Story) moments(b *strings.Builder) {
 	if len(s.Moments) == 0 {
 		return
 	}
-	b.WriteString("when it was decided (how many of the runs fail that continue with other schedules):\n")
+	b.WriteString("when the failure became likely, in reruns that continue from a step with other schedules:\n")
 	table := newTable()
 	for _, m := range s.Moments {
 		at := when(m.At)
 		if m.Steps > 0 {
 			at = when(m.Since) + " to " + at
 		}
-		table.row(at, fmt.Sprintf("before %d of %d, after %d", m.Before, m.Of, m.After), s.inMoment(m))
+		rise := fmt.Sprintf("%d of %d reruns fail from before it, %d from after it", m.Before, m.Of, m.After)
+		table.row(at, s.inMoment(m))
+		table.row("", rise)
 	}
 	table.write(b)
 }
@@ -194,7 +196,7 @@ const maxInMoment = 3
 // inMoment describes a moment by the remaining choices that were made in it, or else by what happened.
 func (s Story) inMoment(m explore.Moment) string {
 	if m.Step == 1 {
-		return "settings that were chosen before the first step"
+		return "the start of the run, with its settings and first delays"
 	}
 	first, text := m.Step, fmt.Sprintf("step %d", m.Step)
 	if m.Steps > 0 {

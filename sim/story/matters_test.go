@@ -54,7 +54,7 @@ func TestAMomentOfSeveralStepsHasTheChoicesThatWereMadeInThem(t *testing.T) {
 		}
 	}
 	s.Moments[0].Steps, s.Moments[0].Since = 81, at(13000)
-	assert.Contains(t, s.Text(), "  +13.000s to +14.050s  before 3 of 20, after 20  "+
+	assert.Contains(t, s.Text(), "  +13.000s to +14.050s  "+
 		"steps 1100 to 1180, g1/push: is late by 100ms, at +14.100s\n")
 }
 
@@ -68,7 +68,8 @@ func TestStoryLeadsWithTheChoicesThatMatter(t *testing.T) {
 		"  +14.100s  m-east → g1  is delayed 20ms (without it: \"whole snapshots\")\n",
 		"passes without this choice: +14.100s g1/push is late by 100ms; the first difference is\n",
 		"  passing run  the run has ended\n",
-		"  +14.050s  before 3 of 20, after 20  step 1180, g1/push: read level NONE\n",
+		"  +14.050s  step 1180, g1/push: read level NONE\n" +
+			"            3 of 20 reruns fail from before it, 20 from after it\n",
 		"shrunk from 212 choices in 57 runs\n", "events of g1, m-east:\n", "m-east → g1 LOW: loss",
 	} {
 		assert.Contains(t, text, described)

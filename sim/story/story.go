@@ -82,7 +82,7 @@ func OfShrunk(base uint64, found explore.Found, shrunk explore.Shrunk, replay st
 func (s Story) Text() string {
 	var b strings.Builder
 	s.headline(&b)
-	end := s.contradictions(&b)
+	end, cited := s.contradictions(&b)
 	if s.Shrunk > 0 {
 		s.matters(&b)
 		s.closest(&b)
@@ -98,7 +98,9 @@ func (s Story) Text() string {
 		s.Outcome.Trace = slices.DeleteFunc(slices.Clone(s.Outcome.Trace), isShown)
 	} else {
 		s.faults(&b)
-		s.events(&b, end)
+		if !s.operationEvents(&b, cited) {
+			s.events(&b, end)
+		}
 	}
 	logs(&b, s.Outcome.Trace)
 	stack(&b, s.Outcome.Failure.Stack)

@@ -35,6 +35,14 @@ func WithSize(content string, bytes int) string {
 	return content + beforeDetails + strconv.Itoa(bytes) + " bytes"
 }
 
+// WithoutSize returns the text of a message without the size that WithSize has added.
+func WithoutSize(text string) string {
+	if i := strings.LastIndex(text, beforeDetails); i >= 0 && strings.HasSuffix(text, " bytes") {
+		return text[:i]
+	}
+	return text
+}
+
 // WithoutDetails returns the text of a message without details such as its size.
 func WithoutDetails(text string) string {
 	text, _, _ = strings.Cut(text, beforeDetails)

@@ -20,6 +20,8 @@ func TestLinksAndMessagesRoundTrip(t *testing.T) {
 	text := Message("a", "b", WithSize("high", 7))
 	require.Equal(t, "a → b high, 7 bytes", text)
 	require.Equal(t, Message("a", "b", "high"), WithoutDetails(text))
+	require.Equal(t, `error "a, b"`, WithoutSize(WithSize(`error "a, b"`, 3)))
+	require.Equal(t, "put a, b", WithoutSize("put a, b"))
 	from, to, ok = ParseMessage(text)
 	require.True(t, ok)
 	require.Equal(t, []string{"a", "b"}, []string{from, to})

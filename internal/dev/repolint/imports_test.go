@@ -73,7 +73,7 @@ func importRules() []importRule {
 			why: "transport and sim decide alike which connection counts, by the same pure code",
 		}, {
 			of: worldless, only: worldless,
-			tests: []string{"sim", "core", "sim/check", "sim/check/model"},
+			tests: []string{"sim", "core", "core/rpc", "sim/check", "sim/check/model"},
 			why:   "they serve other worlds too: they know choices, traces and causes, not nodes",
 		}, {
 			of: roles[:1], never: slices.Concat(roles[1:]), why: talkOverTheWire,
@@ -148,7 +148,7 @@ func toolRules() []importRule {
 // worldless are the packages of the simulator that know no World.
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
-	"sim/internal/frames",
+	"sim/internal/frames", "sim/internal/excerpt",
 	"internal/base/eventtext", "internal/base/outfile", "internal/findings/settings",
 }
 

@@ -1,0 +1,84 @@
+package check_test
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/linear"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// carelessCounters returns a model of one counter for each client that does not expect NoAnswer, and the line that
+// panics for it.
+func carelessCounters() (m porcupine.Model, place string) {
+	_, _, line, _ := runtime.Caller(0)
+	m.Step = func(state, _, output any) (bool, any) { return output.(int) == state.(int)+1, state.(int) + 1 }
+	m.Init = func() any { return 0 }
+	m.Partition = func(all []porcupine.Operation) [][]porcupine.Operation {
+		parts := make([][]porcupine.Operation, 2)
+		for _, op := range all {
+			parts[op.ClientId] = append(parts[op.ClientId], op)
+		}
+		return parts
+	}
+	return m, fmt.Sprint("sim/check/model_panic_test.go:", line+1)
+}
+
+// lostIncrement returns a history whose open operation only a search passes to the model.
+func lostIncrement() *check.History {
+	h := check.NewHistory(nil)
+	h.Call(0, "add")
+	h.Call(0, "add").Return(2)
+	return h
+}
+
+func TestAModelThatPanicsFailsTheRunAtItsLine(t *testing.T) {
+	m, place := carelessCounters()
+	for _, timeout := range []time.Duration{time.Minute, -1} {
+		o := run(func(r *check.Run) { r.Linearizable("counters", m, lostIncrement(), timeout) })
+		require.NotNil(t, o.Failure)
+		assert.Equal(t, place, o.Failure.Key)
+		assert.Contains(t, o.Failure.Message, "the output was check.NoAnswer{}")
+		assert.Empty(t, o.Unknown)
+	}
+	assert.ErrorContains(t, lostIncrement().Check(m, time.Minute), "the model panicked at "+place)
+	assert.Panics(t, func() { check.Linearizable(m, lostIncrement(), time.Minute) })
+
+	h := check.NewHistory(nil)
+	h.Call(0, "add").Return("one")
+	err := h.Check(m, time.Minute)
+	require.ErrorContains(t, err, "the model panicked at "+place)
+	assert.NotContains(t, err.Error(), "NoAnswer")
+}
+
+// Porcupine stops at the first illegal partition, so it does not always reach the panic in another one.
+func TestAnIllegalPartitionIsReportedWhetherOrNotAnotherPanics(t *testing.T) {
+	m, _ := carelessCounters()
+	h := lostIncrement()
+	h.Call(1, "add").Return(5)
+	for range 50 {
+		o := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
+			r.Linearizable("counters", m, h, time.Minute)
+		})
+		require.NotNil(t, o.Failure)
+		require.Equal(t, "counters", o.Failure.Key)
+		require.NotNil(t, linear.Explain(o.Judged[0]).Parts[1].Broken, "the report does not panic either")
+	}
+}
+
+func TestCheckListsConcurrentOperations(t *testing.T) {
+	m, _ := carelessCounters()
+	m.Partition = nil
+	h := check.NewHistory(nil)
+	stalled := h.Call(1, "add")
+	h.Call(0, "add").Return(3)
+	stalled.Return(4)
+	assert.ErrorContains(t, h.Check(m, time.Minute), "\n  1 to 4  client 1  add: 4 (concurrent)")
+}
