@@ -118,13 +118,13 @@ func searchWith(
 		own := c
 		own.For = max((c.For-total.Took)/time.Duration(len(targets)-i), c.For/time.Duration(len(targets)))
 		own.Suite, own.Resume, own.StopAt = search.GoTests{Packages: t.packages(packages)}, false, t.isWanted
-		h := hunt{Target: t}
-		h.run(ctx, own, do)
-		outcome, text := h.conclude()
+		ts := targetSearch{Target: t}
+		ts.run(ctx, own, do)
+		outcome, text := ts.conclude()
 		if outcome.Outcome == search.NotSearched {
-			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(h.err, ctx.Err())))
+			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(ts.err, ctx.Err())))
 		}
-		add(&total, h.result)
+		add(&total, ts.result)
 		total.Flaky, conclusions = append(total.Flaky, outcome), append(conclusions, t.Test+": "+text)
 	}
 	fmt.Fprintf(c.Out, "%s\n%s\n", explain.Report(total.Findings), strings.Join(conclusions, "\n"))
@@ -144,8 +144,8 @@ func (t Target) isWanted(f explain.Finding) bool {
 	return t.matches(f) || len(t.clues) == 0 && f.Accepted == ""
 }
 
-// A hunt is the search of one target.
-type hunt struct {
+// A targetSearch is the search of one target.
+type targetSearch struct {
 	Target
 	result   search.Result
 	tried    []string // the stages that have run
@@ -167,81 +167,81 @@ type ignoredFailure struct {
 const firstPassRuns = 1000
 
 // run makes all stages, and then gives the time that is left to those that have used up their runs.
-func (h *hunt) run(ctx context.Context, c search.Config, do searcher) {
+func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 	first, rest := c, c
 	first.Seeds = min(c.Seeds, firstPassRuns)
-	stages := h.pass(ctx, first, stagesOf(h.Target, c), do)
-	rest.Seeds, rest.For, rest.Base = c.Seeds-first.Seeds, c.For-h.result.Took, c.Base+1
+	stages := ts.pass(ctx, first, stagesOf(ts.Target, c), do)
+	rest.Seeds, rest.For, rest.Base = c.Seeds-first.Seeds, c.For-ts.result.Took, c.Base+1
 	if rest.Seeds > 0 && rest.For > c.For/10 {
-		h.pass(ctx, rest, stages, do)
+		ts.pass(ctx, rest, stages, do)
 	}
-	if h.ignored != nil && ctx.Err() == nil && !slices.ContainsFunc(h.result.Findings, h.isWanted) {
-		h.reportIgnored(do)
+	if ts.ignored != nil && ctx.Err() == nil && !slices.ContainsFunc(ts.result.Findings, ts.isWanted) {
+		ts.reportIgnored(do)
 	}
 }
 
 // ignoring returns a search in which a failure at a line of the log passes if it has another message. Such a failure
 // has the key of the wanted one, so it would take the place of that in the search and during shrinking.
-func (h *hunt) ignoring(c search.Config) search.Config {
+func (ts *targetSearch) ignoring(c search.Config) search.Config {
 	original := c
 	c.Ignore = func(f explain.Finding) bool {
-		if !h.hasOtherMessage(f) {
+		if !ts.hasOtherMessage(f) {
 			return false
 		}
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.ignored = cmp.Or(h.ignored, &ignoredFailure{f.Key, f.Message, original})
+		ts.mu.Lock()
+		defer ts.mu.Unlock()
+		ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{f.Key, f.Message, original})
 		return true
 	}
 	return c
 }
 
 // reportIgnored repeats the search that has ignored a failure, so that the failure is explained like any other.
-func (h *hunt) reportIgnored(do searcher) {
-	c := h.ignored.config
-	if c.Dismiss != nil && c.Dismiss(explain.Finding{Key: h.ignored.key, Message: h.ignored.message}) {
+func (ts *targetSearch) reportIgnored(do searcher) {
+	c := ts.ignored.config
+	if c.Dismiss != nil && c.Dismiss(explain.Finding{Key: ts.ignored.key, Message: ts.ignored.message}) {
 		return
 	}
-	c.StopAt = h.hasOtherMessage
+	c.StopAt = ts.hasOtherMessage
 	r, err := do(c)
 	if err != nil {
 		r.Problems = append(r.Problems, err)
 	}
-	add(&h.result, r)
+	add(&ts.result, r)
 }
 
 // pass makes stages until the failure is found, and returns those that have had all their runs.
-func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
-	before, impossible := h.result.Took, map[string]bool{} // the patterns whose tests cannot be searched
+func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
+	before, impossible := ts.result.Took, map[string]bool{} // the patterns whose tests cannot be searched
 	for i, s := range stages {
-		if ctx.Err() != nil || slices.ContainsFunc(h.result.Findings, h.isWanted) {
+		if ctx.Err() != nil || slices.ContainsFunc(ts.result.Findings, ts.isWanted) {
 			return nil
 		}
-		if impossible[h.pattern(s.whole)] {
+		if impossible[ts.pattern(s.whole)] {
 			continue
 		}
-		fmt.Fprintf(c.Out, "searching %s with %v\n", h.Test, s)
-		own, left := h.configOf(s, c), c.For-(h.result.Took-before)
+		fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s)
+		own, left := ts.configOf(s, c), c.For-(ts.result.Took-before)
 		seconds := c.For.Seconds() * weightOf(s) / weightOf(stages...)
 		if len(quick) == 0 { // Otherwise the time that is left over is kept for the second pass.
 			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
 		}
 		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
-		r, err := do(h.ignoring(own))
-		add(&h.result, r)
+		r, err := do(ts.ignoring(own))
+		add(&ts.result, r)
 		if err == nil {
-			h.tried = withOnce(h.tried, s.String())
+			ts.tried = withOnce(ts.tried, s.String())
 			if r.Runs() >= c.Seeds {
 				quick = append(quick, s)
 			}
 			continue
 		}
-		h.err, h.untried = cmp.Or(h.err, err), append(h.untried, fmt.Sprintf("%v (%v)", s, err))
+		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s, err))
 		if !s.race { // With --race, only the race detector may be unavailable.
 			impossible[own.Pattern] = true
 		}
 		// Only a subtest that needs the others has a chance in a later stage.
-		if len(h.tried) == 0 && (s.whole || h.Test == topOf(h.Test) || !hasSubtest(r)) {
+		if len(ts.tried) == 0 && (s.whole || ts.Test == topOf(ts.Test) || !hasSubtest(r)) {
 			return nil
 		}
 	}
@@ -249,11 +249,11 @@ func (h *hunt) pass(ctx context.Context, c search.Config, stages []stage, do sea
 }
 
 // configOf returns the search of a stage.
-func (h *hunt) configOf(s stage, c search.Config) search.Config {
+func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	if s.delays == long && !c.LongDelays {
-		c.Dismiss = h.dismiss
+		c.Dismiss = ts.dismiss
 	}
-	c.Pattern, c.WholeSuites, c.Race = h.pattern(s.whole), s.whole, s.race
+	c.Pattern, c.WholeSuites, c.Race = ts.pattern(s.whole), s.whole, s.race
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
 	return c
 }
@@ -267,11 +267,11 @@ func withOnce(list []string, s string) []string {
 
 // dismiss notes a failure that needs longer delays than a busy machine has. Any test with a timeout has such failures,
 // so it counts only if the log shows it, or if Go itself reports a fault.
-func (h *hunt) dismiss(f explain.Finding) bool {
-	if h.matches(f) || h.resembles(f) || run.IsFault(causeOf(f)) {
+func (ts *targetSearch) dismiss(f explain.Finding) bool {
+	if ts.matches(f) || ts.resembles(f) || run.IsFault(causeOf(f)) {
 		return false
 	}
-	h.timeouts = withOnce(h.timeouts, f.Key)
+	ts.timeouts = withOnce(ts.timeouts, f.Key)
 	return true
 }
 
@@ -283,45 +283,45 @@ func hasSubtest(r search.Result) bool {
 }
 
 // conclude returns the outcome of the search, and the sentence for it.
-func (h *hunt) conclude() (o search.Reproduction, text string) {
-	o = search.Reproduction{Package: h.Package, Test: h.Test, Tried: h.tried}
+func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
+	o = search.Reproduction{Package: ts.Package, Test: ts.Test, Tried: ts.tried}
 	where := ""
 	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
-		at := slices.IndexFunc(h.result.Findings, is)
+		at := slices.IndexFunc(ts.result.Findings, is)
 		if at >= 0 {
-			o.Outcome, o.Key = outcome, h.result.Findings[at].Key
-			if top := topOf(h.Test); top != h.Test && h.result.Findings[at].Test == top {
+			o.Outcome, o.Key = outcome, ts.result.Findings[at].Key
+			if top := topOf(ts.Test); top != ts.Test && ts.result.Findings[at].Test == top {
 				where = " (in the whole of " + top + ", so perhaps in another subtest)"
 			}
 		}
 		return at >= 0
 	}
 	switch {
-	case found(search.SameFailure, h.matches):
+	case found(search.SameFailure, ts.matches):
 		return o, "found the failure of the log: " + o.Key
-	case h.logged && found(search.SomeFailure, h.isWanted):
+	case ts.logged && found(search.SomeFailure, ts.isWanted):
 		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
-	case found(search.SomeFailure, h.isWanted):
+	case found(search.SomeFailure, ts.isWanted):
 		return o, "found a failure: " + o.Key + where
-	case found(search.SimilarFailure, h.resembles):
+	case found(search.SimilarFailure, ts.resembles):
 		return o, "found a failure with the message of the log, at another line: " + o.Key
 	case found(search.OtherFailure, func(f explain.Finding) bool { return f.Accepted == "" }):
 		text = "found another failure (" + o.Key + "), but not that of the log"
-	case len(h.tried) == 0:
+	case len(ts.tried) == 0:
 		o.Outcome = search.NotSearched
 		return o, "not searched"
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
-	untried := append(slices.Clip(h.untried), "a longer --for", "other top-level tests beside it",
+	untried := append(slices.Clip(ts.untried), "a longer --for", "other top-level tests beside it",
 		"a garbage collection at any moment", "a delay between two readings of the clock")
-	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(h.result.Runs(), "run"),
-		strings.Join(h.tried, "; "), strings.Join(untried, "; "))
-	if f := h.ignored; f != nil {
+	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(ts.result.Runs(), "run"),
+		strings.Join(ts.tried, "; "), strings.Join(untried, "; "))
+	if f := ts.ignored; f != nil {
 		text += fmt.Sprintf("\n  %s also fails with another message than the log has: %.200s", f.key,
 			strings.Join(strings.Fields(f.message), " "))
 	}
-	o.Timeouts = slices.Sorted(slices.Values(h.timeouts))
+	o.Timeouts = slices.Sorted(slices.Values(ts.timeouts))
 	if len(o.Timeouts) > 0 {
 		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +
 			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"

@@ -108,10 +108,10 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 }
 
 func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
-	var h hunt
-	require.True(t, h.dismiss(explain.Finding{Key: "a_test.go:3", Message: "timeout"}))
-	require.True(t, h.dismiss(explain.Finding{Key: "panic at a.go:3", Message: "panic: timeout"}))
-	require.False(t, h.dismiss(explain.Finding{Key: "panic at a.go:4", Message: "panic: send on closed channel"}))
-	require.False(t, h.dismiss(explain.Finding{Key: "data race at a.go:5"}))
-	require.Equal(t, []string{"a_test.go:3", "panic at a.go:3"}, h.timeouts)
+	var ts targetSearch
+	require.True(t, ts.dismiss(explain.Finding{Key: "a_test.go:3", Message: "timeout"}))
+	require.True(t, ts.dismiss(explain.Finding{Key: "panic at a.go:3", Message: "panic: timeout"}))
+	require.False(t, ts.dismiss(explain.Finding{Key: "panic at a.go:4", Message: "panic: send on closed channel"}))
+	require.False(t, ts.dismiss(explain.Finding{Key: "data race at a.go:5"}))
+	require.Equal(t, []string{"a_test.go:3", "panic at a.go:3"}, ts.timeouts)
 }

@@ -34,11 +34,11 @@ type divided struct {
 // A part is a subtest that runs without the others.
 type part struct {
 	*subtests.Subtest
-	suite   *divided
-	test    run.Test
-	inSuite bool // see Searchable
-	failed  bool
-	doubted []string // the keys of failures that it has had only alone
+	suite       *divided
+	test        run.Test
+	inSuite     bool // see Searchable
+	failed      bool
+	unconfirmed []string // the keys of failures that it has had only alone
 }
 
 // suiteFailure is a failure of a suite, which several parts may have.
@@ -133,7 +133,7 @@ func (s *splitter) owner(scenario string) string {
 // needsSuite judges the baseline of a test, and reports whether it is a part that passes only with the others.
 func (s *splitter) needsSuite(c *candidate) bool {
 	b, p := c.baseline, s.parts[c.test.ScenarioName()]
-	doubted := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == onlyAlone
+	unconfirmed := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == onlyAlone
 	if p == nil {
 		return false
 	}
@@ -146,7 +146,7 @@ func (s *splitter) needsSuite(c *candidate) bool {
 		stopped = stopped && b.Obstacle != run.Skips
 		p.Broken = stopped && !p.suite.healthy()
 	}
-	p.inSuite = doubted || stopped && !p.Broken
+	p.inSuite = unconfirmed || stopped && !p.Broken
 	return p.inSuite
 }
 
@@ -171,10 +171,10 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	case s.known.Find(s.owner(scenario), cause) != nil:
 		p.failed = true
 		return isNew // The reducer counts it for its file.
-	case slices.Contains(p.doubted, cause.Key):
+	case slices.Contains(p.unconfirmed, cause.Key):
 		return onlyAlone
 	case f.reporter == "" && !s.confirm(p, test, found, f):
-		p.doubted = append(p.doubted, cause.Key)
+		p.unconfirmed = append(p.unconfirmed, cause.Key)
 		return onlyAlone
 	}
 	p.failed, f.reporter = true, cmp.Or(f.reporter, scenario)
@@ -241,8 +241,8 @@ func (p *part) account(suite, own Searchable) Searchable {
 		if suite.Reason != "" {
 			own.Reason = "it needs other subtests, and its suite was not searched"
 		}
-	case len(p.doubted) > 0:
-		own.Reason = "it has failed alone, which was not confirmed beside the other subtests: " + p.doubted[0]
+	case len(p.unconfirmed) > 0:
+		own.Reason = "it has failed alone, which was not confirmed beside the other subtests: " + p.unconfirmed[0]
 	case own.Skipped && p.Skipped:
 		for _, skip := range slices.Concat(suite.SkippedSubtests, own.SkippedSubtests) {
 			if skip.Test == suite.Test+"/"+p.Name {
