@@ -168,5 +168,6 @@ func TestCheckSaysWhatIsWrongWithAHistory(t *testing.T) {
 	require.NoError(t, h.Check(register, 0))
 	h.Call(1, read{}).Return(0)
 	require.ErrorContains(t, h.Check(register, 0), "3 operations explains their responses\nread{} by client 1")
-	require.ErrorContains(t, h.Check(register, 0), "\n  3 to 4  client 0  write{1}: done\n  5 to 6  client 1  read{}: 0")
+	require.ErrorContains(t, h.Check(register, 0),
+		"\n  3 to 4  client 0  write{1}: done\n  5 to 6  client 1  read{}: 0")
 }
