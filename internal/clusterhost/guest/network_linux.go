@@ -49,6 +49,9 @@ func (m *Machine) Receive(e Event) bool {
 // Refusals returns what the guest has wanted from outside the cluster, such as "tcp 192.0.2.1:80".
 func (m *Machine) Refusals() []string { return m.network.refused }
 
+// Sought returns the first ports of its own addresses to which the guest has connected in vain.
+func (m *Machine) Sought() []int { return m.network.sought }
+
 // startNetwork is called when the world exists, and the guest does not run yet.
 func (m *Machine) startNetwork() error {
 	s, inherited, err := newStack(m)

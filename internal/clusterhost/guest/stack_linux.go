@@ -34,6 +34,7 @@ type stack struct {
 	dials    uint64
 	ports    uint32 // how many ephemeral ones were tried
 	refused  []string
+	sought   []int // see Machine.Sought
 	// hidden has the ports at which another node was refused, because the guest listens on loopback only.
 	hidden map[uint32]bool
 }
@@ -65,10 +66,12 @@ func (s *stack) warnings() (all []string) {
 	return all
 }
 
+// maxRefused bounds stack.refused and stack.sought.
+const maxRefused = 16
+
 // refuse notes something that the guest has wanted from outside the cluster.
 func (s *stack) refuse(what string) {
-	const maxRefusals = 16
-	if len(s.refused) < maxRefusals && !slices.Contains(s.refused, what) {
+	if len(s.refused) < maxRefused && !slices.Contains(s.refused, what) {
 		s.refused = append(s.refused, what)
 	}
 }

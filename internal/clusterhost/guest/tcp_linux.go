@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -173,6 +174,8 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	reply := Event{Kind: shm.FrameRefused, Conn: s.addConn(localIDs+2*s.dials, k, sameGuest).id}
 	if s.enqueue(reply.Conn^1, k.own, to, sameGuest) {
 		reply.Kind = shm.FrameAccepted
+	} else if len(s.sought) < maxRefused && !slices.Contains(s.sought, int(to.Port)) {
+		s.sought = append(s.sought, int(to.Port))
 	}
 	s.local = append(s.local, reply)
 	return 0

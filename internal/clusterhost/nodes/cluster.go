@@ -188,6 +188,9 @@ func (c *cluster) await(n *node) {
 			}
 		}
 	}
+	if !n.isTest() && c.run.hasLocal(n) {
+		c.outcome.sought = append(c.outcome.sought, p.result.Sought...)
+	}
 	c.outcome.results = append(c.outcome.results, p.result)
 }
 

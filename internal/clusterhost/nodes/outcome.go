@@ -24,6 +24,7 @@ type outcome struct {
 	results  []overlay.Result // of all processes, in the order of their ends
 	asserted []overlay.Assertion
 	faults   []*overlay.Fault
+	sought   []int // see overlay.Result; only the programs of a Service count
 }
 
 // fail ends the run with an error of the host or of its settings, which is no failure of the test.
@@ -62,7 +63,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		Passed: test.Passed && !o.timedOut && !o.failed, TimedOut: o.timedOut,
 		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(o.results), Assertions: o.asserted,
-		Sought: test.Sought, DockerCommand: test.DockerCommand, Records: test.Records,
+		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
 	}
 	all.Records.Node = o.ended
 	for _, fault := range o.faults {
