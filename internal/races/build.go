@@ -243,8 +243,10 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 			"race here; it may have one worker, one connection or a lock: start it with more workers, "+
 			"or use --instances 2\n", probe.Name)
 	}
-	s.idle = append(s.idle, journey.Idle(marks, statements)...)
-	effects := journey.Effects(marks, statements)
+	late := j.IgnoredWork(marks, statements, s.spec.Settings.Ignore)
+	s.idle = slices.Concat(s.idle, journey.Idle(marks, statements), late)
+	s.skipsLocked = s.skipsLocked || slices.ContainsFunc(statements, skipsLocked)
+	effects := journey.Effects(marks, statements, late...)
 	for i, step := range j.Steps {
 		s.observed[step.ID] = observation{baseline, effects[i].Statements}
 	}

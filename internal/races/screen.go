@@ -75,6 +75,8 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 func (g *groupSearch) noteScreened(j control.Judgement) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
+	case j.Unjudged != "":
+		g.suspected = true
 	case j.Unchecked:
 	case j.Key == "":
 		g.passed++

@@ -41,11 +41,13 @@ type suite struct {
 	observed map[string]observation // by the ID of a step
 	idle     []dbwire.Statement     // what the service sends without any request
 	// oneAtATime says that the service seems to have a single worker.
-	oneAtATime bool
-	searches   []*groupSearch // those of the latest call of Enumerate
+	oneAtATime  bool
+	skipsLocked bool           // the service has sent a statement with SKIP LOCKED
+	searches    []*groupSearch // those of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
+	unjudged   map[string]string          // why a random run could not be judged, by the name of its group
 	uncompared []string                   // stand-ins with calls that could not be read
 	random     []string                   // the columns in which serial runs of new clusters have differed
 }
@@ -54,7 +56,7 @@ type suite struct {
 func New(settings journey.Settings) search.Suite {
 	return &suite{
 		spec: journey.Spec{Settings: settings}, verdicts: map[string]journey.Verdict{},
-		observed: map[string]observation{},
+		observed: map[string]observation{}, unjudged: map[string]string{},
 	}
 }
 
@@ -67,12 +69,13 @@ func SuiteOf(file explore.File) search.Suite {
 }
 
 // Traits implements search.Suite.
-func (*suite) Traits() search.Traits {
+func (s *suite) Traits() search.Traits {
 	return search.Traits{
 		Command: "races", Noun: "group", Narrow: "select groups with --run", Ordered: true, ShowsFirstRuns: true,
 		MinLimit: 30 * time.Second, // Groups take about equally long, so a shorter round would be lost for all.
 		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
 		Skipped:  func(groups, _ int) string { return textfmt.Plural(groups, "group") + " could check nothing" },
+		Unjudged: s.whyUnjudged,
 	}
 }
 
@@ -146,10 +149,25 @@ func (s *suite) start(
 	for _, e := range r.Records.All(records.Random) {
 		s.random = appendNew(s.random, []string{e.Name})
 	}
+	for _, e := range r.Records.All(records.Unjudged) {
+		s.unjudged[e.Name] = cmp.Or(s.unjudged[e.Name], e.Text)
+	}
 	if key, v, ok := journey.ReadVerdict(r.Records); ok {
 		s.verdicts[key] = v
 	}
 	return r, err
+}
+
+// whyUnjudged returns why an order or a random run of a group could not be judged, or nothing.
+func (s *suite) whyUnjudged(test string) string {
+	for _, g := range s.searches {
+		if g.test.Name == test && g.Unjudged != "" {
+			return g.Unjudged
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.unjudged[test]
 }
 
 // verdictOf returns the verdict of the runs that have failed with a key.

@@ -13,7 +13,7 @@ import (
 // maxCallBytes bounds what is kept of the calls of one stand-in.
 const maxCallBytes = 2 << 20
 
-// callRecorder is a nodes.Tap that keeps what a stand-in receives from its clients.
+// callRecorder is a nodes.Tap that keeps what a stand-in or a database receives from its clients.
 type callRecorder struct {
 	host    string
 	dialed  map[uint64]bool // the connections that the stand-in has opened itself
@@ -77,8 +77,12 @@ func (s *forwarder) Serve(_ *eventqueue.Queue, r control.Request, respond func(c
 
 // newTaps returns those that every run has.
 func (s *suite) newTaps() []nodes.Tap {
-	taps := []nodes.Tap{&forwarder{}}
-	for _, host := range s.spec.Settings.Hosts() {
+	skips := &skipWatcher{isOn: s.skipsLocked, conns: map[uint64]*watchedConn{}}
+	taps, hosts := []nodes.Tap{&forwarder{}, skips}, s.spec.Settings.Hosts()
+	for _, server := range s.spec.Servers { // The driver asks whether a request has reached its database.
+		hosts = append(hosts, server.Node)
+	}
+	for _, host := range hosts {
 		taps = append(taps, &callRecorder{host: host, dialed: map[uint64]bool{}})
 	}
 	return taps

@@ -153,6 +153,8 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 			failed = fmt.Errorf("%s skips itself: %s", test.Name(), strings.TrimPrefix(test.Reason, "skipped: "))
 		case test.Reason != "":
 			failed = errors.New(test.Reason)
+		case test.Orders.Unjudged != "":
+			failed = errors.New(test.Orders.Unjudged)
 		case test.Status == search.CouldNotRun:
 			failed = fmt.Errorf("%s could not run", test.Name())
 		}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
@@ -30,6 +31,7 @@ type groupRunner struct {
 
 	// These belong to the current group.
 	comparison *equivalence.Check
+	hasQuota   func() (bool, error)
 	settled    []control.Judgement // those that data at rest has had
 }
 
@@ -88,6 +90,7 @@ func (r *groupRunner) prepareGroup(common *savedData) error {
 func (r *groupRunner) runOrders() error {
 	r.requests, r.settled = r.groups.Requests(), nil
 	r.comparison = r.newComparison(r.getSerial)
+	r.hasQuota = sync.OnceValues(func() (bool, error) { return r.serviceCheck.hasQuota(r.getSerial) })
 	for isFirst := true; ; isFirst = false {
 		run := equivalence.Run{
 			Started: r.started, Before: r.saved.state, Responses: make([]equivalence.Response, len(r.requests)),
@@ -159,10 +162,13 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 	}
 	r.excused = false
 	v, err := r.comparison.Concurrent(run, r.indexes())
+	if err == nil {
+		v, err = r.revise(v, r.hasQuota)
+	}
 	if err != nil {
 		return control.Judgement{}, err
 	}
 	j := r.groups.Judge(v, r.comparison.RandomPlaces())
-	j.Unchecked = j.Unchecked || r.excused
+	j.Unchecked, j.StoresTime = j.Unchecked || r.excused, run.StoresTime()
 	return j, nil
 }

@@ -27,6 +27,9 @@ type serialPlan struct {
 	Watch bool
 	// Repeats adds the repetitions of the opposite order to a shared run: see confirm.
 	Repeats bool `json:",omitempty"`
+	// Spaced puts a pause between the requests: see hasQuota.
+	Spaced  bool                `json:",omitempty"`
+	Control equivalence.Control `json:",omitempty"`
 }
 
 // A serialRunner makes a serial run.
@@ -61,7 +64,7 @@ func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
 }
 
 func (s *serviceCheck) plan(order []int) serialPlan {
-	return serialPlan{Order: order, Unread: s.reader.unread, Quiet: s.quiet}
+	return serialPlan{Order: order, Unread: s.reader.unread, Quiet: s.quiet, Control: s.control}
 }
 
 func (s *serviceCheck) names() (names []string) {
@@ -79,6 +82,10 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	if p.Number > 0 && s.isGroup() {                                  // Ports differ between real runs, too.
 		s.c.do(control.Request{Action: control.ShiftPorts, Number: p.Number})
 	}
+	if group, ok := s.c.t.(equivalence.Reporter); ok {
+		group.BeginSerial(p.Control, p.Number)
+		defer group.BeginSerial(equivalence.NoControl, 0)
+	}
 	run := s.run(p.Kind, p.Quiet, func(responses []equivalence.Response) {
 		if p.Repeats {
 			s.reader.reconnect()
@@ -92,16 +99,26 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	return run, s.reader.noteChanges(run)
 }
 
+// repeatedLatencies are those of the repetitions of a group, in turn. Two that follow each other differ by so much that
+// a duration in whole milliseconds differs, too.
+var repeatedLatencies = [...]time.Duration{
+	807 * time.Microsecond, 1614 * time.Microsecond, 421 * time.Microsecond, 1728 * time.Microsecond,
+}
+
 func (s *serviceCheck) sendSerially(p serialPlan, responses []equivalence.Response) {
 	if p.Number > 0 && s.isGroup() { // Durations differ between real runs, too.
-		p.Latency = 500*time.Microsecond + time.Duration(p.Number)*307*time.Microsecond
+		p.Latency = repeatedLatencies[(p.Number-1)%len(repeatedLatencies)]
 	}
 	if p.Latency > 0 {
 		s.c.Latency(p.Latency, p.Latency)
 		defer s.c.Latency(time.Millisecond, time.Millisecond)
 	}
-	for _, i := range p.Order {
-		responses[i] = responseOf(s.requests[i].Send())
+	for position, i := range p.Order {
+		if p.Spaced && position > 0 {
+			responses[i] = s.sendAfterPause(s.requests[i])
+		} else {
+			responses[i] = responseOf(s.requests[i].Send())
+		}
 	}
 }
 

@@ -15,6 +15,9 @@ const (
 	// Between these, the driver sends requests one by one. Their statements are no background work.
 	BeginSerial Action = "begin serial"
 	EndSerial   Action = "end serial"
+
+	// Skipped asks for Order.Skipped, in any run.
+	Skipped Action = "skipped"
 )
 
 // Catalog is what an SQL server says about the names that statements may use.
@@ -53,6 +56,8 @@ type Order struct {
 	Slept    time.Duration // for how long replies were held because another request was sleeping
 	Conflict bool          // a statement has had a deadlock, or has violated a key
 	Settles  bool          // the data must be at rest before it is read
+	// Skipped has the tables in which SKIP LOCKED may have skipped a row since the requests began.
+	Skipped []string
 }
 
 // Judgement is the result of comparing an order with the serial runs.
@@ -60,6 +65,9 @@ type Judgement struct {
 	Equal     bool   // the data and the responses are those of a serial run
 	Key       string // the key of its finding, or empty
 	Unchecked bool   // it has neither passed nor failed
+	// Unjudged says why the comparison cannot tell whether the data is right. It is empty if it can.
+	Unjudged   string
+	StoresTime bool // the requests have stored a time that is more exact than a second
 	// Random has the columns that may have any value, because the serial runs differ in them.
 	Random []string
 }

@@ -48,6 +48,8 @@ const (
 	Request Kind = Held + 20
 	// Random has the name of a column that differs between serial runs of new clusters.
 	Random Kind = Held + 21
+	// Unjudged has the name of a group whose run has neither passed nor failed. The text says why.
+	Unjudged Kind = Held + 22
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -22,6 +22,7 @@ const (
 	Unstable      // Serial runs of one order differ in more than fresh values.
 	Restless      // Tables do not come to rest.
 	Undecidable   // The comparison has reached its limit.
+	SkippedRows   // The run differs from each order in a table in which SKIP LOCKED may have skipped a row.
 )
 
 // Verdict is the result of a Check.
@@ -33,7 +34,9 @@ type Verdict struct {
 	// the one that shows this.
 	Mismatches []Mismatch
 	Responses  []Response // Responses are those of a serial run, for NoEffect and NeverWorks.
-	Tables     []string   // Tables are those that are Restless.
+	Tables     []string   // Tables is set for Restless and SkippedRows.
+	// Uncompared says that an Equivalent run has checked no write: the requests change only these random columns.
+	Uncompared []string
 	// Throttled says that an Equivalent run has checked nothing, because the service has let in at most one request.
 	// That is no reason to end a search: the service may have a quota, and a race in which two requests pass it.
 	Throttled bool
@@ -173,6 +176,7 @@ func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 		case s.needsPlain || s.plainRuns < plainRuns:
 			s.needsPlain, s.plainRuns = false, s.plainRuns+1
 			s.Learn(c.run(s.order, Plain), Plain)
+		case s.markRandom(c.randomFields()):
 		default:
 			return false
 		}
@@ -202,7 +206,7 @@ func (c *Check) doubt(run Run, s *serialOrder, comparison Comparison) Verdict {
 // requireEffect finds requests that never change anything, which would pass whatever the service does.
 func (c *Check) requireEffect(run Run, order []int) Verdict {
 	if run.hasEffect() || c.serial(order).run.hasEffect() {
-		return Verdict{}
+		return Verdict{Uncompared: c.uncomparedWrites()}
 	}
 	return Verdict{Finding: NoEffect, Responses: c.serial(order).run.Responses}
 }

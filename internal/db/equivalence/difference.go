@@ -127,7 +127,7 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 		return nil
 	}
 	m.undo(bound)
-	if expected.sameShape(actual) && expected.shape != leaf {
+	if expected.sameShape(actual) && (expected.shape == bag || expected.shape == list && expected.sameFields(actual)) {
 		partners := align(expected.children, actual.children)
 		for i, child := range expected.children {
 			if expected.shape == list {

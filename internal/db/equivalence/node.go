@@ -1,12 +1,15 @@
 package equivalence
 
 import (
+	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // shape is the form of a node.
@@ -66,7 +69,7 @@ func responseNode(r Response) *node {
 
 func textNode(text string, unorderedObjects bool) *node {
 	if strings.IndexAny(text, "{[") != 0 || !json.Valid([]byte(text)) {
-		return &node{text: text}
+		return stringNode(text)
 	}
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
@@ -79,13 +82,36 @@ func textNode(text string, unorderedObjects bool) *node {
 	return n
 }
 
+// stringNode returns a leaf, unless the text has JSON objects in base64, as sessions and JSON Web Tokens do. Their
+// other parts are signatures and the times of signing, and are left out.
+func stringNode(text string) *node {
+	n := &node{text: text}
+	if !strings.HasPrefix(text, "eyJ") { // {" and a letter
+		return n
+	}
+	const maxParts = 3 // An encrypted token has more, and only its header can be read.
+	parts := strings.FieldsFunc(text, func(r rune) bool { return r == '.' || r == ':' })
+	if len(parts) > maxParts || strings.ContainsFunc(text, unicode.IsSpace) {
+		return n
+	}
+	for _, part := range parts {
+		decoded, err := base64.RawStdEncoding.DecodeString(toRawStdEncoding.Replace(part))
+		if err == nil && bytes.HasPrefix(decoded, []byte("{")) && json.Valid(decoded) {
+			n.shape, n.children = list, append(n.children, textNode(string(decoded), false))
+		}
+	}
+	return n
+}
+
+var toRawStdEncoding = strings.NewReplacer("-", "+", "_", "/", "=", "")
+
 func jsonNode(value any, unorderedObjects bool) *node {
 	n, texts := &node{shape: list}, []string{}
 	switch value := value.(type) {
 	case nil:
 		return &node{shape: null, text: "null"}
 	case string:
-		return &node{text: value}
+		return stringNode(value)
 	case json.Number:
 		return &node{text: value.String()}
 	case bool:
@@ -116,6 +142,11 @@ func jsonNode(value any, unorderedObjects bool) *node {
 
 func (n *node) sameShape(other *node) bool {
 	return n.shape == other.shape && len(n.children) == len(other.children)
+}
+
+// sameFields reports whether two lists have the same keys, if they are JSON objects.
+func (n *node) sameFields(other *node) bool {
+	return slices.EqualFunc(n.children, other.children, func(a, b *node) bool { return a.name == b.name })
 }
 
 // walk calls visit for the node and all below it.

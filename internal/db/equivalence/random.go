@@ -1,6 +1,10 @@
 package equivalence
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+)
 
 // ResponsePlace stands for all responses in RandomPlaces.
 const ResponsePlace = "(responses)"
@@ -31,4 +35,94 @@ func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	}
 	return found || n.unstable ||
 		slices.ContainsFunc(n.children, func(c *node) bool { return c.isRandom(tokensRepeat) })
+}
+
+// A field is a column, or a value in its JSON documents. A key that is not fresh tells the fields of rows apart,
+// because such a table may have a counter in one row and a measurement in the next.
+type field struct{ table, key, path string }
+
+// visitFields calls visit with each leaf in the rows that the requests have left.
+func (r *Reference) visitFields(visit func(field, *pattern)) {
+	var walk func(field, *node)
+	walk = func(f field, n *node) {
+		if n.shape == leaf {
+			visit(f, n.leafPattern())
+		}
+		for i, child := range n.children {
+			walk(field{f.table, f.key, fmt.Sprint(f.path, ".", i, child.name)}, child)
+		}
+	}
+	for id, row := range r.nodes {
+		if id.phase == after && id.table != "" {
+			walk(field{table: id.table, key: r.fixedKey(id.table, row)}, row)
+		}
+	}
+}
+
+// fixedKey returns the primary key of a row without its new IDs and its tokens.
+func (r *Reference) fixedKey(table string, row *node) (key string) {
+	for i, column := range r.run.After.Tables[table].Columns {
+		if !column.Key {
+			continue
+		}
+		row.children[i].leafPattern().walk(func(p *pattern) {
+			id, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers come from a sequence.
+			if p.origin == computed || p.origin == sequence && !r.run.drew(p.sequence, id) {
+				key += p.text + "\x00"
+			}
+		})
+	}
+	return key
+}
+
+// randomFields returns the fields in which the repetitions of any order have shown a random value.
+func (c *Check) randomFields() map[field]bool {
+	fields := map[field]bool{}
+	for _, s := range c.orders {
+		s.visitFields(func(f field, p *pattern) { fields[f] = fields[f] || p.origin == random })
+	}
+	return fields
+}
+
+// markRandom marks all values of some fields as random, also those that were equal in each repetition by chance. It
+// reports whether that has changed any.
+func (r *Reference) markRandom(fields map[field]bool) (changed bool) {
+	r.visitFields(func(f field, p *pattern) {
+		if fields[f] && p.origin == computed {
+			p.origin, changed = random, true
+		}
+	})
+	return changed
+}
+
+// uncomparedWrites returns the random columns that some order changes, if it changes nothing else but times.
+func (c *Check) uncomparedWrites() (places []string) {
+	for _, s := range c.orders {
+		if s.probed {
+			places = append(places, s.uncomparedWrites()...)
+		}
+	}
+	slices.Sort(places)
+	return slices.Compact(places)
+}
+
+func (r *Reference) uncomparedWrites() (places []string) {
+	for _, name := range tableNames(r.run.Before, r.run.After) {
+		if len(r.run.Before.Tables[name].Rows) != len(r.run.After.Tables[name].Rows) {
+			return nil
+		}
+		for index, columns := range r.run.newCells(name) {
+			for _, column := range columns {
+				cell := r.row(rowID{after, name, index}).children[column]
+				if _, isTime := parseTime(cell.text, r.run.Started); isTime {
+					continue
+				}
+				if !cell.unstable && (cell.shape != leaf || !cell.isRandom(r.tokensRepeat)) {
+					return nil
+				}
+				places = append(places, name+"."+cell.name)
+			}
+		}
+	}
+	return places
 }

@@ -12,9 +12,26 @@ type Reporter interface {
 	Ordering() Ordering
 	// AreCopies reports whether the requests are interchangeable, so that one serial run stands for all their orders.
 	AreCopies() bool
+	// Control returns the further comparison that a run needs after it has passed.
+	Control() Control
+	// BeginSerial precedes each start of the service for a serial run. number counts the earlier runs of its order.
+	BeginSerial(c Control, number int)
 	// Judge takes the place of Report if a cluster runs many orders. random is Check.RandomPlaces.
 	Judge(v Verdict, random []string) control.Judgement
 }
+
+// A Control is a further set of serial runs. It shows a bug that the ordinary ones share, or do not look for.
+type Control string
+
+// The controls.
+const (
+	NoControl Control = ""
+	// OneInstance starts only one instance of the service, so that the serial runs have no race between two workers.
+	OneInstance Control = "one instance"
+	// SentTwice compares the calls of a request with its calls when it is sent twice, as after a lost response. It has
+	// no faults, after which a correct service may have to repeat a call.
+	SentTwice Control = "sent twice"
+)
 
 // Ordering says who decides the order of the statements in a run.
 type Ordering string

@@ -179,6 +179,51 @@ func (r Run) changes(table string) bool {
 
 func (r Run) hasEffect() bool { return slices.ContainsFunc(tableNames(r.Before, r.After), r.changes) }
 
+// newCells returns for each new or changed row of a table, by its index, the columns whose values no replaced row had.
+func (r Run) newCells(table string) map[int][]int {
+	if !r.changes(table) {
+		return nil
+	}
+	type cell struct {
+		column int
+		Value
+	}
+	earlier, later := r.Before.Tables[table].Rows, r.After.Tables[table].Rows
+	common, replaced, cells := countRows(earlier).intersect(later), map[cell]bool{}, map[int][]int{}
+	for _, i := range common.remainder(earlier) {
+		for column, v := range earlier[i].Values {
+			replaced[cell{column, v}] = true
+		}
+	}
+	for _, i := range common.remainder(later) {
+		for column, v := range later[i].Values {
+			if !replaced[cell{column, v}] {
+				cells[i] = append(cells[i], column)
+			}
+		}
+	}
+	return cells
+}
+
+// StoresTime reports whether the requests have stored a time with a fraction of a second. Such times show which request
+// has read the clock first.
+func (r Run) StoresTime() bool {
+	isExactTime := func(word string) bool {
+		t, isTime := parseTime(word, r.Started)
+		return isTime && t.Nanosecond() != 0
+	}
+	for name, table := range r.After.Tables {
+		for i, columns := range r.newCells(name) {
+			for _, column := range columns {
+				if slices.ContainsFunc(splitWords(table.Rows[i].Values[column].Text), isExactTime) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
 // drew reports whether the requests have drawn a value from a sequence.
 func (r Run) drew(sequence string, value int64) bool {
 	from, to := r.Before.Sequences[sequence], r.After.Sequences[sequence]

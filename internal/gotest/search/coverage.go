@@ -23,7 +23,7 @@ func (r Result) Coverage() Coverage {
 			c.Skipped++
 		case s.Reason != "":
 			c.Not++
-		case s.Orders.NeverMet:
+		case s.Orders.NeverMet, s.Orders.Unjudged != "":
 			c.Hardly++
 		case s.Orders.Suffice():
 			c.Searched++

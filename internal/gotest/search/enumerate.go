@@ -40,12 +40,14 @@ type Orders struct {
 	NeverMet bool `json:"never_met,omitempty"`
 	// Suspected says that a random run has not passed, and cannot be replayed.
 	Suspected bool `json:"suspected,omitempty"`
+	// Unjudged says why an order or a random run could not be judged, so that no number of runs is enough.
+	Unjudged string `json:"unjudged,omitempty"`
 	// RunsLeft is how many random runs follow if these are all, for the races that no order has.
 	RunsLeft int `json:"-"`
 }
 
 // Suffice reports whether the orders let a test count as searched, however few random runs it has.
-func (o Orders) Suffice() bool { return o.All && !o.Suspected }
+func (o Orders) Suffice() bool { return o.All && !o.Suspected && o.Unjudged == "" }
 
 // enumerate runs the systematic search. It returns the tests that still get random runs, the incomplete ones first.
 func (s *scheduler) enumerate(tests []run.Test) []run.Test {

@@ -11,11 +11,12 @@ func TestOnlyAllOrdersReplaceRandomRuns(t *testing.T) {
 		runs     int
 		coverage Coverage
 	}{
-		{Count: 1, All: true}:                  {0, Coverage{Searched: 1}},
-		{Count: 6, All: true}:                  {5, Coverage{Searched: 1}},
-		{Count: 6, All: true, Suspected: true}: {4, Coverage{Hardly: 1}},
-		{Count: 500}:                           {50, Coverage{Searched: 1}},
-		{NeverMet: true}:                       {50, Coverage{Hardly: 1}},
+		{Count: 1, All: true}:                                {0, Coverage{Searched: 1}},
+		{Count: 6, All: true}:                                {5, Coverage{Searched: 1}},
+		{Count: 6, All: true, Suspected: true}:               {4, Coverage{Hardly: 1}},
+		{Count: 500}:                                         {50, Coverage{Searched: 1}},
+		{Count: 6, All: true, Unjudged: "two starts differ"}: {50, Coverage{Hardly: 1}},
+		{NeverMet: true}:                                     {50, Coverage{Hardly: 1}},
 	} {
 		require.Equal(t, want.coverage, Result{Tests: []Searchable{{Runs: want.runs, Orders: orders}}}.Coverage())
 	}

@@ -322,6 +322,12 @@ func (r *roster) account(report *Report) {
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
+	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {
+		searched.Orders.Unjudged = r.env.traits.Unjudged(searched.Test)
+	}
+	if searched.Orders.Unjudged != "" {
+		r.env.printf("%s does not count as searched: %s\n", r.env.traits.Name(searched), searched.Orders.Unjudged)
+	}
 	searched.Faults = shards.CountsOf(explore.Outcome{Faults: report.Faults}).Faults
 	switch {
 	case r.env.ctx.Err() != nil:

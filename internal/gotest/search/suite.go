@@ -44,6 +44,7 @@ type Traits struct {
 	Narrow        string                           // advice on how to search fewer tests
 	Name          func(Searchable) string          // the name of a test in messages
 	Skipped       func(tests, subtests int) string // the heading of those that are skipped
+	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
 
 	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
 	Ordered        bool          // tests are examined in the order of their list, not in a random one

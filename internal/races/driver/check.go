@@ -29,6 +29,8 @@ type groupTest struct {
 	script journey.Script
 
 	// The other fields belong to the latest start of the service.
+	control  equivalence.Control
+	only     int // the number of the only instance, from 1; 0 for all
 	service  *service
 	common   *user    // as it is after the steps that prepare all groups
 	needs    []string // the steps that were sent since
@@ -84,7 +86,7 @@ func (t *groupTest) start(c *cluster.Cluster) *service {
 	if len(t.groups) > 1 {
 		g.Needs = nil
 	}
-	t.service = startService(t, c, t.spec)
+	t.service = startService(t, c, t.spec, t.only)
 	u, err := t.service.play(t.scriptOf(g).Journeys, func() {}, func(bool) {})
 	t.requirePrepared(err)
 	t.common, t.user, t.needs = u, u, g.Needs
@@ -130,7 +132,7 @@ func (t *groupTest) AreCopies() bool { return t.group.AreCopies() && t.spec.Sett
 // StandIns implements equivalence.Reporter. After a fault, a correct service may have to repeat a call.
 func (t *groupTest) StandIns() (hosts, ignored []string) {
 	settings := t.spec.Settings
-	if !t.group.Retries() {
+	if !t.group.Retries() || t.control == equivalence.SentTwice {
 		hosts = settings.ComparedHosts()
 	}
 	return hosts, slices.DeleteFunc(slices.Clone(settings.Ignore), func(s string) bool {
@@ -138,13 +140,36 @@ func (t *groupTest) StandIns() (hosts, ignored []string) {
 	})
 }
 
+// Control implements equivalence.Reporter.
+func (t *groupTest) Control() equivalence.Control {
+	switch settings := t.spec.Settings; {
+	case t.group.Retries() && len(settings.ComparedHosts()) > 0:
+		return equivalence.SentTwice
+	case !t.group.Retries() && settings.Instances > 1:
+		return equivalence.OneInstance
+	}
+	return equivalence.NoControl
+}
+
+// BeginSerial implements equivalence.Reporter. Repetitions have another instance, so that a stored name of the host
+// counts as random.
+func (t *groupTest) BeginSerial(c equivalence.Control, number int) {
+	t.control, t.only = c, 0
+	if c == equivalence.OneInstance {
+		t.only = 1 + min(number, 1)
+	}
+}
+
 // Report implements equivalence.Reporter.
 func (t *groupTest) Report(v equivalence.Verdict, description string) {
 	rank, isFinding := rankOf(v)
+	if reason := whyUnjudged(v); reason != "" {
+		records.Unjudged.Send(t.group.Name(), reason)
+	}
 	switch {
 	case v.Throttled:
 		count(t.group.ThrottledKey())
-	case v.Finding == equivalence.Equivalent:
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows: // Other runs may find a race.
 	case v.Finding == equivalence.NoEffect && t.mayCancelOut():
 	case !isFinding:
 		t.skip(t.whyUnchecked(v))
@@ -163,8 +188,10 @@ func (*groupTest) Ordering() equivalence.Ordering { return ordering }
 func (t *groupTest) Judge(v equivalence.Verdict, random []string) (j control.Judgement) {
 	responses := t.spec.Settings.Responses
 	j.Random = slices.DeleteFunc(random, func(s string) bool { return s == equivalence.ResponsePlace && !responses })
+	j.Unjudged = whyUnjudged(v)
 	switch rank, isFinding := rankOf(v); {
-	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.NoEffect && t.mayCancelOut():
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows,
+		v.Finding == equivalence.NoEffect && t.mayCancelOut():
 		j.Equal, j.Unchecked = true, v.Throttled
 	case !isFinding:
 		j.Unchecked = true
@@ -235,20 +262,36 @@ func dataPlaces(mismatches []equivalence.Mismatch) (places []string) {
 
 // whyUnchecked says in one line why a verdict is neither a pass nor a finding, and what to do.
 func (t *groupTest) whyUnchecked(v equivalence.Verdict) string {
-	const ignore = "; leave that out with --ignore"
 	switch v.Finding {
 	case equivalence.NoEffect:
 		return "its requests change no data"
 	case equivalence.NeverWorks:
 		return fmt.Sprintf("%q fails in every order: %s", t.script.Steps[v.Request].Name, v.Responses[v.Request].Text)
+	default:
+		return whyUnjudged(v)
+	}
+}
+
+// whyUnjudged says in one line why the comparison cannot tell whether the data is right. It is empty if it can.
+func whyUnjudged(v equivalence.Verdict) string {
+	const ignore = "; leave that out with --ignore"
+	if len(v.Uncompared) > 0 {
+		return "its requests change only " + strings.Join(v.Uncompared, ", ") + ", which serial runs do not agree on"
+	}
+	switch v.Finding {
+	case equivalence.SkippedRows:
+		return "a run differs from the serial orders in " + strings.Join(v.Tables, ", ") +
+			", where SKIP LOCKED may have skipped a row"
 	case equivalence.UnequalStarts:
 		return "two starts of the service differ: " + firstDifference(v) + ignore
 	case equivalence.Unstable:
 		return "two serial runs differ: " + firstDifference(v) + ignore
 	case equivalence.Restless:
 		return "the service keeps changing " + strings.Join(v.Tables, ", ") + ignore
-	default:
+	case equivalence.Undecidable:
 		return "too many rows differ in nothing but new IDs and tokens"
+	default:
+		return ""
 	}
 }
 

@@ -3,10 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/cluster"
@@ -18,8 +21,8 @@ const idleTime = 15 * time.Second
 // observe sends a journey once, and records a journey.Mark after each step. The command reads the statements between
 // the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
-	s := startService(t, cluster.New(t), spec)
-	latest, marks := "", 0
+	s := startService(t, cluster.New(t), spec, 0)
+	latest, marks, output := "", 0, ""
 	var writer *journey.Step // the latest step that has written
 	mark := func(newCookie bool) {
 		next := s.writeMark()
@@ -28,19 +31,39 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 		if next != latest && marks >= journey.FirstStepMark {
 			writer = &j.Steps[marks-journey.FirstStepMark]
 		}
-		latest, marks = next, marks+1
+		latest, marks, output = next, marks+1, s.first.Output()
 	}
-	time.Sleep(settleTime)
+	time.Sleep(journey.SettleTime)
 	mark(false)
 	time.Sleep(idleTime)
 	mark(false)
 	u, err := s.play(spec.Journeys.Whole(j).Journeys, func() { mark(false) }, mark)
 	if err != nil {
-		t.Fatal(err)
+		time.Sleep(journey.SettleTime) // The service may log the cause after it has closed the connection.
+		var secrets []load.Value
+		for _, j := range spec.Journeys {
+			secrets = append(secrets, j.Secrets...)
+		}
+		output = strings.TrimPrefix(s.first.Output(), output)
+		t.Fatal(err.Error() + describeOutput(load.Target{Secrets: secrets}.Mask(output)))
 	}
 	if writer != nil && spec.Settings.Instances == 1 {
 		s.probeOverlap(u, *writer)
 	}
+}
+
+// describeOutput returns what the service has printed during a step, for an error message. Of a long text it keeps both
+// ends, because Go prints the cause of a panic first, and Python last.
+func describeOutput(output string) string {
+	const kept = 8
+	lines := slices.Collect(strings.Lines(strings.TrimSpace(output)))
+	if len(lines) == 0 {
+		return ""
+	}
+	if len(lines) > 2*kept {
+		lines = slices.Replace(lines, kept, len(lines)-kept, "...\n")
+	}
+	return "\nmeanwhile the service has printed:\n" + strings.Join(lines, "")
 }
 
 // probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
@@ -54,13 +77,13 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 			_, _ = u.sendInGroup(request, s.routes[0])
 			ended.Store(true)
 		}()
-		time.Sleep(settleTime / 2) // One worker of several may accept both connections if they arrive together.
+		time.Sleep(journey.SettleTime / 2) // One worker of several may accept both connections if they arrive together.
 	}
 	if !ended.Load() {
 		records.Resumed.Send(step.ID, "")
 	}
 	s.database.Resume()
-	time.Sleep(settleTime)
+	time.Sleep(journey.SettleTime)
 }
 
 // writeMark returns a text that changes when the SQL database is written.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log"
@@ -23,13 +24,15 @@ type service struct {
 	postgres *cluster.Postgres
 	mysql    *cluster.MySQL
 	database *cluster.Node // the node of the other one
+	first    *cluster.Node // the instance that gets the steps of journeys
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
 	routes []string
 }
 
-// startService starts the instances one after the other, because each may run migrations.
-func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service {
+// startService starts the instances one after the other, because each may run migrations. With only, it starts just the
+// instance with that number, from 1.
+func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int) *service {
 	s, settings := &service{}, spec.Settings
 	var tables, keys []string
 	for _, name := range settings.Ignore {
@@ -78,7 +81,12 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec) *service 
 		if settings.Instances > 1 {
 			name += strconv.Itoa(i + 1)
 		}
+		if only > 0 && only != i+1 {
+			c.Add(name) // The next one keeps its address.
+			continue
+		}
 		node := start(name, settings.Program, settings.Args...)
+		s.first = cmp.Or(s.first, node)
 		ip, err := awaitListener(name, address)
 		if err != nil {
 			t.Fatalf("%v\nits output:\n%s", err, node.Output())
@@ -113,9 +121,6 @@ func awaitListener(node, address string) (ip string, err error) {
 		"the journey's target", port, maxStart, err)
 }
 
-// settleTime follows each step that is sent alone, for the work that the service does after its response.
-const settleTime = time.Second
-
 // play sends journeys step by step, and returns the user of the last one. It calls begins before that journey, and sent
 // after each of its steps.
 func (s *service) play(journeys journey.Journeys, begins func(), sent func(newCookie bool)) (u *user, err error) {
@@ -143,6 +148,6 @@ func (s *service) take(u *user, step journey.Step) error {
 	if err := u.take(step, s.routes[0]); err != nil {
 		return fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))
 	}
-	time.Sleep(max(settleTime, step.Pause))
+	time.Sleep(step.Wait())
 	return nil
 }

@@ -13,10 +13,8 @@ import (
 // Effect is what a statement may do.
 type Effect struct {
 	Footprint
-	Verb string
-	// Compound says that it may read and then write, so that a real server may run others in between.
-	Compound bool
-	Lease    bool // it takes a lock that expires
+	Verb  string
+	Lease bool // it takes a lock that expires
 
 	seesData     bool
 	touchesLocks bool // it may release or check what its transaction holds
@@ -151,17 +149,15 @@ func (c Catalog) Of(s *dbwire.Statement) Effect {
 	if strings.HasSuffix(text, sqltext.Ellipsis) || strings.Contains(text, ";") && len(x.Footprint) > 0 {
 		x.Footprint[everything] = Write
 	}
-	x.Compound = x.Footprint[everything] != 0 || x.queries && x.changes
 	return x.Effect
 }
 
 // expansion follows the names of one statement through the catalog.
 type expansion struct {
 	Effect
-	catalog          Catalog
-	done             map[use]bool
-	queries, changes bool
-	isIndirect       bool // a view, a function or a policy is involved
+	catalog    Catalog
+	done       map[use]bool
+	isIndirect bool // a view, a function or a policy is involved
 }
 
 type use struct {
@@ -196,7 +192,6 @@ func (x *expansion) createsExistingTable(w words) bool {
 // addSource adds what SQL does to each of its names, and what its caller does to them.
 func (x *expansion) addSource(w words, inherited action) {
 	a := w.action() | inherited
-	queries := w.has("select", "perform", "join", "using") || w.has("update") && w.has("from")
 	for _, word := range w {
 		switch {
 		case opaqueWords.has(word):
@@ -205,7 +200,6 @@ func (x *expansion) addSource(w words, inherited action) {
 			x.Footprint[server] = Write
 		}
 		if x.catalog[word] != nil {
-			x.queries = x.queries || queries
 			x.addName(word, a)
 		}
 	}
@@ -222,7 +216,6 @@ func (x *expansion) addName(name string, a action) {
 		switch {
 		case d.use == control.IsTable:
 			x.Footprint[name] |= a.mode()
-			x.changes = x.changes || writes
 		case d.use == control.IsView && a&revises != 0: // It has the name of a table, or is a partition.
 			x.addSource(d.source, updates)
 		case d.use == control.IsView:

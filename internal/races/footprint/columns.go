@@ -161,5 +161,4 @@ func (x *expansion) addPlainUpdate(w words, table string, columns words) {
 		x.Footprint[column(table, name)] |= Publish
 	}
 	x.addSource(w[1:], shares)
-	x.queries = x.queries || w.has("from")
 }

@@ -48,6 +48,9 @@ const (
 // Footprint has the modes by table and column. It is not changed once it is shared.
 type Footprint map[string]Mode
 
+// Clock returns the footprint of a step that may read the time. Two such steps conflict.
+func Clock() Footprint { return Footprint{"(clock)": Lock} }
+
 // Plus returns the union of two footprints.
 func (f Footprint) Plus(other Footprint) Footprint {
 	sum := Footprint{}

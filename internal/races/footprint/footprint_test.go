@@ -53,8 +53,6 @@ func TestTheCatalogShowsWhatTheTextHides(t *testing.T) {
 	}
 	require.Empty(t, effectOf("CREATE TABLE IF NOT EXISTS a (n int)").Footprint)
 	require.True(t, effectOf("CREATE TABLE IF NOT EXISTS c (n int)").Writes())
-	require.True(t, effectOf("INSERT INTO b SELECT 1 WHERE NOT EXISTS (SELECT FROM b)").Compound)
-	require.False(t, effectOf("DELETE FROM a").Compound)
 }
 
 func TestWhatAReadConflictsWithDependsOnItsIsolation(t *testing.T) {

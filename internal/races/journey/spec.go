@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"path"
 	"slices"
 	"time"
 
@@ -45,6 +46,36 @@ type Mark struct {
 // FirstStepMark is the index of the mark that ends the first step.
 const FirstStepMark = 3
 
+// SettleTime follows each step that is sent alone, for the work that the service does after its response.
+const SettleTime = time.Second
+
+// Wait returns the time between the response to a step that is sent alone, and the next step.
+func (s Step) Wait() time.Duration { return max(SettleTime, s.Pause) }
+
+// IgnoredWork returns the statements that write only ignored tables, and that the service has sent only after its
+// responses, such as those of a buffered log. They count as the statements of Idle do.
+func (j Journey) IgnoredWork(marks []Mark, statements []dbwire.Statement, ignored []string) (late []dbwire.Statement) {
+	const linger = 20 * time.Millisecond // The sequencer orders what begins sooner.
+	isCompared := func(table string) bool {
+		return !slices.ContainsFunc(ignored, func(pattern string) bool {
+			matches, _ := path.Match(pattern, table) // A pattern with an error matches nothing.
+			return matches
+		})
+	}
+	own := map[string]bool{}
+	for i, step := range j.Steps {
+		end := marks[FirstStepMark+i]
+		for _, s := range between(marks[FirstStepMark+i-1], end, statements) {
+			if s.At > end.At-step.Wait()+linger && len(s.Written) > 0 && !slices.ContainsFunc(s.Written, isCompared) {
+				late = append(late, s)
+			} else {
+				own[Shape(s.Text)] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(late, func(s dbwire.Statement) bool { return own[Shape(s.Text)] })
+}
+
 // Idle returns the statements that the service has sent without any request.
 func Idle(marks []Mark, statements []dbwire.Statement) []dbwire.Statement {
 	return between(marks[0], marks[1], statements)
@@ -57,10 +88,10 @@ func between(from, until Mark, statements []dbwire.Statement) []dbwire.Statement
 }
 
 // Effects assigns the statements of the service to the steps of a journey. It leaves out those that the service also
-// sends while it is idle, such as the polling of a queue.
-func Effects(marks []Mark, statements []dbwire.Statement) []Effect {
+// sends while it is idle, such as the polling of a queue, and further background work.
+func Effects(marks []Mark, statements []dbwire.Statement, further ...dbwire.Statement) []Effect {
 	background := map[string]bool{}
-	for _, s := range Idle(marks, statements) {
+	for _, s := range append(Idle(marks, statements), further...) {
 		background[Shape(s.Text)] = true
 	}
 	var effects []Effect

@@ -9,12 +9,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A failure file has an order as choices: one that turns the ordering on, and one for each preemption and deferred
-// commit. These are named after their statements, so they still apply when a request gets statements for other tables.
+// A failure file has an order as choices: one that turns the ordering on, one that adds the steps of the clock, and one
+// for each preemption and deferred commit. These are named after their statements, so they still apply when a request
+// gets statements for other tables.
 
 // enabling returns the question whether a run is ordered. Its answer is the version of this encoding.
 func enabling() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order"), Alternatives: 2}
+}
+
+// clock returns the question whether an order has steps with the ClockLabel.
+func clock() choice.Choice {
+	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order/clock"), Alternatives: 2}
 }
 
 // IsOrder reports whether the choices of a run are those of an order.
@@ -51,6 +57,9 @@ func choicesOf(steps []Step) map[string]int {
 		if question := asked.after(steps[:i]); step.Request != serial(steps[:i], step.Enabled) {
 			choices[question.Key()] = step.Request + 1
 		}
+		if step.Label == ClockLabel {
+			choices[clock().Key()] = 1
+		}
 		if step.Commit == Deferred {
 			choices[asked.deferral(step.Label).Key()] = 1
 		}
@@ -64,16 +73,19 @@ func Replay(chooser choice.Chooser) Director {
 	if schedule, _, _ := choice.ScheduleOf(chooser); !IsOrder(schedule.Answers) || chooser.Choose(enabling()) == 0 {
 		return nil
 	}
-	return replay{chooser, questions{}}
+	return replay{chooser, questions{}, chooser.Choose(clock()) != 0}
 }
 
 type replay struct {
 	chooser choice.Chooser
 	asked   questions
+	clock   bool
 }
 
 func (replay) Started()                       {}
 func (replay) Judge(Trace, control.Judgement) {}
+
+func (r replay) OrdersClock() bool { return r.clock }
 
 func (r replay) Defers(label string) bool { return r.chooser.Choose(r.asked.deferral(label)) != 0 }
 

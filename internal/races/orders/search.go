@@ -34,6 +34,7 @@ type Search struct {
 	// Doubtful says that something was seen that may come from the reuse of a cluster, or may affect later orders.
 	Doubtful   bool
 	Random     []string // see control.Judgement
+	Unjudged   string   // see control.Judgement
 	SharesData bool     // two of the requests have had conflicting statements
 
 	tree           *tree // nil until the order in lockstep has run
@@ -42,6 +43,8 @@ type Search struct {
 	runs, restarts int
 	touched        footprint.Footprint
 	deferred       []string // the labels of the statements whose commits are steps
+	clock          bool     // the requests share data and store times, so the order in which they read the clock may matter
+	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
 	differing      int      // the number of orders in which only responses differ
 	noisy          bool     // responses differ in a control, too
 	unambiguous    bool     // some order was not Trace.Ambiguous
@@ -103,6 +106,10 @@ func (s *Search) Bound() Bound {
 		return TooMany
 	case !s.unambiguous:
 		return Background
+	case s.Unjudged != "":
+		return Unchecked
+	case s.undeferrable:
+		return Autocommit
 	}
 	return ""
 }
@@ -156,28 +163,32 @@ func (s *Search) Defers(label string) bool {
 	return s.phase == exploring && slices.Contains(s.deferred, label)
 }
 
-// deferCommits looks for a statement that reads and then writes, and a write that may come between its parts. If their
-// commits were no steps so far, they now are, and the enumeration begins again.
-func (s *Search) deferCommits(steps []Step) {
-	known := len(s.deferred)
-	for other := range s.Requests {
-		var all, compound footprint.Footprint
+// OrdersClock implements Director.
+func (s *Search) OrdersClock() bool { return s.phase == exploring && s.clock }
+
+// refine adds the steps that an order has shown to matter. If there are new ones, the enumeration begins again.
+//
+// A plain read sees all of a statement or nothing. So the commit of a statement needs a step only if another request
+// writes or locks one of its tables.
+func (s *Search) refine(steps []Step, storesTime bool) {
+	isRefined := !s.clock && storesTime && s.SharesData
+	s.clock = s.clock || isRefined
+	touched := make([]footprint.Footprint, s.Requests)
+	for _, step := range steps {
+		touched[step.Request] = touched[step.Request].Plus(step.Footprint)
+	}
+	for other, f := range touched {
 		for _, step := range steps {
-			if step.Request == other {
-				all = all.Plus(step.Footprint)
-			}
-			if step.Request == other && step.Compound {
-				compound = compound.Plus(step.Footprint.Named())
-			}
-		}
-		for _, step := range steps {
-			if step.Request != other && step.Commit == Deferrable && !slices.Contains(s.deferred, step.Label) &&
-				(step.Compound && all.Changes(step.Footprint.Named()) || step.Footprint.Changes(compound)) {
-				s.deferred = append(s.deferred, step.Label)
+			switch {
+			case step.Request == other, step.Commit == 0, !f.Changes(step.Footprint.Named()):
+			case step.Commit == Undeferrable:
+				s.undeferrable = true
+			case !slices.Contains(s.deferred, step.Label):
+				s.deferred, isRefined = append(s.deferred, step.Label), true
 			}
 		}
 	}
-	if len(s.deferred) > known && s.tree != nil {
+	if isRefined && s.tree != nil {
 		s.tree = newTree()
 	}
 }
@@ -185,6 +196,7 @@ func (s *Search) deferCommits(steps []Step) {
 // Judge implements Director.
 func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.noteBounds(t, j)
+	s.Unjudged = cmp.Or(s.Unjudged, j.Unjudged)
 	s.Random = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Random, j.Random))))
 	onlyResponses := !j.Equal && !j.Unchecked && j.Key == ""
 	if onlyResponses {
@@ -205,7 +217,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	default:
 		s.phase = closed
 	}
-	s.deferCommits(t.Steps)
+	s.refine(t.Steps, j.StoresTime)
 	s.walk, s.running = nil, nil
 }
 
@@ -224,8 +236,7 @@ func (s *Search) noteBounds(t Trace, j control.Judgement) {
 				continue
 			}
 			s.SharesData = true
-			// Others see all of a single statement or nothing, so only a write can come between its parts.
-			if (step.Caveat != Timed || leases[other]) && (step.Caveat != Compound || f.Changes(step.Footprint)) {
+			if step.Caveat != Timed || leases[other] {
 				s.bound = cmp.Or(s.bound, step.Caveat)
 			}
 		}

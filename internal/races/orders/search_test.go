@@ -124,7 +124,7 @@ func TestADoubtRulesOutAllOrders(t *testing.T) {
 		{Memory, func(run int, _ *Trace, j *control.Judgement) { j.Equal, j.Unchecked = run == 1, run > 1 }},
 		{Memory, func(run int, t *Trace, _ *control.Judgement) { t.Steps[3].Label = fmt.Sprint(run == 1) }},
 		{Unchecked, func(run int, _ *Trace, j *control.Judgement) { j.Unchecked = run == 3 }},
-		{Compound, func(_ int, t *Trace, _ *control.Judgement) { t.Steps[0].Caveat = Compound }},
+		{Parallel, func(_ int, t *Trace, _ *control.Judgement) { t.Steps[0].Caveat = Parallel }},
 		{Sequential, func(_ int, t *Trace, _ *control.Judgement) { t.Bound = Waiting }},
 		{Unreadable, func(_ int, t *Trace, _ *control.Judgement) { t.Steps = nil }},
 	} {
@@ -151,15 +151,15 @@ func TestStoredChoicesRepeatAnOrderAfterAnEdit(t *testing.T) {
 }
 
 func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
-	write := func(request int, label, table string, compound bool) Step {
+	write := func(request int, label, table string) Step {
 		return Step{
-			Request: request, Enabled: []int{request}, Label: label, Compound: compound, Commit: Deferrable,
+			Request: request, Enabled: []int{request}, Label: label, Commit: Deferrable,
 			Footprint: footprint.Footprint{table: footprint.Write},
 		}
 	}
 	steps := []Step{
-		write(0, "insert a", "a", true), write(0, "insert b", "b", true), write(0, "update c", "c", false),
-		write(1, "update a", "a", false), write(1, "update c", "c", false),
+		write(0, "insert a", "a"), write(0, "insert b", "b"), write(1, "update a", "a"),
+		{Request: 1, Enabled: []int{1}, Label: "select b", Footprint: footprint.Footprint{"b": footprint.Read}},
 	}
 	s := &Search{Requests: 2, Limit: 9, tree: &tree{distinct: 3}}
 	s.Started()
@@ -167,10 +167,27 @@ func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 	require.ElementsMatch(t, []string{"insert a", "update a"}, s.deferred)
 	require.True(t, s.HasMore(), "the earlier orders have lacked these steps")
 
+	steps = steps[:3]
 	steps[0].Commit = Deferred
 	stored := map[string]int{"config order 0": 1, "config order/deferred commit (insert a) 0": 1}
 	require.Equal(t, stored, choicesOf(steps))
 	replay := Replay(choice.NewReplayer(stored, nil))
 	require.False(t, replay.Defers("update a"))
 	require.True(t, replay.Defers("insert a"))
+}
+
+func TestACommitThatCannotBeAStepRulesOutAllOrdersButEndsNoSearch(t *testing.T) {
+	for other, want := range map[string]Bound{"AAAA": Autocommit, "aaaa": ""} {
+		s := exhaust(2, 100, func(pick Picker) (Trace, control.Judgement) {
+			steps, _ := program{"AAAA", other}.run(pick)
+			for i := range steps {
+				if steps[i].Label == "A" {
+					steps[i].Commit = Undeferrable
+				}
+			}
+			return Trace{Steps: steps}, control.Judgement{Equal: true}
+		})
+		require.Equal(t, want, s.Bound())
+		require.Equal(t, 70, s.Distinct())
+	}
 }

@@ -25,18 +25,21 @@ type Step struct {
 	Footprint footprint.Footprint
 	After     []int // the indexes of steps that have unblocked the request
 	Caveat    Bound // applies if the step conflicts with another request, which for Timed has that caveat, too
-	Compound  bool  // see footprint.Effect
 	Commit    Commit
 }
 
 // Commit says when a write outside of a transaction commits.
 type Commit uint8
 
-// The zero value is for all other steps, and for a commit that cannot be deferred.
+// The zero value is for all other steps.
 const (
-	Deferrable Commit = iota + 1 // in the same step
-	Deferred                     // in the next step of the request
+	Deferrable   Commit = iota + 1 // in the same step
+	Deferred                       // in the next step of the request
+	Undeferrable                   // in the same step, because the server or the statement allows nothing else
 )
+
+// ClockLabel is the label of a step that lets a request read the time, and ends before its statement arrives.
+const ClockLabel = "clock"
 
 // A Picker returns which of the enabled requests takes the next step. The earlier steps no longer change.
 type Picker func(steps []Step, enabled []int) int
@@ -62,6 +65,8 @@ type Director interface {
 	Next(age time.Duration) (pick Picker, isLast bool)
 	// Defers reports whether the Deferrable statement with a label gets a second step in that order.
 	Defers(label string) bool
+	// OrdersClock reports whether that order has steps with the ClockLabel.
+	OrdersClock() bool
 	// Judge takes the result of that order.
 	Judge(Trace, control.Judgement)
 }
@@ -76,7 +81,7 @@ const (
 	Sequential  Bound = "only one request at a time reaches the databases"
 	Parallel    Bound = "a request sends several statements at once"
 	Multiplexed Bound = "requests share a connection"
-	Compound    Bound = "a single statement reads and then writes"
+	Autocommit  Bound = "a commit cannot be a step of its own"
 	Timed       Bound = "a request polls, takes a lease or times out"
 	Background  Bound = "background work uses the same data"
 	Irregular   Bound = "the same order gives other statements or results"

@@ -26,6 +26,7 @@ type conn struct {
 
 	decoder  *dbwire.Connection
 	open     *dbwire.Transaction // nil outside of a transaction of SQL
+	divided  *dbwire.Transaction // what open was at the latest call of divide
 	tx       footprint.Transaction
 	awaited  *dbwire.Statement   // the latest statement, until it has its reply
 	poll     *dbwire.Statement   // a periodic one, until it has its reply
@@ -60,11 +61,20 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 			x.held, x.send = append(x.held, p.Frame), append(x.send, send)
 			return
 		}
+	case p.Kind == shm.FrameData && c.log == nil && c.exchange != nil && c.exchange.rest != nil:
+		head := c.exchange.rest // The body of a call must not overtake its head.
+		c.exchange.rest = func(at int64, step *orders.Step) {
+			head(at, step)
+			p.At = at
+			send(p.Frame)
+		}
+		return
 	case p.Kind == shm.FrameData:
-		wasIdle := c.exchange == nil
+		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
 		c.noteRequest(p.Frame)
 		if wasIdle && c.exchange != nil {
-			p.Frame = c.deferCommit(p.Frame, send)
+			c.divide(p.Frame, send, isStepEmpty)
+			return
 		}
 	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
 		c.noteClose(p.At)
@@ -101,7 +111,7 @@ func (c *conn) observedLog(at int64) *dbwire.Log {
 func (c *conn) noteRequest(f network.Frame) {
 	if x := c.exchange; x != nil && x.step < len(c.q.order.Steps)-1 {
 		c.q.order.abandon(x, orders.Multiplexed, f.At)
-	} else if x != nil && x.commit != nil {
+	} else if x != nil && x.rest != nil {
 		c.q.order.abandon(x, orders.Parallel, f.At)
 	}
 	if c.log != nil {
@@ -145,9 +155,8 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	if c.exchange == nil {
 		return
 	}
-	c.exchange.compound = c.exchange.compound || e.Compound
+	c.exchange.writes = c.exchange.writes || e.Writes()
 	c.exchange.commitsAlone = e.IsSingleWrite() && c.open != nil && len(c.open.Statements) == 1
-	c.q.order.step().Compound = c.q.order.step().Compound || e.Compound
 	c.q.noteSent(c.exchange.request, s)
 	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
 	switch {
@@ -178,8 +187,8 @@ func (c *conn) followTransaction(at int64) {
 		return
 	}
 	c.touch("commit", c.tx.Held(), at)
-	if c.exchange != nil && c.exchange.compound { // In a longer transaction, others can run before the commit.
-		c.q.order.step().Caveat = orders.Compound
+	if x := c.exchange; x != nil && x.writes && c.open != nil && c.open.Committed {
+		c.q.order.Steps[x.step].Commit = orders.Undeferrable
 	}
 	c.open, c.tx = c.decoder.Open, footprint.Transaction{}
 }

@@ -46,6 +46,7 @@ type order struct {
 
 type request struct {
 	send      func() // set while the driver waits to send it
+	began     bool   // it has sent a statement
 	responded bool
 	exchanges []*exchange
 	after     []int // see orders.Step
@@ -59,10 +60,10 @@ type exchange struct {
 	request      *request
 	step         int
 	footprint    footprint.Footprint
-	compound     bool           // see footprint.Effect; unset if its commit can be deferred
-	commitsAlone bool           // it is a write outside of a transaction
-	commit       func(at int64) // set while its commit is deferred
-	replied      bool
+	writes       bool                              // it writes or locks; unset if its commit can be deferred
+	commitsAlone bool                              // it is a write outside of a transaction
+	rest         func(at int64, step *orders.Step) // sends what a later step has of it; see conn.divide
+	replied      bool                              // the server has nothing left to do for it
 	held         []network.Frame
 	send         []func(network.Frame) // for each of held
 }
@@ -70,8 +71,8 @@ type exchange struct {
 func (x *exchange) hasReply() bool { return x.replied }
 
 func (x *exchange) release(at int64) {
-	if x.commit != nil {
-		x.commit(at)
+	for x.rest != nil {
+		x.sendRest(at, &orders.Step{})
 	}
 	x.conn.exchange = nil
 	x.request.exchanges = slices.DeleteFunc(x.request.exchanges, func(other *exchange) bool { return other == x })
@@ -203,7 +204,7 @@ func (o *order) advance() {
 		o.running, o.began = o.requests[next], o.clock.Now
 		o.Steps = append(o.Steps, orders.Step{Request: next, Enabled: enabled, After: o.running.after})
 		o.running.after = nil
-		if !o.commitDeferred() {
+		if !o.continueDivided() {
 			o.running.resume(o.clock.Now, false)
 		}
 		o.noteEvent(o.clock.Now)
@@ -235,8 +236,10 @@ func (o *order) completeStep() {
 	if took >= maxSleep {
 		o.bound(orders.Waiting)
 	}
-	for _, x := range r.exchanges { // A blocked statement has its snapshot already.
-		o.step().Footprint = o.step().Footprint.Plus(x.conn.tx.Continue())
+	for _, x := range r.exchanges {
+		if !x.replied { // A blocked statement has its snapshot already.
+			o.step().Footprint = o.step().Footprint.Plus(x.conn.tx.Continue())
+		}
 	}
 }
 

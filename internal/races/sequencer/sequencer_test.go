@@ -1,6 +1,7 @@
 package sequencer
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -20,12 +21,14 @@ import (
 // world is a driver, a service and a Redis that replies to each command with OK.
 type world struct {
 	*Sequencer
-	clock eventqueue.Queue
+	clock      eventqueue.Queue
+	storesTime bool
 }
 
 func (w *world) ask(action control.Action, number int, then func(control.Reply)) {
 	w.Serve(&w.clock, control.Request{
-		Action: action, Number: number, Catalog: &control.Catalog{}, Judgement: control.Judgement{Equal: true},
+		Action: action, Number: number, Catalog: &control.Catalog{},
+		Judgement: control.Judgement{Equal: true, StoresTime: w.storesTime},
 	}, then)
 }
 
@@ -96,6 +99,26 @@ func TestAStatementAfterASleepOrAResponseIsOrdered(t *testing.T) {
 		s := searchOf(handle)
 		require.Empty(t, s.Bound())
 		require.Equal(t, 4, s.Distinct())
+	}
+}
+
+func TestARequestThatReadsTheClockFirstMayWriteLast(t *testing.T) {
+	for storesTime, want := range map[bool]int{false: 2, true: 4} {
+		var events string
+		seen := map[string]bool{}
+		s := searchOf(func(w *world, i int, respond func()) {
+			w.storesTime, events = storesTime, events+fmt.Sprint("clock", i)
+			w.send(shm.FrameData, i, "app", "redis", "SET k now", func() {
+				events += fmt.Sprint("write", i)
+				if strings.Count(events, "write") == 2 {
+					seen[events], events = true, ""
+				}
+				w.send(shm.FrameData, i, "redis", "app", "+OK", respond)
+			})
+		})
+		require.Empty(t, s.Bound())
+		require.Equal(t, want, s.Distinct())
+		require.Equal(t, storesTime, seen["clock0clock1write1write0"])
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/races/orders"
 )
 
 // Each statement names the column spare. With conflictingColumn in its place, the search takes the statement for one
@@ -48,7 +49,7 @@ var generatedStatements = []string{
 	"UPDATE parent SET m = VALUE! WHERE id = ID AND spare IS NULL",
 }
 
-// Only PostgreSQL has its commits deferred, so these keep a group on MySQL from being complete.
+// These have races within one statement, which only the deferred commits of PostgreSQL show.
 var compoundStatements = []string{
 	"UPDATE a SET n = (SELECT max(n) + VALUE! FROM a) % 997 WHERE id = ID AND spare IS NULL",
 	"INSERT INTO child (n, spare) SELECT ID, NULL WHERE (SELECT count(*) FROM child) < 3",
@@ -185,8 +186,13 @@ func (h generatedHandler) locked(random *rand.Rand) generatedHandler {
 // generatedGroup is what a search has seen of two handlers.
 type generatedGroup struct {
 	Count    int
-	All      bool
+	Bound    orders.Bound
 	outcomes []string
+}
+
+// isComplete reports whether all orders were run, apart from those within a statement of MySQL.
+func (g generatedGroup) isComplete() bool {
+	return g.Count > 0 && (g.Bound == "" || g.Bound == orders.Autocommit)
 }
 
 // search runs a journey of handlers, which must have no finding, and returns its groups by name.
@@ -267,7 +273,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 				groups := server.search(t, s, correct, reduced, append([]string{"--node=post.test"}, command...)...)
 				complete := 0
 				for _, g := range groups {
-					if g.All {
+					if g.isComplete() {
 						complete++
 					}
 				}
@@ -282,19 +288,19 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 }
 
 func compareWithBruteForce(t *testing.T, handlers []generatedHandler, some, all map[string]generatedGroup) {
-	var complete, orders, allOrders, outcomes int
+	var complete, someOrders, allOrders, outcomes int
 	for name, g := range some {
-		if !g.All {
+		if !g.isComplete() {
 			continue
 		}
 		first, second, _ := strings.Cut(name, ",")
 		require.NotEmpty(t, all[name].outcomes, name)
 		assert.Subset(t, g.outcomes, all[name].outcomes, "%+v\n%+v", handlers[len(first)-1], handlers[len(second)-1])
-		complete, orders, allOrders = complete+1, orders+g.Count, allOrders+all[name].Count
+		complete, someOrders, allOrders = complete+1, someOrders+g.Count, allOrders+all[name].Count
 		outcomes += len(g.outcomes)
 	}
 	t.Logf("%d of %d services are complete, with %d outcomes in %d orders; brute force has %d",
-		complete, len(some), outcomes, orders, allOrders)
+		complete, len(some), outcomes, someOrders, allOrders)
 	require.Greater(t, 2*complete, len(some))
-	require.Greater(t, allOrders, orders)
+	require.Greater(t, allOrders, someOrders)
 }

@@ -113,12 +113,13 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	require.Regexp(t, `1 group: all \d+ distinct orders`, printed, "a finding does not end the search")
 }
 
-func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
+// copyLibrary returns the folder of the service, and a function that runs a command there.
+func copyLibrary(t *testing.T) (folder string, windtunnel func(wantCode int, name string, args ...string) string) {
 	need.Postgres(t)
 	s := copyShop(t)
-	folder := filepath.Join(s.folder, "library")
+	folder = filepath.Join(s.folder, "library")
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/library")))
-	windtunnel := func(wantCode int, name string, args ...string) string {
+	return folder, func(wantCode int, name string, args ...string) string {
 		servers := []string{name, "--with=postgres", "--setup=psql -q -f schema.sql", "--seed=1", "--for=1h"}
 		command := exec.Command(s.windtunnel, append(servers, args...)...)
 		command.Dir = folder
@@ -126,6 +127,10 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s", printed)
 		return string(printed)
 	}
+}
+
+func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
+	folder, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "journey.yaml", "--node=post.test", "--seeds=1", "--shrink=0", "--", ".")
 	require.Contains(t, printed, "remind,remind: wrong data in post.test (calls)")
 	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
@@ -157,4 +162,32 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	fixed := strings.Replace(string(source), "FROM available", "FROM available FOR UPDATE", 1)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "main.go"), []byte(fixed), 0o600))
 	require.Contains(t, windtunnel(0, "verify", files[0]), "fixed\n  all 6 distinct orders")
+}
+
+func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
+	_, windtunnel := copyLibrary(t)
+	races := func(wantCode int, args ...string) string {
+		return windtunnel(wantCode, "races", append([]string{"--seeds=1", "--shrink=0"}, args...)...)
+	}
+	printed := races(1, "controls.yaml", "--ignore=audit", "--run=quota|fine|audited|left,.*right|label,.*dust|sweep,", "--", ".")
+	require.Contains(t, printed, `"shelf-left" with "shelf-right": wrong data`)
+	require.Contains(t, printed, `"fine" twice: wrong data`)
+	require.Contains(t, printed, `"shelf-sweep" twice: wrong data`)
+	require.Equal(t, 3, strings.Count(printed, "--- FAIL"), printed)
+	require.Regexp(t, `5 groups: all \d+ distinct orders`, printed)
+	require.NotContains(t, printed, "a random run in a reused cluster", "orders have found all")
+	require.Regexp(t, "shelf-label,shelf-dust does not count as searched: .* SKIP LOCKED", printed)
+	require.Contains(t, printed, "searched 5 of 6 groups")
+	require.Contains(t, printed, "add --with redis")
+
+	printed = races(1, "letters.yaml", "--node=post.test", "--idempotent=invite,notify", "--run=retry", "--", ".")
+	require.Contains(t, printed, "invite:retry: wrong data in post.test (calls)")
+	require.Equal(t, 1, strings.Count(printed, "--- FAIL"), printed)
+
+	worker := []string{"order.yaml", "--instances=2", "--orders=0", "--", "."}
+	printed = races(1, append(worker, "SELECT FROM orders WHERE NOT delivered")...)
+	require.Contains(t, printed, "copies is 5 with all instances (the serial runs have one), but 3")
+	races(0, append(worker, "UPDATE orders SET delivered = true WHERE NOT delivered")...)
+
+	require.Contains(t, races(3, "crash.yaml", "--", "."), "the shelf has collapsed")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -79,6 +80,9 @@ func main() {
 			rows("SELECT FROM books WHERE id < 0")
 		}
 	}()
+	if len(os.Args) > 1 {
+		go deliver(os.Args[1])
+	}
 	var buffer atomic.Value
 	route("print", func(r *http.Request) { // No order of statements has its race, and no serial run shows its state.
 		buffer.Store(r.URL.RawQuery)

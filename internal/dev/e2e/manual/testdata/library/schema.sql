@@ -6,3 +6,8 @@ CREATE VIEW available AS SELECT id FROM books WHERE copies > 0;
 CREATE FUNCTION take() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE books SET copies = copies - 1; RETURN NEW; END';
 CREATE TRIGGER take AFTER INSERT ON loans FOR EACH ROW EXECUTE FUNCTION take();
 CREATE TABLE cards (number int);
+CREATE TABLE shelves (id int PRIMARY KEY, featured bool, dusted bool DEFAULT false);
+INSERT INTO shelves VALUES (1, true), (2, false), (3, false);
+CREATE TABLE fines (total int, at timestamptz DEFAULT now());
+CREATE TABLE audit (line text);
+CREATE TABLE orders (host text, delivered bool DEFAULT false);

@@ -1,0 +1,75 @@
+package equivalence
+
+import (
+	"encoding/base64"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// judgeAgainst judges a run of two requests. serial returns the nth serial run of an order.
+func judgeAgainst(t *testing.T, run Run, serial func(n int) Run) Verdict {
+	runs := map[int]int{}
+	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
+		runs[order[0]]++
+		return serial(runs[order[0]] - 1), nil
+	}}
+	v, err := check.Concurrent(run, []int{0, 1})
+	require.NoError(t, err)
+	return v
+}
+
+func TestAColumnIsRandomInAllRowsUnlessAKeyTellsThemApart(t *testing.T) {
+	for hasKey, want := range map[bool]Finding{false: Equivalent, true: NoOrder} {
+		run := func(first, second int) Run {
+			r := runOf(0, "", fmt.Sprintf("a|%d; b|%d", first, second), ok, ok)
+			r.After.Tables["t"].Columns[0].Key = hasKey
+			return r
+		}
+		require.Equal(t, want, judgeAgainst(t, run(4, 3), func(n int) Run { return run(4+n, 2) }).Finding)
+	}
+}
+
+func TestJSONInBase64IsComparedFieldByField(t *testing.T) {
+	encode := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
+	token := func(minutes, items int) string {
+		expiry := epoch.Add(time.Duration(minutes)*time.Minute + time.Hour + 7*time.Second).Unix()
+		return encode(`{"alg":"HS256"}`) + "." + encode(fmt.Sprintf(`{"exp":%d,"items":%d}`, expiry, items)) + "." +
+			encode(fmt.Sprint("signature", minutes, items))
+	}
+	run := func(minutes, items int) Run {
+		return runOf(minutes, "login|"+token(minutes, 0), "login|"+token(minutes, 0)+"; cart|"+token(minutes, items), ok, ok)
+	}
+	serial := func(n int) Run { return run(10+10*n, 2) }
+	require.Equal(t, Verdict{}, judgeAgainst(t, run(0, 2), serial))
+	v := judgeAgainst(t, run(0, 1), serial)
+	require.Equal(t, NoOrder, v.Finding)
+	require.Equal(t, "table t (name = cart): value.items is 1 here, but 2 there", sentences(v.Mismatches[0].Differences))
+}
+
+func TestARunThatChangesOnlyRandomValuesHasCheckedNoWrite(t *testing.T) {
+	for rest, want := range map[string][]string{
+		"n|0": {"t.value"}, "n|2026-03-11T00:00:02Z": {"t.value"}, "n|2": nil, "n|0; new|1": nil,
+	} {
+		run := func(n int) Run { return runOf(0, "blob|x; n|0", fmt.Sprintf("blob|x%d; %s", n, rest), ok, ok) }
+		require.Equal(t, Verdict{Uncompared: want}, judgeAgainst(t, run(9), run), rest)
+	}
+}
+
+func TestOnlyANewExactTimeCountsAsStored(t *testing.T) {
+	const old = "2026-03-10 08:00:00.25+00"
+	for after, want := range map[string]bool{
+		"a|" + old + "; b|at 2026-03-11 00:00:01.048+00": true, "a|1773187201048": true,
+		"renamed|" + old: false, "a|2026-04-01": false, "a|1.5": false,
+	} {
+		require.Equal(t, want, runOf(0, "a|"+old, after).StoresTime(), after)
+	}
+}
+
+func TestObjectsWithOtherKeysAreShownWhole(t *testing.T) {
+	run := func(body string) Run { return runOf(0, "", "", Response{Responded, "200 " + body}) }
+	differences := NewReference(run(`{"message":"used"}`)).Compare(run(`{"data":100}`)).Differences
+	require.Equal(t, `the response to request 1 is {"data":100} here, but {"message":"used"} there`, sentences(differences))
+}
