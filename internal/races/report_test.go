@@ -14,7 +14,7 @@ import (
 
 func groupOf(test string) journey.Group { return journey.Group{Steps: strings.Split(test, ",")} }
 
-// verdicts has those of the findings that the tests have made, by key.
+// verdicts has the verdicts of the findings that the tests have made, by key.
 var verdicts = map[string]journey.Verdict{}
 
 func keyOf(test string, rank journey.Rank, places ...string) string {

@@ -1,7 +1,7 @@
 // Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
 // journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
 //
-// A group is a few steps of a journey that are sent at once. It passes if its data is that of some serial order. It
+// A group is a few steps of a journey that are sent at once. It passes if some serial order has the same data. It
 // runs in each distinct order of its statements (packages orders, sequencer and footprint), and under random delays.
 //
 //simvet:outside it builds and runs programs
@@ -43,7 +43,7 @@ type suite struct {
 	// oneAtATime says that the service seems to have a single worker.
 	oneAtATime  bool
 	skipsLocked bool           // the service has sent a statement with SKIP LOCKED
-	searches    []*groupSearch // those of the latest call of Enumerate
+	searches    []*groupSearch // the searches of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure

@@ -35,7 +35,7 @@ func (t timing) isLimited(request int) bool {
 // isExcused reports whether the server error of a request may come from a fault, a delay or a limiter.
 func (s *serviceCheck) isExcused(runner serialRunner, request int, order []int) (bool, error) {
 	const (
-		maxShortDelays = 900 * time.Millisecond // Those of goroutines never add up to this. A deadlock takes a second.
+		maxShortDelays = 900 * time.Millisecond // Goroutine delays never add up to this. A deadlock takes a second.
 		minLongDelay   = 50 * time.Millisecond  // The other request may then wait too long for a lock.
 	)
 	took, delayed, text := s.timing.took[request], s.timing.delayed, s.timing.responses[request].Text

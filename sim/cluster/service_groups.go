@@ -72,7 +72,7 @@ func (r *groupRunner) runCluster() error {
 	return nil
 }
 
-// prepareGroup leads from the data that all groups have in common to that of the current one, and saves it.
+// prepareGroup leads from the data that all groups have in common to the current group's data, and saves it.
 func (r *groupRunner) prepareGroup(common *savedData) error {
 	prepare := r.groups.SelectGroup(r.number)
 	if prepare == nil {

@@ -41,7 +41,7 @@ type mysqlCounter struct {
 	latest, max int64
 }
 
-// largestValues has those of the signed integer types that are smaller than bigint.
+// largestValues has the maxima of the signed integer types that are smaller than bigint.
 var largestValues = map[string]int64{
 	"tinyint": math.MaxInt8, "smallint": math.MaxInt16, "mediumint": 1<<23 - 1, "int": math.MaxInt32,
 }

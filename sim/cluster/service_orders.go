@@ -55,7 +55,7 @@ func (s *serviceCheck) sendInOrder(responses []equivalence.Response) (ok bool) {
 	return true
 }
 
-// indexes returns those of the requests. All orders try this serial one first, because each other one costs a start.
+// indexes returns the requests' indexes. All orders try this serial one first, because each other one costs a start.
 func (s *serviceCheck) indexes() (all []int) {
 	for i := range s.requests {
 		all = append(all, i)

@@ -22,7 +22,7 @@ type serialPlan struct {
 	Number  int
 	Unread  []string      // Unread has the large tables whose rows are only counted.
 	Quiet   time.Duration // Quiet replaces the quiet period, unless it is 0.
-	Latency time.Duration // Latency is that of the network while the requests are sent, unless it is 0.
+	Latency time.Duration // Latency is the network's latency while the requests are sent, unless it is 0.
 	// Watch makes the run wait for longQuietPeriod at its end. Run.Restless has the tables that change meanwhile.
 	Watch bool
 	// Repeats adds the repetitions of the opposite order to a shared run: see confirm.
@@ -35,7 +35,7 @@ type serialPlan struct {
 // A serialRunner makes a serial run.
 type serialRunner func(serialPlan) (equivalence.Run, error)
 
-// slowLatencies are those of the repetitions that show durations.
+// slowLatencies are the latencies of the repetitions that show durations.
 var slowLatencies = map[equivalence.Repetition]time.Duration{
 	equivalence.Slow: 505 * time.Millisecond, equivalence.LessSlow: 101 * time.Millisecond,
 }
@@ -43,7 +43,7 @@ var slowLatencies = map[equivalence.Repetition]time.Duration{
 // newComparison returns a check that gets its serial runs from a runner.
 func (s *serviceCheck) newComparison(runner serialRunner) *equivalence.Check {
 	runner = s.withSymmetry(runner)
-	runs := map[string]int{} // runs counts those of each order.
+	runs := map[string]int{} // runs counts the runs of each order.
 	return &equivalence.Check{
 		Requests: s.names(), VerifyRequests: s.baseline,
 		Serial: func(order []int, kind equivalence.Repetition) (equivalence.Run, error) {
@@ -99,7 +99,7 @@ func (s *serviceCheck) runSerially(p serialPlan) (equivalence.Run, error) {
 	return run, s.reader.noteChanges(run)
 }
 
-// repeatedLatencies are those of the repetitions of a group, in turn. Two that follow each other differ by so much that
+// repeatedLatencies belong to the repetitions of a group, in turn. Two that follow each other differ by so much that
 // a duration in whole milliseconds differs, too.
 var repeatedLatencies = [...]time.Duration{
 	807 * time.Microsecond, 1614 * time.Microsecond, 421 * time.Microsecond, 1728 * time.Microsecond,

@@ -176,7 +176,7 @@ func (r *stateReader) read(earlier *equivalence.State) equivalence.State {
 		r.db.readTables(r, &state)
 	}
 	for _, server := range r.c.service.redis {
-		ownsKeys := server.Guest.Primary == "" // A replica has those of its primary, and a Sentinel has none.
+		ownsKeys := server.Guest.Primary == "" // A replica has its primary's keys, and a Sentinel has none.
 		if ignored := r.c.service.ignored[server.Node]; ownsKeys && !slices.Contains(ignored, "*") {
 			state.Tables[server.Node+" (Redis)"] = r.c.readRedis(server, newNameFilter(ignored))
 		}

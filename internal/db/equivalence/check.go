@@ -33,7 +33,7 @@ type Verdict struct {
 	// Mismatches has the orders that were tried for NoOrder, the closest first. For UnequalStarts and Unstable, it has
 	// the one that shows this.
 	Mismatches []Mismatch
-	Responses  []Response // Responses are those of a serial run, for NoEffect and NeverWorks.
+	Responses  []Response // Responses come from a serial run, for NoEffect and NeverWorks.
 	Tables     []string   // Tables is set for Restless and SkippedRows.
 	// Uncompared says that an Equivalent run has checked no write: the requests change only these random columns.
 	Uncompared []string

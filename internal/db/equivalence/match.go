@@ -8,7 +8,7 @@ import (
 // A name is a fresh value of one run. Tokens have no sequence.
 type name struct{ sequence, text string }
 
-// renaming is a one-to-one mapping from the fresh values of a reference to those of another run.
+// renaming is a one-to-one mapping from the fresh values of a reference to the fresh values of another run.
 type renaming struct {
 	forward, backward map[name]name
 	added             []name // added lists the keys of forward in the order in which they were bound.
@@ -35,7 +35,7 @@ func (r *renaming) undo(count int) {
 	r.added = r.added[:count]
 }
 
-// A matcher compares the rows of a reference with those of another run, and builds the renaming as it goes.
+// A matcher compares the rows of a reference with the rows of another run, and builds the renaming as it goes.
 type matcher struct {
 	renaming
 	reference *Reference

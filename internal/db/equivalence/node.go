@@ -25,7 +25,7 @@ const (
 // A node is a row, a response, or a part of one. JSON is taken apart, so that a fresh field does not hide the others.
 type node struct {
 	shape    shape
-	name     string // name is that of the column or field, or the index in an array.
+	name     string // name is the name of the column or field, or the index in an array.
 	text     string
 	children []*node
 	pattern  *pattern // pattern describes a leaf of a reference. It is nil until it is needed.

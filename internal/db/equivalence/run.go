@@ -89,7 +89,7 @@ type Response struct {
 	Text    string // Text is the response, or the error.
 }
 
-// MarshalText is like that of a Value.
+// MarshalText is like Value.MarshalText.
 func (r Response) MarshalText() ([]byte, error) {
 	return fmt.Appendf(nil, "%d %q", r.Outcome, r.Text), nil
 }
@@ -104,7 +104,7 @@ func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome
 
 func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
-// Throttled reports whether the response is that of a rate limiter, or of a limit on concurrent requests. A conflict,
+// Throttled reports whether the response comes from a rate limiter, or a limit on concurrent requests. A conflict,
 // which has the status 409, is not: the service has seen both requests.
 func (r Response) Throttled() bool {
 	return r.Outcome == Declined && strings.HasPrefix(r.Text, "status 429") ||

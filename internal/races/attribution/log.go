@@ -68,7 +68,7 @@ func requestOf(s overlay.Segment, sent map[uint64][]message) int {
 	return queue[0].request
 }
 
-// messagesOfInstances returns those of each node from its first request on, by time.
+// messagesOfInstances returns the messages of each node from its first request on, by time.
 func (l *Log) messagesOfInstances(driver records.Log) map[string][]message {
 	byGoroutine, byConn, all := map[uint64]int{}, map[uint64]int{}, map[string][]message{}
 	for _, e := range driver.All(records.Request) {

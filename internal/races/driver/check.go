@@ -66,7 +66,7 @@ func (t *groupTest) scriptOf(g journey.Group) journey.Script {
 	return script
 }
 
-// Requests returns those of the current group.
+// Requests returns the requests of the current group.
 func (t *groupTest) Requests() (requests []cluster.Request) {
 	for i, step := range t.script.Steps {
 		requests = append(requests, cluster.Request{Name: step.String(), Send: func() (string, error) {

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// This file lets a plain UPDATE commute with a plain SELECT of other columns, such as that of the time of a last visit.
+// This file lets a plain UPDATE commute with a plain SELECT of other columns, such as an update of a last visit.
 // Both must have a form that is recognized here. Any other statement touches all columns of its tables.
 
 // anyColumn is written by each such UPDATE, and read by each statement that may see more columns than it names.
@@ -28,7 +28,7 @@ func (c Catalog) isPlain(table, name string) bool {
 		!slices.ContainsFunc(c[table], func(d definition) bool { return d.use == control.IsCoupled })
 }
 
-// tokens are those of a statement without its constants, in lower case. Names keep their quotes.
+// tokens are the tokens of a statement without its constants, in lower case. Names keep their quotes.
 type tokens []string
 
 func (t tokens) at(i int) string {
@@ -75,7 +75,7 @@ var (
 	clauseWords = wordsOf("where join left right inner full cross on using order group having limit union and or from")
 )
 
-// aliases returns the names that may stand for rows: those of tables, and what follows one or a join in parentheses.
+// aliases returns the names that may stand for rows: names of tables, and what follows one or a join in parentheses.
 // It is not ok if a list of columns follows, which renames them.
 func (c Catalog) aliases(t tokens) (all words, ok bool) {
 	hasJoin := slices.Contains(t, "join")
@@ -98,7 +98,7 @@ func (c Catalog) aliases(t tokens) (all words, ok bool) {
 	return all, true
 }
 
-// wholeTables returns those of its tables of which a SELECT may see columns that it does not name.
+// wholeTables returns the tables of which a SELECT may see columns that it does not name.
 func (c Catalog) wholeTables(t tokens, tables words) (whole words) {
 	aliases, ok := c.aliases(t)
 	if !ok || words(t).has(wholeRowWords...) || slices.Contains(t, "$") {

@@ -4,7 +4,7 @@
 // turns the effects into groups: requests that are sent at the same time, or one that is repeated under faults. Each
 // group is a test for package gotest/search, which finds, shrinks, records and replays its failures.
 //
-// The tests are those of the program in the folder driver. The command builds it from windtunnel's own source, so the
+// The tests belong to the program in the folder driver. The command builds it from windtunnel's own source, so the
 // module of the service does not have to require windtunnel. The driver reads a Spec, starts the service and its
 // databases with package sim/cluster, and calls SerialEquivalence or RetrySafety.
 //

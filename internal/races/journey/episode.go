@@ -18,7 +18,7 @@ func (e episode) has(step int) bool { return e.first <= step && step <= e.last }
 
 var lastPlaceholder = regexp.MustCompile(`\$\{([^}|]*)[^}]*\}/?$`)
 
-// episodes returns those of the journey that are not part of another one.
+// episodes returns the episodes of the journey that are not part of another one.
 func (j Journey) episodes(all []footprint) (found []episode) {
 	for last := len(j.Steps) - 1; last > 0; last-- {
 		name := lastPlaceholder.FindStringSubmatch(j.Steps[last].withoutQuery())
@@ -52,7 +52,7 @@ func belongsTo(episodes []episode, step int) bool {
 }
 
 // createsUser reports whether a step begins an episode in which a later step has other credentials. These are probably
-// those of the user that it has created, although no placeholder says so.
+// the credentials of the user that it has created, although no placeholder says so.
 func (j Journey) createsUser(episodes []episode, step, later int) bool {
 	credentials := func(step int) []load.Header {
 		return slices.DeleteFunc(slices.Clone(j.Steps[step].Request.Headers), func(h load.Header) bool {

@@ -29,7 +29,7 @@ type Journey struct {
 // Step is one request.
 type Step struct {
 	Name string
-	// ID names the step among those of all journeys. It has only letters, digits, hyphens and underscores.
+	// ID names the step among all journeys' steps. It has only letters, digits, hyphens and underscores.
 	ID      string
 	Request load.Target
 	Pause   time.Duration
@@ -43,7 +43,7 @@ type Workflow struct {
 	Row    []load.Value // Row is the first one of its data file.
 }
 
-// Journeys are those of one job file.
+// Journeys are the journeys of one job file.
 type Journeys []Journey
 
 // New returns the journeys of valid workflows. All their requests must go to one address, without TLS.

@@ -217,7 +217,7 @@ func (j Journey) footprints(effects []Effect) []footprint {
 	return all
 }
 
-// bookkeeping returns the shapes of the writes that most routes have, such as that of the time of the last login.
+// bookkeeping returns the shapes of the writes that most routes have, such as the update of the last login.
 func (j Journey) bookkeeping(effects []Effect) map[string]bool {
 	const minRoutes, minSafeRoutes = 4, 3
 	all, routesOf := map[string]bool{}, map[string]map[string]bool{} // with true for the safe ones

@@ -32,7 +32,7 @@ type Spec struct {
 type Server struct {
 	Node string
 	Kind control.GuestKind
-	Args []string // Args are those of Redis.
+	Args []string // Args are the arguments of Redis.
 }
 
 // A Mark ends a period of a journey that is sent once. The first mark ends the start of the service, the second a
@@ -53,7 +53,7 @@ const SettleTime = time.Second
 func (s Step) Wait() time.Duration { return max(SettleTime, s.Pause) }
 
 // IgnoredWork returns the statements that write only ignored tables, and that the service has sent only after its
-// responses, such as those of a buffered log. They count as the statements of Idle do.
+// responses, such as a buffered log's inserts. They count as the statements of Idle do.
 func (j Journey) IgnoredWork(marks []Mark, statements []dbwire.Statement, ignored []string) (late []dbwire.Statement) {
 	const linger = 20 * time.Millisecond // The sequencer orders what begins sooner.
 	isCompared := func(table string) bool {

@@ -23,10 +23,10 @@ func clock() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order/clock"), Alternatives: 2}
 }
 
-// IsOrder reports whether the choices of a run are those of an order.
+// IsOrder reports whether the choices of a run describe an order.
 func IsOrder(choices map[string]int) bool { return choices[enabling().Key()] != 0 }
 
-// questions counts those of one order by their labels.
+// questions counts the questions of one order by their labels.
 type questions map[string]uint64
 
 // after returns the question which request follows some steps. The answer is its number from 1, or 0 for no preemption.

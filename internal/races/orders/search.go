@@ -251,7 +251,7 @@ func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	}
 }
 
-// labels returns those of the steps that may conflict with any other. A cache of other data does no harm.
+// labels returns the labels of the steps that may conflict with any other. A cache of other data does no harm.
 func (s *Search) labels(steps []Step) (labels []string) {
 	for _, step := range steps {
 		if step.Footprint.Conflicts(s.touched) {

@@ -60,7 +60,7 @@ type Trace struct {
 type Director interface {
 	// Started notes that the group begins in another cluster.
 	Started()
-	// Next returns the next order, or nil. age is that of the cluster, in virtual time. After the last order, the
+	// Next returns the next order, or nil. age is the cluster's age, in virtual time. After the last order, the
 	// service is watched for work that it does later.
 	Next(age time.Duration) (pick Picker, isLast bool)
 	// Defers reports whether the Deferrable statement with a label gets a second step in that order.

@@ -40,7 +40,7 @@ type walk struct {
 	branch
 	tree      *tree
 	path      []*node // the state before each step
-	depth     int     // that of the branch
+	depth     int     // the depth of the branch
 	followed  int     // the number of steps that were checked or added
 	diverged  bool    // it has not repeated the steps to its branch
 	redundant bool    // all that can follow belongs to other branches
@@ -83,7 +83,7 @@ func (w *walk) pick(steps []Step, enabled []int) int {
 	return request
 }
 
-// follow compares the steps before the branch with those of the tree, and adds the later ones to it.
+// follow compares the steps before the branch with the steps of the tree, and adds the later ones to it.
 func (w *walk) follow(steps []Step) {
 	for ; w.followed < len(steps) && !w.diverged && !w.redundant; w.followed++ {
 		n, step := w.path[w.followed], steps[w.followed]

@@ -30,14 +30,14 @@ type conn struct {
 	tx       footprint.Transaction
 	awaited  *dbwire.Statement   // the latest statement, until it has its reply
 	poll     *dbwire.Statement   // a periodic one, until it has its reply
-	polled   footprint.Footprint // that of poll
+	polled   footprint.Footprint // the footprint of poll
 	exchange *exchange           // nil while replies pass
 
 	translate func([]byte) []byte // see dbwire.Deferred; nil before the first one
 	removed   uint64              // bytes that translate has removed, and that the client has not confirmed
 }
 
-// defaultIsolation stands for that of the catalog, which is read after the service has connected.
+// defaultIsolation stands for the level in the catalog, which is read after the service has connected.
 const defaultIsolation = "default"
 
 var requestLine = regexp.MustCompile(`^([A-Z]+) \S+ HTTP/1`)

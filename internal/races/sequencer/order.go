@@ -36,7 +36,7 @@ type order struct {
 	requests []*request
 	seen     control.Order
 
-	running *request // that of the latest step, until the step is complete
+	running *request // the request of the latest step, until the step is complete
 	began   int64    // when that step began
 	latest  int64    // when something has last happened
 	timer   *eventqueue.Event
@@ -208,7 +208,7 @@ func (o *order) advance() {
 			o.running.resume(o.clock.Now, false)
 		}
 		o.noteEvent(o.clock.Now)
-	case o.onEnd != nil: // Otherwise a timer has yet to fire, such as that of a deadlock.
+	case o.onEnd != nil: // Otherwise a timer has yet to fire, such as the timer of deadlocks.
 		if o.isOtherBusy(nil) {
 			o.bound(orders.Background)
 		}
