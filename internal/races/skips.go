@@ -67,7 +67,8 @@ func (w *skipWatcher) isLocked(table string, own *watchedConn) bool {
 		return s.Rows > 0 && (slices.Contains(s.Written, table) || s.Locks && slices.Contains(s.Read, table))
 	}
 	for _, c := range w.conns {
-		if c != own && c.decoder != nil && c.decoder.Open != nil && slices.ContainsFunc(c.decoder.Open.Statements, locks) {
+		if c != own && c.decoder != nil && c.decoder.Open != nil &&
+			slices.ContainsFunc(c.decoder.Open.Statements, locks) {
 			return true
 		}
 	}

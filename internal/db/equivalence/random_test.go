@@ -40,13 +40,15 @@ func TestJSONInBase64IsComparedFieldByField(t *testing.T) {
 			encode(fmt.Sprint("signature", minutes, items))
 	}
 	run := func(minutes, items int) Run {
-		return runOf(minutes, "login|"+token(minutes, 0), "login|"+token(minutes, 0)+"; cart|"+token(minutes, items), ok, ok)
+		login := "login|" + token(minutes, 0)
+		return runOf(minutes, login, login+"; cart|"+token(minutes, items), ok, ok)
 	}
 	serial := func(n int) Run { return run(10+10*n, 2) }
 	require.Equal(t, Verdict{}, judgeAgainst(t, run(0, 2), serial))
 	v := judgeAgainst(t, run(0, 1), serial)
 	require.Equal(t, NoOrder, v.Finding)
-	require.Equal(t, "table t (name = cart): value.items is 1 here, but 2 there", sentences(v.Mismatches[0].Differences))
+	require.Equal(t, "table t (name = cart): value.items is 1 here, but 2 there",
+		sentences(v.Mismatches[0].Differences))
 }
 
 func TestARunThatChangesOnlyRandomValuesHasCheckedNoWrite(t *testing.T) {
@@ -71,5 +73,6 @@ func TestOnlyANewExactTimeCountsAsStored(t *testing.T) {
 func TestObjectsWithOtherKeysAreShownWhole(t *testing.T) {
 	run := func(body string) Run { return runOf(0, "", "", Response{Responded, "200 " + body}) }
 	differences := NewReference(run(`{"message":"used"}`)).Compare(run(`{"data":100}`)).Differences
-	require.Equal(t, `the response to request 1 is {"data":100} here, but {"message":"used"} there`, sentences(differences))
+	require.Equal(t, `the response to request 1 is {"data":100} here, but {"message":"used"} there`,
+		sentences(differences))
 }

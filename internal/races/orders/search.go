@@ -43,7 +43,7 @@ type Search struct {
 	runs, restarts int
 	touched        footprint.Footprint
 	deferred       []string // the labels of the statements whose commits are steps
-	clock          bool     // the requests share data and store times, so the order in which they read the clock may matter
+	clock          bool     // the requests share data and store times, so it may matter who reads the clock first
 	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
 	differing      int      // the number of orders in which only responses differ
 	noisy          bool     // responses differ in a control, too

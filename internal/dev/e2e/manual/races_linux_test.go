@@ -169,7 +169,8 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 	races := func(wantCode int, args ...string) string {
 		return windtunnel(wantCode, "races", append([]string{"--seeds=1", "--shrink=0"}, args...)...)
 	}
-	printed := races(1, "controls.yaml", "--ignore=audit", "--run=quota|fine|audited|left,.*right|label,.*dust|sweep,", "--", ".")
+	printed := races(1, "controls.yaml", "--ignore=audit",
+		"--run=quota|fine|audited|left,.*right|label,.*dust|sweep,", "--", ".")
 	require.Contains(t, printed, `"shelf-left" with "shelf-right": wrong data`)
 	require.Contains(t, printed, `"fine" twice: wrong data`)
 	require.Contains(t, printed, `"shelf-sweep" twice: wrong data`)
