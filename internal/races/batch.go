@@ -11,7 +11,7 @@ import (
 )
 
 // This file decides which groups share a start of the service. Their data is restored, but not the memory of the
-// service. So any doubt about a group discards its orders, and it begins again with more isolation.
+// service. So a tainted group loses its orders, and begins again with more isolation.
 
 type isolation int
 
@@ -48,7 +48,7 @@ func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *gro
 // isTrusted reports whether the results so far stand. A counter in memory looks random within one cluster, so only
 // new clusters can show which columns are.
 func (g *groupSearch) isTrusted(random []string) bool {
-	return g.isolation == alone || !g.Doubtful && isSubset(g.Random, random)
+	return g.isolation == alone || !g.Tainted && isSubset(g.Random, random)
 }
 
 // isolate discards the orders of a group that had some position in its cluster.

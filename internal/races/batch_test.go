@@ -17,7 +17,7 @@ func searchOf(name string, needs ...string) *groupSearch {
 	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
 }
 
-func TestADoubtedGroupGetsMoreIsolationEachTime(t *testing.T) {
+func TestATaintedGroupGetsMoreIsolationEachTime(t *testing.T) {
 	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
 	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
 	require.Equal(t, batch{ab, aa, ac}, first())

@@ -156,8 +156,8 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 	for _, order := range orders {
 		s := c.serial(order)
 		comparison := s.Compare(run)
-		if doubt := c.doubt(run, s, comparison); doubt.Finding != Equivalent {
-			return doubt
+		if v := c.inconclusive(run, s, comparison); v.Finding != Equivalent {
+			return v
 		}
 		v.Mismatches = append(v.Mismatches, Mismatch{order, comparison.Differences})
 	}
@@ -184,8 +184,8 @@ func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 	return true
 }
 
-// doubt returns the reason why a comparison does not show that the run differs from an order, if there is one.
-func (c *Check) doubt(run Run, s *serialOrder, comparison Comparison) Verdict {
+// inconclusive returns why a comparison does not show that the run differs from an order, if there is one.
+func (c *Check) inconclusive(run Run, s *serialOrder, comparison Comparison) Verdict {
 	restless := slices.Concat(run.Restless, s.run.Restless)
 	slices.Sort(restless)
 	switch {

@@ -31,8 +31,8 @@ type Search struct {
 	// Continues is asked before each order, with the number of those that this cluster has run.
 	Continues func(runs int) bool
 	Suspects  []Suspect
-	// Doubtful says that something was seen that may come from the reuse of a cluster, or may affect later orders.
-	Doubtful   bool
+	// Tainted says that something was seen that may come from the reuse of a cluster, or may affect later orders.
+	Tainted    bool
 	Random     []string // see control.Judgement
 	Unjudged   string   // see control.Judgement
 	SharesData bool     // two of the requests have had conflicting statements
@@ -116,7 +116,7 @@ func (s *Search) Bound() Bound {
 
 // Stop ends the search. An earlier bound remains, as it is the likely cause.
 func (s *Search) Stop(b Bound) {
-	s.stopped, s.bound, s.Doubtful = true, cmp.Or(s.bound, b), s.Doubtful || b != TooLong
+	s.stopped, s.bound, s.Tainted = true, cmp.Or(s.bound, b), s.Tainted || b != TooLong
 }
 
 // Started implements Director.
@@ -223,7 +223,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 
 func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
-	s.Doubtful = s.Doubtful || t.Bound == Background || j.Unchecked
+	s.Tainted = s.Tainted || t.Bound == Background || j.Unchecked
 	touched, leases := make([]footprint.Footprint, s.Requests), make([]bool, s.Requests)
 	for _, step := range t.Steps {
 		touched[step.Request] = touched[step.Request].Plus(step.Footprint.Named())
@@ -275,7 +275,7 @@ func (s *Search) explore(t Trace, j control.Judgement) {
 	case s.restarts < maxRestarts:
 		s.tree, s.restarts = newTree(), s.restarts+1
 	default:
-		s.bound, s.Doubtful = Irregular, true
+		s.bound, s.Tainted = Irregular, true
 	}
 }
 

@@ -115,7 +115,7 @@ func TestTheSearchRunsEachClassOfBruteForceOnce(t *testing.T) {
 	}
 }
 
-func TestADoubtRulesOutAllOrders(t *testing.T) {
+func TestATaintedSearchRulesOutAllOrders(t *testing.T) {
 	for _, test := range []struct {
 		want   Bound
 		change func(run int, t *Trace, j *control.Judgement)

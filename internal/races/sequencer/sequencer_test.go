@@ -143,11 +143,11 @@ func TestWhatCannotBeOrderedIsABound(t *testing.T) {
 	}
 }
 
-func TestARequestThatLeavesOutAWriteOfANewClusterIsDoubted(t *testing.T) {
+func TestARequestThatLeavesOutAWriteOfANewClusterTaintsTheSearch(t *testing.T) {
 	handle := func(w *world, i int, respond func()) { w.run(i, []string{"SET k 1", "DEL k"}[i], respond) }
 	set, del := []dbwire.Statement{{Text: "SET other 2"}}, []dbwire.Statement{{Text: "DEL k"}}
 	require.Empty(t, searchOf(handle, set, del).Bound())
 	s := searchOf(handle, set, set)
 	require.Equal(t, orders.Memory, s.Bound(), "only the other request sends it")
-	require.True(t, s.Doubtful)
+	require.True(t, s.Tainted)
 }
