@@ -132,7 +132,7 @@ func checkStartsVary(t *testing.T, p gotest.Package) {
 			shifted++
 		}
 	}
-	require.InDelta(t, 80/ownStartEveryTimed, len(starts), 7)
+	require.InDelta(t, 80/ownStartEveryRandom, len(starts), 9, "its start also draws a random number")
 	require.Positive(t, shifted)
 }
 
