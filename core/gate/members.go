@@ -22,7 +22,7 @@ type members struct {
 	leaders         map[string]job.Manager // what jobs know of them; never changed, only replaced
 	lastIncarnation uint64                 // incarnations given so far
 	earlierTerms    uint64                 // no term of an earlier process of the gate is greater
-	stored          map[string]*manager    // by datacenter: those of the ledger that have not registered here
+	stored          map[string]*manager    // by datacenter: managers in the ledger that have not registered here
 	before          []string               // the datacenters of the ledger when the gate began to lead
 	began           core.Instant           // when that was
 	vacancy         time.Duration          // from the last sign of life of the gate before until then

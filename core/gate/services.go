@@ -22,8 +22,8 @@ type services struct {
 	node     *rpc.Node
 	retries  rpc.RetryPolicy
 	counters *counters
-	boot     uint64        // drawn at boot, or that of the gate before; differs after a restart without a ledger
-	until    *atomic.Int64 // that of the gate's election; nil: the gate always leads
+	boot     uint64        // drawn at boot, or kept from the gate before; differs after a restart without a ledger
+	until    *atomic.Int64 // shared with the gate's election; nil: the gate always leads
 	writer   *store.Writer // of what must survive the gate; nil: nothing does
 	budgets  budgets
 

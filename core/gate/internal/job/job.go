@@ -16,7 +16,7 @@ import (
 // Token is the fencing token of every job. It never rises: the ledger fences gates, and terms fence managers.
 const Token = 1
 
-// Config is what a job knows of its gate. Its durations are those of gate.Config.
+// Config is what a job knows of its gate. Its durations come from gate.Config.
 type Config struct {
 	accounting.Config
 	Counters             *Counters

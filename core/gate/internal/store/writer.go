@@ -1,8 +1,8 @@
 // Package store is what a gate keeps in its ledger, and how that gets there.
 //
 // Package ledger describes the records. Read returns all of them, for a gate that begins to lead. Job knows which
-// records of a job the ledger lacks, and a Writer writes those of all jobs, the ones that are due together in one
-// commit. It repeats a commit until it succeeds or another gate has claimed the ledger.
+// records of a job the ledger lacks, and a Writer writes the records of all jobs, in one commit if they are due
+// together. It repeats a commit until it succeeds or another gate has claimed the ledger.
 package store
 
 import (
@@ -22,7 +22,7 @@ const maxCommit = 16 << 20
 // retryInterval is how long a writer waits after a commit that failed.
 const retryInterval = time.Second
 
-// Writer writes to a ledger. It is safe for concurrent use. A nil Writer is that of a gate without a ledger: everything
+// Writer writes to a ledger. It is safe for concurrent use. A gate without a ledger has a nil Writer: everything
 // is stored at once, and nothing fails.
 type Writer struct {
 	Token  uint64 // of the claim
