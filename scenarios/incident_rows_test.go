@@ -190,8 +190,8 @@ func gateOutages() []outage {
 		row: gone, name: "gone", load: 20 * s, happen: func(a actor) { a.kill("g1") },
 		outcome: "still RUNNING", events: []dated{{eventkind.GateLost, 5, ongoing}},
 	}, {
-		row: gone, name: "restart", load: 20 * s, happen: func(a actor) { a.killFor(4, "g1") },
-		outcome: "still RUNNING", events: []dated{{eventkind.GateLost, 5, 10}},
+		row: gone, name: "restart", load: 20 * s, happen: func(a actor) { a.killFor(0.2, "g1") },
+		outcome: "still RUNNING", events: []dated{{eventkind.GateLost, 5, 5.2}},
 	}, {
 		row: stopped, name: "without a ledger", load: 30 * s, happen: func(a actor) { a.terminate("g1") },
 		outcome: "CANCELLED, all requests accounted for", events: []dated{{incident.GateStopped, 5, 20}},

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -25,7 +26,7 @@ type failoverBug struct{ mutant, victim, event string }
 var failoverBugs = []failoverBug{
 	{"gate-job-never-handed-over", "manager", "manager restarted in dc-a"},
 	{"manager-successor-from-the-start", "worker", "worker lost: worker in dc-a"},
-	{"gate-marks-before-the-ledger", "gate", "gate replaced"},
+	{"gate-restart-forgets-closed-windows", "gate", "gate replaced"},
 }
 
 // With -record, it saves the results for testdata/incidents.
@@ -130,14 +131,21 @@ func (f *fleet) causeIncident(victim string) (calm, disturbed string) {
 	second.end()
 	require.NotEmpty(t, second.resultsOf(t).Incident.Events)
 	calm, disturbed = filepath.Join(first.Dir, "results.json"), filepath.Join(second.Dir, "results.json")
-	if need.Record() != "" {
-		result := second.resultsOf(t)
-		result.Series = nil
-		text, err := results.Encode(result)
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), victim+"-killed.json"), text, 0o644))
-	}
+	recordIncident(t, second, victim+" killed")
 	return calm, disturbed
+}
+
+// recordIncident saves the result of a run for testdata/incidents, with -record.
+func recordIncident(t *testing.T, run *process, name string) {
+	if need.Record() == "" {
+		return
+	}
+	result := run.resultsOf(t)
+	result.Series = nil
+	text, err := results.Encode(result)
+	require.NoError(t, err)
+	path := filepath.Join(need.Record(), strings.ReplaceAll(name, " ", "-")+".json")
+	require.NoError(t, os.WriteFile(path, text, 0o644))
 }
 
 // Some rows of "When something fails" in docs/operating/cluster.md, on real processes. Package scenarios has all rows.
@@ -182,6 +190,7 @@ func TestARealOutageIsReproduced(t *testing.T) {
 			f.target.more(t, 25, run)
 			c.happen(f)
 			run.end()
+			recordIncident(t, run, c.name)
 
 			search := f.run("sim", "--incident", filepath.Join(run.Dir, "results.json"), "--seed=1", "--seeds=6")
 			require.Zero(t, search.end())

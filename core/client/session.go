@@ -28,7 +28,7 @@ type Session struct {
 	last          uint64     // number of the last push that was taken
 	lastMessage   core.Instant
 	statusAt      core.Instant // when the newest status arrived
-	failedAt      core.Instant // when the gate was given up
+	failedAt      core.Instant // when a call last got no response
 	totals        Books
 	interim       interim
 	err           error // why there will be no result
@@ -71,11 +71,11 @@ func (s *Session) Refusal() error {
 }
 
 func (s *Session) setRefusal(err error) {
-	if !isAnswer(err) {
-		err = nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err != nil && !isAnswer(err) {
+		err, s.failedAt = nil, s.client.env.Now()
+	}
 	s.refusal = err
 }
 
@@ -311,7 +311,7 @@ func (s *Session) awaitSilence(silence time.Duration) {
 // fail ends the session: no more pushes will come.
 func (s *Session) fail(err error) {
 	s.mu.Lock()
-	s.err, s.failedAt = err, s.client.env.Now()
+	s.err = err
 	s.mu.Unlock()
 	switch {
 	case errors.Is(err, ErrGateGone):

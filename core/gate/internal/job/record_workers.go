@@ -276,7 +276,12 @@ func (h *history) trackNoWorkers(datacenter string, empty bool, at incident.Mill
 			renewed = max(renewed, e.Until)
 		}
 	}
-	if lostUntil > renewed {
-		h.track(eventkind.NoWorkers, datacenter, true, lostFrom)
+	if lostUntil <= renewed {
+		return
 	}
+	h.track(eventkind.NoWorkers, datacenter, true, lostFrom)
+	i := h.ongoing(eventkind.NoWorkers, datacenter)
+	e := h.record.Events[i]
+	e.From, e.Until = lostFrom, lostFrom // the last loss may be reported after the last worker was removed
+	h.set(i, e)
 }
