@@ -1,8 +1,13 @@
 package gotest
 
 import (
+	"cmp"
+	"fmt"
 	"io/fs"
+	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
@@ -50,11 +55,27 @@ func (p Package) Written(before Files) string {
 	return ""
 }
 
+// DefaultFailures is the folder of a package's failure files, unless Package.Failures names another.
+const DefaultFailures = "testdata/failures"
+
+// CheckFailures returns an error unless a path can be Package.Failures. The go command must ignore the folder, because
+// the failures of generated programs are also written as tests.
+func CheckFailures(folder string) error {
+	isIgnored := func(name string) bool {
+		return name == "testdata" || name != "." && strings.IndexAny(name, "._") == 0
+	}
+	if !filepath.IsLocal(folder) || !slices.ContainsFunc(strings.Split(path.Clean(folder), "/"), isIgnored) {
+		return fmt.Errorf("%q must be a directory within each package that the go command ignores, "+
+			"such as .failures, _failures or one in testdata", folder)
+	}
+	return nil
+}
+
 // FailureFolder returns the folder for the failure files of the package. For a package in the module cache, it is
 // below folder.
 func (p Package) FailureFolder(folder string) string {
-	if p.Cached {
-		return filepath.Join(folder, "testdata", "failures")
+	if !p.Cached {
+		folder = p.Folder
 	}
-	return filepath.Join(p.Folder, "testdata", "failures")
+	return filepath.Join(folder, cmp.Or(p.Failures, DefaultFailures))
 }

@@ -21,3 +21,12 @@ func TestFilesThatTestsWriteAreNoticed(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(p.Folder, "new"), nil, 0o600))
 	require.NotEmpty(t, p.Written(before))
 }
+
+func TestFailuresGoWhereTheGoCommandDoesNotLook(t *testing.T) {
+	for _, folder := range []string{".failures", "./_failures/", "testdata/windtunnel", "a/.b"} {
+		require.NoError(t, CheckFailures(folder))
+	}
+	for _, folder := range []string{".", "failures", "./failures", "../.failures", "/tmp/.failures", "testdata/../a"} {
+		require.ErrorContains(t, CheckFailures(folder), "that the go command ignores", folder)
+	}
+}

@@ -36,6 +36,9 @@ type Package struct {
 	// Replaced has the files that an -overlay in GOFLAGS replaces, each with the file that is compiled instead.
 	Replaced map[string]string
 
+	// Failures is the folder of its failure files, relative to Folder. It is DefaultFailures if it is empty.
+	Failures string
+
 	// OneAtATime is held during each run if the tests disturb each other, for example by files in their folder.
 	OneAtATime *sync.Mutex
 }

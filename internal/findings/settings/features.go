@@ -13,11 +13,12 @@ type Features uint32
 // The features, in the order of featureNames.
 const (
 	EndsAfterFailure Features = 1 << iota // see overlay.Run.EndsAfterFailure
+	Monotonic                             // see overlay.Run.Monotonic
 	AllFeatures      Features = 1<<iota - 1
 )
 
 // featureNames has the names in failure files. A released name never changes.
-var featureNames = []string{"ends-after-failure"}
+var featureNames = []string{"ends-after-failure", "monotonic"}
 
 // String returns the names of the features.
 func (f Features) String() string {

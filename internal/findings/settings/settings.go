@@ -21,6 +21,8 @@ import (
 type Config struct {
 	MachineModel int      // the version of the simulated machine of a Go test; 0 for the first
 	Features     Features // what that machine has gained since its last version
+	Inexact      bool     // runs with the same choices may differ
+	RealSockets  bool     // the kernel serves the sockets of the test
 	Servers      []Server
 	GuestModel   int      // the version of the simulation of Servers; 0 for the first
 	With         Document // the servers on localhost: a run.With
@@ -40,6 +42,8 @@ type Server struct{ Node, Program string }
 const (
 	machineKey  = "machine model"
 	featuresKey = "machine features"
+	inexactKey  = "inexact"
+	socketsKey  = "real sockets"
 	serverKey   = "server " // followed by the name of the node
 	guestKey    = "guest model"
 	withKey     = "with"
@@ -58,6 +62,7 @@ func Read(config map[string]string) Config {
 	c := Config{
 		With: Document(config[withKey]), Races: Document(config[racesKey]), Incident: Document(config[incidentKey]),
 		Rate: parseRate(config[rateKey]), RatedTest: config[ratedKey], Busy: config[busyKey] != "",
+		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
 		Lines: readLines(config), Provocation: readProvocation(config),
 	}
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
@@ -80,6 +85,8 @@ func (c Config) Write(put func(key, value string)) {
 	}
 	putIf(c.MachineModel > 0, machineKey, strconv.Itoa(c.MachineModel))
 	putIf(c.Features != 0, featuresKey, c.Features.String())
+	putIf(c.Inexact, inexactKey, "true")
+	putIf(c.RealSockets, socketsKey, "true")
 	for _, s := range c.Servers {
 		put(serverKey+s.Node, s.Program)
 	}

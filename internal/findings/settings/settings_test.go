@@ -14,6 +14,7 @@ var stored = map[string]string{
 	"machine model": "4", "guest model": "2", "server cache": "Redis 7.0.15",
 	"with": `{"servers":["redis"]}`, "races": `{"file":"j.yaml"}`, "incident": `{"job":"j1"}`,
 	"failure rate": "3/500", "failure rate of": "TestType", "failure rate on a busy machine": "true",
+	"machine features": "monotonic", "inexact": "true", "real sockets": "true",
 
 	"failing line 1":             `bank/a_test.go:10 TestAdd: t.Fatal("lost: one")`,
 	"racing line 1":              "bank/a_test.go:4 account.add: a.mu.Lock()",
@@ -29,6 +30,7 @@ func TestReleasedKeysAreReadAndWrittenAsTheyWere(t *testing.T) {
 		MachineModel: 4, GuestModel: 2, Servers: []Server{{"cache", "Redis 7.0.15"}},
 		With: `{"servers":["redis"]}`, Races: `{"file":"j.yaml"}`, Incident: `{"job":"j1"}`,
 		Rate: Rate{3, 500}, RatedTest: "TestType", Busy: true,
+		Features: Monotonic, Inexact: true, RealSockets: true,
 		Lines: []Line{
 			{Failing, "bank/a_test.go", 10, "TestAdd", `t.Fatal("lost: one")`},
 			{Racing, "bank/a_test.go", 4, "account.add", "a.mu.Lock()"},

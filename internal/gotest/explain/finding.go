@@ -63,6 +63,8 @@ type Finding struct {
 	Steps        []account.Step `json:"-"`
 	PassingSteps []account.Step `json:"-"`
 	Stack        string         `json:"-"`
+	// Inexact reports that runs of the test with the same delays may differ.
+	Inexact bool `json:"inexact,omitempty"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.
 	Remark string `json:"remark,omitempty"`
 }
@@ -110,6 +112,9 @@ func (f Finding) Text() string {
 	}
 	if f.Remark != "" {
 		fmt.Fprintf(&b, "%s\n", f.Remark)
+	}
+	if f.Inexact {
+		b.WriteString("not exact: real processes, sockets or files have a part in this test, so a replay may differ\n")
 	}
 	f.reproduction(&b)
 	return b.String()

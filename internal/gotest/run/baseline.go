@@ -29,7 +29,7 @@ const (
 	NoRun                 // its process or its cluster cannot be started, or it has no such subtest
 	TooSlow               // a run has not ended within the limit
 	Skips                 // it skips itself
-	Differs               // two runs with the same choices are different
+	Differs               // two runs with the same choices are different, and it cannot be inexact or has failed once
 	AlwaysFails           // it fails under every schedule that was tried
 	NewerLibrary          // its library needs a later version of the command
 )
@@ -74,6 +74,14 @@ type Baseline struct {
 	Specs     bool `json:"specs,omitempty"` // its subtests are specs of Ginkgo
 	// Goroutines is how many have run. It is 0 if that is not known, or if a deadline can pass.
 	Goroutines int `json:"goroutines,omitempty"`
+	// Diverges reports that its two runs had different traces. It is then Inexact, as Profile describes, or Differs.
+	Diverges      bool `json:"diverges,omitempty"`
+	Inexact       bool `json:"inexact,omitempty"`
+	Children      bool `json:"children,omitempty"`       // it starts processes
+	RealSockets   bool `json:"real_sockets,omitempty"`   // it needs them
+	ListsTestdata bool `json:"lists_testdata,omitempty"` // it would meet the folder of failure files
+
+	sockets bool // it listens or dials, and could do so with real sockets
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -86,10 +94,25 @@ const aloneChanges = 3
 // otherSchedules is the number of schedules that a test which fails without delays gets to pass.
 const otherSchedules = 40
 
-// Examine runs the test twice without delays, each time for at most limit.
+// Examine runs the test twice without delays, each time for at most limit. If the sockets in memory may keep it from
+// passing, it is also examined with real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
+	b := t.examine(ctx, limit)
+	if !b.mayNeedRealSockets() {
+		return b
+	}
+	t.realSockets = true
+	if withReal := t.examine(ctx, limit); withReal.improves(b) {
+		return withReal
+	}
+	return b
+}
+
+// examine returns the baseline with one kind of sockets.
+func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout, t.newProcesses = limit, true                  // The start must repeat, too.
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
+	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
 	if b.Found != nil && t.harness().Rules(t.Name).JudgedAtEnd && first.Failure.Invariant {
 		// This run gives the limits. Others may have other findings.
@@ -101,18 +124,23 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	if first.Failure == nil && t.harness().Rules(t.Name).OneBaseline {
 		return b.measured(first)
 	}
-	t.Cluster = first.OwnCluster
+	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow gets no other try.
 	second, err := t.Run(ctx, Options{})
 	b.Took = second.Took // the first run may have built programs
+	b.Diverges = second.Hash != first.Hash
+	b.Inexact = b.Inexact || b.Diverges && t.mayBeInexact(first)
+	t.Inexact = b.Inexact
 	switch {
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case second.TimedOut:
 		return b.obstructed(TooSlow, tooSlow(limit))
-	case second.Hash != first.Hash || !second.Failure.Same(first.Failure):
+	case b.Diverges && !b.Inexact || !second.Failure.Same(first.Failure):
 		return b.obstructed(Differs, "two runs with one seed were different")
 	case first.Failure == nil:
 		return b.measured(first)
+	case t.realSockets: // They have not helped.
+		return b.obstructed(AlwaysFails, first.Failure.Key)
 	}
 	if passed, ok := t.findPassing(ctx, first, limit); ok {
 		b = b.measured(passed)
@@ -133,6 +161,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		Sensitive: r.ReadsClock || r.LongWrites > 0, Start: startOf(r), UsesEthernet: r.UsesEthernet,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
+	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
+	b.Children, b.sockets = r.Records.Uses.Has(shm.UsesProcess), r.Records.Uses.Has(shm.UsesSocket) && t.mayBeInexact(r)
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	b.Specs = r.specs > 0
 	hasSubtests := r.Records.Has(records.Subtest) || b.Specs
@@ -174,7 +204,11 @@ func countGoroutines(r overlay.Result) int {
 }
 
 func tooSlow(limit time.Duration) string {
-	return fmt.Sprintf("a run takes longer than %v", limit.Round(time.Second))
+	unit := time.Second
+	if limit < unit {
+		unit = time.Millisecond
+	}
+	return fmt.Sprintf("a run takes longer than %v", limit.Round(unit))
 }
 
 func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
@@ -187,6 +221,9 @@ func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
 	b.Alone = r.Changes <= aloneChanges && !deadline.Possible(r.Result)
 	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
+	if b.Diverges || b.RealSockets { // Real time may decide whether a goroutine is left.
+		b.EndsAll = false
+	}
 	if r.PlaysPrograms { // they leave goroutines behind
 		b.Programs, b.Alone, b.EndsAll, b.Left = true, false, false, nil
 	}
@@ -260,6 +297,6 @@ func (b Baseline) maxSteps() uint64 {
 func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
-	t.start = b.Start
+	t.start, t.Inexact, t.realSockets = b.Start, b.Inexact, b.RealSockets
 	return t
 }

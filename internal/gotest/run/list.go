@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
@@ -27,10 +28,13 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 		t.Timeout = maxReplay
 	}
 	r, err := t.Run(ctx, Options{})
-	output := strings.TrimSpace(string(r.Output))
-	if len(r.Notes) > 0 {
-		output = "it wanted from outside: " + strings.Join(r.Notes, ", ") + "\n" + output
+	if uses := r.Records.Uses; !r.Passed && t.mayBeInexact(r) && uses.Has(shm.UsesProcess) && uses.Has(shm.UsesSocket) {
+		t.realSockets = true // TestMain may have started a server.
+		if withReal, failed := t.Run(ctx, Options{}); failed == nil && withReal.Passed {
+			r, err = withReal, nil
+		}
 	}
+	output := DescribeNotes("it", r.Notes) + strings.TrimSpace(string(r.Output))
 	remedy := ""
 	if lacks := t.Remedy(r); lacks != "" {
 		remedy = " (" + lacks + ")"

@@ -27,7 +27,7 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 			r = made
 		}
 	})
-	if p.Index%twinEvery == 0 {
+	if p.Index%twinEvery == 0 && !p.Test.Inexact {
 		diverged = p.explore(body, 1).Diverged
 	} else {
 		p.Outcome = body(choice.NewSeeded(p.Seed), false)
@@ -38,11 +38,15 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 // Record repeats a run that has failed, and records its choices.
 func (p Planned) Record(ctx context.Context) explore.Found {
 	body := p.Test.body(ctx, &p, func(Result) {})
+	var repeated *explore.Outcome
 	found := p.explore(func(chooser choice.Chooser, keep bool) explore.Outcome {
 		if !keep { // Make has made that run.
 			return p.Outcome
 		}
-		return body(chooser, keep)
+		if repeated == nil || !p.Test.Inexact { // Further runs look for the cause of a difference.
+			repeated = new(body(chooser, keep))
+		}
+		return *repeated
 	}, -1).Found[0]
 	found.Index = p.Index
 	return found

@@ -66,6 +66,36 @@ func namesDockerHost(note string) bool {
 	return address != "" && strings.HasSuffix(note, " "+address)
 }
 
+// SplitNotes separates what a test has wanted from outside from what the simulation lacks.
+func SplitNotes(notes []string) (outside, lacking []string) {
+	for _, note := range notes {
+		list := &outside
+		what, lacks := strings.CutPrefix(note, shm.NotSimulated)
+		if lacks {
+			list = &lacking
+		}
+		if !slices.Contains(*list, what) {
+			*list = append(*list, what)
+		}
+	}
+	return outside, lacking
+}
+
+// DescribeNotes returns a line for each kind of note that a test has.
+func DescribeNotes(test string, notes []string) (lines string) {
+	outside, lacking := SplitNotes(notes)
+	if len(outside) > 0 {
+		lines += test + " wanted from outside: " + strings.Join(outside, ", ") + "\n"
+	}
+	if len(lacking) > 0 {
+		lines += test + " uses what is not simulated (docs/testing/machine.md): " + strings.Join(lacking, ", ") + "\n"
+	}
+	return lines
+}
+
+// firstRandomPort begins the range from which Linux gives ports to sockets that ask for none.
+const firstRandomPort = 32768
+
 // Remedy says what a test has lacked in a run, and which flag gives it that. It is empty if nothing is known.
 func (t Test) Remedy(r Result) string {
 	hasDocker := t.With != nil && t.With.hasDocker()
@@ -75,6 +105,9 @@ func (t Test) Remedy(r Result) string {
 		sought = append(slices.Clip(sought), shm.DockerPort)
 	}
 	for _, port := range sought {
+		if port >= firstRandomPort && r.Records.Uses.Has(shm.UsesProcess) { // It is probably the port of a child.
+			continue
+		}
 		flag, name := serverAt(port)
 		if flag == "" || flag == dockerServer && hasDocker || t.With.serves(port) {
 			continue

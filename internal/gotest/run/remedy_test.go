@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -19,6 +20,8 @@ func TestRemedyNamesTheMissingFlags(t *testing.T) {
 		"add --with docker --with postgres://USER@localhost:15432/DATABASE --with redis",
 		remedy(Test{}, overlay.Result{Sought: []int{2375, 2376, 15432, 6379}}))
 	require.Contains(t, remedy(Test{}, overlay.Result{Notes: []string{"refused tcp 192.0.2.1:4243"}}), "--with docker")
+	require.Contains(t, remedy(Test{}, overlay.Result{Sought: []int{43307}}), "--with mysql")
+	require.Empty(t, remedy(Test{}, overlay.Result{Sought: []int{43307}, Records: records.Log{Uses: shm.UsesProcess}}))
 	with := Test{With: &Localhost{With: With{Servers: []string{"docker"}}}}
 	require.Equal(t, "it looks for PostgreSQL on localhost: add --with postgres://USER@localhost/DATABASE",
 		remedy(with, overlay.Result{Sought: []int{2375, 5432}}))

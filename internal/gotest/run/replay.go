@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -18,9 +19,10 @@ const maxReplay = 5 * time.Minute
 // nodes.
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
 	symptom := verdict.SymptomOf(verdict.CauseOf(file))
+	config := settings.Read(file.Config)
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
-		model: modelOf(file),
+		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets,
 	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.

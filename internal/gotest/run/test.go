@@ -51,10 +51,13 @@ type Profile struct {
 	EndsAll  bool
 	Programs bool // it generates programs by package sim/ops; its name may have one, as in "TestPool/Put;Close"
 	Cluster  bool // it starts nodes by package sim/cluster
+	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
+	Inexact bool
 
-	servers bool // some of its nodes run installed servers
-	model   model
-	start   Start
+	realSockets bool // see overlay.Run.RealSockets
+	servers     bool // some of its nodes run installed servers
+	model       model
+	start       Start
 }
 
 // Ignores reports whether Ignore is true for a failure, which may be nil.

@@ -81,6 +81,9 @@ func (b *Build) prepare(patterns []string) error {
 	if len(b.Packages) == 0 {
 		return errors.New("these packages have no tests")
 	}
+	for i := range b.Packages {
+		b.Packages[i].Failures = b.env.Failures
+	}
 	if err := firewall.Check(); err != nil && !b.env.Outside {
 		b.env.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
 	}

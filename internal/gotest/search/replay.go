@@ -32,6 +32,9 @@ func replayFile(env *env, test run.Test, kept findings.Kept, similar int) (findi
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
+	if test.Inexact && replayed.Verdict == explore.Identical { // Only the verdicts were compared.
+		replayed.Verdict = explore.SameFailure
+	}
 	return replayed, err
 }
 

@@ -196,7 +196,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 		var err error
 		others := r.failing.others(found.scenario, found.Found)
 		e, err = explainer.Explain(r.env.ctx, test, found.Found, others, limit)
-		if err != nil && r.env.ctx.Err() == nil {
+		if err != nil && r.env.ctx.Err() == nil && !test.Inexact {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
 		}
@@ -204,7 +204,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	if !reduced {
 		e = r.unreduced(test, found.Found)
-		f.Remark = "not shrunk to the delays that matter: " + r.whyNotReduced()
+		f.Remark = "not shrunk to the delays that matter: " + r.whyNotReduced(test)
 	} else { // Only a reduced failure shows that it depends on timing.
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 		if delay, ok := e.SingleDelay(); ok {
@@ -290,19 +290,21 @@ func (r *reducer) unreduced(test run.Test, found explore.Found) explain.Explanat
 	ctx := context.WithoutCancel(r.env.ctx) // After an interrupt, a single run still says what was found.
 	e.Account, e.NotTried = test.Describe(ctx, found.File.Choices)
 	if e.NotTried == nil {
-		e.NotTried = errors.New(r.whyNotReduced())
+		e.NotTried = errors.New(r.whyNotReduced(test))
 	}
 	e.Account.Delays = slices.DeleteFunc(e.Account.Delays, func(d account.Delay) bool { return d.File == "" })
 	return e
 }
 
 // whyNotReduced says why a failure is reported as it was found.
-func (r *reducer) whyNotReduced() string {
+func (r *reducer) whyNotReduced(test run.Test) string {
 	switch {
 	case r.env.ctx.Err() != nil:
 		return "interrupted"
 	case r.env.Shrink == 0:
 		return "--shrink is 0"
+	case test.Inexact:
+		return "it has not come again with fewer delays, or no time was left"
 	}
 	return "no time was left; use a longer --for"
 }
@@ -344,7 +346,7 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 	return explain.Finding{
 		Package: test.Package.Path, Module: test.Package.Module, Test: test.Name,
 		Kind: explain.KindOf(cause, choices), Key: cause.Key,
-		Function: cause.Function, Message: cause.Message, Stack: cause.Stack,
+		Function: cause.Function, Message: cause.Message, Stack: cause.Stack, Inexact: test.Inexact,
 	}
 }
 

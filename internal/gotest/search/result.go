@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/junit"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -83,6 +84,9 @@ type Searchable struct {
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
 	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
+	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves its sockets.
+	Inexact     bool `json:"inexact,omitempty"`
+	RealSockets bool `json:"real_sockets,omitempty"`
 	// Throttled counts those of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled_runs,omitempty"`
 	// Orders is the systematic search of a group of windtunnel races. Runs does not include them.
@@ -195,6 +199,28 @@ func (r Result) Searched() (searched int) {
 	return searched
 }
 
+// describeInexact returns a line about the tests that were searched although they may not repeat, if there are any.
+func (r Result) describeInexact() string {
+	inexact := slices.DeleteFunc(slices.Clone(r.Tests), func(s Searchable) bool { return !s.Inexact || s.Reason != "" })
+	if len(inexact) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("may not repeat exactly: %s with real processes, sockets or files, such as %s; "+
+		"a failure counts if it comes again\n", textfmt.Plural(len(inexact), "test"), inexact[0].Name())
+}
+
+// describeFewSeeds returns a line if tests are under-explored because each may have only so many runs.
+func (r Result) describeFewSeeds(seeds int) string {
+	stopped := func(s Searchable) bool {
+		return s.Runs >= seeds && Result{Tests: []Searchable{s}}.Coverage().Hardly > 0
+	}
+	if seeds >= enoughRuns || !slices.ContainsFunc(r.Tests, stopped) {
+		return ""
+	}
+	return fmt.Sprintf("--seeds %d has ended the runs: only with %d or more do they count as a search\n",
+		seeds, enoughRuns)
+}
+
 // Skipped returns the numbers of tests and subtests that skip themselves. A whole package counts as one test.
 func (r Result) Skipped() (tests, subtests int) {
 	for _, s := range r.Tests {
@@ -263,8 +289,8 @@ func (r Result) Report() findings.Report {
 	report := findings.Report{
 		Command: "windtunnel test", Took: r.Took,
 		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
-		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n",
-			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base),
+		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n%s",
+			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base, r.describeInexact()),
 	}
 	failed := map[string]bool{}
 	for _, f := range r.Findings {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -102,10 +101,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 // noteSeen counts the assertions of a baseline, and prints its warnings.
 func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	r.tally.Add(b.Assertions)
-	if len(b.Notes) > 0 {
-		r.env.printf("%s wanted from outside: %s\n", test.ScenarioName(),
-			strings.Join(slices.Compact(slices.Clone(b.Notes)), ", "))
-	}
+	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
 	for _, warning := range b.Warnings {
 		r.sayOnce(warning, "warning: "+warning)
 	}
@@ -136,6 +132,19 @@ func withRemedy(reason string, b run.Baseline) string {
 	return reason + " (" + b.Remedy + ")"
 }
 
+// likelyCause returns what to add to the problem of a baseline in which something was refused, or nothing.
+func likelyCause(b run.Baseline) string {
+	switch outside, lacking := run.SplitNotes(b.Notes); {
+	case b.Remedy != "":
+		return withRemedy("", b)
+	case len(outside) > 0:
+		return ", perhaps because a connection is refused (see --with and --outside)"
+	case len(lacking) > 0:
+		return ", perhaps because it uses what is not simulated"
+	}
+	return ""
+}
+
 // obstructed accounts for a test that cannot be searched, with the cause and the remedy.
 func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	excluded := searchableOf(test, b)
@@ -145,8 +154,8 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		r.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))
 		return
 	case run.TooSlow:
-		excluded.Reason = withRemedy(b.Problem+", which is all that was left for it", b) +
-			"; use a longer --for, or select it with --run"
+		excluded.Reason += cmp.Or(likelyCause(b),
+			", which is all that was left for it; use a longer --for, or select it with --run")
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
 	case run.NewerLibrary:
@@ -180,11 +189,9 @@ const maxPlain = 10
 
 // plainly says what plain go test does with a test that fails in every simulated run.
 func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bool) {
-	switch {
-	case b.Remedy != "":
-		return withRemedy("", b), false
-	case len(b.Notes) > 0:
-		return ", perhaps because a connection is refused (see --with and --outside)", false
+	switch cause := likelyCause(b); {
+	case cause != "":
+		return cause, false
 	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain:
 		return "", false
 	}
@@ -194,6 +201,8 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bo
 		return "", false
 	case passes:
 		return ", but passes with plain go test, so it needs something that is not simulated", false
+	case b.ListsTestdata && hasFailuresInTestdata(test.Package):
+		return ", and also with plain go test, perhaps because it reads testdata/failures (see --failures)", true
 	}
 	return ", and also with plain go test", true
 }
@@ -216,7 +225,7 @@ func (r *roster) exclude(excluded Searchable) {
 func searchableOf(test run.Test, e run.Baseline) Searchable {
 	return Searchable{
 		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
-		Alone: e.Alone, SkippedSubtests: e.Skipped,
+		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets,
 	}
 }
 
@@ -294,7 +303,7 @@ func (r *roster) unexamined(c *candidate) {
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
 	if r.env.ctx.Err() != nil {
 		test.Reason = "the search was interrupted"
-	} else if c.slow() && c.limit >= r.env.traits.MinLimit {
+	} else if c.slow() && c.limit >= max(r.env.traits.MinLimit, minFirstLimit) {
 		r.obstructed(c.test, *c.baseline)
 		return
 	}
@@ -334,8 +343,8 @@ func (r *roster) account(report *Report) {
 	case report.Diverged != nil:
 		searched.Reason = "two runs with one seed were different"
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
-	case report.Refused != nil:
-		searched.Reason = "under some schedules, " + report.Refused.Error()
+	case report.Unjudged != nil:
+		searched.Reason = "under some schedules, " + report.Unjudged.Error()
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case report.Runs+searched.Earlier+searched.Orders.Count == 0 && !searched.Alone:
 		searched.Reason = noTime

@@ -251,7 +251,7 @@ func (s *scheduler) examineAlone(p gotest.Package, written string, tests []*cand
 		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
-		if again := c.test.Examine(s.env.ctx, c.limit); again.Obstacle == run.NoObstacle && again.Found == nil {
+		if again := c.test.Examine(s.env.ctx, c.limit); isUndisturbed(again) {
 			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
 		}
 	}
@@ -270,7 +270,13 @@ func (s *scheduler) examineAlone(p gotest.Package, written string, tests []*cand
 
 // mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
 func mayBeDisturbed(b run.Baseline) bool {
-	return b.Obstacle == run.Differs || b.Obstacle == run.AlwaysFails || b.Found != nil && b.Steps > 0 && !b.OwnCluster
+	return b.Obstacle == run.Differs || b.Diverges && !b.Children || b.Obstacle == run.AlwaysFails ||
+		b.Found != nil && b.Steps > 0 && !b.OwnCluster
+}
+
+// isUndisturbed reports whether a baseline has no problem at all.
+func isUndisturbed(b run.Baseline) bool {
+	return b.Obstacle == run.NoObstacle && b.Found == nil && !mayBeDisturbed(b)
 }
 
 // describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
@@ -278,7 +284,7 @@ func describeRepeats(examined []*candidate) string {
 	var repeat, differ, skipped, failing, unable int
 	for _, c := range examined {
 		switch b := c.baseline; {
-		case b.Obstacle == run.Differs:
+		case b.Obstacle == run.Differs, b.Obstacle == run.NoObstacle && b.Diverges:
 			differ++
 		case b.Obstacle == run.Skips:
 			skipped++

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -113,4 +114,20 @@ func TestGroupsCountOnlyWithRunsInWhichTheirRequestsMet(t *testing.T) {
 	require.Contains(t, out.String(), "seldom: in 45 of 50 runs")
 	require.NotContains(t, out.String(), "mostly")
 	require.NotContains(t, out.String(), "test")
+}
+
+func TestAdviceFitsTheCause(t *testing.T) {
+	slow := func(notes ...string) run.Baseline {
+		return run.Baseline{Obstacle: run.TooSlow, Problem: "slow", Notes: notes}
+	}
+	result, err := concluded(t, slow(), slow("refused tcp 192.0.2.1:80"), slow(shm.NotSimulated+"epoll"),
+		run.Baseline{Inexact: true})
+	require.NoError(t, err)
+	require.Contains(t, result.Tests[0].Reason, "use a longer --for")
+	require.Equal(t, "slow, perhaps because a connection is refused (see --with and --outside)", result.Tests[1].Reason)
+	require.Equal(t, "slow, perhaps because it uses what is not simulated", result.Tests[2].Reason)
+	require.Contains(t, result.describeInexact(),
+		"1 test with real processes, sockets or files, such as example.com/a.TestD")
+	require.Contains(t, result.describeFewSeeds(1), "--seeds 1 has ended the runs")
+	require.Empty(t, result.describeFewSeeds(8), "time has ended them")
 }

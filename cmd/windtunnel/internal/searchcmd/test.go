@@ -39,6 +39,7 @@ type TestCommand struct {
 	Shrink   time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"20s"`
 	Shard    shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
 	Out      string        `help:"Directory for report.html, failures and corpus." placeholder:"DIR"`
+	Failures string        `help:"Directory in each package instead of testdata/failures." placeholder:"DIR"`
 	Replay   string        `help:"Replay a failure file instead of searching." placeholder:"FILE"`
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
@@ -132,6 +133,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
+		Failures: t.Failures,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
@@ -189,6 +191,9 @@ func (t *TestCommand) validate() error {
 	}
 	if err := cmp.Or(t.validateGuidance(t.Replay != ""), t.validateServers(t.Outside)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
+	}
+	if err := gotest.CheckFailures(cmp.Or(t.Failures, gotest.DefaultFailures)); err != nil {
+		return exitcode.With(exitcode.Usage, fmt.Errorf("--failures: %w", err))
 	}
 	if t.Debug && t.Replay == "" {
 		return exitcode.With(exitcode.Usage, errors.New("--debug and --debug-node need --replay FILE"))

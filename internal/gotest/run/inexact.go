@@ -1,0 +1,65 @@
+package run
+
+import (
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// A test is inexact if something real has a part in its runs: a child process, the kernel's sockets, or whatever has
+// made the runs of its baseline differ. Its runs are compared by their verdicts instead of their traces.
+
+// inexactTries is how often a run of an inexact test is made until its failure comes again.
+const inexactTries = 5
+
+// mayBeInexact reports whether a run is of a kind that can be searched without repeating exactly. The faults of nodes
+// and the programs of ops.Check cannot.
+func (t Test) mayBeInexact(r Result) bool {
+	return t.With == nil && r.Nodes == 0 && !r.OwnCluster && !r.PlaysPrograms
+}
+
+// triesAgain reports whether a run is made once more after some tries. A described run is meant to show a failure. A
+// run that was ended from outside is never described, so it has to come again at once.
+func (t Test) triesAgain(r Result, o Options, tries int) bool {
+	switch {
+	case !t.Inexact || o.prepare != nil:
+		return false
+	case r.Failure == nil:
+		return o.Describe && tries < inexactTries
+	}
+	return r.Failure.Blocked && tries == 1
+}
+
+// hashOf returns what identifies a run.
+func (t Test) hashOf(r Result) uint64 {
+	switch {
+	case !t.Inexact:
+		return r.Hash
+	case r.Failure == nil:
+		return 0
+	}
+	return choice.HashString(0, t.ScenarioName()+" "+r.Failure.Key)
+}
+
+// mayNeedRealSockets reports whether the sockets in memory may be the cause of a problem of a baseline. A test without
+// children that has asked for another server would not reach it with real ones either.
+func (b Baseline) mayNeedRealSockets() bool {
+	switch outside, _ := SplitNotes(b.Notes); {
+	case !b.sockets || b.Obstacle == NoRun:
+		return false
+	case b.Children:
+		return b.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) > 0
+	default:
+		return b.Obstacle == AlwaysFails && len(outside) == 0 && b.Remedy == ""
+	}
+}
+
+// improves reports whether a baseline with real sockets is better than the one with sockets in memory. A test that
+// waits for its children may only need a longer limit.
+func (b Baseline) improves(inMemory Baseline) bool {
+	switch {
+	case b.Obstacle == TooSlow:
+		return inMemory.Obstacle == AlwaysFails && b.Children
+	case b.Obstacle != NoObstacle || b.Found != nil:
+		return false
+	}
+	return inMemory.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) < len(inMemory.Notes)+len(inMemory.Skipped)
+}

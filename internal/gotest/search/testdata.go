@@ -1,0 +1,53 @@
+package search
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+)
+
+// Failure files are in testdata by default, and some tests take everything there for their inputs.
+
+const moveFailures = "move it to .failures of the package, and search with --failures .failures"
+
+// hasFailuresInTestdata reports whether a package has the default folder of failure files.
+func hasFailuresInTestdata(p gotest.Package) bool {
+	_, err := os.Stat(filepath.Join(p.Folder, gotest.DefaultFailures))
+	return err == nil
+}
+
+// checkTestdata says what the folder of failure files has broken, in the packages that have had none before.
+func (r *roster) checkTestdata(untouched []gotest.Package) {
+	for _, p := range untouched {
+		if !hasFailuresInTestdata(p) {
+			continue
+		}
+		folder := filepath.Join(p.Folder, gotest.DefaultFailures)
+		others, _ := os.ReadDir(filepath.Dir(folder)) // What cannot be read is no input of a test.
+		if broken := r.brokenReader(p); broken != "" {
+			r.env.printf("warning: go test now fails: %s reads the new folder %s; %s\n",
+				broken, ShortPath(folder), moveFailures)
+		} else if len(others) > 1 { // A test may embed the folder, or may not have been selected.
+			r.env.printf("%s is new; if a test reads all of testdata, %s\n", ShortPath(folder), moveFailures)
+		}
+	}
+}
+
+// brokenReader returns a test of a package that lists testdata, has passed without delays, and no longer does.
+func (r *roster) brokenReader(p gotest.Package) (scenario string) {
+	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
+		test, b := r.tests[name], r.examined[name]
+		if test.Package.Path != p.Path || !b.ListsTestdata || b.Found != nil {
+			continue
+		}
+		test.RunServers = nil // The start may list the folder.
+		if now, err := test.Run(r.env.ctx, run.Options{}); err == nil && now.Failure != nil {
+			return name
+		}
+	}
+	return ""
+}
