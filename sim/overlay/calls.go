@@ -42,7 +42,7 @@ func withPoints(text []byte) []byte {
 		}
 	}
 	var places []int
-	// An imported name is not resolved within the file, unlike that of a variable.
+	// An imported name is not resolved within the file, unlike the name of a variable.
 	add := func(function, first *ast.Ident) {
 		if atomicFunction.MatchString(function.Name) && slices.Contains(file.Unresolved, first) {
 			places = append(places, positions.Position(function.Pos()).Offset)

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// typeArguments matches those of the function at the beginning of a line, which a traceback leaves out.
+// typeArguments matches the type arguments of the function that begins a line, which a traceback leaves out.
 var typeArguments = regexp.MustCompile(`(?m)^([^\t\n[]*)\[[^\t\n]*\]`)
 
 // shareOperations makes a run without given delays keep its first operations, where other runs may have their delays.

@@ -27,7 +27,7 @@ type writer struct {
 	*check
 	Finding
 	program program.Program
-	imports map[string]string // names by path, besides those of the file
+	imports map[string]string // names by path, besides the file's imports
 
 	subject     types.Type
 	subjectName string

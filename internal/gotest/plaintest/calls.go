@@ -18,7 +18,7 @@ type operation struct {
 	name       string // of the variable that has the function literal
 }
 
-// argumentFunction makes the arguments of a type: that of ops.Arg.
+// argumentFunction makes the arguments of a type. It is the function of ops.Arg.
 type argumentFunction struct {
 	of         types.Type
 	expression ast.Expr

@@ -44,7 +44,7 @@ func (s Source) WithComment(paragraph string) []byte {
 
 const opsPath = "github.com/windtunnel/windtunnel/sim/ops"
 
-// Write returns the test of a finding. folder is that of its package, flags are those of go list.
+// Write returns the test of a finding. folder has its package, and flags are for go list.
 func Write(ctx context.Context, folder string, flags []string, f Finding) (Source, error) {
 	p, err := program.Parse(f.Program)
 	if err != nil {
@@ -216,7 +216,7 @@ func (w *writer) unusedName() string {
 	return free
 }
 
-// importLines returns the imports that a function needs: those of its file, and those that were added.
+// importLines returns the imports that a function needs: its file's imports, and the added ones.
 func (w *writer) importLines(function string) string {
 	var standard, others []string
 	add := func(name, path string) {

@@ -63,7 +63,7 @@ type Baseline struct {
 	UsesEthernet bool `json:"-"` // see overlay.Result
 	// Left is where goroutines were that were left: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
-	// Assertions has what those of its programs have reported.
+	// Assertions has what the assertions of its programs have reported.
 	Assertions []overlay.Assertion `json:"assertions,omitempty"`
 	// Skipped has the subtests that skip themselves, and OnlySkips reports that no other one has run.
 	Skipped   []verdict.Skip `json:"skipped,omitempty"`
@@ -87,8 +87,8 @@ type Baseline struct {
 // minTimeout is long enough for a test on a busy machine.
 const minTimeout = time.Minute
 
-// aloneChanges is how often another goroutine than before runs in a test without any of its own: that of the test, and
-// before and after it those of package testing.
+// aloneChanges is how often another goroutine than before runs in a test that starts none: the test's goroutine, and
+// before and after it the goroutines of package testing.
 const aloneChanges = 3
 
 // otherSchedules is the number of schedules that a test which fails without delays gets to pass.

@@ -13,7 +13,7 @@ import (
 )
 
 // The start of a run is the initialization of its packages and TestMain. By default it follows the seed of the run.
-// Most runs of a search have the common start instead, that of the seed 0, so that one run server can make them all.
+// Most runs of a search have the common start instead, with the seed 0, so that one run server can make them all.
 // That is a recorded choice, and does not depend on whether a server makes the run.
 
 const (

@@ -77,7 +77,7 @@ func (t Test) ScenarioName() string { return t.Package.Path + "." + t.Name }
 // Pattern returns the value of -test.run that selects the test.
 func (t Test) Pattern() string { return gotest.PatternOf(t.Name) }
 
-// Arguments returns those of the test binary, except -test.run.
+// Arguments returns the arguments of the test binary, except -test.run.
 func (t Test) Arguments() []string {
 	if !t.Package.Ginkgo {
 		return t.Args
@@ -101,7 +101,7 @@ type Harness interface {
 	Rules(test string) Rules
 }
 
-// Rules say how the runs of a test differ from those of a Go test.
+// Rules say how the runs of a test differ from the runs of a Go test.
 type Rules struct {
 	Settings        []explore.Setting // what its failure files need to run it again
 	UsualConditions bool              // runs have neither another time of day nor short reads

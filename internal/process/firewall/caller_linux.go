@@ -15,7 +15,7 @@ func (c call) proc(name string) string { return fmt.Sprintf("/proc/%d/%s", c.pid
 
 func (c call) descriptor() string { return strconv.Itoa(int(int32(c.args[0]))) }
 
-// inode returns that of the call's socket. It is empty if the descriptor is not a socket.
+// inode returns the inode of the call's socket. It is empty if the descriptor is not a socket.
 func (c call) inode() string {
 	link, _ := os.Readlink(c.proc("fd/" + c.descriptor())) // The link is empty after an error.
 	if number, ok := strings.CutPrefix(link, "socket:["); ok {
@@ -24,7 +24,7 @@ func (c call) inode() string {
 	return ""
 }
 
-// protocol returns that of an internet socket as /proc/net names it, such as "tcp" or "udp".
+// protocol returns the protocol of an internet socket as /proc/net names it, such as "tcp" or "udp".
 func (c call) protocol() string {
 	name := make([]byte, 32)
 	n, err := syscall.Getxattr(c.proc("fd/"+c.descriptor()), "system.sockprotoname", name)

@@ -118,7 +118,7 @@ func (t *thread) run() {
 	}
 }
 
-// maxOwn bounds the inodes and the paths that a firewall remembers. Further sockets count as those of real servers.
+// maxOwn bounds the inodes and the paths that a firewall remembers. Further sockets count as real servers.
 const maxOwn = 1 << 18
 
 type set map[string]bool

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24) // tells the folders of this process from those of others
+	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24) // tells the folders of this process from other folders
 	tempCount atomic.Uint32
 )
 

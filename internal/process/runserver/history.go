@@ -87,7 +87,7 @@ func (p *Pool) Confirm(test Test, key string) {
 type Cost struct {
 	Processes, Served int           // runs
 	CPU               time.Duration // of the starts of those processes
-	Obstacle          string        // that of the excluded test with the most processes, if there is any
+	Obstacle          string        // why the excluded test with the most processes is not served, if there is one
 }
 
 // Cost sums up the tests of a binary.

@@ -49,7 +49,7 @@ type Request struct {
 // Response is what a run leaves outside of its shm.Run.
 type Response struct {
 	Passed  bool
-	Output  []byte   // with that of the start
+	Output  []byte   // with the output of the start
 	Refused []string // by the firewall
 }
 

@@ -140,7 +140,7 @@ func (s *server) reset() error {
 	clear(shared.FirstVisits[:min(shared.Visits, shm.MaxVisits)])
 	copy(shared.Covered[:], s.covered)
 	shared.Results, *countsOf(shared), shared.Server.VariableLen = s.results, s.counts, 0
-	if err := os.Mkdir(s.folder, 0o700); !errors.Is(err, os.ErrExist) { // The first run has that of the start.
+	if err := os.Mkdir(s.folder, 0o700); !errors.Is(err, os.ErrExist) { // The first run has the start's folder.
 		return err
 	}
 	return nil
