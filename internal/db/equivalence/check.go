@@ -184,7 +184,7 @@ func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 	return true
 }
 
-// inconclusive returns why a comparison does not show that the run differs from an order, if there is one.
+// inconclusive returns why a comparison does not show that the run differs from an order, or else Equivalent.
 func (c *Check) inconclusive(run Run, s *serialOrder, comparison Comparison) Verdict {
 	restless := slices.Concat(run.Restless, s.run.Restless)
 	slices.Sort(restless)
