@@ -45,7 +45,7 @@ type generatedRun struct {
 	durations, margins []time.Duration
 	// unattended makes the gate cancel jobs that no client follows, and clients leave some alone.
 	unattended bool
-	// faults injects those of the script; it may be nil.
+	// faults injects the faults of the script; it may be nil.
 	faults func(env core.Env)
 	// last is what the first client does after its jobs; it may be nil.
 	last func(env core.Env, c *client.Client)
@@ -60,7 +60,7 @@ type knownJob struct {
 	owner int
 }
 
-// action is something that clients do with their jobs, or with those of others.
+// action is something that clients do with their jobs, or with the jobs of others.
 type action string
 
 const (

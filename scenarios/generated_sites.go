@@ -154,7 +154,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 		StartAfter: at + after, Until: b.until, MaxDelay: siteDelay,
 		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
 		// The scripted engines stand for the target. No lease must run out: invariants would take the facts of a gate's
-		// delayed task for those of its next term.
+		// delayed task for the facts of its next term.
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {

@@ -24,7 +24,7 @@ func ledgerOutages() []*Scenario {
 	}
 }
 
-// failLedger has every write to the ledger fail for a while. That of several gates does not answer.
+// failLedger has every write to the ledger fail for a while. The ledger of several gates does not answer.
 func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	s.audit.Model.LedgerFails()
 	if s.Shape.Gates > 0 {

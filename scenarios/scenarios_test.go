@@ -40,8 +40,8 @@ func TestScenarios(t *testing.T) {
 // time.
 const generatedSeeds = 160
 
-// moreSeeds has the scenarios that get as many schedules as any check with package simtest: those of the nine faults,
-// and those that seldom reach what they are about.
+// moreSeeds has the scenarios that get as many schedules as any check with package simtest: the scenarios of the nine
+// faults, and those that seldom reach what they are about.
 var moreSeeds = []string{
 	"one-job-fails", "two-takers", "rogue-entries", "stale-level", "second-reader", "skewed-clocks", "stuck-callbacks",
 	"results-twice", "late-datacenter",

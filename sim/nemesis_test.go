@@ -138,7 +138,7 @@ func TestRecordedRunReplaysWithAllItsFaults(t *testing.T) {
 	require.Empty(t, replayer.NeverAsked())
 }
 
-// zeroes answers 0 to the questions that of selects, and gives the seed's answer to the others.
+// zeroes answers 0 to the questions that its field "of" selects, and gives the seed's answer to the others.
 type zeroes struct {
 	choice.Seeded
 	of func(choice.Choice) bool

@@ -67,7 +67,7 @@ var (
 	isName    = regexp.MustCompile(`^(run|follow)$`)
 )
 
-// readRecoveryPage returns the rows by their first cell. Their commands include those of the section that helps.
+// readRecoveryPage returns the rows by their first cell. Their commands include the commands of the section that helps.
 func readRecoveryPage(t *testing.T) map[string]recoveryRow {
 	text, err := os.ReadFile("../../docs/operating/recovery.md")
 	require.NoError(t, err)

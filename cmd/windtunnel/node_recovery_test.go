@@ -80,8 +80,8 @@ func (r *trial) worksAgain() {
 	require.Equal(r.t, requests, r.target.total()-before)
 }
 
-// losesNothing checks that a job still sends load, and cancels it. Its result must have all requests but those of other
-// jobs.
+// losesNothing checks that a job still sends load, and cancels it. Its result must have all requests but the requests
+// of other jobs.
 func (r *trial) losesNothing(id string, others uint64) {
 	r.t.Helper()
 	r.target.more(r.t, 10)

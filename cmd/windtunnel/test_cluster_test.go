@@ -132,7 +132,7 @@ func release(t *testing.T, module, version string, files ...string) {
 	require.NoError(t, packed.Close())
 	require.NoError(t, archive.Close())
 	t.Setenv("GOPROXY", "file://"+proxy+",file://"+cache+"/cache/download")
-	t.Setenv("GOMODCACHE", t.TempDir()) // that of the machine stays as it is
+	t.Setenv("GOMODCACHE", t.TempDir()) // the module cache of the machine stays as it is
 	t.Setenv("GOSUMDB", "off")
 	t.Setenv("GOFLAGS", strings.TrimSpace(os.Getenv("GOFLAGS")+" -modcacherw"))
 }

@@ -31,7 +31,7 @@ func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 	}
 }
 
-// 0a92090c has searched the module of dec3f642 and merged the result. The next night is that of this version.
+// 0a92090c has searched the module of dec3f642 and merged the result. The next night runs this version.
 func TestAGoTestFailureOfTheReleasedVersionStaysKnownInItsMergedFolder(t *testing.T) {
 	need.Compiler(t)
 	merged, err := filepath.Abs("../../testdata/released/0a92090c/merged")

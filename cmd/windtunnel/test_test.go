@@ -62,7 +62,7 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 }
 
 // debugged replays a failure with a program in the place of the debugger, which runs the test. It returns the output of
-// the command and that of the test.
+// the command and the output of the test.
 func debugged(t *testing.T, file string) (out, seen string) {
 	t.Helper()
 	folder := t.TempDir()

@@ -157,7 +157,7 @@ func (c *counter) Next() int64 {
 func TestCounter(t *testing.T) { ops.Check(t, func() *counter { return &counter{} }, (*counter).Next) }
 `
 
-// The file names one program, but its rate is that of all programs that the test generates.
+// The file names one program, but its rate is the rate of all programs that the test generates.
 func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
 	need.Compiler(t)
 	r := newSimulationRepository(t)

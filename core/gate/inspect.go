@@ -21,7 +21,7 @@ type StoredJob struct {
 	Totals   stats.Counts // what was applied until then
 	Bytes    int          // of its records
 
-	// Status is that of the job when it is restored, without its counts and what it plans.
+	// Status is the status of the job when it is restored, without its counts and what it plans.
 	Status *protocol.JobStatus
 }
 

@@ -21,7 +21,8 @@ const (
 	maxDisplaced = 16
 	// maxPlace bounds the length of a manager's place, in bytes.
 	maxPlace = 512
-	// defaultGateTimeout is that of managers that do not report theirs, and maxGateTimeout what a manager may have.
+	// defaultGateTimeout is the gate timeout of managers that do not report theirs, and maxGateTimeout what a manager
+	// may have.
 	defaultGateTimeout, maxGateTimeout = 30 * time.Second, 24 * time.Hour
 	// driftMargin divides a time that another node measures: its clock may run slower by that part.
 	driftMargin = 10

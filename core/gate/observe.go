@@ -20,8 +20,8 @@ type JobReport struct {
 	Measures stats.Measures // response times and delays so far
 	// Totals is what was applied so far, by datacenter and workflow.
 	Totals []stats.Total
-	// Workflows are those of the job. They have no requests, but the names and tags of their steps. They must not be
-	// changed.
+	// Workflows are the workflows of the job. They have no requests, but the names and tags of their steps. They must
+	// not be changed.
 	Workflows []protocol.WorkflowSpec
 }
 

@@ -30,7 +30,7 @@ type Rights struct {
 	Group string
 	// All is true for operators, who see and cancel all jobs.
 	All bool
-	// MaxPriority is that of its jobs: 0 to protocol.MaxPriority.
+	// MaxPriority is the highest priority of its jobs: 0 to protocol.MaxPriority.
 	MaxPriority uint32
 	// Jobs and Rate are the budget of the group: jobs that have not ended, and the requests or iterations a second that
 	// these plan. 0: no bound.

@@ -121,7 +121,7 @@ func TestRequestsThatWereMeantForAnotherManagerAreRefused(t *testing.T) {
 	})
 }
 
-// Their load stops 15 s after the last answer, which is 30 s after that of the gate.
+// Their load stops 15 s after the last answer, which is 30 s after the last answer of the gate.
 func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		beat := protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Several: true}

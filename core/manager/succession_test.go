@@ -172,7 +172,7 @@ func (s *stage) dispatchAs(workflow string, cores uint64) {
 	require.NoError(s.run, s.send(protocol.MethodDispatch, dispatch))
 }
 
-// cores returns those of each attempt of job j, and then those that worker w counts as held and as shared.
+// cores returns the cores of each attempt of job j, and then the cores that worker w counts as held and as shared.
 func (s *stage) cores() (cores []uint32) {
 	for a := range s.program.job("j").attempts() {
 		cores = append(cores, a.shard.Cores)

@@ -46,7 +46,7 @@ func (m *WorkflowChange) Fields(c *wire.Coder) {
 	c.Uint64(3, &m.Key)
 }
 
-// ChangesOf returns those of some changes that are about a workflow.
+// ChangesOf returns the changes that are about a workflow.
 func ChangesOf(all []WorkflowChange, workflow string) (changes []load.Change) {
 	for _, c := range all {
 		if c.Workflow == workflow {

@@ -78,7 +78,7 @@ type WorkflowSpec struct {
 	Plan   load.Plan
 	Target load.Target
 	// Cores is how many cores it uses in each datacenter, at least 1. More than one are its own, allocated all or
-	// nothing. A workflow with one core shares those of its job if no other is free.
+	// nothing. A workflow with one core shares the cores of its job if no other is free.
 	Cores uint32
 	// After names the workflows that must have completed, everywhere, before this one starts. The values that they
 	// provided replace "${workflow.name}" in its target.
@@ -180,7 +180,7 @@ func (m *Subscribe) Fields(c *wire.Coder) {
 	c.Uint64(2, &m.After)
 }
 
-// Subscribed is the response. If GateBoot differs from that of the submission, the job is lost.
+// Subscribed is the response. If GateBoot differs from the GateBoot of the submission, the job is lost.
 type Subscribed struct {
 	Last     uint64 // number of the newest push
 	GateBoot uint64

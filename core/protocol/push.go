@@ -111,7 +111,7 @@ type WorkflowResult struct {
 	Causes        stats.Causes // how the arrivals in Totals ended, the most frequent cause first
 	ByDatacenter  []DatacenterCauses
 	Steps         stats.Steps // of the iterations in Totals, if they consist of steps
-	// Requests are those of the arrivals in Totals if these are iterations, which send several; otherwise nil.
+	// Requests are the requests of the arrivals in Totals if these are iterations, which send several; otherwise nil.
 	Requests *stats.Requests
 	Phases   *stats.PhaseTimes // of the requests, unless Requests has them
 	Failures stats.Failures    // examples of the causes
@@ -256,7 +256,8 @@ type JobResult struct {
 	Lost        []LostStream
 	Extended    time.Duration // by how much its deadline was extended
 
-	// Requests are those of all arrivals in the totals, if some are iterations, which send several; otherwise nil.
+	// Requests are the requests of all arrivals in the totals, if some are iterations, which send several; otherwise
+	// nil.
 	Requests *stats.Requests
 	// Incident is what has happened to the job until its end; nil from older gates.
 	Incident *incident.Record

@@ -39,8 +39,8 @@ type JobStatus struct {
 	Causes    stats.Causes  // how the arrivals in Totals ended, the most frequent cause first
 	Waited    time.Duration // the part of Elapsed in which the job waited in the queue: it does not count for Deadline
 	MaxWait   time.Duration // that it may wait in all
-	Criteria  string        // that of the JobSpec; only in the response to a StatusRequest
-	// Requests are those of Totals, without their times, if some arrivals are iterations, which send several;
+	Criteria  string        // the criteria of the JobSpec; only in the response to a StatusRequest
+	// Requests are the requests of Totals, without their times, if some arrivals are iterations, which send several;
 	// otherwise, and from older gates, nil. See InRequests.
 	Requests *stats.Requests
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.

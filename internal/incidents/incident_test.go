@@ -111,7 +111,7 @@ func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
 	}
 	stall := []incident.Event{{Kind: eventkind.WorkerSilent, From: 2000, Until: 9000, Datacenter: "a"}}
 	lost := []incident.Event{{Kind: incident.WorkerLost, From: 2000, Until: 18_000, Datacenter: "a"}}
-	replaced := append(lost, incident.Event{Kind: incident.SuccessorOpened, From: 18_000, Until: 18_000})
+	replaced := []incident.Event{lost[0], {Kind: incident.SuccessorOpened, From: 18_000, Until: 18_000}}
 	later := []incident.Event{{Kind: eventkind.Queued, From: 1000, Until: 9000}}
 	const queued, running, done = protocol.JobQueued, protocol.JobRunning, protocol.JobCompleted
 	for name, c := range map[string]struct {

@@ -8,7 +8,7 @@ import (
 )
 
 // Disk is the disk of a node. The program takes it for the whole file system, and absolute paths lead there. Only /dev,
-// /proc and /sys are those of the machine that runs the test. What the disk lacks of /etc, /usr, /bin and /lib can be
+// /proc and /sys belong to the machine that runs the test. What the disk lacks of /etc, /usr, /bin and /lib can be
 // read from there, too. An installed server also reads the folder of the test and other installed files; see
 // Node.StartServer. Postgres, MySQL and Redis keep their data in /data.
 //

@@ -138,7 +138,7 @@ func (s *maskedCheck) requireEffect(order []int) {
 	s.c.t.Fatalf("cluster: the requests change no table of %s, so there is nothing to check:%s", s.db.name, &responses)
 }
 
-// shiftSequences makes the values that come from sequences differ from those of another run.
+// shiftSequences makes the values that come from sequences differ from the values of another run.
 const shiftSequences = `SELECT setval(name, nextval(name) + 1000) FROM (
 	SELECT format('%I.%I', schemaname, sequencename)::regclass AS name FROM pg_sequences
 	WHERE increment_by > 0 AND max_value - coalesce(last_value, start_value)::numeric > 10000 OFFSET 0) sequences`

@@ -22,7 +22,7 @@ type Node struct {
 func (n *Node) Name() string { return n.name }
 
 // Start starts a program: a package with a main function, as go build names it, relative to the folder of the test. A
-// folder may belong to another module. With a version, as in "example.com/store/cmd/store@v1.4.0", it is that of
+// folder may belong to another module. With a version, as in "example.com/store/cmd/store@v1.4.0", it is the program of
 // another release. The program has the environment of the test, and finds the files that earlier ones have left: to
 // upgrade a node, end its program and start the next release.
 //

@@ -79,7 +79,7 @@ type witness struct {
 	how string // "acknowledged" or "read"; empty: there is no such operation
 }
 
-// witnesses has that of element i+1 at index i.
+// witnesses has the witness of element i+1 at index i.
 type witnesses []witness
 
 // knownElements returns the witnesses of a history without unexpected elements. Where reads may be stale, a replica may

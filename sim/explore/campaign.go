@@ -113,7 +113,7 @@ type Found struct {
 	Asked   uint64  // number of choices that the run asked for
 	File    File    // without Choices, and not to be written, if Outcome.Failure is Blocked
 	// Diverged is set if the same seed behaved differently when it was run again: the code, or something it
-	// depends on, is not deterministic. Outcome is then that of the first run, without a trace.
+	// depends on, is not deterministic. Outcome is then the outcome of the first run, without a trace.
 	Diverged *Divergence
 }
 

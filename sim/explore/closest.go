@@ -22,7 +22,7 @@ type Closest struct {
 // maxClosest is the maximum number of runs that Closest makes.
 const maxClosest = 32
 
-// Closest finds the passing run that differs least, among those of Flips. It returns false if none of them
+// Closest finds the passing run that differs least, among the runs of Flips. It returns false if none of them
 // passes. It makes at most 32 runs.
 func (s Shrunk) Closest(body Body) (Closest, bool) {
 	latest, found := -1, Closest{}

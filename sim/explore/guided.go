@@ -36,7 +36,7 @@ type Guidance struct {
 	// FreshNews and MutatedNews count what runs of fresh seeds and mutated runs were the first to show.
 	FreshNews, MutatedNews News
 	// Kept holds the runs with which a later campaign may begin (Campaign.Kept): the runs with something new
-	// that are kept at the end, and those of earlier campaigns that were not repeated.
+	// that are kept at the end, and the runs of earlier campaigns that were not repeated.
 	Kept []Plan
 }
 
@@ -45,7 +45,7 @@ type News struct {
 	Runs, States, Watermarks, Orders int
 }
 
-// forRun returns the strategy for a run: that of its plan, if it has one.
+// forRun returns the strategy for a run: the strategy of its plan, if it has one.
 func (s Strategy) forRun(ran Ran) Strategy {
 	if p := ran.plan; p != nil {
 		s.New = func(uint64) choice.Chooser { return p.chooser() }

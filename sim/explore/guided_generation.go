@@ -156,7 +156,7 @@ func (g *guide) report(runs int) *Guidance {
 	return &sums
 }
 
-// kept returns the runs of the corpus, and those of earlier campaigns that it has not examined.
+// kept returns the runs of the corpus, and the runs of earlier campaigns that it has not examined.
 func (g *guide) kept() []Plan {
 	var plans []Plan
 	for _, k := range g.corpus.runs {

@@ -148,7 +148,7 @@ func (r RerunRequest) Send(ctx context.Context, args, settings []string) ([]Reru
 	return answers, nil
 }
 
-// OtherRuntime returns settings of the Go runtime that differ from those of this process.
+// OtherRuntime returns settings of the Go runtime that differ from the settings of this process.
 func OtherRuntime() []string {
 	cores := "1"
 	if runtime.GOMAXPROCS(0) == 1 {

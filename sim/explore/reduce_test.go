@@ -101,7 +101,7 @@ var operations = []func(s *shared, env core.Env, me, at int){
 	func(s *shared, env core.Env, me, at int) { env.Yield("idle") },
 }
 
-// drawn returns the run of a generated program. It adds the final state, even that of a deadlock, to ends.
+// drawn returns the run of a generated program. It adds the final state, even the state of a deadlock, to ends.
 func drawn(program [][]int, spare *sim.Spare, ends map[string]bool) Body {
 	return func(chooser choice.Chooser, _ bool) Outcome {
 		w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Spare: spare})

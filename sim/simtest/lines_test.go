@@ -38,7 +38,7 @@ type textFact string
 
 func (f textFact) AppendText(b []byte) []byte { return append(b, f...) }
 
-// lostWakeUp has an order whose sender is never notified, among idle tasks and those of a node that has crashed.
+// lostWakeUp has an order whose sender is never notified, among idle tasks and the tasks of a node that has crashed.
 func lostWakeUp(r *check.Run) {
 	w := r.World(sim.Config{Stalls: sim.Quiet()})
 	serve := func(env core.Env) {

@@ -60,7 +60,7 @@ func (s Story) Matters() string {
 			return text + ":"
 		}
 	}
-	if slices.ContainsFunc(s.Outcome.Trace, isFault) { // those of the scenario's own script are no choices
+	if slices.ContainsFunc(s.Outcome.Trace, isFault) { // the faults of the scenario's own script are no choices
 		return text + ":"
 	}
 	return text + "; no fault is needed:"

@@ -27,7 +27,7 @@ func Reduce(
 	return shrunk.File, s
 }
 
-// maxMoments limits the search for the decisive moments where runs are slow, as those of real programs are.
+// maxMoments limits the search for the decisive moments where runs are slow, as the runs of real programs are.
 const maxMoments = 2 * time.Minute
 
 // Explain returns the most detailed story of a failure that was replayed and still fails. It verifies the

@@ -193,7 +193,7 @@ func isFault(e trace.Event) bool {
 		e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
 }
 
-// faults lists the faults of the run: those of its schedule, and those of the scenario's own script.
+// faults lists the faults of the run: the faults of its schedule, and the faults of the scenario's own script.
 func (s Story) faults(b *strings.Builder) {
 	all := s.Outcome.Trace
 	if len(all) == 0 {

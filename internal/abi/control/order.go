@@ -62,7 +62,7 @@ type Order struct {
 
 // Judgement is the result of comparing an order with the serial runs.
 type Judgement struct {
-	Equal     bool   // the data and the responses are those of a serial run
+	Equal     bool   // the data and the responses equal the results of a serial run
 	Key       string // the key of its finding, or empty
 	Unchecked bool   // it has neither passed nor failed
 	// Unjudged says why the comparison cannot tell whether the data is right. It is empty if it can.

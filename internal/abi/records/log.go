@@ -11,7 +11,7 @@ import (
 // Kind says what an Entry reports.
 type Kind uint64
 
-// The kinds of entries. Unless a comment says otherwise, the name of an entry is that of a test.
+// The kinds of entries. Unless a comment says otherwise, the name of an entry is the name of a test.
 const (
 	Main        Kind = shm.EntryMain        // testing.M.Run was called
 	Listed      Kind = shm.EntryListed      // -test.list has found a test
@@ -27,7 +27,7 @@ const (
 	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
-	Broken       Kind = shm.EntryBroken       // the name is that of an invariant, and the text says how it is broken
+	Broken       Kind = shm.EntryBroken       // it has the name of an invariant, and the text says how it is broken
 	Store        Kind = shm.EntryStore        // the text is a control.StoreFailure
 	Program      Kind = shm.EntryProgram      // the text is a report of a program.Reporter
 

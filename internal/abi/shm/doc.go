@@ -5,7 +5,7 @@
 //	Node  the window of virtual time in which a node of a cluster may run, and the Frames that it exchanges
 //	Disk  the faults of a node's disk, and a Record of each change
 //
-// Both sides are compiled from the same files: package overlay adds those of [Source] to the standard library. They
+// Both sides are compiled from the same files: package overlay adds the files of [Source] to the standard library. They
 // must therefore import nothing and allocate nothing. No layout is stored, so any of them may change.
 //
 //simvet:outside it is memory that real processes share

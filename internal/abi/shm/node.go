@@ -11,7 +11,7 @@ const (
 
 // Node is the memory of a node's process. Only one side runs at a time. The host writes, unless a field says otherwise.
 type Node struct {
-	Link     uint64 // the descriptor of a pipe from the host; the next one is that of a pipe to it
+	Link     uint64 // the descriptor of a pipe from the host; the next one belongs to a pipe to it
 	Program  uint64 // 1: an ordinary program; 0: a test binary, whose schedule begins with a test
 	Tag      uint64 // the highest byte of the numbers of its goroutines, so that delays are for one node; 0: none
 	Pid      uint64 // what the program takes for the number of its process

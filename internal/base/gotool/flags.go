@@ -93,7 +93,7 @@ func (d Defaults) Absolute(folder string) Defaults {
 	return d
 }
 
-// Variable returns the entry of an environment. The value is never empty: that of go env -w would then apply.
+// Variable returns the entry of an environment. The value is never empty: the value of go env -w would then apply.
 func (d Defaults) Variable() string { return "GOFLAGS=" + string(d) + " " }
 
 // absolute returns a path that starts at a folder, unless it is absolute or empty.

@@ -15,7 +15,8 @@ import (
 // ErrNoStart is the error for a server that exits at once, as for a wrong setting.
 var ErrNoStart = errors.New("does not start")
 
-// SetupSkew is the error of a server's clock while it is migrated, so that its rows are older than those of all runs.
+// SetupSkew is the error of a server's clock while it is migrated, so that its rows are older than the rows of all
+// runs.
 const SetupSkew = -time.Hour
 
 // Alone is a server that runs outside of a cluster. Its time passes while the host waits for it.

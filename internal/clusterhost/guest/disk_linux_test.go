@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// runScript runs a script in a shell, with a folder as that of the test. It returns the output and the hash of the
-// calls.
+// runScript runs a script in a shell, with a folder as the folder of the test. It returns the output and the hash of
+// the calls.
 func runScript(t *testing.T, shell, folder, script string) (string, uint64) {
 	program, err := Find(shell, folder)
 	require.NoError(t, err)

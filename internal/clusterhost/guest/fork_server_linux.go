@@ -53,7 +53,7 @@ func startByFork(command *exec.Cmd, output *os.File) error {
 	return fmt.Errorf("fork: %w", err)
 }
 
-// takeForkServer removes that of a command from forkServers, or makes room and starts one.
+// takeForkServer removes the fork server of a command from forkServers, or makes room and starts one.
 func takeForkServer(command *exec.Cmd) (*forkServer, error) {
 	for i, s := range forkServers.all {
 		if slices.Equal(s.command.Args, command.Args) && slices.Equal(s.command.Env, command.Env) {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file tells a guest its network interfaces, as rtnetlink(7) does for getifaddrs. They are those of a Go node;
-// see also trap/interfaces.c.
+// This file tells a guest its network interfaces, as rtnetlink(7) does for getifaddrs. They are the interfaces of a Go
+// node; see also trap/interfaces.c.
 
 type networkInterface struct {
 	name       string

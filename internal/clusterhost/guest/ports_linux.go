@@ -11,7 +11,7 @@ import (
 
 // This file has the addresses of a guest's sockets: which one may have a port, and which one gets what is sent to it.
 
-// The ephemeral ports are those of an unchanged Linux.
+// The ephemeral ports are the range of an unchanged Linux.
 const firstEphemeral, ephemeralPorts = 32768, 28232
 
 var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})

@@ -35,7 +35,7 @@ func (p *Program) findInterpreter(content []byte, folder string) (err error) {
 }
 
 // interpreterOf returns the command that follows "#!". Linux passes all after the first word as one argument. The usual
-// uses of env are resolved here, because the PATH of a guest is not that of the user.
+// uses of env are resolved here, because the PATH of a guest is not the PATH of the user.
 func interpreterOf(line string) []string {
 	words := strings.Fields(line)
 	if len(words) < 2 {

@@ -154,7 +154,7 @@ func inodeOf(info fs.FileInfo) uint64 {
 	return status.Ino
 }
 
-// describe returns the files of a folder that began as a copy of the snapshot, and makes them look as those of a
+// describe returns the files of a folder that began as a copy of the snapshot, and makes them look as the files of a
 // snapshot do. Unless deep is set, the folders below it are still as restore has returned them.
 func (s *Snapshot) describe(folder string, restored nodedisk.Original, deep bool) (o nodedisk.Original, err error) {
 	present, err := os.ReadDir(folder)

@@ -33,7 +33,8 @@ const (
 	theHost
 )
 
-// localIDs is the first ID of the connections within a guest. Those of others begin with an address in 10.0.0.0/8.
+// localIDs is the first ID of the connections within a guest. The IDs of other connections begin with an address in
+// 10.0.0.0/8.
 const localIDs = 127 << 56
 
 func (s *stack) addConn(id uint64, k *socket, peer peerKind) *conn {
@@ -163,7 +164,7 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	k.state, k.pendingError, k.readShut, k.writeShut = connecting, 0, false, false
 	s.dials++
 	if address, port, ok := s.remoteOf(to); ok {
-		config := &s.m.config // The ID is made as that of a Go node.
+		config := &s.m.config // The ID is made as the ID of a Go node.
 		id := uint64(config.Address)<<32 | uint64(config.Life)<<20&0xfff00000 | s.dials&0xfffff
 		s.emit(s.addConn(id, k, otherNode), Event{
 			Kind: shm.FrameDial, Address: address, Port: port, From: k.own.Port,

@@ -134,7 +134,7 @@ func (s *stall) check(program string, used time.Duration) error {
 	return nil
 }
 
-// cpuTime returns what a process has used, or 0. The clock is that of clock_getcpuclockid(3).
+// cpuTime returns what a process has used, or 0. The clock comes from clock_getcpuclockid(3).
 func cpuTime(pid int32) time.Duration {
 	var used unix.Timespec
 	_ = unix.ClockGettime(^pid<<3|2, &used)

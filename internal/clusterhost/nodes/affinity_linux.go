@@ -24,8 +24,8 @@ var cpuRuns = struct {
 	byCPU map[int]int
 }{byCPU: map[int]int{}}
 
-// newAffinity takes a CPU with the fewest runs. It prefers that of the caller, which the kernel has chosen with other
-// processes in mind.
+// newAffinity takes a CPU with the fewest runs. It prefers the CPU of the caller, which the kernel has chosen with
+// other processes in mind.
 func newAffinity() *affinity {
 	a := &affinity{}
 	var current uint32

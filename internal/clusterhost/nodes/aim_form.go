@@ -21,7 +21,7 @@ func (f Form) answer(question string) (answer uint8, ok bool) {
 	return answer, ok
 }
 
-// A WeightedForm is a Form with how promising it is among those of its kind, up to 1.
+// A WeightedForm is a Form with how promising it is among the forms of its kind, up to 1.
 type WeightedForm struct {
 	Form
 	Weight float64
@@ -51,7 +51,7 @@ func (t Trigger) KindWeight(kind int) float64 {
 	return 0.3
 }
 
-// Forms returns those of the fault at a position of Kinds.
+// Forms returns the forms of the fault at a position of Kinds.
 //
 // A node that has ended should be back soon, so that its recovery is disturbed, too. Other faults should outlast the
 // timeouts of the program, which are not known: they last for half of the time that is left.

@@ -21,7 +21,7 @@ type delays struct {
 	sum         time.Duration // of the delays since slow replies have begun
 }
 
-// draw returns 0 or one of some lengths. The first weight is that of 0.
+// draw returns 0 or one of some lengths. The first weight belongs to 0.
 func (dl *delays) draw(stream *choice.Stream, weights []uint32, lengths []time.Duration) (delay time.Duration) {
 	if answer := stream.Ask(dl.choices.chooser, len(weights), weights); answer > 0 {
 		delay = lengths[answer-1]

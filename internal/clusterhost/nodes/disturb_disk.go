@@ -25,7 +25,7 @@ func (active diskFaults) bounded() nodedisk.Faults {
 	return all
 }
 
-// setDiskFaults replaces the faults that a disk has from one cause. Those of other causes stay.
+// setDiskFaults replaces the faults that a disk has from one cause. The faults of other causes stay.
 func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
 	if err := n.disk.SetFaults(faults); err != nil { // they are not valid
 		return err

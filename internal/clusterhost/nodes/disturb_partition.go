@@ -21,7 +21,7 @@ const (
 	shapeOneWay          // some servers hear the others and are not heard, or the opposite
 	shapeBridge          // the servers are split in two, but for one that reaches all
 	shapeFlapping        // a split comes and goes
-	shapeLossy           // some servers lose packets, also those of clients
+	shapeLossy           // some servers lose packets, also the packets of clients
 	shapes
 )
 

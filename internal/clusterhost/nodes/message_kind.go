@@ -30,7 +30,7 @@ type messageKinds struct {
 	latest   map[uint64][]byte      // the beginning of that, if it was for an installed server
 }
 
-// classify returns the kind of a frame with data. That of a reply names the request.
+// classify returns the kind of a frame with data. The kind of a reply names the request.
 func (known messageKinds) classify(from, to *node, conn *network.Conn, f frame) messageKind {
 	kind, link := cmp.Or(databaseKind(from, to, f.Data), guessKind(f.Data)), [2]*node{from, to}
 	onConnection := f.Kind == shm.FrameData && conn != nil

@@ -44,7 +44,7 @@ type node struct {
 	frozen  bool            // frozen says that the test has paused its container, whatever faults do.
 	ending  bool            // ending says that the exit of the process is expected.
 	skew    int64
-	life    uint64 // life is the number of its latest process, among those of all nodes of its name.
+	life    uint64 // life is the number of its latest process, among the processes of all nodes of its name.
 	down    bool   // down says that the trace has the end of that process.
 	traffic traffic
 
@@ -127,12 +127,12 @@ func (c *cluster) launch(n *node, p *process) error {
 // maxTag is the largest tag. That is the highest byte of the numbers of a process's goroutines, from 1 on.
 const maxTag = 255
 
-// tagged returns the delays of the process with a tag. Those of all processes may be more than one can be given.
+// tagged returns the delays of the process with a tag. The delays of all processes may be more than one can be given.
 func tagged(delays []overlay.Delay, tag uint64) []overlay.Delay {
 	return slices.DeleteFunc(slices.Clone(delays), func(d overlay.Delay) bool { return uint64(d.Goroutine>>24) != tag })
 }
 
-// prepare changes the command of a test's process to that of a node.
+// prepare changes the command of a test's process to the command of a node.
 func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 	if n.isTest() && c.run.Test.Prepare != nil {
 		c.run.Test.Prepare(command)
@@ -212,7 +212,7 @@ func (n *node) closeProcess() {
 
 // failedOperations returns how many operations the disk of a node has failed so far.
 func (n *node) failedOperations() uint64 {
-	if n.disk == nil { // that of the test
+	if n.disk == nil { // the disk of the test
 		return 0
 	}
 	status := n.disk.Status()

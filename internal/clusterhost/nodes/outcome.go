@@ -95,7 +95,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 	return all
 }
 
-// addLearned adds the visits and the coverage of a process to those of the others. Their addresses are kept apart.
+// addLearned adds the visits and the coverage of a process to the visits of the others. Their addresses are kept apart.
 func addLearned(all *overlay.Result, r overlay.Result) {
 	process := uint64(len(all.Visits)+1) << 40
 	for _, v := range r.Visits[:min(len(r.Visits), 2*shm.MaxVisits-len(all.Visits))] {

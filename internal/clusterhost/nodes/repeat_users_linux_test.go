@@ -27,7 +27,7 @@ const ordinaryUser = 1
 type repetition struct {
 	Seed   uint64
 	Hashes map[uint64]int
-	CPU    time.Duration // CPU is that of one run, with all its processes.
+	CPU    time.Duration // CPU is the CPU time of one run, with all its processes.
 }
 
 // runsPerPlace is how often each user repeats a seed in each folder.

@@ -21,7 +21,7 @@ type Tap interface {
 type Packet struct {
 	network.Frame
 	Sender, Receiver string
-	Database         *dbwire.Database // that of the receiver; it has no Kind for other programs
+	Database         *dbwire.Database // the database of the receiver; it has no Kind for other programs
 }
 
 // Transfer says that a node has sent or received a frame.
@@ -31,7 +31,7 @@ type Transfer struct {
 	At                         time.Duration    // since the beginning of the run
 	Kind, Conn, Thread, Parent uint64           // see shm.Frame
 	IsGoroutine                bool             // The node is a Go program.
-	Database                   *dbwire.Database // that of the other node; it has no Kind for other programs
+	Database                   *dbwire.Database // the database of the other node; it has no Kind for other programs
 }
 
 // observe passes a frame of a node to Service.Observe, unless its peer is the host or does not exist.

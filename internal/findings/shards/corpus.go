@@ -10,7 +10,7 @@ import (
 // mergeCorpora writes the runs from which the next search starts.
 func mergeCorpora(out string, folders []string) error {
 	merged, failed := campaign.MergeGuided(folders)
-	failed = errors.Join(failed, guide.MergeFolders(out, folders)) // those of Go tests
+	failed = errors.Join(failed, guide.MergeFolders(out, folders)) // the corpora of Go tests
 	earlier, err := campaign.ReadGuided(out)
 	if err != nil {
 		return errors.Join(failed, err)

@@ -3,7 +3,7 @@
 //
 //	Shard      which tests and seeds a process gets
 //	Recorder   keeps the Record in its folder up to date while it searches
-//	Merge      combines the records of many folders, and compares the findings with those of the last merge
+//	Merge      combines the records of many folders, and compares the findings with the findings of the last merge
 //	Merged     the result, with its reports and the history of its folder; package triage draws the HTML report
 //
 // A shard's folder has record/search.json, a merged one record/merged.json. Both have failure files and a corpus at

@@ -214,7 +214,7 @@ func remove(path string, endings []string) error {
 	return nil
 }
 
-// ExitCode returns that of a single search with the same result, or exitcode.Incomplete if shards are missing.
+// ExitCode returns the exit code of a single search with the same result, or exitcode.Incomplete if shards are missing.
 func (m *Merged) ExitCode() int {
 	undecided, notStarted := m.problems()
 	switch {

@@ -38,8 +38,8 @@ type Recorder struct {
 	finalAssertions bool
 }
 
-// Begin replaces the record of a folder by that of a new call. The counts of the old one are kept as earlier ones,
-// unless the call repeats it. Call Finish at the end.
+// Begin replaces the record of a folder by the record of a new call. The counts of the old one are kept as earlier
+// ones, unless the call repeats it. Call Finish at the end.
 func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 	var before Record
 	searched, err := readRecord(folder, searchFile, &before)
@@ -75,7 +75,7 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 }
 
 // start notes when and on which code the call begins. It removes the HTML report of an earlier search or merge, which
-// would pass for that of this call if it were killed.
+// would pass for the report of this call if it were killed.
 func (r *Recorder) start() error {
 	r.cpuBefore = cpuTime()
 	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)

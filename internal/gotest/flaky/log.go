@@ -207,7 +207,8 @@ func (s *stream) readFraming(line string) bool {
 	} else if find(messageLine, line, ".go:") != nil {
 		return false
 	} else if m := find(packageLine, line, "FAIL"); m != nil {
-		s.failUnfinished(len(message.Words(line[:strings.Index(line, m[0])])))
+		before, _, _ := strings.Cut(line, m[0])
+		s.failUnfinished(len(message.Words(before)))
 		s.endPackage(m[1])
 	} else if find(packageLine, line, "ok ") != nil {
 		s.section, s.suspect = "", ""

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 )
 
-// findings are those of the types in testdata, with a regular expression for what the plain tests print.
+// findings are the findings of the types in testdata, with a regular expression for what the plain tests print.
 var findings = []struct {
 	test, program, kind, prints string
 }{

@@ -243,7 +243,7 @@ func (b *Build) countAssertions(tally *assertions.Tally) ([]assertions.Count, er
 	declared, err := b.binaries.Declared(b.testBinaries()...)
 	counts := tally.Counts(declared)
 	for i, c := range counts {
-		for _, p := range b.Packages { // those of a workspace have several modules
+		for _, p := range b.Packages { // the packages of a workspace have several modules
 			counts[i].File = p.Relative(c.File)
 			if counts[i].File != c.File {
 				break
@@ -300,8 +300,8 @@ func (b *Build) prepareServers() (err error) {
 	return group.GuardTempFolders()
 }
 
-// PrepareRecordedServers prepares those of a failure in a package. Flags replace them, but not their faults. Files
-// travel between machines, so only a flag can name a command.
+// PrepareRecordedServers prepares the servers of a failure in a package. Flags replace them, but not their faults.
+// Files travel between machines, so only a flag can name a command.
 func (b *Build) PrepareRecordedServers(file explore.File, p gotest.Package) error {
 	recorded, err := run.WithOf(file)
 	if err != nil {

@@ -46,7 +46,7 @@ func (s Searchable) searchedInParts() bool {
 	return !s.MoreSubtests && c.Searched > 0 && c.Searched+c.Skipped == c.All()
 }
 
-// subtests returns those of all suites.
+// subtests returns the subtests of all suites.
 func (r Result) subtests() (all []Searchable) {
 	for _, s := range r.Tests {
 		all = append(all, s.Subtests...)

@@ -173,7 +173,7 @@ func shareOf(total, spent time.Duration, done, all int) time.Duration {
 const reuseGrace = 15 * time.Second
 
 // report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
-// that explain earlier failures, and adds that of this one.
+// that explain earlier failures, and adds the delay of this failure.
 func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
 	test, cause := r.tests[found.scenario].Showing(found.Outcome.Failure), found.Outcome.Failure
 	f := findingOf(test, cause, nil)

@@ -29,7 +29,7 @@ type Result struct {
 	Tests    []Searchable
 	Findings []explain.Finding
 	Problems []error // Each fails the search, such as a file that could not be replayed.
-	// Assertions has those of the programs, and the checks of clusters.
+	// Assertions has the assertions of the programs, and the checks of clusters.
 	Assertions []assertions.Count
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
@@ -87,21 +87,22 @@ type Searchable struct {
 	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves its sockets.
 	Inexact     bool `json:"inexact,omitempty"`
 	RealSockets bool `json:"real_sockets,omitempty"`
-	// Throttled counts those of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
+	// Throttled counts the runs of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled_runs,omitempty"`
 	// Orders is the systematic search of a group of windtunnel races. Runs does not include them.
 	Orders Orders `json:"orders,omitzero"`
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
-	// Faults has those of a cluster, by kind.
+	// Faults has the faults of a cluster, by kind.
 	Faults map[string]shards.Fault `json:"faults,omitempty"`
 	// Skipped reports that the test, or TestMain, skips itself.
 	Skipped         bool           `json:"skipped,omitempty"`
 	SkippedSubtests []verdict.Skip `json:"skipped_subtests,omitempty"`
-	// Subtests has those of a suite, whose runs are not part of Runs. MoreSubtests reports that it may have others.
+	// Subtests has the subtests of a suite, whose runs are not part of Runs. MoreSubtests reports that it may have
+	// others.
 	Subtests     []Searchable `json:"subtests,omitempty"`
 	MoreSubtests bool         `json:"more_subtests,omitempty"`
-	// InSuite reports that a subtest needs the others. Its runs are those of its suite.
+	// InSuite reports that a subtest needs the others. Its runs are the runs of its suite.
 	InSuite bool `json:"in_suite,omitempty"`
 	Missing bool `json:"-"` // the test has not started, or has no such subtest
 }

@@ -24,7 +24,8 @@ type Suite interface {
 	Build(ctx context.Context, b *Build) error
 	// Open compiles the test of a failure file as the only package of b, and prepares its servers.
 	Open(ctx context.Context, b *Build, file explore.File) error
-	// Arguments returns those of the command that searches packages, with flags that each have a space in front.
+	// Arguments returns the arguments of the command that searches packages, with flags that each have a space in
+	// front.
 	Arguments(packages, flags string) string
 	// Enumerate runs the systematic search of those tests that have one, before they are examined.
 	Enumerate(ctx context.Context, tests []run.Test, e Enumeration)

@@ -46,7 +46,7 @@ func authority(t *testing.T, c *clock) *Authority {
 	return a
 }
 
-// chainOf returns the certificate of a peer, and that of the authority.
+// chainOf returns the certificate of a peer, and the certificate of the authority.
 func chainOf(t *testing.T, a *Authority, role, name string) []*x509.Certificate {
 	t.Helper()
 	m, err := WithAuthority(Config{Role: role, Name: name, Now: a.now, Log: slog.New(slog.DiscardHandler)}, a)

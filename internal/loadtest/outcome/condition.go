@@ -46,7 +46,8 @@ func Violated(t jobfile.Thresholds, course *series.Recorder) *results.Threshold 
 	return nil
 }
 
-// figuresOf returns the figures that a condition is about, given those of any part: of all with its tag, if it has one.
+// figuresOf returns the figures that a condition is about, given the figures of any part: of all with its tag, if it
+// has one.
 func figuresOf(
 	c *jobfile.Condition, course *series.Recorder, measured *series.Measured, of func(jobfile.Part) figures,
 ) figures {

@@ -18,7 +18,7 @@ func (t Tags) String() string {
 	return strings.Join(parts, " ")
 }
 
-// TagsOf returns the tags of a workflow, or with a name those of one of its steps, which has the workflow's, too.
+// TagsOf returns the tags of a workflow, or with a name the tags of one of its steps, which has the workflow's, too.
 func TagsOf(plan []Plan, workflow, step string) Tags {
 	for _, p := range plan {
 		if p.Workflow != workflow {

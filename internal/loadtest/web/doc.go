@@ -4,7 +4,7 @@
 //	NewPage(Result(source))      the page of one job, at its current state
 //	NewPage(List(source))        a list of jobs
 //
-// Pages are those of package report, made again every second while somebody looks at it. The browser receives it
+// Pages are the reports of package report, made again every second while somebody looks at it. The browser receives it
 // as server-sent events and replaces the old one: it needs no library, no build and no other host. When the job has
 // ended, the page is its final report, which can be saved and printed.
 //

@@ -73,7 +73,7 @@ func (s Settings) Validate() error {
 
 var nodeHost = regexp.MustCompile(`^[a-z0-9-]{1,58}\.test$`)
 
-// Programs returns that of the service and those of its nodes.
+// Programs returns the program of the service and the programs of its nodes.
 func (s Settings) Programs() []string {
 	folders := []string{s.Program}
 	for _, node := range s.Nodes {
@@ -84,7 +84,7 @@ func (s Settings) Programs() []string {
 	return folders
 }
 
-// Hosts returns those of the nodes.
+// Hosts returns the hosts of the nodes.
 func (s Settings) Hosts() (hosts []string) {
 	for _, node := range s.Nodes {
 		host, _, _ := strings.Cut(node, "=")
@@ -133,7 +133,7 @@ func (s Settings) Flags() (flags []string) {
 	return flags
 }
 
-// Name returns that of the job file, as the scenarios of its groups have it.
+// Name returns the name of the job file, as the scenarios of its groups have it.
 func (s Settings) Name() string {
 	name, _, _ := strings.Cut(s.File[strings.LastIndexByte(s.File, '/')+1:], ".")
 	return uniqueID(name, map[string]bool{})

@@ -15,8 +15,8 @@ import (
 // tree is a folder in a git work tree.
 type tree string
 
-// environment returns that of this process without what would point git at the user's work tree or index, as it does
-// within a hook.
+// environment returns the environment of this process without what would point git at the user's work tree or index, as
+// it does within a hook.
 func environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")

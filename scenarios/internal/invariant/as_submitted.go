@@ -19,9 +19,9 @@ import (
 // turn it is.
 //
 // A job has the priority, datacenters, limits and targets of its specification, and belongs to who submitted it. One
-// whose submission was answered before that of another was sent has a lower order. Workflows do not run for longer than
-// the job's deadline, with the extensions that the gate has granted. Time in which the job only waits in the queue does
-// not count.
+// whose submission was answered before the submission of another was sent has a lower order. Workflows do not run for
+// longer than the job's deadline, with the extensions that the gate has granted. Time in which the job only waits in
+// the queue does not count.
 type asSubmitted struct {
 	timing
 	audit *Audit

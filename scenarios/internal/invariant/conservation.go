@@ -205,7 +205,7 @@ func sampled(c stats.Counts) stats.Counts {
 	return c
 }
 
-// within reports whether no count of a exceeds that of b.
+// within reports whether no count of a exceeds the same count of b.
 func within(a, b stats.Counts) bool {
 	_, ok := b.Sub(a)
 	return ok

@@ -107,7 +107,7 @@ func (c *inTurn) begin(f fact.StartBegan) error {
 	return c.overtake(f)
 }
 
-// overtake checks that the owner of a start which begins, or has cores, lets those of others have their turns.
+// overtake checks that the owner of a start which begins, or has cores, lets the starts of others have their turns.
 func (c *inTurn) overtake(f fact.StartBegan) error {
 	c.serve(f.Owner)
 	for _, s := range c.starts.order {

@@ -11,7 +11,7 @@ import (
 
 // noDoubleBooking checks that the load which a worker runs needs no more cores than it has, whichever managers
 // allocated them. Workflows of one job may share cores, so only the largest load of each job counts. Load that is about
-// to stop does not count: that of closed streams and of jobs that have ended. It also checks that each term of a
+// to stop does not count: the load of closed streams and of jobs that have ended. It also checks that each term of a
 // datacenter has one leader.
 type noDoubleBooking struct {
 	workers orderedMap[process, []booking]

@@ -57,7 +57,7 @@ type workerLife struct {
 	sent         core.Instant // when the last heartbeat was sent, on its steady clock
 	answered     core.Instant // when the last answered heartbeat was sent
 	ended        orderedMap[string, stopOf]
-	gaps         []time.Duration // those of 1 s or more between answered heartbeats
+	gaps         []time.Duration // the gaps of 1 s or more between answered heartbeats
 	shuttingDown bool
 }
 

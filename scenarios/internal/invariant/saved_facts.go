@@ -25,7 +25,7 @@ type unsavedFacts struct {
 	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
 }
 
-// show appends to shown the facts that are to be seen after o: none, o itself, or those of a checkpoint.
+// show appends to shown the facts that are to be seen after o: none, o itself, or the facts of a checkpoint.
 func (c *savedFacts) show(shown []check.Observation, o check.Observation) []check.Observation {
 	if _, denied := o.Event.(fact.NotFinished); denied || o.Node == topo.Gate && o.Incarnation != c.gate {
 		shown = c.forgetRemoved(shown, o)

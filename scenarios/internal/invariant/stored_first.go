@@ -26,7 +26,7 @@ type decision struct {
 	number uint64
 }
 
-// unsavedDecisions are those of one job at one process of a gate.
+// unsavedDecisions are the decisions of one job at one process of a gate.
 type unsavedDecisions struct {
 	job     string
 	all     []decision

@@ -14,7 +14,7 @@ import (
 
 // wholeSnapshots checks that a reader of job statistics sees the state after a whole number of merges. A job's
 // merges and reads are a history, which porcupine checks at the end. It has the reads that the gate notes, and
-// those of a client's task (Audit.readStatus), which overlap with merges.
+// the reads of a client's task (Audit.readStatus), which overlap with merges.
 //
 // In a World a fact is noted in the same step as what it reports. On real nodes other tasks run in between: there
 // a merge lasts from its first entry to its note, and the gate's own reads are ignored, since they may have

@@ -18,7 +18,7 @@ type Site struct {
 
 const siteDepth = 3
 
-// stack has room for the frames of a site, and for those of a call through package rpc.
+// stack has room for the frames of a site, and for the frames of a call through package rpc.
 type stack [12]uintptr
 
 // known saves resolving a stack again, which takes longer than most steps.
@@ -31,7 +31,7 @@ var known struct {
 }
 
 // Caller returns the site of the calling goroutine, or nil if it is not in the code under test. The innermost skip
-// frames are those of the caller's own helpers.
+// frames belong to the caller's own helpers.
 func Caller(skip int) *Site {
 	var pcs stack
 	n := runtime.Callers(2+skip, pcs[:])

@@ -35,7 +35,7 @@ const (
 	shortestSearch = 20 * time.Second
 )
 
-// checkSearch replaces the conditions of a job by those of --find-rate, or returns why it cannot be searched.
+// checkSearch replaces the conditions of a job by the conditions of --find-rate, or returns why it cannot be searched.
 func (r *RunCommand) checkSearch(job *jobfile.Job) error {
 	for _, f := range []struct {
 		name  string

@@ -220,7 +220,7 @@ func checkNew(files []output) error {
 	return checkOutputs("", files...)
 }
 
-// folder returns that of the job file.
+// folder returns the folder of the job file.
 func (i *InitCommand) folder() string {
 	if i.File == standardOutput {
 		return ""

@@ -221,7 +221,7 @@ func (f *FollowCommand) Run(c *commandIO) error {
 	return f.finish(c, end)
 }
 
-// criteria returns those of the job and of the flags.
+// criteria returns the criteria of the job and of the flags.
 func (f *FollowCommand) criteria(job protocol.JobStatus) (judged criteria.Criteria, err error) {
 	if judged, err = criteria.OfFollowed(job, f.Threshold); err != nil {
 		return judged, exitcode.With(exitcode.Usage, err)

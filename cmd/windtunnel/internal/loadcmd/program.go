@@ -41,7 +41,7 @@ func newProgram(c *commandIO, path string, cores uint32) (*program, error) {
 	p.temporary, p.path = folder, filepath.Join(folder, "worker.exe") // Windows needs the extension
 	c.Printf("building %s\n", path)
 	build := exec.CommandContext(c.Ctx, "go", "build", "-o", p.path, path)
-	if file != nil && file.IsDir() { // its module may be another one than that of the present folder
+	if file != nil && file.IsDir() { // its module may be not the module of the present folder
 		build.Dir, build.Args[len(build.Args)-1] = path, "."
 	}
 	build.Stdout, build.Stderr = c.Err, c.Err

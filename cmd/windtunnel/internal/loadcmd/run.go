@@ -47,7 +47,7 @@ type RunCommand struct {
 	requestFlags `group:"One request; --rate, --for and --users also change the load of a job file:"`
 }
 
-// thresholdFlags are conditions for a job besides those of its file.
+// thresholdFlags are conditions for a job besides the conditions of its file.
 type thresholdFlags struct {
 	Threshold []string      `sep:"none" placeholder:"TEXT" help:"What must hold: 'p95 < 400ms'; may be repeated."`
 	WarmUp    time.Duration `placeholder:"10s" help:"First part of the load, which --threshold leaves out."`

@@ -77,8 +77,8 @@ func awaitLease(c *remote.Process, shared ledger.Shared, self ledger.Candidate) 
 	}
 }
 
-// keepEndedJobs deletes all records but those of jobs that have ended, in one commit. Without its own record, the next
-// gate is a new one for managers and clients, which give up the jobs that they have from the old one.
+// keepEndedJobs deletes all records but the records of jobs that have ended, in one commit. Without its own record, the
+// next gate is a new one for managers and clients, which give up the jobs that they have from the old one.
 func keepEndedJobs(ctx context.Context, l ledger.Ledger) (dropped []gate.StoredJob, ended int, err error) {
 	token, err := l.Claim(ctx)
 	if err != nil {

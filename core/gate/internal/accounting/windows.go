@@ -55,7 +55,7 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 }
 
 // Flush pushes every window that has changes, open or closed, at any level. It is the last push of windows: what is
-// applied later counts in the totals only. Errors are those of PushClosed.
+// applied later counts in the totals only. Errors are the errors of PushClosed.
 func (a *Accounting) Flush(now stats.Time, status Status) error {
 	taken := a.collector.TakeAll(now)
 	a.collector.End(now)

@@ -42,7 +42,7 @@ func TestARestoredJobThatHasEndedStillPlansTheRequestsOfItsSteps(t *testing.T) {
 	require.EqualValues(t, 60, b.status().PlannedRequests)
 }
 
-// A gate keeps thousands of jobs that have ended, and their calls would delay those of new ones.
+// A gate keeps thousands of jobs that have ended, and their calls would delay the calls of new ones.
 func TestAnEndIsNotRepeatedLongAfterItToDatacentersWhoseResultsAreWhole(t *testing.T) {
 	b := running(t, nil)
 	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})

@@ -52,8 +52,8 @@ func (v *values) search(name string) (int, bool) {
 	})
 }
 
-// provide adds the values of a workflow that has completed everywhere: for each name, that of the first datacenter,
-// by name, that has one.
+// provide adds the values of a workflow that has completed everywhere: for each name, the value of the first
+// datacenter, by name, that has one.
 func (j *Job) provide(w *workflow) {
 	for _, datacenter := range slices.Sorted(slices.Values(j.spec.Datacenters)) {
 		_, x := j.shareOf(w.spec.Name, datacenter)

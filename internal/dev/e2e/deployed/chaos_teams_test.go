@@ -39,7 +39,7 @@ func policyOf(teams []*team) string {
 	return text
 }
 
-// jobName matches the name of a job, and has that of its team as a group.
+// jobName matches the name of a job, and has the name of its team as a group.
 var jobName = regexp.MustCompile(`(team[A-Z])-\d+-\d+`)
 
 // jobCommands show or change one job, and listCommands show many.

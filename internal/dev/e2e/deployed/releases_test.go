@@ -124,7 +124,7 @@ func (f *fleet) survivesFailures() {
 }
 
 // Only the gate of a cluster with certificates is upgraded. Without a policy its clients may do what they could before:
-// use any priority and datacenter, and their own jobs, but not those of others.
+// use any priority and datacenter, and their own jobs, but not the jobs of others.
 func TestClientsOfTheSecondReleaseKeepTheirRights(t *testing.T) {
 	program := released(t, "4fca5a1c")
 	f := newFleet(t)

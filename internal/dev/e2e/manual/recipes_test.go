@@ -144,7 +144,7 @@ func freeAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// times are those of load, which is a second long here.
+// times are the durations of load, which is a second long here.
 var times = regexp.MustCompile(`((?:--for|duration:|/s:|\d:) ?)\d+[sm]\b`)
 
 // adapted returns a command or a file with the addresses of the shop, and with short times.

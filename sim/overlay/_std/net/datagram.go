@@ -23,7 +23,7 @@ type memoryDatagram struct {
 	to   IP
 }
 
-// nextDatagram takes a datagram. flags are those of recv(2); a call that does not wait has no deadline.
+// nextDatagram takes a datagram. flags are the flags of recv(2); a call that does not wait has no deadline.
 func (s *memorySocket) nextDatagram(flags int) (none memoryDatagram, err error) {
 	q, waits := s.in, flags&syscall.MSG_DONTWAIT == 0
 	q.mu.Lock()

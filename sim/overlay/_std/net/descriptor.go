@@ -29,7 +29,7 @@ type memoryDescriptor struct {
 	number int
 	fd     *netFD
 	// owns says that fd exists only for its descriptors, and is closed with the last one. Otherwise the program has fd,
-	// and the descriptor is that of its syscall.RawConn.
+	// and the descriptor belongs to its syscall.RawConn.
 	owns bool
 	next *memoryDescriptor
 }

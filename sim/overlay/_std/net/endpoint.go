@@ -13,7 +13,7 @@ type memoryEnd struct {
 	port int
 }
 
-// memoryEndOf returns that of a *TCPAddr, a *UDPAddr or a syscall.Sockaddr, and the zero value for nil.
+// memoryEndOf returns the end of a *TCPAddr, a *UDPAddr or a syscall.Sockaddr, and the zero value for nil.
 func memoryEndOf(address any) memoryEnd {
 	switch a := address.(type) {
 	case *TCPAddr:

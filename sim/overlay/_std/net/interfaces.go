@@ -13,7 +13,7 @@ func seededEthernet() uint32
 //go:linkname seededUsesEthernet runtime.seededUsesEthernet
 func seededUsesEthernet()
 
-// memoryIsEthernet reports whether an address is that of eth0.
+// memoryIsEthernet reports whether an address belongs to eth0.
 func memoryIsEthernet(ip IP) bool {
 	b := ip.To4()
 	if b == nil || b[0] == 0 || byteorder.BEUint32(b) != seededEthernet() {

@@ -28,7 +28,7 @@ func localServers() []shm.LocalServer {
 	return nil
 }
 
-// localServerAt returns the server at an address of this machine, or at that of its own node, or nil.
+// localServerAt returns the server at an address of this machine, or at the address of its own node, or nil.
 func localServerAt(to memoryEnd) *shm.LocalServer {
 	servers := localServers()
 	for i := range servers {
@@ -69,7 +69,7 @@ func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, e
 	return fd, nil
 }
 
-// localHasSocket reports whether a name is that of the Unix socket of PostgreSQL or Docker, in whichever folder.
+// localHasSocket reports whether a name is the name of the Unix socket of PostgreSQL or Docker, in whichever folder.
 func localHasSocket(s *shm.LocalServer, name string) bool {
 	const postgresPort = 5432
 	return s.Port == postgresPort && stringslite.HasSuffix(name, "/.s.PGSQL."+memoryNumber(int(s.LocalPort))) ||

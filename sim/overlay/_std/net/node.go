@@ -74,7 +74,7 @@ func nodeAddress(ip IP) uint64 {
 	return 0
 }
 
-// nodeIsOther reports whether an address is that of another node.
+// nodeIsOther reports whether an address belongs to another node.
 func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !memoryIsEthernet(ip) }
 
 // nodeLookup returns the address of the machine with a name, and nil if no node can have the name.

@@ -136,8 +136,8 @@ type memoryPlan struct {
 	options       memoryOptions
 }
 
-// plan returns that of a new socket, or nothing if it is not served in memory. The function sets its options on a real
-// socket, which is not used.
+// plan returns the plan of a new socket, or nothing if it is not served in memory. The function sets its options on a
+// real socket, which is not used.
 func (setup memorySetup) plan(
 	kind int, network string, local, remote memoryEnd, listens bool,
 ) (p memoryPlan, err error) {

@@ -16,8 +16,8 @@ type memoryReal struct {
 	users        int // the socket in memory, and the calls of its syscall.RawConn that have not returned
 }
 
-// memoryRealAddress is on loopback, and has ports of its own. Other programs may use up those of 127.0.0.1, and a run
-// would then differ from the next one. The firewall knows this address.
+// memoryRealAddress is on loopback, and has ports of its own. Other programs may use up the ports of 127.0.0.1, and a
+// run would then differ from the next one. The firewall knows this address.
 var memoryRealAddress = [4]byte{127, 87, 84, 1}
 
 // memoryRealInTables is that address in /proc/net. What listens there is another run, and not a real server.

@@ -89,7 +89,7 @@ type memoryQueue struct {
 	arrivals       int             // of datagrams and refusals so far
 	buffers        [2]int          // of the writer and the reader, in bytes, if they are set
 	answered       bool            // the writer was notified that the reader is closed
-	timedOut       bool            // the error is not that of a reset
+	timedOut       bool            // the error does not come from a reset
 	refused        bool            // a datagram had no receiver
 	node           *nodeConnection // of a connection to another node; nil for others
 	sent           int             // bytes that the other node has not read, as far as it has said

@@ -22,7 +22,7 @@ func seededTake(gp *g, b *synctestBubble, point uint32, kind uint64) {
 	taken.fill(gp, b, point, kind, sys.GetCallerPC(), sys.GetCallerSP())
 }
 
-// fill records a point. pc and sp are those of the operation that called seededPoint, or of a function below it.
+// fill records a point. pc and sp belong to the operation that called seededPoint, or of a function below it.
 func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, pc, sp uintptr) {
 	t.Delay = shm.Delay{Goroutine: uint64(gp.seeded.id), Point: uint64(point), Kind: kind}
 	t.At = uint64(b.now - b.seeded.began)

@@ -76,7 +76,8 @@ func seededDiskNormalize(call *[7]uintptr) {
 	}
 }
 
-// seededDiskNanoseconds converts two times in seconds, each perhaps followed by microseconds, to those of utimensat.
+// seededDiskNanoseconds converts two times in seconds, each perhaps followed by microseconds, to the times of
+// utimensat.
 func seededDiskNanoseconds(times uintptr, micro bool) uintptr {
 	switch {
 	case times == 0:

@@ -327,7 +327,7 @@ func seededIsBelow(path string, folders ...string) bool {
 	return false
 }
 
-// seededIsNodePid reports whether a name is the number that a node takes for that of its process.
+// seededIsNodePid reports whether a name is the number that a node takes for the ID of its process.
 func seededIsNodePid(name string) bool {
 	var digits [20]byte
 	return seededNode != nil && name == seededString(itoa(digits[:], seededNode.Pid))

@@ -174,7 +174,7 @@ func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
 	sync.syncedWrite(call, fd)
 }
 
-// syncedWrite records that what a call has written is synced, if its flags or those of the descriptor ask for that.
+// syncedWrite records that what a call has written is synced, if its flags or the flags of the descriptor ask for that.
 // Other parts of the file are not.
 func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
 	flags, own := seededFlagsOf(fd), uintptr(0)

@@ -88,7 +88,7 @@ func seededSkipsPoint(gp *g) bool {
 }
 
 // seededServesClient reports whether a new goroutine works only for a client. Others that are started during a call of
-// a client, such as that of a connection pool which a retried function opens, later work for the test.
+// a client, such as the goroutine of a connection pool which a retried function opens, later work for the test.
 func seededServesClient(gp, starter *g) bool {
 	if !seededHasDocker() {
 		return false
@@ -113,7 +113,7 @@ func seededSeeks(port int) {
 	}
 }
 
-// seededSeeksSocket is seededSeeks for the path of a Unix socket. Only those of well-known servers are noted.
+// seededSeeksSocket is seededSeeks for the path of a Unix socket. Only the paths of well-known servers are noted.
 //
 //go:linkname seededSeeksSocket
 func seededSeeksSocket(path string) {

@@ -130,7 +130,7 @@ func seededLogStack(gp *g, frame uintptr) uint32 {
 	return known.stack
 }
 
-// seededLogFrames writes the functions at a return address, without wrappers and those of the runtime.
+// seededLogFrames writes the functions at a return address, without wrappers and the functions of the runtime.
 func seededLogFrames(pc uintptr) {
 	f := findfunc(pc - 1)
 	if !f.valid() {

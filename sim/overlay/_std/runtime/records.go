@@ -56,7 +56,7 @@ func seededFrames(visit func(function, file string, line int)) {
 	})
 }
 
-// seededRecord appends an entry. Those of which a test can have any number leave half of the room to the others.
+// seededRecord appends an entry. Entries of which a test can have any number leave half of the room to the others.
 //
 //go:linkname seededRecord
 func seededRecord(kind uint64, name, text string) {

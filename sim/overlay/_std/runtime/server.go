@@ -63,7 +63,7 @@ func seededServerBegin() {
 	}
 }
 
-// seededOpenDescriptors leaves out those of the poller, which each run makes anew.
+// seededOpenDescriptors leaves out the descriptors of the poller, which each run makes anew.
 func seededOpenDescriptors() (set seededDescriptors) {
 	const getFlags = 1
 	for fd := range uintptr(64 * len(set)) {

@@ -69,7 +69,7 @@ func seededNoteC() { seededObstruct(shm.ObstacleC) }
 func seededNoteThread() { seededObstruct(shm.ObstacleThread) }
 
 // seededNoteCall is called before each system call of the program. A start may only make calls that leave nothing
-// behind, or whose effect a fork copies. The numbers are those of amd64.
+// behind, or whose effect a fork copies. It has the call numbers of amd64.
 //
 //go:linkname seededNoteCall
 //go:nosplit

@@ -5,8 +5,8 @@ package runtime
 
 const seededNestedEpoch = 946684800e9 // midnight UTC on 2000-01-01
 
-// seededNested runs the function of a synctest.Test. Those of parallel tests take turns, because they share the clock
-// and synctest.Wait.
+// seededNested runs the function of a synctest.Test. The functions of parallel tests take turns, because they share the
+// clock and synctest.Wait.
 func seededNested(b *synctestBubble, f func()) {
 	gp := getg()
 	wasNested := gp.seeded.nested

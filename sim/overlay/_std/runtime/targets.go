@@ -23,7 +23,7 @@ func seededHasTargets(gp *g) bool {
 }
 
 // seededTargetKind returns the kind of delay that a target draws for a goroutine's point, or 0. frame is the frame
-// pointer of its stack or, for point 0, of that of the goroutine that starts it. It runs on the system stack.
+// pointer of its stack or, for point 0, of the stack of the goroutine that starts it. It runs on the system stack.
 func seededTargetKind(gp *g, point uint32, frame uintptr) uint64 {
 	for i := range seeded.run.Targets {
 		t := &seeded.run.Targets[i]

@@ -47,7 +47,7 @@ func seededAddHolder(gp *g, mutex uintptr, kind uint64) {
 	}
 }
 
-// seededDropHolder removes the entry of a mutex, or that of a goroutine.
+// seededDropHolder removes the entry of a mutex, or the entry of a goroutine.
 func seededDropHolder(mutex uintptr, goroutine uint64) {
 	h := &seededHolders
 	for i := range h.count {

@@ -217,7 +217,7 @@ func TestSocketOfAnotherRunIsNoServer(t *testing.T) {
 	t.Fatal("no port is free")
 }
 
-// The server is none of package net, as if it were that of another process.
+// The server is none of package net, as if it belonged to another process.
 func TestServerOfAnotherProcess(t *testing.T) {
 	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {

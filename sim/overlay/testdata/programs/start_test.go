@@ -56,7 +56,7 @@ func TestCountsGoroutines(t *testing.T) {
 		t.Error(atStart, "goroutines at the start")
 	}
 	profile := make([]runtime.StackRecord, 100)
-	before := runtime.NumGoroutine() // without a schedule, those of earlier tests may still be ending
+	before := runtime.NumGoroutine() // without a schedule, the goroutines of earlier tests may still be ending
 	n, _ := runtime.GoroutineProfile(profile)
 	if after := runtime.NumGoroutine(); n < min(before, after) || n > max(before, after) || profile[n-1].Stack0[0] == 0 {
 		t.Error(n, "goroutines in the profile, but there were", before, "and are", after)

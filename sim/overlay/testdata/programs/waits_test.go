@@ -104,7 +104,7 @@ func TestCommandWithLongOutput(t *testing.T) {
 	}
 }
 
-// The time of the test passes as fast as that of the process.
+// The time of the test passes as fast as the time of the process.
 func TestCommandWithTimeout(t *testing.T) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)

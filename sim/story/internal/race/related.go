@@ -18,7 +18,7 @@ const (
 )
 
 // addRelated chooses the facts before the anchor that share most with the failure's message. A shared word counts the
-// more the fewer facts have it, and half on another node than that of the failure. Of facts that differ only in
+// more the fewer facts have it, and half on another node than the node of the failure. Of facts that differ only in
 // numbers, the best one counts, and of equals the latest.
 func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	type candidate struct {

@@ -24,7 +24,7 @@ func init() {
 	route("feature", func(r *http.Request) { // Two of these plain updates leave two featured shelves.
 		rows("UPDATE shelves SET featured = (id = $1) WHERE featured OR id = $1", r.URL.RawQuery)
 	})
-	route("fine", func(r *http.Request) { // The later entry may have the earlier time, which is that of its BEGIN.
+	route("fine", func(r *http.Request) { // The later entry may have the earlier time, which is the time of its BEGIN.
 		rows("SELECT FROM cards")
 		inTransaction("SELECT FROM books FOR UPDATE",
 			"INSERT INTO fines SELECT coalesce((SELECT total FROM fines ORDER BY at DESC LIMIT 1), 0) + 10",
