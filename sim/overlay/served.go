@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"time"
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -97,6 +98,6 @@ func (r Run) observe(memory *os.File, process *os.ProcessState) error {
 func (r Run) sharingOf(s shm.Results) runserver.Report {
 	return runserver.Report{
 		Shareable:      s.Start.Obstacle == shm.NoObstacle && r.obstacle() == "",
-		StartUsesClock: s.Start.Clock != 0, TestUsesClock: s.ReadsClock != 0,
+		StartUsesClock: s.Start.Clock != 0, TestUsesClock: s.ReadsClock != 0, StartCPU: time.Duration(s.Start.CPU),
 	}
 }

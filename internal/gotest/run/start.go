@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
@@ -24,7 +25,9 @@ const (
 	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time.
 	ownStartEveryTimed = 8
 	// ownStartEveryRandom replaces both if the start draws random numbers, which may decide all that the test draws.
-	ownStartEveryRandom = 4
+	ownStartEveryRandom = 2
+	// costlyStart is the CPU time from which a start is not repeated that often: it would take most of the search.
+	costlyStart = 100 * time.Millisecond
 )
 
 // Start is what the baseline of a test shows about its start.
@@ -33,14 +36,30 @@ type Start struct {
 	UsesClock     bool `json:"uses_clock,omitempty"`
 	TestUsesClock bool `json:"test_uses_clock,omitempty"`
 	Random        bool `json:"random,omitempty"` // it draws random numbers, or seeds a generator with the time
+	Costly        bool `json:"costly,omitempty"`
 }
 
 func startOf(r Result) Start {
 	if r.Nodes > 0 || r.OwnCluster {
 		return Start{}
 	}
-	random := r.Records.Uses.Has(shm.UsesStartRandom)
-	return Start{r.Sharing.Shareable, r.Sharing.StartUsesClock, r.Sharing.TestUsesClock, random}
+	return Start{
+		Shareable: r.Sharing.Shareable, UsesClock: r.Sharing.StartUsesClock, TestUsesClock: r.Sharing.TestUsesClock,
+		Random: r.Records.Uses.Has(shm.UsesStartRandom), Costly: r.Sharing.StartCPU >= costlyStart,
+	}
+}
+
+// OwnEvery returns how many of the later seeds of a search there are for each that has its own start.
+func (s Start) OwnEvery() uint32 {
+	switch {
+	case !s.Shareable:
+		return 1
+	case s.Random && !s.Costly:
+		return ownStartEveryRandom
+	case s.UsesClock && s.TestUsesClock:
+		return ownStartEveryTimed
+	}
+	return ownStartEvery
 }
 
 // chooseSeed returns the seed of the random numbers of the program.
@@ -53,14 +72,9 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
 		return false
 	}
-	weights := []uint32{1, ownStartEvery - 1}
-	switch {
-	case !t.CommonStarts || !t.start.Shareable:
-		weights[1] = 0 // A replay still gets its recorded answer.
-	case t.start.Random:
-		weights[1] = ownStartEveryRandom - 1
-	case t.start.UsesClock && t.start.TestUsesClock:
-		weights[1] = ownStartEveryTimed - 1
+	weights := []uint32{1, 0} // A replay gets its recorded answer in any case.
+	if t.CommonStarts {
+		weights[1] = t.start.OwnEvery() - 1
 	}
 	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
 }

@@ -62,9 +62,10 @@ func startProcess(t *testing.T, p overlay.Run) overlay.Result {
 	return r
 }
 
-// repeatable removes what differs between two new processes, too: addresses from before the start.
+// repeatable removes what differs between two new processes, too: addresses from before the start, and CPU time.
 func repeatable(r overlay.Result) overlay.Result {
 	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
+	r.Sharing.StartCPU = 0
 	r.Sharing.Served, r.Records.Dump = false, r.Records.Dump[:min(len(r.Records.Dump), 30)]
 	return r
 }
@@ -74,6 +75,7 @@ func checkGenerated(t *testing.T, p gotest.Package) {
 	for program := range uint64(need.AtFull(12, 120)) {
 		test := searched(t, p, "TestGenerated",
 			fmt.Sprint("-program=", program), "-start="+[]string{"", "clock", "read"}[program%3])
+		test.start.Random = false // Only runs with the common start are served.
 		served := 0
 		for seed := program * runs; seed < (program+1)*runs; seed++ {
 			process := test.process(Options{Chooser: choice.NewSeeded(seed), visits: seed%3 > 0})
@@ -124,7 +126,7 @@ func checkRepeats(t *testing.T, p gotest.Package) {
 
 func checkStartsVary(t *testing.T, p gotest.Package) {
 	test, starts, shifted := searched(t, p, "TestStart", "-start=clock"), map[string]bool{}, 0
-	for seed := range uint64(80) {
+	for seed := range uint64(160) {
 		r := runSeed(t, test, seed)
 		require.Nil(t, r.Failure)
 		starts[string(r.Output)] = true
@@ -132,7 +134,7 @@ func checkStartsVary(t *testing.T, p gotest.Package) {
 			shifted++
 		}
 	}
-	require.InDelta(t, 80/ownStartEveryRandom, len(starts), 9, "its start also draws a random number")
+	require.InDelta(t, 160/ownStartEveryRandom, len(starts), 20, "its start also draws a random number")
 	require.Positive(t, shifted)
 }
 

@@ -51,5 +51,6 @@ func TestAStartWithRandomNumbersVariesMoreOften(t *testing.T) {
 			own++
 		}
 	}
-	require.InDelta(t, 100, own, 30)
+	require.InDelta(t, 200, own, 40)
+	require.EqualValues(t, ownStartEvery, Start{Shareable: true, Random: true, Costly: true}.OwnEvery())
 }

@@ -102,6 +102,10 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	r.tally.Add(b.Assertions)
 	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
+	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
+		r.sayOnce("start of "+path, fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
+			"which only one seed in %d varies; those that a test draws vary with each", path, every))
+	}
 	for _, warning := range b.Warnings {
 		r.sayOnce(warning, "warning: "+warning)
 	}

@@ -41,5 +41,5 @@ func describeStarts(path string, c runserver.Cost) string {
 	}
 	return fmt.Sprintf("%s: its start (initialization and TestMain) takes %v, and was repeated in %d of %d runs: %s\n",
 		path, each.Round(10*time.Millisecond), c.Processes, c.Processes+c.Served,
-		cmp.Or(c.Obstacle, "only the later runs of a short test share it, and fewer if it draws random numbers"))
+		cmp.Or(c.Obstacle, "only the later runs of a short test share it"))
 }

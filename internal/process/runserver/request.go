@@ -27,6 +27,7 @@ type Report struct {
 	Shareable bool // it has had no obstacle
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
 	StartUsesClock, TestUsesClock bool
+	StartCPU                      time.Duration
 }
 
 // Test identifies a test.
